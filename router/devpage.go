@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/ui"
 )
 
@@ -53,13 +54,7 @@ func (s *devSource) Look(context.Context) (*ui.Cluster, error) {
 		address := r.AdminAddress()
 		out.Routers = append(out.Routers, ui.Router{
 			Name: r.replica(), ID: address, Place: r.Address(),
-			Get: func(ctx context.Context, path string) (*http.Response, error) {
-				request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+path, nil)
-				if err != nil {
-					return nil, err
-				}
-				return s.client.Do(request)
-			},
+			Get: view.PortAt(&s.client, "http://"+address, ""),
 		})
 	}
 	if len(s.routers) > 0 {
@@ -81,7 +76,7 @@ func (s *devSource) CommandLine(verb string) []string {
 	switch verb {
 	case "switchover", "rebalance":
 		flags = []string{"--address", strings.Join(clients, ",")}
-	case "events", "top":
+	case "calls", "events", "top":
 		flags = []string{"--admin", strings.Join(admin, ",")}
 	default:
 		return nil

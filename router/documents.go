@@ -27,6 +27,7 @@ func (r *Router) applyNow(docs *config.Documents, err error) {
 	if err == nil {
 		var declared map[cluster.ProcedureKey]cluster.Declaration
 		if declared, err = realms.DeclarationsOf(docs); err == nil {
+			r.recorder.DocumentsChanged(r.applied, docs)
 			now = v1alpha1.RouterDocumentsState{Hash: docs.Hash, Warnings: r.use(docs, declared)}
 			r.applied = docs
 		}

@@ -65,6 +65,7 @@ func (r *Router) Drain(ctx context.Context) {
 	r.realms.EndAll(goodbyeWait)
 	r.drainOutgoing(ctx)
 	r.node.AwaitReturns(ctx)
+	r.recorder.HandOver()
 	r.settle()
 }
 

@@ -18,14 +18,18 @@ func (r *Router) reports() map[string]admin.Report {
 	return map[string]admin.Report{
 		"/v1/problems":     func(url.Values) (any, error) { return view.NewProblems(r.problems.Find()), nil },
 		"/v1/declarations": func(url.Values) (any, error) { return r.declared(), nil },
-		"/v1/history": func(query url.Values) (any, error) {
-			return r.recorder.History(r.replica(), r.node.Member(), query), nil
-		},
-		"/v1/series": func(query url.Values) (any, error) { return r.recorder.Series(query), nil },
+		"/v1/history":      func(query url.Values) (any, error) { return r.recorder.HistoryOf(r.reporter, query), nil },
+		"/v1/ended":        func(url.Values) (any, error) { return report.EndedCalls(r.reporter), nil },
+		"/v1/series":       func(query url.Values) (any, error) { return r.recorder.Series(query), nil },
 		"/v1/calls": func(query url.Values) (any, error) {
 			return report.Calls(r.realms, query.Get("realm"), query.Get("procedure")), nil
 		},
-		"/v1/deliveries": func(query url.Values) (any, error) { return report.Deliveries(r.realms, query["call"]), nil },
+		"/v1/deliveries": func(query url.Values) (any, error) {
+			if query.Get("ended") == "true" {
+				return report.EndedDeliveries(r.realms, query["call"]), nil
+			}
+			return report.Deliveries(r.realms, query["call"]), nil
+		},
 	}
 }
 
@@ -65,7 +69,7 @@ func (r *Router) declared() *view.Declarations {
 
 // record keeps the history of changes and the series of calls until the router closes.
 func (r *Router) record() {
-	r.recorder.Run(r.ctx, r.reporter, func() bool { return len(r.NotServing()) == 0 })
+	r.recorder.Run(r.ctx, r.problems, func() bool { return len(r.NotServing()) == 0 })
 }
 
 // watchProblems samples the outcomes of calls, and logs when another router has the name of this one.

@@ -28,6 +28,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/server/login"
 	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
 	"github.com/wamp-operator/wamp-operator/router/internal/server/report"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/calllog"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/clientlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/fabric"
 	"github.com/wamp-operator/wamp-operator/router/outgoing"
@@ -151,14 +152,16 @@ func Start(cfg Config) (*Router, error) {
 	if cfg.Development {
 		events.Level = slog.LevelWarn
 	}
-	r.recorder = report.NewRecorder()
+	r.recorder = report.NewRecorder(r.log)
 	r.realms = realms.New(r.ctx, realms.Config{
 		Replica: r.replica(), Limits: realms.NewLimits(&cfg.Configuration.Limits, r.memory), Log: events,
 		Changed: func(key admin.ProcedureKey) {
 			r.admin.Changed(key)
 			r.recorder.Changed(key)
 		},
+		Calls: calllog.New(r.replica(), r.recorder.Past, r.log), Jobs: r.recorder.Jobs.Note, Notes: r.recorder.ReceiveNote,
 	})
+	r.recorder.Past.Realms = r.realms
 	r.joinWaitOver = make(chan struct{})
 	r.logins = login.New(r.ctx, login.Config{
 		Realms: r.realms, Log: events, AnyOrigin: slices.Contains(cfg.Configuration.WebSocket.AllowedOrigins, "*"),
@@ -191,11 +194,11 @@ func (r *Router) start() error {
 	r.reporter = report.New(r.realms, r.http)
 	r.admin = admin.New(admin.Config{
 		Source: r, Gatherer: r.registry, Token: token, Pprof: r.cfg.Pprof, Logger: r.log, Page: r.cfg.Page,
-		Reports: r.reports(), Services: r.reporter,
+		Reports: r.reports(), Services: r.reporter, Lister: report.Lister{Reporter: r.reporter},
 	})
 	r.cfg.Limits.Memory, r.cfg.Limits.LocalPages = r.memory, r.cfg.Development
 	r.cfg.Limits.EventLoop = config.EventLoop(c.EventLoop, eventloop.AssignedProcessors())
-	r.problems = report.NewProblemFinder(r.reporter, r.judgedDocuments)
+	r.problems = report.NewProblemFinder(r.reporter, r.recorder, &r.clients.Stats, r.judgedDocuments)
 	r.clients = transport.Server{Handler: r.connected, Requests: r.http.Handler, Config: r.cfg.Limits, Log: r.log, Refused: r.realms.Log.Refused}
 	if c.TLS != nil {
 		var err error

@@ -13,7 +13,7 @@ func callsCommand(p *plugin) *cobra.Command {
 	var realm string
 	cmd := &cobra.Command{
 		Use:               "calls CLUSTER [TEXT]",
-		Example:           "  kubectl wamp calls demo\n  kubectl wamp calls demo com.billing. --realm shop",
+		Example:           "  kubectl wamp calls demo\n  kubectl wamp calls demo --failed\n  kubectl wamp calls demo com.billing. --realm shop --slow",
 		Args:              cobra.RangeArgs(1, 2),
 		ValidArgsFunction: p.completeURIs,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -26,7 +26,7 @@ func callsCommand(p *plugin) *cobra.Command {
 				return err
 			}
 			defer readers.Close()
-			return calls.Print(cmd, readers, realm, strings.Join(args[1:], ""))
+			return calls.Print(cmd, readers, realm, strings.Join(args[1:], ""), p.now())
 		},
 	}
 	p.realmFlag(cmd, &realm, "show only this realm")

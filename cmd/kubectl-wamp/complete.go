@@ -9,6 +9,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 )
 
@@ -82,7 +83,7 @@ func (p *plugin) completeURIs(cmd *cobra.Command, args []string, word string) ([
 	if len(args) != 1 {
 		return p.completeClusters(cmd, args, word)
 	}
-	return p.namesInCluster(cmd, args[0], func(procedures, _ []string) []string { return procedures })
+	return p.namesInCluster(cmd, args[0], word, func(procedures, _ []string) []string { return procedures })
 }
 
 // completeURIsAndServices is completeURIs with the names of the services too.
@@ -90,20 +91,20 @@ func (p *plugin) completeURIsAndServices(cmd *cobra.Command, args []string, word
 	if len(args) != 1 {
 		return p.completeClusters(cmd, args, word)
 	}
-	return p.namesInCluster(cmd, args[0], func(procedures, services []string) []string { return append(procedures, services...) })
+	return p.namesInCluster(cmd, args[0], word, func(procedures, services []string) []string { return append(procedures, services...) })
 }
 
 // completeServices offers the services of the cluster that the first argument names.
-func (p *plugin) completeServices(cmd *cobra.Command, args []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
+func (p *plugin) completeServices(cmd *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	if len(args) == 0 {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
-	return p.namesInCluster(cmd, args[0], func(_, services []string) []string { return services })
+	return p.namesInCluster(cmd, args[0], word, func(_, services []string) []string { return services })
 }
 
-func (p *plugin) namesInCluster(cmd *cobra.Command, cluster string, choose func(procedures, services []string) []string) ([]cobra.Completion, cobra.ShellCompDirective) {
+func (p *plugin) namesInCluster(cmd *cobra.Command, cluster, word string, choose func(procedures, services []string) []string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	return p.names(cmd, func(ctx context.Context, s *session) []string {
-		c, err := s.Look(ctx, types.NamespacedName{Namespace: s.namespace, Name: cluster})
+		c, err := s.LookAt(ctx, types.NamespacedName{Namespace: s.namespace, Name: cluster}, routers.Suggestions(word))
 		if err != nil {
 			return nil
 		}

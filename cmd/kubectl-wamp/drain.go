@@ -17,6 +17,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/instances"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 func drainCommand(p *plugin) *cobra.Command {
@@ -127,7 +128,7 @@ func drain(d declaration, pattern string, force bool) (v1alpha1.Traffic, string,
 	callees, complete := d.callees()
 	matches := func(c v1alpha1.CalleeStatus) bool { return instances.Match(pattern, c.Instance, c.AuthID) }
 	remains := func(c v1alpha1.CalleeStatus) bool {
-		return !c.Unreachable && drainingEntry(traffic, c.Instance, c.AuthID) == ""
+		return view.IsAvailable(&v1alpha1.RouterCalleeState{Unreachable: c.Unreachable, Drained: drainingEntry(traffic, c.Instance, c.AuthID) != ""})
 	}
 	switch {
 	case force || !complete:

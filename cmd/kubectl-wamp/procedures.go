@@ -10,6 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/internal/inspect"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 func proceduresCommand(p *plugin) *cobra.Command {
@@ -31,7 +32,7 @@ func proceduresCommand(p *plugin) *cobra.Command {
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: p.completeClusters,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			_, c, err := p.heard(cmd, args[0])
+			_, c, err := p.heardWith(cmd, args[0], view.Selection{Limit: routers.Everything.Limit, Realm: filter.Realm, Text: filter.Text})
 			if err != nil {
 				return err
 			}
@@ -85,11 +86,16 @@ func calleesCommand(p *plugin) *cobra.Command {
 
 // heard looks at a cluster of which at least one router has to answer.
 func (p *plugin) heard(cmd *cobra.Command, name string) (*session, *routers.Cluster, error) {
+	return p.heardWith(cmd, name, view.Selection{})
+}
+
+// heardWith is heard with the undeclared procedures that are selected.
+func (p *plugin) heardWith(cmd *cobra.Command, name string, selection view.Selection) (*session, *routers.Cluster, error) {
 	s, err := p.connect(p)
 	if err != nil {
 		return nil, nil, err
 	}
-	c, err := s.Look(cmd.Context(), types.NamespacedName{Namespace: s.namespace, Name: name})
+	c, err := s.LookAt(cmd.Context(), types.NamespacedName{Namespace: s.namespace, Name: name}, selection)
 	switch {
 	case err != nil:
 		return nil, nil, err

@@ -61,7 +61,7 @@ missing.txt lists what could not be read, for example because of missing permiss
 			if err != nil {
 				return err
 			}
-			c, err := s.Look(cmd.Context(), types.NamespacedName{Namespace: s.namespace, Name: args[0]})
+			c, err := s.LookAt(cmd.Context(), types.NamespacedName{Namespace: s.namespace, Name: args[0]}, routers.Everything)
 			if err != nil {
 				return err
 			}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -12,6 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/internal/printable"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 func topCommand(p *plugin) *cobra.Command {
@@ -42,7 +44,7 @@ last 30 seconds. With a URI, it also shows each callee of that procedure, the sl
 			if err != nil {
 				return err
 			}
-			s, c, err := p.heard(cmd, args[0])
+			s, c, err := p.heardWith(cmd, args[0], view.Selection{URI: strings.Join(args[1:], "")})
 			if err != nil {
 				return err
 			}

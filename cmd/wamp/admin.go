@@ -10,6 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // devAdmin are the administration addresses of wamp-router dev.
@@ -31,13 +32,18 @@ func (p *chooser) routers(cmd *cobra.Command) (*routers.Standalone, error) {
 	return routers.NewStandalone(at.Admin, token)
 }
 
-// look reads the state of the routers. Close the readers.
+// look reads the state of the routers without the undeclared procedures. Close the readers.
 func (p *chooser) look(cmd *cobra.Command) (*routers.Cluster, routers.Readers, error) {
+	return p.lookAt(cmd, view.Selection{})
+}
+
+// lookAt is look with the undeclared procedures that are selected.
+func (p *chooser) lookAt(cmd *cobra.Command, selection view.Selection) (*routers.Cluster, routers.Readers, error) {
 	all, err := p.routers(cmd)
 	if err != nil {
 		return nil, nil, err
 	}
-	c, readers, err := all.Look(cmd.Context())
+	c, readers, err := all.Look(cmd.Context(), selection)
 	if err != nil {
 		all.Close()
 		return nil, nil, &verbs.UnreachableError{Err: err}
@@ -139,7 +145,7 @@ func callsCommand(p *chooser) *cobra.Command {
 	var calls inspect.Calls
 	cmd := &cobra.Command{
 		Use:     "calls [TEXT]",
-		Example: "  wamp calls\n  wamp calls com.billing. --realm shop",
+		Example: "  wamp calls\n  wamp calls --failed\n  wamp calls com.billing. --realm shop --slow",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			all, err := p.routers(cmd)
@@ -151,7 +157,7 @@ func callsCommand(p *chooser) *cobra.Command {
 			if err != nil {
 				return &verbs.UnreachableError{Err: err}
 			}
-			return calls.Print(cmd, readers, p.flagged.Realm, strings.Join(args, ""))
+			return calls.Print(cmd, readers, p.flagged.Realm, strings.Join(args, ""), time.Now())
 		},
 	}
 	calls.Describe(cmd)

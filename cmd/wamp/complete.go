@@ -27,11 +27,11 @@ func (p *chooser) addCompletions(root *cobra.Command) {
 
 // fromRouters returns a completion with the names that the functions find in the state of the routers.
 func (p *chooser) fromRouters(finders ...func(*routers.Cluster) []string) cobra.CompletionFunc {
-	return func(cmd *cobra.Command, _ []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	return func(cmd *cobra.Command, _ []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		ctx, cancel := context.WithTimeout(cmd.Context(), verbs.CompletionTimeout)
 		defer cancel()
 		cmd.SetContext(ctx)
-		c, readers, err := p.look(cmd)
+		c, readers, err := p.lookAt(cmd, routers.Suggestions(word))
 		if err != nil {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -49,6 +50,22 @@ func TestLookAfterAnIncident(t *testing.T) {
 	shows(t, "events --since 1ns", "No events")
 	exits(t, 1, "status --check")
 	exits(t, 0, "call com.orders.place --address "+c.Routers[0].Address()+","+c.Routers[1].Address())
+}
+
+func TestFailedCalls(t *testing.T) {
+	c := startServing(t, orders)
+	c.join(0, "one", "com.orders.place", func(context.Context, *client.Invocation) (any, error) { return nil, errors.New("no database") })
+	c.join(1, "device", "com.device.read", answerNothing)
+	shows(t, "calls --failed", "No such calls")
+	at := " --address " + c.Routers[1].Address()
+	exits(t, 1, "call com.orders.place"+at)
+	exits(t, 1, "call com.device.raed"+at)
+	shows(t, "calls --failed", `1 RuntimeError realm1 com.orders.place wamp.error.runtime_error \S+ one `, "com.device.raed: The nearest registered URI is com.device.read")
+	shows(t, "calls --failed device -o json", `"cause": "UnknownURI"`, `"RuntimeError": 1`)
+	shows(t, "calls --slow", "No such calls")
+	shows(t, "status", "Notices: Realm realm1: com.device.raed is not registered", "2 procedures with callees, 1 of them not declared")
+	shows(t, "callees com.device.read", `next device\n`)
+	shows(t, "callees device.re", "similar procedures: com.device.read")
 }
 
 func TestCompletionsAndMistakes(t *testing.T) {

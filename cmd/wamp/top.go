@@ -41,6 +41,7 @@ func (p *chooser) watchCalls(cmd *cobra.Command, uri string) (verbs.CallWatch, e
 		w.realm = "" // no realm was chosen, and the default one does not exist here
 	}
 	if uri != "" {
+		readers.Find(cmd.Context(), c, uri)
 		key, err := render.Choose(c, p.flagged.Realm, uri, "")
 		if err == nil && !render.Declared(c, key) {
 			err = fmt.Errorf("%s is not declared, and routers count only the calls of declared procedures: create a WampProcedure for it", uri)

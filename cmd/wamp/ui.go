@@ -95,7 +95,7 @@ func (s *pageSource) CommandLine(verb string) []string {
 	switch verb {
 	case "switchover", "rebalance":
 		return append([]string{"wamp", verb}, inspect.GivenFlags(s.cmd, "context", "address")...)
-	case "events", "top":
+	case "calls", "events", "top":
 		return append([]string{"wamp", verb}, inspect.GivenFlags(s.cmd, "context", "admin", "admin-token-file")...)
 	}
 	return nil

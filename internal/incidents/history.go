@@ -2,12 +2,13 @@
 // the page and for the command events.
 //
 // Each router keeps a [Log] of the changes that it sees in the whole cluster, and of the effect that they had
-// on its own callers. It serves that at GET /v1/history. Readers [Merge] the answers. So a change is known as
-// long as one router that saw it is running.
+// on its own callers. It serves that at GET /v1/history. Readers [Merge] the answers. A router that stops passes
+// its history to others, which serve it with their own. So a change is known until the routers that have it are lost.
 package incidents
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -38,6 +39,24 @@ const (
 	OutageBegan Kind = "OutageBegan"
 	// OutageEnded is a subject that has an instance again.
 	OutageEnded Kind = "OutageEnded"
+	// ProblemFound is a problem whose ID is the reason, followed by the router for that of a router. It lasts until Change.Until.
+	ProblemFound Kind = "Problem"
+	// ManifestsChanged is a new version of the documents, whose hash is the ID.
+	ManifestsChanged Kind = "ManifestsChanged"
+	// SessionEnded has the Ending of the session with the ID. Only the session's own router knows it, and tells the
+	// others. Merge adds it to the changes that the session caused, and does not list it.
+	SessionEnded Kind = "SessionEnded"
+)
+
+// Ending is how an instance left. It is empty if that is not known, or if its router ended the session.
+type Ending string
+
+// The endings.
+const (
+	// Stopped is an instance that unregistered or said GOODBYE.
+	Stopped Ending = "stopped"
+	// Crashed is an instance whose connection ended without GOODBYE.
+	Crashed Ending = "crashed"
 )
 
 // Change is one thing that has happened to a router, to a service, or to a declared procedure outside of services.
@@ -58,6 +77,12 @@ type Change struct {
 	ID string `json:"id,omitempty"`
 	// More reports that the same happened to further procedures, which were not recorded.
 	More bool `json:"more,omitempty"`
+	// Ending is that of the instance which left, and thereby caused this change.
+	Ending Ending `json:"ending,omitempty"`
+	// Detail states a problem, or names the changed manifests.
+	Detail string `json:"detail,omitempty"`
+	// Until is the time of the latest failure of a problem. It grows while the problem lasts.
+	Until time.Time `json:"until,omitzero"`
 }
 
 func (c *Change) ofRouter() bool {
@@ -78,7 +103,8 @@ type Impact struct {
 // Effect describes the calls that ended around a change.
 type Effect struct {
 	Calls uint64 `json:"calls"`
-	// Failed calls were lost, timed out, or found no callee. Errors that callees answered with are not counted.
+	// Failed calls got no answer from the application. Calls of unknown URIs, and calls that were never allowed, do not
+	// count at all.
 	Failed uint64 `json:"failed"`
 	// WaitedSeconds is an upper bound of the longest time that a call waited for a callee.
 	WaitedSeconds float64 `json:"waitedSeconds"`
@@ -102,11 +128,18 @@ type History struct {
 	// Version grows whenever the content changes.
 	Version uint64   `json:"version"`
 	Changes []Change `json:"changes,omitempty"`
-	Impacts []Impact `json:"impacts,omitempty"`
+	// Findings are the changes of the kinds that readers before 0.6.0 do not know.
+	Findings []Change `json:"findings,omitempty"`
+	Impacts  []Impact `json:"impacts,omitempty"`
+	// Inherited are the histories of routers that have stopped. They have no Inherited of their own.
+	Inherited []*History `json:"inherited,omitempty"`
 }
 
 // Kept is how many entries each list of a Log has at most.
 const Kept = 500
+
+// maxInherited is how many changes and impacts a Log keeps of stopped routers. One history always fits.
+const maxInherited = 12 * Kept
 
 // Log is the bounded history of one router. The zero value is empty. It is not safe for concurrent use.
 type Log struct {
@@ -115,7 +148,12 @@ type Log struct {
 	routers   []Change
 	subjects  []Change
 	instances []Change
+	problems  []Change
+	manifests []Change
+	endings   []Change
 	impacts   []Impact
+	// inherited is sorted by Since, the newest first. Its histories do not change.
+	inherited []*History
 }
 
 // Add records a change, and drops the oldest one of its list if that is full.
@@ -126,9 +164,62 @@ func (l *Log) Add(c Change) {
 		l.routers = appendBounded(l.routers, c)
 	case c.ofInstance():
 		l.instances = appendBounded(l.instances, c)
+	case c.Kind == ProblemFound:
+		l.problems = appendBounded(l.problems, c)
+	case c.Kind == ManifestsChanged:
+		l.manifests = appendBounded(l.manifests, c)
+	case c.Kind == SessionEnded:
+		l.endings = appendBounded(l.endings, c)
 	default:
 		l.subjects = appendBounded(l.subjects, c)
 	}
+}
+
+// Extend sets Until of the recorded problem with the same time, subject and reason.
+func (l *Log) Extend(problem Change) {
+	for i := range slices.Backward(l.problems) {
+		known := &l.problems[i]
+		if known.At.Equal(problem.At) && known.Subject == problem.Subject && known.ID == problem.ID {
+			known.Until = problem.Until
+			l.version++
+			return
+		}
+	}
+}
+
+// Inherit keeps the history of a router that stops, and those that it had inherited. The oldest are dropped first.
+func (l *Log) Inherit(stopped *History) {
+	l.version++
+	all := flatten(append(l.inherited, stopped))
+	slices.SortStableFunc(all, func(a, b *History) int { return b.Since.Compare(a.Since) })
+	l.inherited = nil
+	size := 0
+	for _, history := range all {
+		size += 1 + len(history.Changes) + len(history.Findings) + len(history.Impacts)
+		if size > maxInherited {
+			return
+		}
+		l.inherited = append(l.inherited, history)
+	}
+}
+
+// flatten returns the newest version of the history of each member, sorted by member and without Inherited.
+func flatten(histories []*History) []*History {
+	newest := map[string]*History{}
+	for _, holder := range histories {
+		own := *holder
+		own.Inherited = nil
+		for _, history := range append([]*History{&own}, holder.Inherited...) {
+			if history == nil {
+				continue
+			}
+			known := newest[history.Member]
+			if known == nil || history.Version > known.Version {
+				newest[history.Member] = history
+			}
+		}
+	}
+	return slices.SortedFunc(maps.Values(newest), func(a, b *History) int { return cmp.Compare(a.Member, b.Member) })
 }
 
 // AddImpact adds calls to the impact with the same time and subject, or records a new one.
@@ -154,12 +245,19 @@ func appendBounded[T any](list []T, entry T) []T {
 // Version returns a number that grows with each addition.
 func (l *Log) Version() uint64 { return l.version }
 
-// Entries returns copies of the changes, the oldest first, and of the impacts.
-func (l *Log) Entries() ([]Change, []Impact) {
-	changes := slices.Concat(l.routers, l.instances, l.subjects)
-	slices.SortStableFunc(changes, func(a, b Change) int { return a.At.Compare(b.At) })
-	return changes, slices.Clone(l.impacts)
+// CopyTo sets the lists of a history to copies of those of the log.
+func (l *Log) CopyTo(history *History) {
+	history.Changes = slices.Concat(l.routers, l.instances, l.subjects)
+	slices.SortStableFunc(history.Changes, func(a, b Change) int { return a.At.Compare(b.At) })
+	history.Findings = slices.Concat(l.problems, l.manifests, l.endings)
+	history.Impacts = slices.Clone(l.impacts)
+	history.Inherited = slices.Clone(l.inherited)
 }
 
-// NameOf returns the name of a service, or the URI of a procedure.
-func NameOf(s view.Subject) string { return cmp.Or(s.Service, s.URI, "(all URIs)") }
+// NameOf returns the name of a service, the URI of a procedure, or the name of a realm.
+func NameOf(s view.Subject) string {
+	if s.Service == "" && !s.IsProcedure() {
+		return "realm " + s.Realm
+	}
+	return cmp.Or(s.Service, s.URI, "(all URIs)")
+}

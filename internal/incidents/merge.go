@@ -14,6 +14,8 @@ const (
 	// sameChange is how far apart the times of two routers may be for one change. It covers the time in which a
 	// loss is detected, and clocks that differ.
 	sameChange = 15 * time.Second
+	// sameManifests replaces sameChange for manifests, which kubelets deliver up to a minute apart.
+	sameManifests = 2 * time.Minute
 	// quiet is the time without a related change after which an incident is over.
 	quiet = 15 * time.Second
 	// routerLead is how long before the loss of a router its effects may have been recorded.
@@ -27,7 +29,8 @@ type Severity string
 
 // The severities.
 const (
-	// Failure is a lost router, an outage, a take-over that nobody asked for, or anything that made calls fail.
+	// Failure is a lost router, a crash, a take-over or an outage that nobody asked for, or anything that made calls or
+	// jobs fail.
 	Failure Severity = "failure"
 	// Routine is all else, such as a start, a rolling update or a switchover.
 	Routine Severity = "routine"
@@ -43,8 +46,9 @@ type Incident struct {
 	Summary string `json:"summary"`
 	// Subjects are the services and procedures that have changed.
 	Subjects []view.Subject `json:"subjects,omitempty"`
-	// Callers is what the callers at the routers that still run noticed.
-	Callers Effect `json:"callers"`
+	// Callers is what callers noticed. Uncounted are the routers whose part of that is lost.
+	Callers   Effect   `json:"callers"`
+	Uncounted []string `json:"uncounted,omitempty"`
 	// Events are the changes, the oldest first. Omitted is the number of those left out in the middle.
 	Events  []Event `json:"events"`
 	Omitted int     `json:"omitted,omitempty"`
@@ -66,8 +70,10 @@ type Event struct {
 
 // Merge returns the incidents in the histories of several routers, the newest first.
 func Merge(histories []*History) []Incident {
-	events := distinct(histories)
+	histories = flatten(histories)
+	events := withEndings(distinct(histories))
 	markIsolated(events)
+	departed := departures(events, histories)
 	groups := group(events)
 	for _, history := range histories {
 		for _, impact := range history.Impacts {
@@ -76,7 +82,7 @@ func Merge(histories []*History) []Incident {
 	}
 	all := make([]Incident, 0, len(groups))
 	for _, g := range slices.Backward(groups) {
-		all = append(all, g.incident())
+		all = append(all, g.incident(g.uncounted(departed)))
 	}
 	slices.SortStableFunc(all, func(a, b Incident) int { return b.Began.Compare(a.Began) })
 	return all
@@ -85,7 +91,7 @@ func Merge(histories []*History) []Incident {
 // Since returns when the oldest of the histories began. It is zero if none has.
 func Since(histories []*History) time.Time {
 	var since time.Time
-	for _, history := range histories {
+	for _, history := range flatten(histories) {
 		if !history.Since.IsZero() && (since.IsZero() || history.Since.Before(since)) {
 			since = history.Since
 		}
@@ -101,7 +107,7 @@ func distinct(histories []*History) []*Event {
 	}
 	var all []observation
 	for _, history := range histories {
-		for _, change := range history.Changes {
+		for _, change := range slices.Concat(history.Changes, history.Findings) {
 			all = append(all, observation{change, history})
 		}
 	}
@@ -118,7 +124,11 @@ func distinct(histories []*History) []*Event {
 	var events []*Event
 	for _, seen := range all {
 		id := identity{seen.Kind, seen.Subject, seen.ID}
-		candidates := slices.DeleteFunc(recent[id], func(e *Event) bool { return seen.At.Sub(e.At) > sameChange })
+		apart := sameChange
+		if seen.Kind == ManifestsChanged {
+			apart = sameManifests
+		}
+		candidates := slices.DeleteFunc(recent[id], func(e *Event) bool { return seen.At.Sub(e.At) > apart })
 		at := slices.IndexFunc(candidates, func(e *Event) bool { return !slices.Contains(e.members, seen.by.Member) })
 		if at < 0 {
 			at = len(candidates)
@@ -131,6 +141,12 @@ func distinct(histories []*History) []*Event {
 		event.SeenBy = append(event.SeenBy, seen.by.Router)
 		event.Instance = cmp.Or(event.Instance, seen.Instance)
 		event.Term = max(event.Term, seen.Term)
+		if seen.Kind == ManifestsChanged {
+			event.Until = seen.At
+		}
+		if seen.Until.After(event.Until) {
+			event.Until = seen.Until
+		}
 	}
 	return events
 }
@@ -174,9 +190,11 @@ type eventGroup struct {
 	departed   bool
 	routerLeft time.Time
 	hasRouter  bool
-	subjects   map[view.Subject]bool
-	instances  map[string]bool
-	callers    Effect
+	// manifests is when manifests last changed, or zero.
+	manifests time.Time
+	subjects  map[view.Subject]bool
+	instances map[string]bool
+	callers   Effect
 }
 
 // isArrival reports whether a change only adds something.
@@ -255,6 +273,10 @@ func withoutIsolated(events []*Event) []*Event {
 // accepts reports whether an event is related to a recent incident.
 func (g *eventGroup) accepts(e *Event) bool {
 	switch {
+	case e.Kind == ManifestsChanged:
+		return false
+	case e.Kind == ProblemFound:
+		return g.subjects[e.Subject] || e.At.Sub(g.routerLeft) <= quiet || g.hasCaused(e)
 	case !e.isArrival() && !g.departed:
 		return false // a start is not the beginning of a failure
 	case e.ofRouter():
@@ -265,6 +287,11 @@ func (g *eventGroup) accepts(e *Event) bool {
 	return g.subjects[e.Subject] || g.instances[e.Instance]
 }
 
+// hasCaused reports whether a change of manifests in the incident has caused an event.
+func (g *eventGroup) hasCaused(e *Event) bool {
+	return !g.manifests.IsZero() && e.ID == string(view.CallsDenied)
+}
+
 func (g *eventGroup) add(e *Event) {
 	g.events = append(g.events, e)
 	if e.At.Before(g.first) {
@@ -272,6 +299,13 @@ func (g *eventGroup) add(e *Event) {
 	}
 	if e.At.After(g.last) {
 		g.last = e.At
+	}
+	if e.Until.After(g.last) {
+		g.last = e.Until
+	}
+	if e.Kind == ManifestsChanged {
+		g.manifests = e.At
+		return
 	}
 	g.departed = g.departed || !e.isArrival()
 	if e.ofRouter() {
@@ -299,7 +333,8 @@ func attribute(groups []*eventGroup, impact Impact) {
 		}
 		for _, e := range g.events {
 			apart := impact.At.Sub(e.At).Abs()
-			if e.Subject == impact.Subject && apart < distance {
+			concerned := e.Subject == impact.Subject && (e.ofRouter() || e.Subject != view.Subject{})
+			if concerned && apart < distance {
 				nearest = g
 				distance = apart
 			}
@@ -310,16 +345,16 @@ func attribute(groups []*eventGroup, impact Impact) {
 	}
 }
 
-func (g *eventGroup) incident() Incident {
+func (g *eventGroup) incident(uncounted []string) Incident {
 	slices.SortStableFunc(g.events, func(a, b *Event) int { return a.At.Compare(b.At) })
-	out := Incident{Began: g.first, Ended: g.last, Severity: Routine, Callers: g.callers}
+	out := Incident{Began: g.first, Ended: g.last, Severity: Routine, Callers: g.callers, Uncounted: uncounted}
 	agreed := withoutIsolated(g.events)
-	listed := map[view.Subject]bool{{}: true}
+	listed := map[view.Subject]bool{}
 	for _, e := range agreed {
 		if e.isFailure() {
 			out.Severity = Failure
 		}
-		if !listed[e.Subject] {
+		if !listed[e.Subject] && (e.Service != "" || e.IsProcedure()) {
 			listed[e.Subject] = true
 			out.Subjects = append(out.Subjects, e.Subject)
 		}
@@ -327,7 +362,9 @@ func (g *eventGroup) incident() Incident {
 	if g.departed && g.callers.Failed > 0 {
 		out.Severity = Failure
 	}
-	out.Summary = strings.Join(slices.Concat(routerClauses(agreed), subjectClauses(agreed, out.Subjects), g.callerClauses()), "; ")
+	out.Summary = strings.Join(slices.Concat(
+		manifestClauses(agreed), routerClauses(agreed), subjectClauses(agreed, out.Subjects), problemClauses(agreed), g.callerClauses(uncounted),
+	), "; ")
 	if out.Summary == "" {
 		out.Summary = agreed[0].statement()
 	}
@@ -345,6 +382,13 @@ func (g *eventGroup) incident() Incident {
 }
 
 func (c *Change) isFailure() bool {
+	switch {
+	case c.Kind == ProblemFound:
+		reason := view.Reason(c.ID)
+		return reason != view.ProceduresMissing && reason != view.CallsSlow
+	case c.Ending != "":
+		return c.Ending == Crashed
+	}
 	switch c.Cause {
 	case v1alpha1.CauseCalleeLeft, v1alpha1.CauseRouterLost, v1alpha1.CauseUnreachable, v1alpha1.CauseEjected, v1alpha1.CauseNotReturned:
 		return true

@@ -108,7 +108,7 @@ func TestMergeAddsTheCallersOfAllRouters(t *testing.T) {
 		{At: at(500), Subject: billing, Effect: Effect{Calls: 7, Failed: 7}}, // its change has been dropped
 	}
 	incident := Merge(histories)[0]
-	if want := "r0 lost; orders moved from o1 to o2; calls waited up to 1.2 s; 3 calls failed"; incident.Summary != want || incident.Callers.Calls != 150 {
+	if want := "r0 lost; orders moved from o1 to o2; calls waited up to 1.2 s; 3 calls failed, not counting callers at r0"; incident.Summary != want || incident.Callers.Calls != 150 {
 		t.Errorf("got %q with %d calls, want %q with 150", incident.Summary, incident.Callers.Calls, want)
 	}
 	if len(incident.Events) != 2 || !slices.Equal(incident.Events[0].SeenBy, []string{"r1", "r2"}) {
@@ -123,7 +123,9 @@ func TestCrashingInstanceDoesNotDisplaceALostRouter(t *testing.T) {
 		log.Add(instance(float64(100+i), InstanceLeft, orders, fmt.Sprint("o", i)))
 		log.AddImpact(Impact{At: at(float64(100 + i)), Subject: orders})
 	}
-	changes, impacts := log.Entries()
+	var history History
+	log.CopyTo(&history)
+	changes, impacts := history.Changes, history.Impacts
 	if len(changes) != 1+Kept || len(impacts) != Kept {
 		t.Errorf("the log has %d changes and %d impacts", len(changes), len(impacts))
 	}

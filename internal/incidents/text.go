@@ -32,6 +32,17 @@ var causes = map[v1alpha1.ActiveCause]string{
 	v1alpha1.CauseInstanceDrained: "the instance was drained",
 }
 
+// why returns the cause of a move in words, or "".
+func (c *Change) why() string {
+	switch c.Ending {
+	case Stopped:
+		return "the instance stopped"
+	case Crashed:
+		return "the instance crashed or lost its connection"
+	}
+	return causes[c.Cause]
+}
+
 // sentence returns the text of an event.
 func (e *Event) sentence() string {
 	text := e.statement()
@@ -55,7 +66,17 @@ func (c *Change) statement() string {
 		return c.Router + " was lost, with the connections of its clients"
 	case InstanceJoined:
 		return fmt.Sprintf("%s joined %s at %s", c.Instance, name, c.Router)
+	case ManifestsChanged:
+		return c.Detail
+	case ProblemFound:
+		if c.Subject == (view.Subject{}) {
+			return c.Detail
+		}
+		return name + ": " + c.Detail
 	case InstanceLeft:
+		if c.Ending == Crashed {
+			return fmt.Sprintf("%s left %s at %s without GOODBYE", c.Instance, name, c.Router)
+		}
 		return fmt.Sprintf("%s left %s at %s", c.Instance, name, c.Router)
 	case OutageBegan:
 		return name + " lost its last instance"
@@ -67,7 +88,7 @@ func (c *Change) statement() string {
 		}
 		text := fmt.Sprintf("%s took over %s from %s", c.Instance, name, c.From)
 		if c.Cause != "" {
-			text += " (" + cmp.Or(causes[c.Cause], string(c.Cause)) + ")"
+			text += " (" + cmp.Or(c.why(), string(c.Cause)) + ")"
 		}
 		return text
 	}
@@ -197,6 +218,8 @@ func outagePredicate(events []*Event) string {
 		}
 	}
 	switch {
+	case !began.IsZero() && outages[len(outages)-1].Ending == Stopped:
+		return "stopped all instances"
 	case !began.IsZero():
 		return "lost all instances"
 	case len(outages) > 1:
@@ -216,8 +239,8 @@ func movePredicate(events []*Event, routerLost bool) string {
 	if len(moves) > 1 {
 		return fmt.Sprintf("moved %d times, last %s", len(moves), text)
 	}
-	if !routerLost && causes[last.Cause] != "" {
-		text += " (" + causes[last.Cause] + ")"
+	if !routerLost && last.why() != "" {
+		text += " (" + last.why() + ")"
 	}
 	return "moved " + text
 }
@@ -225,6 +248,7 @@ func movePredicate(events []*Event, routerLost bool) string {
 func instancePredicate(events []*Event) string {
 	var names []string
 	balance := map[string]int{}
+	endings := map[string]Ending{}
 	for _, e := range events {
 		if !e.ofInstance() {
 			continue
@@ -236,11 +260,16 @@ func instancePredicate(events []*Event) string {
 			balance[e.Instance]++
 		} else {
 			balance[e.Instance]--
+			endings[e.Instance] = e.Ending
 		}
 	}
 	var found clauses
 	for _, name := range names {
 		switch {
+		case balance[name] < 0 && endings[name] == Stopped:
+			found.add(name, "retired")
+		case balance[name] == 0 && endings[name] == Stopped:
+			found.add(name, "restarted")
 		case balance[name] < 0:
 			found.add(name, "lost")
 		case balance[name] > 0:
@@ -259,9 +288,42 @@ func instancePredicate(events []*Event) string {
 	return strings.Join(parts, ", ")
 }
 
-// callerClauses states what callers noticed. Nothing is stated if no call was counted.
-func (g *eventGroup) callerClauses() []string {
+// manifestClauses states which manifests have changed.
+func manifestClauses(events []*Event) []string {
+	var out []string
+	for _, e := range ofKind(events, ManifestsChanged) {
+		out = append(out, e.Detail)
+	}
+	return out
+}
+
+// problemClauses states each problem once.
+func problemClauses(events []*Event) []string {
+	type problem struct {
+		subject view.Subject
+		reason  string
+	}
+	stated := map[problem]bool{}
+	var out []string
+	for _, e := range ofKind(events, ProblemFound) {
+		key := problem{e.Subject, e.ID}
+		if !stated[key] {
+			stated[key] = true
+			out = append(out, e.statement())
+		}
+	}
+	if len(out) > maxClauses {
+		return append(out[:maxClauses], fmt.Sprintf("%d more problems", len(out)-maxClauses))
+	}
+	return out
+}
+
+// callerClauses states what callers noticed. Without a counted call it only states a count that was lost later.
+func (g *eventGroup) callerClauses(uncounted []string) []string {
 	if !g.departed || g.callers.Calls == 0 {
+		if len(uncounted) > 0 && !g.hasRouter {
+			return []string{"the count of calls at " + enumerate(uncounted) + " is lost"}
+		}
 		return nil
 	}
 	var out []string
@@ -269,13 +331,17 @@ func (g *eventGroup) callerClauses() []string {
 	if waited >= noticeableWait {
 		out = append(out, "calls waited up to "+duration(waited))
 	}
+	failed := fmt.Sprintf("%d calls failed", g.callers.Failed)
 	switch g.callers.Failed {
 	case 0:
-		return append(out, "no call failed")
+		failed = "no call failed"
 	case 1:
-		return append(out, "1 call failed")
+		failed = "1 call failed"
 	}
-	return append(out, fmt.Sprintf("%d calls failed", g.callers.Failed))
+	if len(uncounted) > 0 {
+		failed += ", not counting callers at " + enumerate(uncounted)
+	}
+	return append(out, failed)
 }
 
 func ofKind(events []*Event, kind Kind) []*Event {

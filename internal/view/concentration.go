@@ -54,9 +54,3 @@ func Concentrations(services []v1alpha1.RouterServiceState, states map[string]*v
 	}
 	return found
 }
-
-// AffectsCalls reports whether calls fail because of a problem with this reason. With the others, calls are slow or
-// at risk.
-func (r Reason) AffectsCalls() bool {
-	return r == NoCallee || r == NoUsableCallee || r == ProceduresMissing || r == CallsUnserved || r == CallsFail
-}

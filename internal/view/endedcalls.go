@@ -56,6 +56,15 @@ func (c Cause) IsFailedCall() bool {
 	return c != CauseApplicationError && c != CauseSlow && c != CauseLoginFailed
 }
 
+// IsListed reports whether the list of failed calls, or that of slow ones, has a cause. The first includes the errors of
+// the application.
+func (c Cause) IsListed(failed, slow bool) bool {
+	if c == CauseSlow {
+		return slow
+	}
+	return failed && c != CauseLoginFailed
+}
+
 // EndedCalls is what GET /v1/ended answers: the recent failed and slow calls of this router's callers.
 type EndedCalls struct {
 	// Groups are sorted by their latest call, the newest first.
@@ -78,14 +87,15 @@ type CallKind struct {
 // CallGroup counts the calls of one kind. It has neither arguments nor results.
 type CallGroup struct {
 	CallKind
-	// Declared reports that a WampService or WampProcedure covers the URI. Service is the WampService.ID.
-	Declared bool      `json:"declared,omitempty"`
-	Service  string    `json:"service,omitempty"`
+	// Declared is the declaration that covers the URI, or nil.
+	Declared *Subject  `json:"declared,omitempty"`
 	Count    uint64    `json:"count"`
 	First    time.Time `json:"first"`
 	Last     time.Time `json:"last"`
 	// Nearest is the registered URI that is most similar to an unknown one, if any is similar.
 	Nearest string `json:"nearest,omitempty"`
+	// Permission is the entry of the role's permissions that would allow a denied call.
+	Permission string `json:"permission,omitempty"`
 	// Detail is the router's reason for the latest refusal or denial.
 	Detail string `json:"detail,omitempty"`
 	// Latest has the last calls, the newest first.

@@ -2,9 +2,8 @@ package view
 
 import (
 	"fmt"
+	"slices"
 	"strings"
-
-	"k8s.io/utils/ptr"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
@@ -12,7 +11,7 @@ import (
 // JudgeProcedure returns the problems in the callee list of a declared procedure that belongs to no service.
 func JudgeProcedure(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.RouterProcedureState) []Problem {
 	subject := Subject{Realm: spec.Realm, URI: spec.URI, Match: spec.Match}
-	found := ofCallees(subject, spec, state.Callees)
+	found := ofCallees(subject, spec, RosterOfCallees(state.Callees))
 	if len(state.Callees) > 0 && state.Invoke != spec.Invoke {
 		found = append(found, Problem{
 			Reason: PolicyDiffers, Subject: subject, Summary: "declared with policy " + string(spec.Invoke),
@@ -32,22 +31,7 @@ func JudgeService(service *v1alpha1.WampService, state *v1alpha1.RouterServiceSt
 			Text: "No instance is active. " + strings.Join(state.Limitations, " "),
 		}}
 	}
-	var complete []v1alpha1.RouterCalleeState
-	var incomplete []string
-	for _, instance := range state.Instances {
-		// A standby that lacks procedures would serve only a part of the service.
-		if instance.Lacks > 0 && spec.Invoke.HasActiveCallee() {
-			incomplete = append(incomplete, instance.Name())
-		} else {
-			complete = append(complete, instance.RouterCalleeState)
-		}
-	}
-	found := ofCallees(subject, &spec, complete)
-	for i := range found {
-		if found[i].Reason == StandbyMissing && len(incomplete) > 0 {
-			found[i].Text += " Not all procedures are registered by " + some(incomplete) + "."
-		}
-	}
+	found := ofCallees(subject, &spec, RosterOf(state.Instances))
 	if state.MissingCount > 0 && len(state.Instances) > 0 {
 		found = append(found, Problem{
 			Reason: ProceduresMissing, Subject: subject, Summary: "procedures are not served",
@@ -64,55 +48,53 @@ func JudgeService(service *v1alpha1.WampService, state *v1alpha1.RouterServiceSt
 }
 
 // ofCallees judges the callees of a procedure, or the instances of a service.
-func ofCallees(subject Subject, spec *v1alpha1.WampProcedureSpec, callees []v1alpha1.RouterCalleeState) []Problem {
-	standbys := int(ptr.Deref(spec.Standbys, 1))
-	if len(callees) == 0 {
-		if standbys == 0 && spec.Hold != nil && spec.Hold.Duration > 0 {
+func ofCallees(subject Subject, spec *v1alpha1.WampProcedureSpec, roster *Roster) []Problem {
+	wanted := Wanted(spec)
+	if roster.Len() == 0 {
+		if wanted == 1 && spec.Hold != nil && spec.Hold.Duration > 0 {
 			return nil // it may be scaled to zero: the first call waits for a callee
 		}
 		return []Problem{{Reason: NoCallee, Subject: subject, Summary: "no callee", Text: "No callee is registered. Start one, or find out why it does not register."}}
 	}
-	usable := 0
-	failing := 0
-	var others []string
-	for i := range callees {
-		c := &callees[i]
-		switch {
-		case c.Drained:
-			others = append(others, c.Name()+" is drained")
-		case c.Unreachable:
-			failing++
-			others = append(others, c.Name()+" is unreachable")
-		case c.EjectedUntil != 0:
-			failing++
-			others = append(others, c.Name()+" is ejected after failed calls")
-		default:
-			usable++
-		}
-	}
 	why := ""
+	others := slices.Concat(
+		describe(roster.Unreachable, " is unreachable"), describe(roster.Ejected, " is ejected after failed calls"), describe(roster.Drained, " is drained"),
+	)
 	if len(others) > 0 {
 		why = ": " + some(others)
 	}
+	fit := len(roster.Fit)
 	problem := Problem{Subject: subject}
 	switch {
-	case usable == 0:
+	case roster.Healthy() == 0:
 		problem.Reason = NoUsableCallee
 		problem.Summary = "no usable callee"
 		problem.Text = fmt.Sprintf("No callee is fit to get calls%s.", why)
-	case failing > 0:
+	case len(roster.Unreachable)+len(roster.Ejected) > 0:
 		problem.Reason = CalleesFailing
 		problem.Summary = "callees are failing"
-		problem.Text = fmt.Sprintf("%d of %d callees can get calls%s. Check their logs and their nodes.", usable, len(callees), why)
-	case usable <= standbys && spec.Invoke != v1alpha1.InvokeSingle && spec.HTTP == nil:
+		problem.Text = fmt.Sprintf("%d of %d callees can get calls%s. Check their logs and their nodes.", roster.Healthy(), roster.Len(), why)
+	case fit < wanted && spec.Invoke != v1alpha1.InvokeSingle && spec.HTTP == nil:
 		problem.Reason = StandbyMissing
 		problem.Summary = "too few standbys"
-		if usable == 1 {
+		if fit <= 1 {
 			problem.Summary = "no standby"
 		}
-		problem.Text = fmt.Sprintf("%d of the %d wanted callees can get calls%s. Start %d more, or lower spec.standbys.", usable, 1+standbys, why, 1+standbys-usable)
+		problem.Text = fmt.Sprintf("%d of the %d wanted callees can get calls%s. Start %d more, or lower spec.standbys.", fit, wanted, why, wanted-fit)
+		if len(roster.Incomplete) > 0 {
+			problem.Text += " Not all procedures are registered by " + some(describe(roster.Incomplete, "")) + "."
+		}
 	default:
 		return nil
 	}
 	return []Problem{problem}
+}
+
+// describe returns the name of each callee with a predicate.
+func describe(callees []v1alpha1.RouterCalleeState, predicate string) []string {
+	texts := make([]string, len(callees))
+	for i := range callees {
+		texts[i] = callees[i].Name() + predicate
+	}
+	return texts
 }

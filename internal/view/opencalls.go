@@ -1,5 +1,7 @@
 package view
 
+import "time"
+
 // MaxOpenCalls is how many calls an answer has at most.
 const MaxOpenCalls = 200
 
@@ -37,4 +39,7 @@ type Delivery struct {
 	Instance string `json:"instance"`
 	// Running is false while the call is queued for the callee.
 	Running bool `json:"running"`
+	// Ended and RanSeconds are set in the answer to ended=true, which has the calls that ended with an error or late.
+	Ended      time.Time `json:"ended,omitzero"`
+	RanSeconds float64   `json:"ranSeconds,omitempty"`
 }

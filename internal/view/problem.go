@@ -26,16 +26,34 @@ const (
 	CalleesFailing    Reason = "CalleesFailing"
 	StandbyMissing    Reason = "StandbyMissing"
 	GuaranteeLimited  Reason = "GuaranteeLimited"
+	CallsDenied       Reason = "CallsDenied"
+	CalleeCrashes     Reason = "CalleeCrashes"
+	JobFails          Reason = "JobFails"
+	JobNotRunning     Reason = "JobNotRunning"
+	// RouterFull is the reason of a router. Its problem has no Subject.
+	RouterFull Reason = "RouterFull"
 )
 
 // bySeverity has the reasons, the most severe first.
 var bySeverity = []Reason{
-	NoCallee, NoUsableCallee, ProceduresMissing, CallsUnserved, CallsFail, CallsSlow,
-	PolicyDiffers, CalleesFailing, StandbyMissing, GuaranteeLimited,
+	RouterFull, NoCallee, NoUsableCallee, ProceduresMissing, CallsUnserved, CallsDenied, CallsFail, JobFails, JobNotRunning,
+	CalleeCrashes, CallsSlow, PolicyDiffers, CalleesFailing, StandbyMissing, GuaranteeLimited,
+}
+
+// AffectsCalls reports whether requests or jobs fail because of a problem with this reason. With the others, calls are
+// slow or at risk.
+func (r Reason) AffectsCalls() bool {
+	position := slices.Index(bySeverity, r)
+	return position >= 0 && position <= slices.Index(bySeverity, JobNotRunning)
+}
+
+// IsOfCallees reports whether a problem with this reason follows from the list of callees alone.
+func (r Reason) IsOfCallees() bool {
+	return slices.Contains([]Reason{NoCallee, NoUsableCallee, ProceduresMissing, PolicyDiffers, CalleesFailing, StandbyMissing, GuaranteeLimited}, r)
 }
 
 // Subject is the procedure or service that has a problem. A procedure of a service has all fields, and a
-// service as a whole has no URI and no Match.
+// service as a whole has no URI and no Match. With only Realm it stands for the undeclared procedures of that realm.
 type Subject struct {
 	Realm string `json:"realm,omitempty"`
 	// Service is a WampService.ID.
@@ -49,15 +67,21 @@ func (s Subject) IsProcedure() bool { return s.Match != "" }
 
 // Problem is something that needs attention.
 type Problem struct {
-	// Reason and Subject are empty for a problem of a router.
+	// Reason and Subject are empty for a problem that a reader finds in the state of a router.
 	Reason Reason `json:"reason,omitempty"`
 	Subject
+	// Router is set for RouterFull.
+	Router string `json:"router,omitempty"`
 	// Summary states the problem in a few words, without the subject: "no standby".
 	Summary string `json:"summary"`
+	// Cause names the limit of RouterFull, and the role and the URI of CallsDenied.
+	Cause string `json:"cause,omitempty"`
 	// Text has the facts and what to do, in sentences.
 	Text string `json:"text"`
 	// Since is zero if the beginning is not known.
 	Since time.Time `json:"since,omitzero"`
+	// Last is the time of the latest failure, for a problem that consists of failures.
+	Last time.Time `json:"last,omitzero"`
 	// Calls are the counts behind CallsUnserved, CallsFail and CallsSlow.
 	Calls *CallCounts `json:"calls,omitempty"`
 }
@@ -69,6 +93,8 @@ func (p *Problem) Title() string {
 		return fmt.Sprintf("%s in %s: %s", cmp.Or(p.URI, "(all URIs)"), p.Realm, p.Summary)
 	case p.Service != "":
 		return fmt.Sprintf("Service %s in %s: %s", p.Service, p.Realm, p.Summary)
+	case p.Realm != "":
+		return fmt.Sprintf("Realm %s: %s", p.Realm, p.Summary)
 	}
 	return p.Summary
 }
@@ -103,6 +129,7 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 	type identity struct {
 		reason  Reason
 		subject Subject
+		router  string
 	}
 	var all []Problem
 	position := map[identity]int{}
@@ -110,7 +137,7 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 	for _, router := range slices.Sorted(maps.Keys(answers)) {
 		omitted = max(omitted, answers[router].Omitted)
 		for _, p := range answers[router].Problems {
-			id := identity{p.Reason, p.Subject}
+			id := identity{p.Reason, p.Subject, p.Router}
 			at, seen := position[id]
 			switch {
 			case !seen:
@@ -118,6 +145,8 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 				all = append(all, p)
 			case p.Calls != nil && all[at].Calls != nil:
 				all[at] = callProblem(p.Reason, p.Subject, all[at].Calls.plus(p.Calls))
+			case p.Last.After(all[at].Last):
+				all[at] = p
 			}
 		}
 	}

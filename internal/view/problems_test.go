@@ -74,6 +74,7 @@ func TestOfCalls(t *testing.T) {
 	}{
 		{CallCounts{All: 24, Timeouts: 24}, []Reason{CallsFail}},
 		{CallCounts{All: 4, Errors: 4}, nil},
+		{CallCounts{All: 40, Errors: 40, ApplicationErrors: 36}, nil},
 		{CallCounts{All: 1000, Errors: 30, Lost: 20, Late: 10}, nil},
 		{CallCounts{All: 1000, Errors: 30, Lost: 21, Late: 11}, []Reason{CallsFail, CallsSlow}},
 		{CallCounts{All: 1000, Unserved: 5}, []Reason{CallsUnserved}},

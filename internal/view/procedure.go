@@ -49,7 +49,7 @@ func (p Procedure) Active() *v1alpha1.RouterCalleeState {
 		slices.Reverse(callees)
 	}
 	// Routers that have just lost a callee may report that all others are ejected.
-	return &callees[max(0, slices.IndexFunc(callees, func(c v1alpha1.RouterCalleeState) bool { return c.EjectedUntil == 0 && !c.Unreachable && !c.Drained }))]
+	return &callees[max(0, slices.IndexFunc(callees, func(c v1alpha1.RouterCalleeState) bool { return IsHealthy(&c) }))]
 }
 
 // Ejected returns how many callees are ejected.

@@ -1,7 +1,6 @@
 package view
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
@@ -33,15 +32,9 @@ func (s Service) Active() *v1alpha1.RouterCalleeState {
 	return &s.Callees[at]
 }
 
-// Standbys returns the instances that could take over: they are reachable, not drained, and lack no procedure that
-// is served. In a pool these are all such instances but one.
+// Standbys returns the fit instances that are not active. In a pool these are all fit instances but one.
 func (s Service) Standbys() (standbys []v1alpha1.RouterCalleeState) {
-	for i := range s.Instances {
-		instance := &s.Instances[i]
-		if instance.Stamp != s.ActiveStamp && !instance.Unreachable && !instance.Drained && instance.Lacks == 0 {
-			standbys = append(standbys, instance.RouterCalleeState)
-		}
-	}
+	standbys = slices.DeleteFunc(RosterOf(s.Instances).Fit, func(c v1alpha1.RouterCalleeState) bool { return c.Stamp == s.ActiveStamp })
 	if !s.Invoke.HasActiveCallee() && len(standbys) > 0 {
 		return standbys[1:]
 	}
@@ -51,25 +44,12 @@ func (s Service) Standbys() (standbys []v1alpha1.RouterCalleeState) {
 // AllServices returns the services of a cluster that have instances, by v1alpha1.WampService.ID, from one complete
 // state of each router by its name.
 func AllServices(states map[string]*v1alpha1.RouterState) map[string]Service {
-	var reports []Report
+	reports := ServiceReports(states)
 	ids := map[string]bool{}
-	for _, name := range slices.Sorted(maps.Keys(states)) {
-		state := states[name]
-		if !state.Complete {
-			continue
+	for i := range reports {
+		for id := range reports[i].Services {
+			ids[id] = true
 		}
-		report := Report{
-			Name:     name,
-			Router:   cmp.Or(state.Router, &v1alpha1.RouterReplicaState{}),
-			Services: make(map[string]v1alpha1.RouterServiceState, len(state.Services)),
-		}
-		for _, service := range state.Services {
-			if len(service.Instances) > 0 {
-				report.Services[service.Service] = service
-				ids[service.Service] = true
-			}
-		}
-		reports = append(reports, report)
 	}
 	out := make(map[string]Service, len(ids))
 	for id := range ids {
@@ -79,6 +59,20 @@ func AllServices(states map[string]*v1alpha1.RouterState) map[string]Service {
 		}
 	}
 	return out
+}
+
+// ServiceReports returns the reports without procedures, from one complete state of each router by its name.
+func ServiceReports(states map[string]*v1alpha1.RouterState) (reports []Report) {
+	for _, name := range slices.Sorted(maps.Keys(states)) {
+		state := *states[name]
+		state.Procedures = nil
+		report := Report{Name: name}
+		_, heard := report.Fold(&state)
+		if heard {
+			reports = append(reports, report)
+		}
+	}
+	return reports
 }
 
 // OneService returns a service from the reports of the routers, which are sorted by name, and reports whether the
@@ -142,6 +136,30 @@ func OneService(id string, reports []Report) (Service, bool) {
 		out.Instances = append(out.Instances, instances[session{callee.Replica, callee.Session}])
 	}
 	return out, true
+}
+
+// ServiceState is OneService in the form of one router's report, which JudgeService takes. Unlike Service it names the
+// instance of a pool that may have the lease. It returns the zero value for a service without instances.
+func ServiceState(id string, reports []Report) v1alpha1.RouterServiceState {
+	service, found := OneService(id, reports)
+	if !found {
+		return v1alpha1.RouterServiceState{}
+	}
+	var best *Report
+	for i := range reports {
+		_, known := reports[i].Services[id]
+		if known && (best == nil || reports[i].side() > best.side()) {
+			best = &reports[i]
+		}
+	}
+	state := best.Services[id]
+	state.Instances = service.Instances
+	if state.Invoke.HasActiveCallee() {
+		state.Active = service.ActiveStamp
+		state.Term = service.Term
+		state.Lease = service.Lease
+	}
+	return state
 }
 
 // asProcedure returns a service as a procedure whose callees are the instances.

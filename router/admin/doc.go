@@ -4,7 +4,7 @@
 // reads /v1/links and /v1/callees, the links of a replica and the callees of one procedure, and
 // /v1/figures, what became of the calls of declared procedures. The page of router/ui reads
 // /v1/activity, /v1/realms and /v1/realm: counters and turns, sessions and topics. The router
-// adds /v1/problems, /v1/declarations, /v1/calls, /v1/history and /v1/series as [Config.Reports].
+// adds /v1/problems, /v1/declarations, /v1/calls, /v1/ended, /v1/history and /v1/series as [Config.Reports].
 //
 // This package is importable only for compatibility: its released names keep working.
 package admin

@@ -18,6 +18,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/scrapes"
 )
 
@@ -63,6 +64,8 @@ type Config struct {
 	// Services describes the WampServices. It may be nil.
 	Services ServiceSource
 	Source   Source
+	// Lister applies the selections of /v1/state. Without one they are ignored.
+	Lister   view.Lister
 	Gatherer prometheus.Gatherer
 	// Token returns the bearer token for /v1/ and /debug/pprof/. It is called for each request, so
 	// that the token can be replaced. Nil requires none.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/httpwrite"
 )
 
@@ -21,30 +22,59 @@ const (
 
 // state serves GET /v1/state (see v1alpha1.RouterState).
 func (s *Server) state(w http.ResponseWriter, r *http.Request) {
-	w.Header().Set("Content-Type", "application/json")
-	out := &lines{w: w}
-	wanted := func(ProcedureKey) bool { return true }
-	switch r.URL.Query().Get("procedures") {
-	case "declared":
-		wanted = s.cfg.Source.Declared
-	case "none":
-		wanted = nil
-	}
-	if r.URL.Query().Get("watch") != "true" {
-		_ = out.write(s.everything(wanted))
+	selection, err := view.ParseSelection(r.URL.Query())
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	changes := s.watch.add(wanted) // before the first line is written, so that no change is missed
+	w.Header().Set("Content-Type", "application/json")
+	out := &lines{w: w}
+	scope := s.scopeOf(r.URL.Query().Get("procedures"), selection)
+	if r.URL.Query().Get("watch") != "true" {
+		_ = out.write(s.everything(scope))
+		return
+	}
+	changes := s.watch.add(scope.wanted) // before the first line is written, so that no change is missed
 	defer s.watch.remove(changes)
-	first := s.everything(wanted)
+	first := s.everything(scope)
 	if out.write(first) != nil {
 		return
 	}
-	s.follow(r, out, changes, first.Router)
+	s.follow(r, out, changes, scope, first.Router)
+}
+
+// scope is what a request for the state asks for.
+type scope struct {
+	// wanted selects the procedures of a stream. It is nil for none.
+	wanted func(ProcedureKey) bool
+	// selection is nil if all procedures must be read.
+	selection *view.Selection
+	totals    bool
+}
+
+func (s *Server) scopeOf(procedures string, selection *view.Selection) scope {
+	lister := s.cfg.Lister
+	out := scope{totals: selection != nil && lister != nil}
+	switch {
+	case procedures == "none":
+	case out.totals:
+		out.selection = selection
+		out.wanted = func(key ProcedureKey) bool {
+			return key.URI == selection.URI || lister.IsDeclared(view.ProcedureKey{Realm: key.Realm, URI: key.URI, Match: key.Match})
+		}
+	case procedures == "declared":
+		out.wanted = s.cfg.Source.Declared
+		if lister != nil {
+			out.selection = &view.Selection{}
+		}
+	default:
+		out.wanted = func(ProcedureKey) bool { return true }
+	}
+	return out
 }
 
 // follow writes a line for each change, until the client disconnects or stops reading.
-func (s *Server) follow(r *http.Request, out *lines, changes *watcher, last *v1alpha1.RouterReplicaState) {
+func (s *Server) follow(r *http.Request, out *lines, changes *watcher, scope scope, last *v1alpha1.RouterReplicaState) {
 	idle := time.NewTicker(heartbeat)
 	defer idle.Stop()
 	for {
@@ -60,10 +90,11 @@ func (s *Server) follow(r *http.Request, out *lines, changes *watcher, last *v1a
 		}
 		began := time.Now()
 		if line := s.difference(changes, last); line != nil {
-			if line.Router != nil {
-				last = line.Router
+			next := s.withTotals(line, scope, last)
+			if next.Router != nil {
+				last = next.Router
 			}
-			if out.write(line) != nil {
+			if out.write(next) != nil {
 				return
 			}
 			idle.Reset(heartbeat)
@@ -74,6 +105,17 @@ func (s *Server) follow(r *http.Request, out *lines, changes *watcher, last *v1a
 		case <-time.After(pauseAfter(time.Since(began))):
 		}
 	}
+}
+
+// withTotals completes a line for a selection. New documents change what is selected, so the line has everything then.
+func (s *Server) withTotals(line *v1alpha1.RouterState, scope scope, last *v1alpha1.RouterReplicaState) *view.State {
+	switch {
+	case !scope.totals || line.Router == nil:
+		return &view.State{RouterState: *line}
+	case line.Router.Documents.Hash != last.Documents.Hash:
+		return s.everything(scope)
+	}
+	return &view.State{RouterState: *line, Totals: s.cfg.Lister.Totals()}
 }
 
 // pauseAfter returns how long changes are gathered after a line that took some time. A line has all callees of a
@@ -87,19 +129,46 @@ func pauseAfter(took time.Duration) time.Duration {
 const maxPause = 500 * time.Millisecond
 
 // everything returns the state of the replica and of all wanted procedures.
-func (s *Server) everything(wanted func(ProcedureKey) bool) *v1alpha1.RouterState {
+func (s *Server) everything(scope scope) *view.State {
 	replica := s.cfg.Source.State()
-	state := &v1alpha1.RouterState{Complete: true, Router: &replica}
-	if wanted == nil {
+	state := &view.State{RouterState: v1alpha1.RouterState{Complete: true, Router: &replica}}
+	if scope.totals {
+		state.Totals = s.cfg.Lister.Totals()
+	}
+	if scope.wanted == nil {
 		return state
 	}
-	state.Services = s.allServices()
+	if scope.selection == nil || scope.selection.After == (view.ProcedureKey{}) {
+		state.Services = s.allServices()
+	}
+	if scope.selection != nil {
+		s.addSelected(state, scope)
+		return state
+	}
 	for procedure := range s.cfg.Source.Procedures {
-		if wanted(ProcedureKey{Realm: procedure.Realm, Match: procedure.Match, URI: procedure.URI}) {
+		if scope.wanted(ProcedureKey{Realm: procedure.Realm, Match: procedure.Match, URI: procedure.URI}) {
 			state.Procedures = append(state.Procedures, procedure)
 		}
 	}
 	return state
+}
+
+// addSelected adds the procedures of a selection to a state. It describes no others.
+func (s *Server) addSelected(state *view.State, scope scope) {
+	keys, totals := s.cfg.Lister.Select(*scope.selection)
+	if scope.totals {
+		state.Totals = totals
+	}
+	for _, selected := range keys {
+		key := ProcedureKey{Realm: selected.Realm, Match: selected.Match, URI: selected.URI}
+		if !scope.totals && !scope.wanted(key) {
+			continue
+		}
+		procedure := s.cfg.Source.Procedure(key)
+		if len(procedure.Callees) > 0 {
+			state.Procedures = append(state.Procedures, procedure)
+		}
+	}
 }
 
 // difference returns the changes since last, or nil when there are none.
@@ -125,7 +194,7 @@ func (s *Server) difference(changes *watcher, last *v1alpha1.RouterReplicaState)
 // lines writes lines of JSON, each with a deadline.
 type lines struct{ w http.ResponseWriter }
 
-func (l *lines) write(state *v1alpha1.RouterState) error {
+func (l *lines) write(state *view.State) error {
 	line, err := json.Marshal(state)
 	if err != nil {
 		return err

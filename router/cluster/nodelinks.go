@@ -102,7 +102,7 @@ func (n *Node) unlink(l *nodeLink) {
 
 // onFrame passes a frame to the part of the node that it concerns.
 func (n *Node) onFrame(from *registry.Member, l *nodeLink, f *wire.Frame) {
-	if !receiveLinkCheck(from, f) && !n.barriers.Receive(from, f) && !n.events.Receive(from, l.events, f) {
+	if !receiveLinkCheck(from, f) && !n.receiveNote(from, f) && !n.barriers.Receive(from, f) && !n.events.Receive(from, l.events, f) {
 		n.core.ReceiveFrame(from, f)
 	}
 }

@@ -71,13 +71,13 @@ func (n *Node) declaredProcedures(declared map[registry.ProcedureKey]*registry.D
 				return
 			}
 		}
-		more := covers
-		if covers {
-			n.table.Procedures.Each(func(_ wamp.ID, p *registry.Procedure) {
-				if more && n.table.DeclaredAs(p.Key) != p.Key {
-					more = yield(p.Key)
-				}
-			})
+		if !covers {
+			return
+		}
+		for key := range n.DeclaredKeys {
+			if n.table.DeclaredAs(key) != key && !yield(key) {
+				return
+			}
 		}
 	}
 }
@@ -132,7 +132,7 @@ func (r *Realm) Followers(id string) []registry.ProcedureInfo {
 }
 
 // ProceduresOfServices describes the registered procedures of some services, by the key of the service. It reads all
-// procedures once.
+// declared procedures once.
 func (n *Node) ProceduresOfServices(services []registry.ProcedureKey) map[registry.ProcedureKey][]registry.ProcedureInfo {
 	all := make(map[registry.ProcedureKey][]registry.ProcedureInfo, len(services))
 	for _, key := range services {
@@ -141,17 +141,17 @@ func (n *Node) ProceduresOfServices(services []registry.ProcedureKey) map[regist
 	if len(all) == 0 {
 		return all
 	}
-	n.table.Procedures.Each(func(_ wamp.ID, p *registry.Procedure) {
+	for _, p := range n.table.DeclaredProcedures() {
 		d := n.table.Declaration(p.Key)
 		if d == nil || d.Service == "" || p.Key.IsService() {
-			return
+			continue
 		}
 		key := registry.ServiceKey(p.Key.Realm, d.Service)
 		_, wanted := all[key]
 		if wanted {
 			all[key] = append(all[key], p.Info())
 		}
-	})
+	}
 	return all
 }
 

@@ -108,7 +108,10 @@ func (m *Meta) startLease(realm serviceRealm, a *arguments, done func(wamp.Paylo
 	request := control.LeaseRequest{Procedure: target.procedure, Session: a.caller.ID, Wait: wait, Age: a.caller.Waited()}
 	running := runningJobsOf(a.caller)
 	job := contract.JobOf(a.payload)
+	caller := a.caller
+	m.noteJobFailure(a, target.procedure)
 	realm.Lease(request, func(l control.Leased) {
+		m.noteLease(caller, target.procedure, &l)
 		running.Set(job, l.Held)
 		running.NoteAnswer(l.Duration)
 		switch {
@@ -138,6 +141,8 @@ func (m *Meta) releaseLease(a *arguments) (result, error) {
 	realm, ok := m.realm.(serviceRealm)
 	if ok && err == nil && target.exists() {
 		runningJobsOf(a.caller).Set(contract.JobOf(a.payload), false)
+		m.noteJobFailure(a, target.procedure)
+		m.noteJob(contract.JobReleased, a.caller, target.procedure)
 		realm.ReleaseLease(target.procedure, a.caller.ID)
 	}
 	return result{}, err

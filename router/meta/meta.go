@@ -54,6 +54,8 @@ type Config struct {
 	Peers ConnectedSessions
 	// Memory is the router's budget, from which large answers are taken while they are encoded. It may be nil.
 	Memory *budget.Budget
+	// Jobs gets what calls about leases show of the callers' jobs. It must not block, and may be nil.
+	Jobs func(contract.JobEvent)
 }
 
 // Meta is the meta API of one realm on this replica. It implements dealer.MetaProcedures.
@@ -64,6 +66,7 @@ type Meta struct {
 	// crossbar is that of Config.
 	crossbar func() bool
 	replicas func() []string
+	jobs     func(contract.JobEvent)
 	memory   *budget.Budget // may be nil
 }
 
@@ -75,7 +78,7 @@ func New(c Config) *Meta {
 	if c.Crossbar == nil {
 		c.Crossbar = func() bool { return false }
 	}
-	return &Meta{realm: c.Realm, broker: c.Broker, connected: c.Sessions, crossbar: c.Crossbar, replicas: c.Replicas, memory: c.Memory}
+	return &Meta{realm: c.Realm, broker: c.Broker, connected: c.Sessions, crossbar: c.Crossbar, replicas: c.Replicas, memory: c.Memory, jobs: c.Jobs}
 }
 
 // result is the result of a procedure.

@@ -175,9 +175,10 @@ type Session struct {
 	inbox     *inbox
 	admitter  callAdmitter // the handler, or nil
 	requests  uint32       // see Requests
-	left      bool         // handler.Leave was called
-	reused    bool         // the connection had a session before
-	large     bool         // frame is a large message
+	ending    ending
+	left      bool // handler.Leave was called
+	reused    bool // the connection had a session before
+	large     bool // frame is a large message
 	continues bool
 	// saidGoodbye: see SaidGoodbye.
 	saidGoodbye bool
@@ -227,6 +228,7 @@ func (s *Session) end(farewell *wamp.Message) (again bool) {
 	s.conn.Via().BeforeWait()
 	s.finishWaiting()
 	from := s.protocol.Closed()
+	s.ending = endingOf(from, farewell)
 	s.leave()
 	if p, ok := s.handler.(GoodbyeObserver); ok {
 		p.ConnectionEnded()

@@ -65,6 +65,7 @@ func (p *peer) poll(ctx context.Context) {
 				linked = time.Now()
 				p.readLinks(ctx)
 				p.readProblems(ctx)
+				p.readEnded(ctx)
 				p.readHistory(ctx)
 			}
 		} else {

@@ -13,7 +13,7 @@ import (
 type commandSource interface {
 	// CommandLine returns the words that begin a command, or nil if the user has no such command.
 	//
-	// For events, rebalance, switchover and top they select the cluster. For drain, undrain and explain, a resource and
+	// For calls, events, rebalance, switchover and top they select the cluster. For drain, undrain and explain, a resource and
 	// its namespace follow. For describe, the name of a router follows.
 	CommandLine(verb string) []string
 }
@@ -63,6 +63,10 @@ func (h *hub) remedies(problem *view.Problem) []command {
 	// Figures of callees do not help if no calls have reached them.
 	noFigures := problem.Calls == nil || problem.Reason == view.CallsUnserved
 	switch {
+	case problem.Reason == view.CallsDenied:
+		return h.command("List the denied calls", "calls", "--failed", "--realm", problem.Realm)
+	case problem.Calls == nil && !problem.Reason.IsOfCallees():
+		return nil
 	case noFigures && problem.Service != "":
 		return h.command("Find out why", "explain", resourceOf(problem.Service)...)
 	case noFigures:

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/admin/times"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
@@ -202,7 +203,7 @@ func (p *peer) readSomeFigures(ctx context.Context, registrations []string, call
 		path += "&callees=true"
 	}
 	got, err := ask[v1alpha1.RouterFigures](ctx, p, path)
-	var refused *refusedError
+	var refused *view.StatusError
 	if errors.As(err, &refused) {
 		return err
 	}

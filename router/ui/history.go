@@ -34,8 +34,8 @@ func (p *peer) readHistory(ctx context.Context) {
 	path := "/v1/history"
 	h.mu.Lock()
 	var known *incidents.History
-	if p.state != nil {
-		known = h.histories[p.state.Member]
+	if p.report.Router != nil {
+		known = h.histories[p.report.Router.Member]
 	}
 	h.mu.Unlock()
 	if known != nil {

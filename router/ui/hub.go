@@ -19,7 +19,7 @@ const (
 	// linger is how long the routers are followed after the last page was closed, so that a page that is
 	// opened again has the events of the meantime.
 	linger = 5 * time.Minute
-	// fullStreams is how many routers report all procedures. One is enough; the others replace it when it
+	// fullStreams is how many routers report procedures and services. One is enough; the others replace it when it
 	// is lost.
 	fullStreams = 3
 	// firstList is how long the others wait for the first of them: its list is what a new page shows.
@@ -29,6 +29,8 @@ const (
 // hub has the state of the cluster for all pages.
 type hub struct {
 	source Source
+	// rewindow wakes followWindows.
+	rewindow chan struct{}
 
 	mu      sync.Mutex
 	running context.CancelFunc // nil while the routers are not followed
@@ -51,14 +53,20 @@ type hub struct {
 	notes        map[Key]note
 	serviceNotes map[string]note // by WampService.ID
 	served       served
-	histories    map[string]*incidents.History // by member
-	merged       *historyView                  // of histories; nil after they have changed
-	journal      journal
-	pages        map[string]*page
+	// live has the merged services with instances, by WampService.ID. It is nil after they have changed.
+	live map[string]v1alpha1.RouterServiceState
+	// windows are those that were read, and windowed their procedures.
+	windows   map[window]*windowContent
+	windowed  map[Key]v1alpha1.RouterProcedureState
+	histories map[string]*incidents.History // by member
+	merged    *historyView                  // of histories; nil after they have changed
+	journal   journal
+	pages     map[string]*page
 }
 
 func newHub(source Source) *hub {
 	h := &hub{source: source, pages: map[string]*page{}, declared: map[Key]Declaration{}, histories: map[string]*incidents.History{}}
+	h.rewindow = make(chan struct{}, 1)
 	h.journal = journal{departures: map[departure]time.Time{}}
 	h.journal.announce = func(e *Event) { h.each(func(p *page) { p.event(e) }) }
 	h.reset()
@@ -74,6 +82,9 @@ func (h *hub) reset() {
 	h.notes = nil
 	h.serviceNotes = nil
 	h.served = served{}
+	h.live = nil
+	h.windows = nil
+	h.windowed = nil
 }
 
 // join adds a page and follows the routers from then on.
@@ -92,6 +103,7 @@ func (h *hub) join(p *page) bool {
 		ctx, cancel := context.WithCancel(context.Background())
 		h.running = cancel
 		h.wg.Go(func() { h.look(ctx) })
+		h.wg.Go(func() { h.followWindows(ctx) })
 	}
 	return true
 }
@@ -292,13 +304,15 @@ func (h *hub) choose() {
 		h.servicesChanged()
 		wake(p.hurry) // for readServed
 		for key := range h.registered {
-			if _, still := p.procedures[key]; !still {
+			_, windowed := h.windowed[key]
+			if !p.streams(key) && (!windowed || p.totals == nil) {
 				h.apply(key, v1alpha1.RouterProcedureState{})
 			}
 		}
-		for key, state := range p.procedures {
-			h.apply(key, state)
+		for key, state := range p.report.Procedures {
+			h.apply(keyOf(key), state)
 		}
+		wake(h.rewindow)
 		if !h.complete {
 			h.complete = true
 			close(h.listed)
@@ -312,7 +326,7 @@ func (h *hub) isolated(p *peer) bool {
 	lead := 0
 	for _, other := range h.peers {
 		switch {
-		case !other.connected || !other.state.Ready:
+		case !other.connected || !other.report.Router.Ready:
 		case other.sees(p.Name):
 			lead++
 		default:
@@ -332,7 +346,10 @@ func (h *hub) outdated(key Key, last, next v1alpha1.RouterProcedureState) bool {
 }
 
 // apply shows a procedure as the speaker has it.
-func (h *hub) apply(key Key, next v1alpha1.RouterProcedureState) {
+func (h *hub) apply(key Key, next v1alpha1.RouterProcedureState) { h.show(key, next, h.complete) }
+
+// show shows a procedure. With record, the difference to its last state consists of events.
+func (h *hub) show(key Key, next v1alpha1.RouterProcedureState, record bool) {
 	last := h.registered[key]
 	if last.Invoke == next.Invoke && last.Active == next.Active && last.Service == next.Service && slices.Equal(last.Callees, next.Callees) || h.outdated(key, last, next) {
 		return
@@ -350,7 +367,7 @@ func (h *hub) apply(key Key, next v1alpha1.RouterProcedureState) {
 		h.registered[key] = next
 	}
 	h.changed(key)
-	if h.complete {
+	if record {
 		h.record(key, last, next)
 	}
 }

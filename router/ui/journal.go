@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 const (
@@ -124,17 +125,5 @@ func listed(callees []v1alpha1.RouterCalleeState, c v1alpha1.RouterCalleeState) 
 
 // active returns the callee that gets all calls; nil if there is none or the policy shares them.
 func active(p v1alpha1.RouterProcedureState) *v1alpha1.RouterCalleeState {
-	if len(p.Callees) == 0 || p.Invoke == v1alpha1.InvokeRoundRobin || p.Invoke == v1alpha1.InvokeRandom {
-		return nil
-	}
-	order := slices.Clone(p.Callees)
-	if at := slices.IndexFunc(order, func(c v1alpha1.RouterCalleeState) bool { return c.Stamp == p.Active }); at >= 0 {
-		return &order[at]
-	}
-	// Routers before 0.3.0 do not report it.
-	if p.Invoke == v1alpha1.InvokeLast {
-		slices.Reverse(order)
-	}
-	at := slices.IndexFunc(order, func(c v1alpha1.RouterCalleeState) bool { return c.EjectedUntil == 0 })
-	return &order[max(at, 0)]
+	return view.Procedure{Invoke: p.Invoke, Callees: p.Callees, ActiveStamp: p.Active}.Active()
 }

@@ -2,11 +2,10 @@ package ui
 
 import (
 	"context"
-	"errors"
-	"net/http"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // load is the calls of a declared procedure that callees work on, and those that wait.
@@ -15,10 +14,9 @@ type load struct{ running, waiting int }
 // followLoad keeps the load that a router counts current.
 func (p *peer) followLoad(ctx context.Context) {
 	for {
-		err := stream(ctx, p, "/v1/load?watch=true", func(line *v1alpha1.RouterLoad) { p.takeLoad(ctx, line) })
+		err := view.Follow(ctx, p.Get, "/v1/load?watch=true", func(line *v1alpha1.RouterLoad) { p.takeLoad(ctx, line) })
 		pause := 10 * retry
-		var refused *refusedError
-		if errors.As(err, &refused) && refused.code == http.StatusNotFound {
+		if isUnknownPath(err) {
 			pause = time.Minute // the version of the router does not report it
 		}
 		select {

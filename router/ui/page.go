@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // recentEvents is how many events a page gets when it is opened, and at most in one message.
@@ -21,7 +22,7 @@ type page struct {
 	ended chan struct{}
 
 	everything, cluster, activity bool
-	services, history             bool
+	services, history, window     bool
 	procedures                    map[Key]struct{}
 	events                        []*Event
 	// figures reports that there are new figures. They are sent at most once in figuresInterval.
@@ -43,6 +44,8 @@ type screen struct {
 	// Ranked reports that procedures are sorted by their figures. Those of all procedures are wanted then, or of all
 	// that belong to Service.
 	Ranked bool `json:"ranked"`
+	// Window is the undeclared procedures that are wanted.
+	Window window `json:"window"`
 }
 
 func newPage(id string) *page {
@@ -84,6 +87,7 @@ type message struct {
 	// All reports that procedures which are not listed do not exist.
 	All        bool            `json:"all,omitempty"`
 	Procedures []procedureView `json:"procedures,omitempty"`
+	Window     *windowView     `json:"window,omitempty"`
 	Activity   *activityView   `json:"activity,omitempty"`
 	Events     []Event         `json:"events,omitempty"`
 	// Figures are those of the declared procedures on the screen.
@@ -93,11 +97,11 @@ type message struct {
 // procedureView is a procedure; it is gone without callees and declaration.
 type procedureView struct {
 	Key
-	Invoke       v1alpha1.InvocationPolicy    `json:"invoke,omitempty"`
-	Registration uint64                       `json:"registration,omitempty"`
-	Callees      []v1alpha1.RouterCalleeState `json:"callees,omitempty"`
-	Declared     string                       `json:"declared,omitempty"`
-	Note         string                       `json:"note,omitempty"`
+	Invoke       v1alpha1.InvocationPolicy `json:"invoke,omitempty"`
+	Registration uint64                    `json:"registration,omitempty"`
+	Callees      []calleeView              `json:"callees,omitempty"`
+	Declared     string                    `json:"declared,omitempty"`
+	Note         string                    `json:"note,omitempty"`
 	// Severity is that of Note.
 	Severity severity `json:"severity,omitempty"`
 	Rule     string   `json:"rule,omitempty"`
@@ -105,6 +109,12 @@ type procedureView struct {
 	Service string `json:"service,omitempty"`
 	// Active is the stamp of the callee that gets all calls, or 0.
 	Active uint64 `json:"active,omitempty"`
+}
+
+type calleeView struct {
+	v1alpha1.RouterCalleeState
+	// Role is the result of view.RoleOfCallee.
+	Role string `json:"role"`
 }
 
 // activityView is what changes with calls: the counters of the replicas, and the rotations on the screen.
@@ -162,6 +172,10 @@ func (h *hub) take(p *page) *message {
 			m.Procedures = append(m.Procedures, h.procedure(key))
 		}
 	}
+	if p.window && !p.everything {
+		m.Window = h.windowOf(p)
+		p.window = false
+	}
 	if p.activity {
 		m.Activity = h.activity(&p.screen)
 	}
@@ -174,7 +188,7 @@ func (h *hub) take(p *page) *message {
 	}
 	p.cluster, p.activity, p.events = false, false, nil
 	clear(p.procedures)
-	if m.Cluster == nil && m.Services == nil && m.History == nil && m.Activity == nil && m.Figures == nil && !m.All && len(m.Procedures) == 0 && len(m.Events) == 0 {
+	if m.Cluster == nil && m.Services == nil && m.History == nil && m.Activity == nil && m.Figures == nil && m.Window == nil && !m.All && len(m.Procedures) == 0 && len(m.Events) == 0 {
 		return nil
 	}
 	return m
@@ -183,11 +197,14 @@ func (h *hub) take(p *page) *message {
 func (h *hub) procedure(key Key) procedureView {
 	state, declared := h.registered[key], h.declared[key]
 	out := procedureView{
-		Key: key, Invoke: state.Invoke, Registration: state.Registration, Callees: state.Callees,
+		Key: key, Invoke: state.Invoke, Registration: state.Registration,
 		Declared: declared.Name, Rule: declared.Rule, Service: h.serviceOf(key),
 	}
 	if c := active(state); c != nil {
 		out.Active = c.Stamp
+	}
+	for i := range state.Callees {
+		out.Callees = append(out.Callees, calleeView{state.Callees[i], view.RoleOfCallee(&state.Callees[i], state.Invoke, out.Active)})
 	}
 	if len(state.Callees) == 0 {
 		out.Invoke = declared.Invoke
@@ -233,6 +250,10 @@ func (h *hub) watch(id string, s screen) bool {
 	if p.Service != s.Service {
 		p.services = true
 		p.wake()
+	}
+	if p.Window != s.Window || p.Hidden != s.Hidden {
+		p.window = true
+		wake(h.rewindow)
 	}
 	p.screen, p.activity, p.figures, p.figuresSent = s, true, true, time.Time{}
 	for _, peer := range h.peers {

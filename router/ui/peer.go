@@ -2,14 +2,8 @@ package ui
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
-	"fmt"
-	"io"
 	"net/http"
-	"net/url"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -17,15 +11,11 @@ import (
 )
 
 const (
-	// silence is how long a stream may have no data: a router sends an empty line every 5 s.
-	silence = 12 * time.Second
 	// retry is the first pause before a stream is opened again. It doubles up to 20 times that.
 	retry = 100 * time.Millisecond
-	// answerLimit bounds what is read of one answer that is not a stream.
-	answerLimit = 16 << 20
+	// patience is how long a router may take for an answer that is not a stream.
+	patience = 5 * time.Second
 )
-
-var errSilent = fmt.Errorf("no data for %s", silence)
 
 // peer is a router that the hub follows. The mutex of the hub guards it.
 type peer struct {
@@ -33,25 +23,32 @@ type peer struct {
 	hub    *hub
 	cancel context.CancelFunc
 
-	connected  bool
-	trouble    string // why it is not connected
-	lostAt     time.Time
-	full       bool // it reports all procedures
-	state      *v1alpha1.RouterReplicaState
-	procedures map[Key]v1alpha1.RouterProcedureState
-	services   map[string]v1alpha1.RouterServiceState // by WampService.ID
-	links      []v1alpha1.RouterLinkState
-	reported   *view.Problems // nil until the router has answered
-	activity   activity
-	load       map[Key]load // without those that have none
-	figures    map[Key]readings
-	recount    chan struct{} // wakes followFigures
-	hurry      chan struct{} // wakes poll
+	connected bool
+	trouble   string // why it is not connected
+	lostAt    time.Time
+	full      bool // it reports procedures and services
+	report    view.Report
+	// totals is nil if the stream has the undeclared procedures too, as before 0.6.0.
+	totals   *view.Totals
+	ended    *view.EndedCalls // nil until the router has answered
+	links    []v1alpha1.RouterLinkState
+	reported *view.Problems // nil until the router has answered
+	activity activity
+	load     map[Key]load // without those that have none
+	figures  map[Key]readings
+	recount  chan struct{} // wakes followFigures
+	hurry    chan struct{} // wakes poll
 }
 
 // speaks reports whether pages can show the lists of this router.
 func (p *peer) speaks() bool {
-	return p.connected && p.full && p.procedures != nil && (p.state.Ready || p.state.Draining)
+	return p.connected && p.full && (p.report.Router.Ready || p.report.Router.Draining)
+}
+
+// streams reports whether the state stream of the router has a procedure.
+func (p *peer) streams(key Key) bool {
+	_, listed := p.report.Procedures[key.inView()]
+	return listed
 }
 
 // follow keeps the state stream open.
@@ -81,7 +78,7 @@ func (p *peer) follow(ctx context.Context) {
 func (p *peer) streamState(ctx context.Context) error {
 	p.hub.mu.Lock()
 	p.full = p.hub.wantsFull(p)
-	path := "/v1/state?watch=true"
+	path := "/v1/state?watch=true&" + view.Selection{}.Query().Encode()
 	if !p.full {
 		path += "&procedures=none"
 	}
@@ -95,46 +92,11 @@ func (p *peer) streamState(ctx context.Context) error {
 		case <-time.After(firstList):
 		}
 	}
-	return stream(ctx, p, path, func(line *v1alpha1.RouterState) { p.take(ctx, line) })
+	return view.Follow(ctx, p.Get, path, func(line *view.State) { p.take(ctx, line) })
 }
-
-// stream passes each line of a stream to take, until the stream ends or is silent. It always returns an error.
-func stream[T any](ctx context.Context, p *peer, path string, take func(*T)) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	watchdog := time.AfterFunc(silence, func() { cancel(errSilent) })
-	defer watchdog.Stop()
-	response, err := p.Get(ctx, path) //nolint:bodyclose // it is closed below
-	if err != nil {
-		return causeOf(ctx, err)
-	}
-	defer response.Body.Close()
-	if err := refusal(response); err != nil {
-		return err
-	}
-	decoder := json.NewDecoder(reader(func(b []byte) (int, error) {
-		n, err := response.Body.Read(b)
-		watchdog.Reset(silence)
-		return n, err
-	}))
-	for {
-		line := new(T)
-		if err := decoder.Decode(line); err != nil {
-			if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-				return errors.New("the router closed the connection")
-			}
-			return causeOf(ctx, err)
-		}
-		take(line)
-	}
-}
-
-type reader func([]byte) (int, error)
-
-func (r reader) Read(b []byte) (int, error) { return r(b) }
 
 // take applies a line of the stream.
-func (p *peer) take(ctx context.Context, line *v1alpha1.RouterState) {
+func (p *peer) take(ctx context.Context, line *view.State) {
 	h := p.hub
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -145,42 +107,36 @@ func (p *peer) take(ctx context.Context, line *v1alpha1.RouterState) {
 		p.connected, p.trouble = true, ""
 		wake(p.recount)
 		wake(p.hurry)
-		if h.complete && p.state != nil {
+		if h.complete && p.report.Router != nil {
 			h.journal.add(Event{Kind: "back", Replica: p.Name})
 		}
 	}
-	if line.Router != nil {
-		p.state = line.Router
-		h.each(func(page *page) { page.cluster = true })
+	for i := range line.Procedures {
+		key := view.KeyOf(&line.Procedures[i])
+		h.journal.departed(keyOf(key), p.Name, p.report.Procedures[key].Callees, line.Procedures[i].Callees)
 	}
-	if !p.full {
-		h.choose()
+	members := p.members()
+	p.report.Name = p.Name
+	changes, _ := p.report.Fold(&line.RouterState)
+	if line.Router != nil {
+		p.totals = line.Totals
+		h.each(func(page *page) { page.cluster = true })
+		wake(h.rewindow)
+	}
+	if len(changes.Services) > 0 || line.Complete || !slices.Equal(members, p.members()) {
+		h.servicesChanged()
+	}
+	if p.full && h.speaker == p && !line.Complete && p.speaks() && (line.Router == nil || !h.isolated(p)) {
+		for i := range line.Procedures {
+			key := view.KeyOf(&line.Procedures[i])
+			h.apply(keyOf(key), p.report.Procedures[key])
+		}
 		return
 	}
-	if line.Complete {
-		p.procedures = make(map[Key]v1alpha1.RouterProcedureState, len(line.Procedures))
+	if h.speaker == p {
+		h.speaker = nil // it may have another list than before
 	}
-	p.takeServices(line)
-	changed := make([]Key, 0, len(line.Procedures))
-	for _, next := range line.Procedures {
-		key := Key{Realm: next.Realm, Match: next.Match, URI: next.URI}
-		h.journal.departed(key, p.Name, p.procedures[key].Callees, next.Callees)
-		if changed = append(changed, key); len(next.Callees) == 0 {
-			delete(p.procedures, key)
-		} else {
-			p.procedures[key] = next
-		}
-	}
-	if h.speaker == p && !line.Complete && p.speaks() && (line.Router == nil || !h.isolated(p)) {
-		for _, key := range changed {
-			h.apply(key, p.procedures[key])
-		}
-	} else {
-		if h.speaker == p {
-			h.speaker = nil // it may have another list than before
-		}
-		h.choose()
-	}
+	h.choose()
 }
 
 // lost notes that a router is not heard any more.
@@ -189,6 +145,7 @@ func (h *hub) lost(p *peer, why string) {
 		p.connected, p.full, p.lostAt = false, false, time.Now()
 		p.activity, p.figures = activity{}, nil
 		p.reported = nil
+		p.ended = nil
 		h.mergeProblems()
 		if h.complete {
 			h.journal.add(Event{Kind: "lost", Replica: p.Name})
@@ -199,60 +156,28 @@ func (h *hub) lost(p *peer, why string) {
 	h.each(func(page *page) { page.cluster, page.activity, page.figures = true, true, true })
 }
 
-// refusal returns the error of an answer that is not OK.
-func refusal(response *http.Response) error {
-	if response.StatusCode == http.StatusOK {
-		return nil
-	}
-	text, _ := io.ReadAll(io.LimitReader(response.Body, 1000))
-	return &refusedError{code: response.StatusCode, text: strings.TrimSpace(string(text))}
-}
-
-type refusedError struct {
-	code int
-	text string
-}
-
-func (e *refusedError) Error() string {
-	return fmt.Sprintf("the router answered %d %s: %s", e.code, http.StatusText(e.code), e.text)
-}
-
 // isUnknownPath reports whether a router is of a version that does not serve a path.
-func isUnknownPath(err error) bool {
-	refused, ok := errors.AsType[*refusedError](err)
-	return ok && refused.code == http.StatusNotFound
-}
+func isUnknownPath(err error) bool { return view.HasStatus(err, http.StatusNotFound) }
 
 // ask requests a path once.
 func ask[T any](ctx context.Context, p *peer, path string) (*T, error) {
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	response, err := p.Get(ctx, path)
-	if err != nil {
-		return nil, causeOf(ctx, err)
-	}
-	defer response.Body.Close()
-	if err := refusal(response); err != nil {
-		return nil, err
-	}
 	out := new(T)
-	if err := json.NewDecoder(io.LimitReader(response.Body, answerLimit)).Decode(out); err != nil {
-		return nil, fmt.Errorf("reading the answer of %s: %w", p.Name, err)
+	err := view.Port(p.Get).Read(ctx, path, out)
+	if err != nil {
+		return nil, err
 	}
 	return out, nil
 }
 
-func causeOf(ctx context.Context, err error) error {
-	if cause := context.Cause(ctx); cause != nil {
-		return cause
+// members returns the routers that this one has among the members of the cluster.
+func (p *peer) members() []string {
+	if p.report.Router == nil {
+		return nil
 	}
-	if request, ok := errors.AsType[*url.Error](err); ok {
-		return request.Err // the URL means nothing to the reader
-	}
-	return err
+	return p.report.Router.Members
 }
 
 // sees reports whether a router has another one among the members of the cluster.
-func (p *peer) sees(replica string) bool {
-	return p.state != nil && slices.Contains(p.state.Members, replica)
-}
+func (p *peer) sees(replica string) bool { return slices.Contains(p.members(), replica) }

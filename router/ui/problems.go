@@ -84,6 +84,8 @@ const (
 	degraded severity = "warning"
 	// atRisk is a result of view.Concentrations.
 	atRisk severity = "risk"
+	// noticed is a result of view.Notices.
+	noticed severity = "notice"
 )
 
 func severityOf(reason view.Reason) severity {
@@ -98,6 +100,8 @@ type problemView struct {
 	Problem
 	Severity severity  `json:"severity"`
 	Commands []command `json:"commands,omitempty"`
+	// Calls reports that the list of failed calls has details.
+	Calls bool `json:"calls,omitempty"`
 }
 
 // routerStates returns those of the connected routers, by name.
@@ -105,7 +109,7 @@ func (h *hub) routerStates() map[string]*v1alpha1.RouterReplicaState {
 	states := map[string]*v1alpha1.RouterReplicaState{}
 	for name, p := range h.peers {
 		if p.connected {
-			states[name] = p.state
+			states[name] = p.report.Router
 		}
 	}
 	return states
@@ -166,6 +170,7 @@ func (h *hub) risks() []problemView {
 
 func shown(p *view.Problem) problemView {
 	out := problemView{Problem: Problem{Title: p.Title(), Text: p.Text, Since: p.Since, Service: p.Service}, Severity: severityOf(p.Reason)}
+	out.Calls = p.Reason == view.CallsFail || p.Reason == view.CallsUnserved || p.Reason == view.CallsDenied
 	// The pattern of a service is no registered procedure, so its problem is shown with the service.
 	if p.IsProcedure() && (p.Service == "" || p.Match == v1alpha1.MatchExact) {
 		out.Procedure = &Key{Realm: p.Realm, Match: p.Match, URI: p.URI}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/httpwrite"
 )
 
@@ -52,6 +53,7 @@ func New(source Source) *Server {
 		forward[v1alpha1.RouterRealms](s, w, r, "/v1/realms")
 	})
 	mux.HandleFunc("GET /realm", s.realm)
+	mux.HandleFunc("GET /calls", s.calls)
 	mux.HandleFunc("GET /series", s.series)
 	s.handler = guard(http.NewCrossOriginProtection().Handler(mux))
 	return s
@@ -199,9 +201,9 @@ func forward[T any](s *Server, w http.ResponseWriter, r *http.Request, path stri
 
 func fail(w http.ResponseWriter, err error) {
 	code := http.StatusBadGateway
-	var refused *refusedError
+	var refused *view.StatusError
 	if errors.As(err, &refused) {
-		code = refused.code
+		code = refused.Code
 	}
 	http.Error(w, err.Error(), code)
 }

@@ -56,24 +56,8 @@ type instanceView struct {
 	Holder bool   `json:"holder,omitempty"`
 }
 
-// takeServices applies the services in a line of the state stream.
-func (p *peer) takeServices(line *v1alpha1.RouterState) {
-	if line.Complete {
-		p.services = map[string]v1alpha1.RouterServiceState{}
-	}
-	for _, state := range line.Services {
-		if len(state.Instances) == 0 {
-			delete(p.services, state.Service)
-		} else {
-			p.services[state.Service] = state
-		}
-	}
-	if p.hub.speaker == p && len(line.Services) > 0 {
-		p.hub.servicesChanged()
-	}
-}
-
 func (h *hub) servicesChanged() {
+	h.live = nil
 	h.each(func(p *page) {
 		p.services = true
 		p.cluster = true // its risks depend on the instances
@@ -85,7 +69,7 @@ func (h *hub) staleDocuments(p *peer) (hash string, stale bool) {
 	if h.speaker != p {
 		return "", false
 	}
-	hash = p.state.Documents.Hash
+	hash = p.report.Router.Documents.Hash
 	return hash, hash != h.served.hash || h.served.index == nil
 }
 
@@ -138,18 +122,34 @@ func (h *hub) serviceOf(key Key) string {
 
 // liveServices returns the services with instances, by WampService.ID.
 func (h *hub) liveServices() map[string]v1alpha1.RouterServiceState {
-	if h.speaker == nil {
-		return nil
+	if h.speaker == nil || h.live != nil {
+		return h.live
 	}
-	return h.speaker.services
+	var reports []view.Report
+	for _, p := range h.peers {
+		if p == h.speaker || p.speaks() && !h.isolated(p) {
+			reports = append(reports, p.report)
+		}
+	}
+	slices.SortFunc(reports, func(a, b view.Report) int { return cmp.Compare(a.Name, b.Name) })
+	h.live = map[string]v1alpha1.RouterServiceState{}
+	for i := range reports {
+		for id := range reports[i].Services {
+			if _, merged := h.live[id]; !merged {
+				h.live[id] = view.ServiceState(id, reports)
+			}
+		}
+	}
+	maps.DeleteFunc(h.live, func(_ string, state v1alpha1.RouterServiceState) bool { return len(state.Instances) == 0 })
+	return h.live
 }
 
 // services returns the declared services, sorted by name. The one with the id detailed has its details.
 func (h *hub) services(detailed string) []serviceView {
-	ofCalls := map[string][]view.Problem{}
+	ofFailures := map[string][]view.Problem{}
 	for _, problem := range h.reported.Problems {
-		if problem.Calls != nil {
-			ofCalls[problem.Service] = append(ofCalls[problem.Service], problem)
+		if !problem.Reason.IsOfCallees() {
+			ofFailures[problem.Service] = append(ofFailures[problem.Service], problem)
 		}
 	}
 	out := []serviceView{}
@@ -161,7 +161,7 @@ func (h *hub) services(detailed string) []serviceView {
 			Procedures: state.Procedures, Instances: len(state.Instances) + state.Omitted, Term: state.Term, Lease: state.Lease,
 		}
 		// The stream is ahead of the problems that routers report, so the instances are judged here.
-		found := view.NewProblems(append(view.JudgeService(declared, &state), ofCalls[id]...)).Problems
+		found := view.NewProblems(append(view.JudgeService(declared, &state), ofFailures[id]...)).Problems
 		switch {
 		case len(found) > 0:
 			row.Severity = severityOf(found[0].Reason)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // Source is the cluster that the page shows.
@@ -71,6 +72,12 @@ type Key struct {
 	Realm string               `json:"realm"`
 	Match v1alpha1.MatchPolicy `json:"match"`
 	URI   string               `json:"uri"`
+}
+
+func keyOf(key view.ProcedureKey) Key { return Key{Realm: key.Realm, Match: key.Match, URI: key.URI} }
+
+func (k Key) inView() view.ProcedureKey {
+	return view.ProcedureKey{Realm: k.Realm, URI: k.URI, Match: k.Match}
 }
 
 // NewDeclaration returns what a WampProcedure declares. Its defaults are set.

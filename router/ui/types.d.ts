@@ -1,7 +1,7 @@
 // What the server of this package sends to the page, for the type check of assets/. The Go types of the same names
 // describe the fields.
 
-type Severity = "error" | "warning" | "risk";
+type Severity = "error" | "warning" | "risk" | "notice";
 type Child = Node | string | null | undefined | false;
 
 interface Key {
@@ -30,6 +30,7 @@ interface ProblemView {
   procedure?: Key;
   service?: string;
   commands?: Command[];
+  calls?: boolean;
 }
 
 interface RouterView {
@@ -49,6 +50,9 @@ interface ClusterView {
   replicas: number;
   problems: ProblemView[];
   risks: ProblemView[];
+  notices: ProblemView[];
+  undeclared?: number;
+  realms?: string[];
   routers: RouterView[];
   known: boolean;
   loaded: boolean;
@@ -64,8 +68,11 @@ interface Callee {
   traffic?: string;
 }
 
-interface InstanceView extends Callee {
+interface CalleeView extends Callee {
   role: string;
+}
+
+interface InstanceView extends CalleeView {
   holder?: boolean;
   procedures?: number;
   lacks?: number;
@@ -98,7 +105,7 @@ interface ServiceView {
 interface ProcedureView extends Key {
   invoke?: string;
   registration?: number;
-  callees: Callee[];
+  callees: CalleeView[];
   declared?: string;
   note?: string;
   severity?: Severity;
@@ -111,12 +118,88 @@ interface CallFigures {
   calls: number;
   errors: number;
   p99?: number;
+  running?: number;
   waiting?: number;
   known?: boolean;
 }
 
 interface ProcedureFigures extends Key, CallFigures {
-  traffic?: (CallFigures & { instances: string })[];
+  callees?: (CallFigures & { session: number })[];
+  traffic?: EntryFigures[];
+}
+
+interface EntryFigures extends CallFigures {
+  instances: string;
+}
+
+interface Turns {
+  last: number;
+  count: number;
+  rate: number;
+  owner: string;
+}
+
+/** JournalEvent is the Go type Event. */
+interface JournalEvent {
+  id: number;
+  at: number;
+  kind: "lost" | "back" | "joined" | "left" | "takeover";
+  procedure?: Key;
+  replica: string;
+  callee?: Callee;
+  from?: Callee;
+  cause?: string;
+}
+
+/** ProcedureWindow is the Go type window. */
+interface ProcedureWindow {
+  realm?: string;
+  text?: string;
+  limit?: number;
+  uri?: string;
+}
+
+interface Message {
+  page?: string;
+  cluster?: ClusterView;
+  services?: ServiceView[];
+  history?: HistoryView;
+  all?: boolean;
+  procedures?: ProcedureView[];
+  window?: ProcedureWindow & { matching: number };
+  activity?: { replicas: Record<string, { calls: number; errors: number }>; rotations?: Record<number, Turns> };
+  events?: JournalEvent[];
+  figures?: ProcedureFigures[];
+}
+
+interface ProcedureDetails {
+  callees: { callees?: Callee[]; sessions?: Principal[] };
+  events: JournalEvent[];
+}
+
+interface Principal {
+  authid?: string;
+  authrole?: string;
+}
+
+interface CallGroup {
+  cause: string;
+  realm: string;
+  uri?: string;
+  error?: string;
+  role?: string;
+  declared?: Subject;
+  count: number;
+  last: string;
+  failed: boolean;
+  hint?: string;
+  latest: { caller: string; instance?: string; waitedSeconds: number; ranSeconds: number; traceId?: string }[];
+}
+
+interface EndedCalls {
+  groups: CallGroup[];
+  total: number;
+  routers: number;
 }
 
 interface Incident {
@@ -126,6 +209,7 @@ interface Incident {
   summary: string;
   subjects?: Subject[];
   callers: { calls: number; failed: number; waitedSeconds: number };
+  uncounted?: string[];
   events: (Subject & { at: string; kind: string; text: string; id?: string; isolated?: boolean })[];
   omitted?: number;
 }
@@ -187,6 +271,7 @@ interface Changed {
   procedures?: Set<string>;
   activity?: boolean;
   figures?: boolean;
+  events?: JournalEvent[];
 }
 
 /** Wanted is what a view shows. The server asks the routers for nothing else. */
@@ -195,6 +280,8 @@ interface Wanted {
   callees?: boolean;
   service?: string;
   ranked?: boolean;
+  /** window selects undeclared procedures, of which the page has no others. */
+  window?: ProcedureWindow;
 }
 
 interface View {

@@ -10,9 +10,14 @@ type clusterView struct {
 	Replicas int           `json:"replicas"`
 	Problems []problemView `json:"problems"`
 	Risks    []problemView `json:"risks"`
+	Notices  []problemView `json:"notices"`
 	Routers  []routerView  `json:"routers"`
 	// Known reports whether the declared procedures are known.
 	Known bool `json:"known"`
+	// Undeclared is the number of undeclared procedures. It is nil if the page gets all of them without asking.
+	Undeclared *int `json:"undeclared,omitempty"`
+	// Realms are the names of the served realms.
+	Realms []string `json:"realms,omitempty"`
 	// Loaded reports whether a router has reported its procedures.
 	Loaded bool `json:"loaded"`
 }
@@ -39,6 +44,11 @@ type linkView struct {
 // view returns what pages show of the cluster.
 func (h *hub) view() *clusterView {
 	out := &clusterView{Problems: h.problems(), Risks: h.risks(), Routers: []routerView{}, Loaded: h.complete}
+	out.Notices = h.notices()
+	out.Realms = h.served.realms
+	if h.speaker != nil && h.speaker.totals != nil {
+		out.Undeclared = new(h.speaker.totals.Undeclared)
+	}
 	if h.cluster != nil {
 		out.Name, out.Replicas, out.Known = h.cluster.Name, h.cluster.Replicas, h.cluster.Known
 	}
@@ -59,17 +69,20 @@ func (p *peer) view() routerView {
 		}
 		return out
 	}
-	out.Version, out.Sessions = p.state.Version, p.state.Sessions
+	out.Version, out.Sessions = p.report.Router.Version, p.report.Router.Sessions
+	if p.totals != nil {
+		out.Callees = p.totals.Registrations
+	}
 	switch {
-	case p.state.Draining:
+	case p.report.Router.Draining:
 		out.State = "draining"
 	case p.State != "":
-	case p.state.Minority:
+	case p.report.Router.Minority:
 		out.State = "minority"
-	case p.state.Ready:
+	case p.report.Router.Ready:
 		out.State = "ready"
 	default:
-		out.State, out.Why = "starting", p.state.Waiting
+		out.State, out.Why = "starting", p.report.Router.Waiting
 	}
 	for _, l := range p.links {
 		// An earlier process of a replica can be listed beside the present one.

@@ -124,6 +124,8 @@ var faults = map[string]string{
 	"WampProcedureSlow":        `wamp_router_procedure_calls_total{` + procedure + `, outcome="ok"} 0+100x60` + "\n  " + `wamp_router_procedure_calls_late_total{` + procedure + `} 0+2x60`,
 	"WampProcedureNotServed":   problem("NoCallee"),
 	"WampProcedureAtRisk":      problem("StandbyMissing"),
+	"WampServiceUnstable":      problem("JobFails"),
+	"WampRouterFull":           problem("RouterFull"),
 	"WampWebhookDropsEvents":   `wamp_router_webhook_events_total{` + webhook + `, outcome="overflow"} 0+50x60`,
 	"WampClientsTooSlow":       `wamp_router_connections_dropped_total{` + where + `, reason="stall"} 0+1x60`,
 	"WampConnectionsRefused":   `wamp_router_connections_refused_total{` + where + `, reason="full"} 0+5x60`,

@@ -135,7 +135,7 @@ func TestServicesAreListedWorstFirst(t *testing.T) {
 	last.Close()
 	b.await(time.Now(), "the dead service", reads(".services tbody a", "delivery", "catalog", "accounts", "billing", "export", "idle"))
 	b.await(time.Now(), "different looks", text(".services .badge.error", "no callee")+" && "+text(".services .badge.warning", "no standby")+" && "+text(".services .badge.idle", "scaled to zero"))
-	b.await(time.Now(), "the verdict and the incident", text(".verdict.error", "delivery is failing")+" && "+text(".incident.failure", "delivery lost all instances"))
+	b.await(time.Now(), "the verdict and the incident", text(".verdict.error", "delivery is failing")+" && "+text(".incident", "delivery stopped all instances"))
 	b.keep("dead-service")
 
 	b.click(".services thead button", "Instances")

@@ -253,7 +253,7 @@ groups:
       runbook: kubectl wamp callees lists the callees. Start the missing callees, or add more. With hold in the WampProcedure, calls wait for a callee that restarts.
   - alert: WampProcedureFails
     expr: |-
-      max by (namespace, wamp_cluster, realm, procedure, match) (wamp_router_problem{reason="CallsFail"})
+      max by (namespace, wamp_cluster, realm, procedure, match) (wamp_router_problem{reason=~"CallsFail|CallsDenied"})
       or (
         sum by (namespace, wamp_cluster, realm, procedure, match) (rate(wamp_router_procedure_calls_total{outcome=~"error|timeout|lost"}[10m]))
           > 0.05 * sum by (namespace, wamp_cluster, realm, procedure, match) (rate(wamp_router_procedure_calls_total[10m]))
@@ -264,8 +264,8 @@ groups:
       severity: warning
     annotations:
       summary: More than 5% of the calls of {{ $labels.procedure }} in {{ $labels.realm }} of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} fail.
-      description: The callee answers with an error, or not in time, or is lost with the call.
-      runbook: The label outcome of wamp_router_procedure_calls_total shows how the calls fail. The logs of the callees have the errors. If errors are normal answers of this procedure, raise the threshold.
+      description: The callee raises an error, does not answer in time or is lost with the call, or the callers have lost their permission.
+      runbook: kubectl wamp calls --failed shows how the calls fail, and at which instance. The log of that instance has the errors.
   - alert: WampProcedureSlow
     expr: |-
       max by (namespace, wamp_cluster, realm, procedure, match) (wamp_router_problem{reason="CallsSlow"})
@@ -299,6 +299,24 @@ groups:
       summary: The procedure or service {{ $labels.procedure }}{{ $labels.wamp_service }} in {{ $labels.realm }} of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} is not served as declared ({{ $labels.reason }}).
       description: Calls are still answered. Either standbys are missing, some callees are unreachable or ejected, the callees registered with another policy, or a guarantee of the service does not hold.
       runbook: kubectl wamp status and kubectl wamp callees show the details. If one callee is enough, set standbys to 0.
+  - alert: WampServiceUnstable
+    expr: max by (namespace, wamp_cluster, realm, wamp_service, procedure, match, reason) (wamp_router_problem{reason=~"JobFails|JobNotRunning|CalleeCrashes"})
+    for: 10m
+    labels:
+      severity: warning
+    annotations:
+      summary: A job or instance of {{ $labels.procedure }}{{ $labels.wamp_service }} in {{ $labels.realm }} of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} does not keep running ({{ $labels.reason }}).
+      description: For 10 minutes a job has kept failing or has run nowhere, or an instance has kept crashing.
+      runbook: kubectl wamp status names the instance. Its log has the error.
+  - alert: WampRouterFull
+    expr: max by (namespace, wamp_cluster, pod) (wamp_router_problem{reason="RouterFull"})
+    for: 5m
+    labels:
+      severity: warning
+    annotations:
+      summary: The router {{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} is full.
+      description: For 5 minutes it has refused clients because of limits.memory or limits.connections.
+      runbook: kubectl wamp status names the limit. Raise it in spec.limits of the WampCluster, or reduce the load.
   - alert: WampWebhookDropsEvents
     expr: sum by (namespace, wamp_cluster, realm, webhook, outcome) (increase(wamp_router_webhook_events_total{outcome=~"rejected|expired|overflow"}[10m])) > 0
     for: 1m

@@ -21,12 +21,13 @@ type Events struct {
 // Describe adds the help and the flags to cmd.
 func (e *Events) Describe(cmd *cobra.Command) {
 	cmd.Short = "List what has happened to routers and services, a line for each incident"
-	cmd.Long = `Lists lost and restarted routers, take-overs, outages, and instances that came and went, the oldest
-first. Changes that belong together are one line, with what callers noticed. NAME selects the
+	cmd.Long = `Lists lost and restarted routers, take-overs, outages, problems, changes of manifests, and
+instances that came and went, the oldest first.
+Changes that belong together are one line, with what callers noticed. NAME selects the
 incidents of a service, a declared procedure, an instance or a router.
 
-Each router keeps the latest changes of the whole cluster in memory, so an incident is listed as
-long as one router that saw it is running. Procedures that are not declared are not recorded.`
+Each router keeps the latest changes of the whole cluster in memory, and passes them on when it
+stops. Procedures that are not declared are not recorded.`
 	cmd.Flags().DurationVar(&e.filter.Within, "since", 0, "list only incidents of this last period, such as 15m")
 	cmd.Flags().BoolVar(&e.filter.Details, "details", false, "list the single changes of each incident")
 	e.output.Flag(cmd)

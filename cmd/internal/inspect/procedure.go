@@ -53,6 +53,7 @@ func (p *Pattern) Match() (v1alpha1.MatchPolicy, error) {
 // Callees asks the routers about the procedure with a URI, or else about the WampService with that name. Realm and match
 // may be empty.
 func Callees(ctx context.Context, c *routers.Cluster, readers routers.Readers, realm, name string, match v1alpha1.MatchPolicy, now time.Time) (*render.Callees, error) {
+	readers.Find(ctx, c, name)
 	key, notFound := render.Choose(c, realm, name, match)
 	if notFound == nil {
 		return calleesOf(ctx, c, readers, key, now), nil

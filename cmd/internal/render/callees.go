@@ -135,21 +135,18 @@ func NewCallees(c *routers.Cluster, key view.ProcedureKey, details map[string]*v
 	selection := selectionOf(declared)
 	ownRotation := declared != nil && declared.Spec.Rotation == v1alpha1.RotationReplica || selection != ""
 	divided := len(TrafficOf(c, key)) > 0 // each group has a rotation of its own
-	next, active := nextTurn(live.Callees, lastTurn), live.Active()
+	next := nextTurn(live.Callees, lastTurn)
+	active := cmp.Or(live.Active(), &v1alpha1.RouterCalleeState{})
 	for i, callee := range live.Callees {
 		who := sessions[callee.Session]
 		item := Callee{
 			Place: i + 1, Replica: callee.Replica, Session: callee.Session, AuthID: who.AuthID, AuthRole: who.AuthRole,
-			Registered: time.UnixMicro(int64(callee.Stamp)), Calls: "standby", Instance: callee.Instance, Address: callee.Address,
+			Registered: time.UnixMicro(int64(callee.Stamp)), Instance: callee.Instance, Address: callee.Address,
+			Calls: view.RoleOfCallee(&callee, live.Invoke, active.Stamp),
 		}
-		switch {
-		case callee.Away:
-			item.Calls = "away"
-		case callee.Drained && (active == nil || active.Stamp != callee.Stamp):
-			item.Calls = "drained"
-		case callee.Unreachable:
-			item.Calls = "unreachable"
-		case callee.EjectedUntil != 0:
+		switch role := item.Calls; {
+		case role == view.RoleAway || role == view.RoleDrained || role == view.RoleUnreachable:
+		case role == view.RoleEjected:
 			until := time.Unix(callee.EjectedUntil, 0)
 			item.EjectedUntil = &until
 			item.Calls = fmt.Sprintf("ejected for %v", max(0, until.Sub(now).Round(time.Second)))
@@ -168,8 +165,6 @@ func NewCallees(c *routers.Cluster, key view.ProcedureKey, details map[string]*v
 			item.Calls = "in turn"
 		case live.Invoke == v1alpha1.InvokeRandom:
 			item.Calls = "any"
-		case active != nil && active.Session == callee.Session && active.Replica == callee.Replica:
-			item.Calls = "active"
 		}
 		out.Items = append(out.Items, item)
 	}
@@ -196,7 +191,7 @@ func selectionOf(declared *v1alpha1.WampProcedure) v1alpha1.SelectionRule {
 // nextTurn is the place of the first callee with a larger stamp than the last turn's, else the first. Ejected
 // callees have no turn.
 func nextTurn(callees []v1alpha1.RouterCalleeState, last uint64) int {
-	takes := func(c v1alpha1.RouterCalleeState) bool { return c.EjectedUntil == 0 && !c.Unreachable && !c.Drained }
+	takes := func(c v1alpha1.RouterCalleeState) bool { return view.IsHealthy(&c) }
 	at := slices.IndexFunc(callees, func(c v1alpha1.RouterCalleeState) bool { return c.Stamp > last && takes(c) })
 	if at < 0 {
 		at = slices.IndexFunc(callees, takes)

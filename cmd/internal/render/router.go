@@ -84,6 +84,9 @@ func withState(c *routers.Cluster, r Router) Router {
 			}
 		}
 	}
+	if totals := c.Totals[r.Pod]; totals != nil {
+		r.Registrations = totals.Registrations
+	}
 	r.State = routerState(self, r.State)
 	switch {
 	case self.Documents.Error != "":

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // Service is a WampService as the routers have it.
@@ -25,23 +25,13 @@ type Service struct {
 	Lease  v1alpha1.LeaseState `json:"lease,omitempty"`
 }
 
-// newServices lists the declared services, with the state that the first ready router reports.
+// newServices lists the declared services.
 func newServices(c *routers.Cluster) []Service {
-	live := map[string]v1alpha1.RouterServiceState{}
-	for _, name := range slices.Sorted(maps.Keys(c.States)) {
-		if !c.States[name].Router.Ready {
-			continue
-		}
-		for _, state := range c.States[name].Services {
-			if _, known := live[state.Service]; !known {
-				live[state.Service] = state
-			}
-		}
-	}
+	reports := view.ServiceReports(c.States)
 	var out []Service
 	for i := range c.Services {
 		declared := &c.Services[i]
-		state := live[declared.ID()]
+		state := view.ServiceState(declared.ID(), reports)
 		service := Service{
 			Service: declared.ID(), Realm: declared.Spec.Realm, Policy: declared.Spec.Invoke,
 			Procedures: state.Procedures, Instances: len(state.Instances) + state.Omitted, Term: state.Term, Lease: state.Lease,

@@ -34,6 +34,8 @@ type Status struct {
 	// Problems are those of procedures and services, the most severe first, and MoreProblems the number of further ones.
 	Problems     []view.Problem `json:"problems,omitempty"`
 	MoreProblems int            `json:"moreProblems,omitempty"`
+	// Notices are recent errors that need no attention, such as calls of mistyped URIs and failed log-ins.
+	Notices []view.Problem `json:"notices,omitempty"`
 	// Risks are the services and clients that depend on one router. They need no attention by themselves.
 	Risks   []view.Problem `json:"risks,omitempty"`
 	Routers []Router       `json:"routers,omitempty"`
@@ -116,9 +118,25 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 		s.Findings = append(s.Findings, fmt.Sprintf("Callees get no calls for a while because they failed several in a row: %s. "+
 			"See %s callees.", some(ejected, 4), program(c)))
 	}
+	if !c.ListsUndeclared {
+		s.countUndeclared(c)
+	}
+	s.Notices = view.Notices(view.MergeEndedCalls(c.Ended), now)
 	s.Risks = risks(c)
 	s.NeedsAttention = s.needsAttention(c)
 	return s
+}
+
+// countUndeclared counts the undeclared procedures that the routers have left out of their states.
+func (s *Status) countUndeclared(c *routers.Cluster) {
+	undeclared := 0
+	for name, totals := range c.Totals {
+		if state := c.States[name]; state != nil && (state.Router.Ready || s.Lists == "unknown") {
+			undeclared = max(undeclared, totals.Undeclared)
+		}
+	}
+	s.Registered += undeclared
+	s.Undeclared += undeclared
 }
 
 func (s *Status) needsAttention(c *routers.Cluster) bool {
@@ -266,6 +284,7 @@ func (s *Status) Write(w io.Writer) error {
 		}
 	}
 	writeProblems(w, "Problems of procedures and services:", s.Problems, s.MoreProblems)
+	writeProblems(w, "Notices:", s.Notices, 0)
 	writeProblems(w, "Risks:", s.Risks, 0)
 	fmt.Fprintln(w)
 	if err := s.writeRouters(w); err != nil {

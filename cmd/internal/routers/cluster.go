@@ -28,6 +28,12 @@ type Cluster struct {
 	Trouble map[string]string
 	// Problems are those of procedures and services, by router. Routers before 0.4.0 are not in it.
 	Problems map[string]*view.Problems
+	// Ended has the failed and slow calls, by router. Routers before 0.6.0 are not in it.
+	Ended map[string]*view.EndedCalls
+	// Totals counts the undeclared procedures, by router. It is nil if a router is older than 0.6.0.
+	Totals map[string]*view.Totals
+	// ListsUndeclared reports that States has every undeclared procedure, so that Totals adds none.
+	ListsUndeclared bool
 	// Silence is why no router could be asked at all; empty when they were.
 	Silence string
 	// Realms, Procedures and Services refer to the cluster.

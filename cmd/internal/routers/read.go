@@ -2,14 +2,11 @@ package routers
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"net/url"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -20,8 +17,6 @@ import (
 const (
 	// patience is how long one router may take to answer.
 	patience = 10 * time.Second
-	// mostBytes bounds what is read of one answer.
-	mostBytes = 256 << 20
 )
 
 var errPatience = fmt.Errorf("no answer within %s", patience)
@@ -60,33 +55,11 @@ func NewReader(port Port) *Reader {
 
 // Request requests a path with its query.
 func (r *Reader) Request(ctx context.Context, path string) (*http.Response, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, r.port.URL+path, nil)
-	if err != nil {
-		return nil, err
-	}
-	if r.port.Token != "" {
-		request.Header.Set("Authorization", "Bearer "+r.port.Token)
-	}
-	response, err := r.client.Do(request)
-	if err != nil {
-		return nil, causeOf(ctx, err)
-	}
-	return response, nil
+	return view.PortAt(&r.client, r.port.URL, r.port.Token)(ctx, path)
 }
 
 // Close ends the connection.
 func (r *Reader) Close() { r.client.CloseIdleConnections() }
-
-func (r *Reader) state(ctx context.Context) (*v1alpha1.RouterState, error) {
-	out := &v1alpha1.RouterState{}
-	if err := r.get(ctx, "/v1/state", nil, out); err != nil {
-		return nil, err
-	}
-	if !out.Complete || out.Router == nil {
-		return nil, errors.New("the router returned an incomplete state")
-	}
-	return out, nil
-}
 
 func (r *Reader) links(ctx context.Context) (*v1alpha1.RouterLinks, error) {
 	out := &v1alpha1.RouterLinks{}
@@ -127,36 +100,12 @@ func (r *Reader) get(ctx context.Context, path string, query url.Values, out any
 func (r *Reader) read(ctx context.Context, path string, query url.Values, out any) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, patience, errPatience)
 	defer cancel()
-	response, err := r.Request(ctx, path+"?"+query.Encode())
-	if err != nil {
-		return err
-	}
-	defer response.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(response.Body, mostBytes))
+	err := view.Port(r.Request).Read(ctx, path+"?"+query.Encode(), out)
 	switch {
-	case err != nil:
-		return causeOf(ctx, err)
-	case response.StatusCode == http.StatusNotFound:
+	case view.HasStatus(err, http.StatusNotFound):
 		return errUnknownPath
-	case response.StatusCode == http.StatusUnauthorized:
+	case view.HasStatus(err, http.StatusUnauthorized):
 		return errors.New(r.port.Rejected)
-	case response.StatusCode != http.StatusOK:
-		return fmt.Errorf("%s returned %s: %s", path, response.Status, strings.TrimSpace(string(body)))
-	}
-	if err := json.Unmarshal(body, out); err != nil {
-		return fmt.Errorf("reading the response to %s: %w", path, err)
-	}
-	return nil
-}
-
-// causeOf is what ended the request, without the URL, which says nothing here.
-func causeOf(ctx context.Context, err error) error {
-	if cause := context.Cause(ctx); cause != nil {
-		return cause
-	}
-	var wrapped *url.Error
-	if errors.As(err, &wrapped) {
-		return wrapped.Err
 	}
 	return err
 }

@@ -22,7 +22,7 @@ func TestCommandWaitsOnceForAFrozenRouter(t *testing.T) {
 		for range 2 {
 			began := time.Now()
 			var c Cluster
-			all.Look(t.Context(), &c)
+			all.Look(t.Context(), &c, Everything)
 			_, trouble := all.Histories(t.Context())
 			if took := time.Since(began); took != patience {
 				t.Errorf("the requests took %v, want %v", took, patience)

@@ -30,16 +30,18 @@ func (all Readers) Close() {
 	}
 }
 
-// Look reads the state of the routers into c. It reads again while their callee lists differ.
-func (all Readers) Look(ctx context.Context, c *Cluster) {
+// Look reads the state of the routers into c, with the undeclared procedures that are selected. It reads again while
+// their callee lists differ.
+func (all Readers) Look(ctx context.Context, c *Cluster, selection view.Selection) {
 	for look := 1; ; look++ {
-		c.States, c.Trouble = ask(all, func(r *Reader) (*v1alpha1.RouterState, error) { return r.state(ctx) })
+		all.readStates(ctx, c, selection)
 		if look == looks || c.Agree() || !pause(ctx, again) {
 			break
 		}
 	}
 	c.Links = askHeard(all, c, func(r *Reader) (*v1alpha1.RouterLinks, error) { return r.links(ctx) })
 	c.Problems = askHeard(all, c, func(r *Reader) (*view.Problems, error) { return r.problems(ctx) })
+	c.Ended = askHeard(all, c, func(r *Reader) (*view.EndedCalls, error) { return r.ended(ctx) })
 }
 
 // pause waits, and reports false if ctx ends first.

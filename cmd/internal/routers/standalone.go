@@ -90,13 +90,13 @@ func (s *Standalone) Outline(ctx context.Context) (*Cluster, Readers, error) {
 	return c, readers, nil
 }
 
-// Look reads everything about the routers.
-func (s *Standalone) Look(ctx context.Context) (*Cluster, Readers, error) {
+// Look reads the state of the routers, with the undeclared procedures that are selected.
+func (s *Standalone) Look(ctx context.Context, selection view.Selection) (*Cluster, Readers, error) {
 	c, readers, err := s.Outline(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
-	readers.Look(ctx, c)
+	readers.Look(ctx, c, selection)
 	readers.heard(c).Attach(ctx, c)
 	return c, readers, nil
 }

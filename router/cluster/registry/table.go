@@ -53,6 +53,7 @@ type Table struct {
 	declaredMu sync.RWMutex
 	declared   map[ProcedureKey]*Declaration
 	covering   covering
+	census     census
 
 	elections sync.Map // by the key of a service: *election
 }
@@ -124,6 +125,7 @@ func (t *Table) FindOrAdd(key ProcedureKey) *Procedure {
 	p := &Procedure{Key: key, ID: id, Slot: &t.Slots[SlotOf(id)]}
 	t.Procedures.Set(id, p)
 	t.ProcedureCount.Add(1)
+	t.countAdded(p)
 	if key.Match != Exact {
 		t.patternsOf(key.Realm).Add(key.Match, key.URI, p)
 	}
@@ -185,6 +187,7 @@ func (t *Table) publish(p *Procedure, v *CalleeList) {
 		t.publishCandidates(p.Key, v)
 	}
 	p.updatePublicID(v)
+	t.countCallees(p, v)
 	p.view.Store(v)
 	t.ListChanges.Add(1)
 	if t.OnCalleesChange != nil && len(v.Entries) > 0 {
@@ -218,6 +221,7 @@ func (t *Table) SetDeclared(declared map[ProcedureKey]*Declaration) (previous ma
 		t.Release(t.IDOf(key))
 	}
 	t.CallLimits.Store(NewCallLimits(declared))
+	t.countDeclared()
 	return previous
 }
 

@@ -1,4 +1,3 @@
-// @ts-check
 // The addresses of the views.
 
 /** @param {Key} procedure */

@@ -1,6 +1,7 @@
 // The frame of the page: which view is shown, and what every view has around it.
-import { plural, setText } from "./dom.js";
+import { byId, plural, setText } from "./dom.js";
 import { connect, connecting, stale, store, watch } from "./store.js";
+import { callsView } from "./calls.js";
 import { sentence } from "./events.js";
 import { eventsView } from "./incidents.js";
 import { overview } from "./overview.js";
@@ -9,36 +10,45 @@ import { proceduresView } from "./procedures.js";
 import { procedureView } from "./procedure.js";
 import { realmView } from "./realm.js";
 
-const main = document.getElementById("main");
-const name = document.getElementById("name");
-const state = document.getElementById("state");
-const announce = document.getElementById("announce");
-// views has for each the title, the function that makes it, and its entry in the navigation.
+const main = byId("main");
+const name = byId("name");
+const state = byId("state");
+const announce = byId("announce");
+/**
+ * views has for each the title, the function that makes it, and its entry in the navigation.
+ * @type {Record<string, {title: string, make: (path: string[]) => View, tab: string}>}
+ */
 const views = {
   services: { title: "Services", make: overview, tab: "services" },
   service: { title: "Service", make: serviceView, tab: "services" },
   events: { title: "Events", make: eventsView, tab: "events" },
   procedures: { title: "Procedures", make: proceduresView, tab: "procedures" },
   procedure: { title: "Procedure", make: procedureView, tab: "procedures" },
+  calls: { title: "Calls", make: callsView, tab: "calls" },
   realm: { title: "Sessions & topics", make: realmView, tab: "realm" },
 };
 
-let view = null;
-let opened = null; // its hash
+/** @type {Record<string, string | undefined>} */
+const shortcuts = { 1: "#/", 2: "#/procedures", 3: "#/realm", 4: "#/events", 5: "#/calls" };
+
+/** @type {View | undefined} */
+let view;
+let kind = "services"; // of the view
+/** @type {string | undefined} */
+let opened; // its hash
 
 function open() {
   if (location.hash === opened) return;
   opened = location.hash;
   const [path] = location.hash.replace(/^#\/?/, "").split("?");
   const parts = path.split("/").map(decodeURIComponent);
-  const kind = Object.hasOwn(views, parts[0]) ? parts[0] : "services";
+  kind = Object.hasOwn(views, parts[0]) ? parts[0] : "services";
   view?.close?.();
   view = views[kind].make(parts.slice(1));
-  view.kind = kind;
   main.replaceChildren(view.node);
   view.update({ cluster: true, services: true, history: true, set: true, procedures: new Set(store.procedures.keys()), activity: true, events: store.events });
   for (const a of document.querySelectorAll("#nav a")) {
-    if (a.dataset.view === views[kind].tab) a.setAttribute("aria-current", "page");
+    if (a.getAttribute("data-view") === views[kind].tab) a.setAttribute("aria-current", "page");
     else a.removeAttribute("aria-current");
   }
   title();
@@ -49,23 +59,23 @@ function open() {
 function title() {
   const shown = store.cluster?.name ?? "wamp";
   setText(name, shown);
-  document.title = `${views[view?.kind]?.title ?? "wamp"} – ${shown}`;
+  document.title = `${views[kind].title} – ${shown}`;
 }
 
 function summary() {
   const c = store.cluster;
-  let kind = "wait", text = "connecting…";
+  let tone = "wait", text = "connecting…";
   if (!store.live && c) text = "not live: reconnecting…";
   else if (store.live && c && !connecting()) {
     const ready = c.routers.filter((r) => r.state === "ready").length;
     const good = ready >= c.replicas && !c.problems.length;
-    kind = good ? "good" : !ready || c.problems.some((p) => p.severity === "error") ? "bad" : "warning";
+    tone = good ? "good" : !ready || c.problems.some((p) => p.severity === "error") ? "bad" : "warning";
     text = `${good ? "✓" : "!"} ${ready} of ${plural(c.replicas, "router")} ready`;
     if (c.problems.length) text += `, ${plural(c.problems.length, "problem")}`;
   }
   main.classList.toggle("stale", stale());
-  document.getElementById("stale").hidden = !stale();
-  state.className = "pill " + kind;
+  byId("stale").hidden = !stale();
+  state.className = "pill " + tone;
   setText(state, text);
 }
 
@@ -83,17 +93,18 @@ connect((changed) => {
 
 addEventListener("hashchange", open);
 addEventListener("keydown", (e) => {
-  if (e.ctrlKey || e.metaKey || e.altKey || /^(INPUT|SELECT)$/.test(e.target.tagName)) return;
-  const to = { 1: "#/", 2: "#/procedures", 3: "#/realm", 4: "#/events" }[e.key];
+  if (e.ctrlKey || e.metaKey || e.altKey || e.target instanceof HTMLInputElement || e.target instanceof HTMLSelectElement) return;
+  const to = shortcuts[e.key];
   if (to) location.hash = to;
   else if (e.key === "/") {
-    if (view.kind === "services" || view.kind === "procedure") {
+    if (kind === "services" || kind === "procedure") {
       location.hash = "#/procedures";
       open();
     }
-    document.querySelector("input[type=search]:not([hidden])")?.focus();
-  } else if (e.key === "Escape" && view.kind === "procedure") location.hash = "#/procedures";
-  else if (e.key === "Escape" && view.kind === "service") location.hash = "#/";
+    const search = document.querySelector("input[type=search]:not([hidden])");
+    if (search instanceof HTMLElement) search.focus();
+  } else if (e.key === "Escape" && kind === "procedure") location.hash = "#/procedures";
+  else if (e.key === "Escape" && kind === "service") location.hash = "#/";
   else return;
   e.preventDefault();
 });

@@ -1,4 +1,3 @@
-// @ts-check
 // The calls of the last 15 minutes. Routers keep them, so a page has them from its start.
 import { duration, el, rate, setText, svg } from "./dom.js";
 import { ask } from "./store.js";

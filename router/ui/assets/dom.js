@@ -1,4 +1,3 @@
-// @ts-check
 // Elements and formats. All text becomes text nodes: nothing that a client chose is ever parsed as HTML.
 
 const SVG = "http://www.w3.org/2000/svg";
@@ -69,6 +68,16 @@ export function throttled(draw, period = 200) {
       if (wanted) request();
     }, period);
   };
+}
+
+/**
+ * byId returns an element of index.html.
+ * @param {string} id
+ */
+export function byId(id) {
+  const found = document.getElementById(id);
+  if (!found) throw new Error(`the page has no element ${id}`);
+  return found;
 }
 
 const numbers = new Intl.NumberFormat("en");

@@ -3,11 +3,15 @@ import { clock, el } from "./dom.js";
 import { procedureAddress } from "./addresses.js";
 import { briefNameOf, nameOf } from "./store.js";
 
+/** @param {Key} p */
 const link = (p) => el("a", { href: procedureAddress(p), class: "uri" }, p.uri || "(all)");
 
 const signs = { lost: "✕", back: "✓", joined: "+", left: "−", takeover: "⇄" };
 
-// causes are the reasons for a take-over, in words.
+/**
+ * causes are the reasons for a take-over, in words.
+ * @type {Record<string, string | undefined>}
+ */
 const causes = {
   Registered: "it registered",
   CalleeLeft: "the callee left",
@@ -22,20 +26,26 @@ const causes = {
   InstanceDrained: "the callee was drained",
 };
 
-// sentence returns an event as nodes; of names the procedure where the reader does not see which one it is.
+/**
+ * sentence returns an event as nodes.
+ * @param {JournalEvent} e
+ * @param {boolean} [of] names the procedure, where the reader does not see which one it is
+ * @returns {(Node | string)[]}
+ */
 export function sentence(e, of) {
   const where = of && e.procedure ? [" ", link(e.procedure)] : [];
-  const strong = (text) => el("strong", null, text);
-  const name = e.from && briefNameOf(e.from) !== briefNameOf(e.callee) ? briefNameOf : nameOf;
+  const strong = (/** @type {string} */ text) => el("strong", null, text);
+  const distinct = e.from && e.callee && briefNameOf(e.from) !== briefNameOf(e.callee);
+  const name = (/** @type {Callee | undefined} */ callee) => (callee ? (distinct ? briefNameOf : nameOf)(callee) : "");
   switch (e.kind) {
     case "lost":
       return [strong(e.replica), " is lost"];
     case "back":
       return [strong(e.replica), " is back"];
     case "joined":
-      return [strong(nameOf(e.callee)), " joined", ...where, ` at ${e.replica}`];
+      return [strong(name(e.callee)), " joined", ...where, ` at ${e.replica}`];
     case "left":
-      return [strong(nameOf(e.callee)), " left", ...where, ` at ${e.replica}`];
+      return [strong(name(e.callee)), " left", ...where, ` at ${e.replica}`];
     case "takeover":
       return [
         strong(name(e.callee)), " took over", ...where, " from ", strong(name(e.from)),
@@ -45,7 +55,10 @@ export function sentence(e, of) {
   return [e.kind];
 }
 
-// list returns events as a list, the newest first.
+/**
+ * list returns events as a list, the newest first.
+ * @param {JournalEvent[]} events
+ */
 export function list(events) {
   if (!events.length) return el("p", { class: "quiet" }, "None since the page was opened.");
   return el("ol", { class: "events" }, events.map((e) =>

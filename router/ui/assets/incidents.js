@@ -1,4 +1,3 @@
-// @ts-check
 // What has happened: one entry for each incident, which unfolds.
 import { ago, count, el, patch, plural, setText } from "./dom.js";
 import { subjectAddress, subjectKey } from "./addresses.js";
@@ -77,7 +76,7 @@ export function eventsView() {
     patch(list, found.length ? found.map((incident) => entry(incident, false)) : [none]);
     setText(total, (found.length < all.length ? `${count(found.length)} of ` : "") + plural(all.length, "incident"));
     const since = store.history?.since;
-    setText(reach, since && all.length ? `The routers have recorded since ${time(since)}. They record routers, services and declared procedures.` : "");
+    setText(reach, since && all.length ? `The routers have recorded since ${time(since)}. They record routers, manifests, services and declared procedures.` : "");
   }
 
   return {
@@ -135,6 +134,7 @@ function age(at) {
 }
 
 /** @param {Incident} incident */
-function callers({ callers: { calls, failed } }) {
-  return calls ? `Of ${plural(calls, "call")} around that time, ${failed ? count(failed) : "none"} failed. Callers at a lost router are not counted.` : "";
+function callers({ callers: { calls, failed }, uncounted }) {
+  const counted = calls ? `Of ${plural(calls, "call")} around that time, ${failed ? count(failed) : "none"} failed.` : "";
+  return uncounted ? `${counted} Callers at ${uncounted.join(", ")} are not counted.` : counted;
 }

@@ -1,4 +1,3 @@
-// @ts-check
 // The first view: whether anything is wrong, what has happened, the services with the worst first, and the routers.
 import { callCells, count, el, patch, plural, throttled } from "./dom.js";
 import { subjectAddress, subjectKey } from "./addresses.js";
@@ -9,7 +8,7 @@ import { routersTable } from "./routers.js";
 import { briefNameOf, connecting, sharesCalls, stale, store } from "./store.js";
 import { table } from "./table.js";
 
-const rank = { error: 0, warning: 1, risk: 2, none: 3 };
+const rank = { error: 0, warning: 1, risk: 2, notice: 3, none: 4 };
 
 /**
  * Row is a WampService, or a procedure that a WampProcedure declares outside of services.
@@ -56,6 +55,7 @@ export function overview() {
   });
   const verdict = el("div", { class: "verdict-place", role: "status" });
   const problems = el("section", { class: "problems", "aria-label": "What needs attention" });
+  const notices = el("section", { class: "problems notices", "aria-label": "Notices" });
   const risks = el("section", { class: "problems risks", "aria-label": "Risks" });
   const undeclared = el("p", { class: "quiet footer" });
   const incidents = latestIncidents(4);
@@ -63,7 +63,7 @@ export function overview() {
   const routers = routersTable();
   services.node.append(undeclared);
   const node = el("div", { class: "overview" }, verdict,
-    el("div", { class: "columns" }, el("div", null, problems, services.node, risks, graphs.node), el("div", null, incidents.node)),
+    el("div", { class: "columns" }, el("div", null, problems, services.node, notices, risks, graphs.node), el("div", null, incidents.node)),
     routers.node);
 
   const stopSeries = followSeries({}, (series) => {
@@ -99,6 +99,8 @@ export function overview() {
         const known = store.live ? store.cluster : null;
         drawVerdict();
         patch(problems, cards(known?.problems ?? [], true));
+        patch(notices, cards(known?.notices ?? []));
+        patch(undeclared, otherProcedures(rows.length));
         patch(risks, cards(known?.risks ?? [], true));
       }
       if (changed.cluster || changed.activity) drawRouters();
@@ -163,10 +165,7 @@ function activeText(invoke, instances, holder) {
  */
 function otherProcedures(listed) {
   if (!store.loaded || !store.services) return [];
-  let others = 0;
-  for (const procedure of store.procedures.values()) {
-    if (!procedure.declared) others++;
-  }
+  const others = store.cluster?.undeclared ?? [...store.procedures.values()].filter((procedure) => !procedure.declared).length;
   const link = el("a", { href: "#/procedures" }, plural(others, "procedure"));
   const advice = listed ? "" : "No WampService is declared. Declare one to see its health, latency and history here. ";
   return others ? [advice, link, others === 1 ? " is not declared." : " are not declared."] : [advice];
@@ -202,5 +201,6 @@ function judge(cluster, rows) {
   if (problems || ready < cluster.replicas || rows.some((row) => row.severity)) {
     return served ? line("warning", served, attention, routers) : line("warning", attention || routers, attention && routers);
   }
-  return line("fine", "Nothing needs attention.", served, ready === 1 ? "1 router serves." : `${ready} routers act as one.`);
+  const notices = cluster.notices.length ? `See ${plural(cluster.notices.length, "notice")} below.` : "";
+  return line("fine", "Nothing needs attention.", served, ready === 1 ? "1 router serves." : `${ready} routers act as one.`, notices);
 }

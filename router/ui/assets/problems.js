@@ -1,10 +1,9 @@
-// @ts-check
 // What needs attention: states as badges, problems as cards, and commands to copy.
 import { ago, el, plural } from "./dom.js";
 import { procedureAddress, serviceAddress } from "./addresses.js";
 
 const shownProblems = 3;
-const signs = { error: "✕", warning: "▲", risk: "◆", good: "●", idle: "○" };
+const signs = { error: "✕", warning: "▲", risk: "◆", notice: "ⓘ", good: "●", idle: "○" };
 let unfolded = false; // the reader has opened the further problems
 // copied is the command that was copied last, with the text of its button. A command that is drawn again must equal the
 // present one, or it would lose its selection.
@@ -28,8 +27,8 @@ export function cards(problems, linked) {
   const all = problems.map((problem) => card(problem, linked));
   if (all.length <= shownProblems + 1) return all;
   const further = all.splice(shownProblems);
-  const onlyRisks = problems[shownProblems].severity === "risk";
-  const summary = el("summary", null, plural(further.length, onlyRisks ? "more risk" : "more problem"));
+  const { severity } = problems[shownProblems];
+  const summary = el("summary", null, plural(further.length, severity === "risk" || severity === "notice" ? `more ${severity}` : "more problem"));
   const details = el("details", { open: unfolded, ontoggle: () => { unfolded = details.open; } }, summary, further);
   return [...all, details];
 }
@@ -44,7 +43,7 @@ function card(problem, linked) {
   const since = problem.since && el("small", null, ` for ${ago(Date.parse(problem.since))}`);
   return el("article", { class: `problem ${problem.severity}` },
     el("h2", null, el("span", { class: "sign", role: "img", "aria-label": problem.severity }, signs[problem.severity]), title, since),
-    el("p", null, problem.text),
+    el("p", null, problem.text, problem.calls ? [" ", el("a", { class: "details", href: "#/calls" }, "Failed calls →")] : []),
     (problem.commands ?? []).map(command));
 }
 

@@ -4,7 +4,7 @@ import { serviceAddress } from "./addresses.js";
 import { charts, followSeries, measures } from "./charts.js";
 import { incidentsOf, latestIncidents } from "./incidents.js";
 import { list, sentence } from "./events.js";
-import { activeOf, ask, briefNameOf, hasOneRotation, keyOf, nameOf, nextOf, store } from "./store.js";
+import { ask, briefNameOf, hasOneRotation, keyOf, nameOf, nextOf, store, turnsOf } from "./store.js";
 import { cards } from "./problems.js";
 import { ring } from "./ring.js";
 
@@ -14,6 +14,10 @@ const farewell = 5000; // how long a callee that left stays visible
 
 const figureLabels = ["calls/s", "errors", "p99", "waiting"];
 
+/** @type {Record<string, string | undefined>} */
+const words = { active: "▶ active", away: "reconnecting" };
+
+/** @type {Record<string, string | undefined>} */
 const rules = {
   single: "One callee in the whole cluster gets every call. Another one is refused while it is registered.",
   first: "Every call goes to the active callee, by default the first to register. The others stand by: when it is gone, the next one takes over.",
@@ -27,6 +31,10 @@ const rules = {
   Replica: "Each call goes to the next callee. Every router has a rotation of its own.",
 };
 
+/**
+ * @param {string[]} path
+ * @returns {View}
+ */
 export function procedureView([realm, match, uri]) {
   const key = keyOf({ realm, match, uri });
   const about = el("p", { class: "about" }), explained = el("p", { class: "rule" }), banner = el("p", { class: "banner", hidden: true });
@@ -43,6 +51,7 @@ export function procedureView([realm, match, uri]) {
   const traffic = el("div", { class: "scroll traffic", hidden: true }, el("table", { class: "stacked" }, el("thead", null, el("tr", null, entryHeads)), entryRows));
   const graphs = charts([measures.calls, measures.errors, measures.latency]);
   const incidents = latestIncidents(4);
+  /** @type {(() => void) | undefined} */
   let stopSeries;
   const node = el("div", { class: "procedure" },
     el("p", { class: "back" }, el("a", { href: "#/procedures" }, "← Procedures")),
@@ -50,13 +59,28 @@ export function procedureView([realm, match, uri]) {
     el("div", { class: "split" }, el("div", { class: "stage" }, circle.node, figures), el("div", null, explained, banner, traffic, table)),
     graphs.node, incidents.node, el("section", null, el("div", { class: "heading" }, el("h2", null, "Changes of callees")), events));
 
+  /** @type {ProcedureView} */
   let p = { realm, match, uri, callees: [] };
-  let who = new Map(), past = [], asked = "", gone = [], leaving = 0, calls = [], quiet = 0;
-  const counted = new Map(); // the cells with the figures of a callee, by session
+  /** @type {Map<number, Principal>} by session */
+  const who = new Map();
+  /** @type {JournalEvent[]} */
+  let past = [];
+  /** @type {{callee: CalleeView, until: number}[]} */
+  let gone = [];
+  /** @type {HTMLElement[]} the cell with the state of each callee, by place */
+  let calls = [];
+  /** @type {Map<number, HTMLElement[]>} the cells with the figures of a callee, by session */
+  const counted = new Map();
+  let asked = "";
+  let leaving = 0;
+  let quiet = 0;
 
   const visible = () => [...p.callees, ...gone.map((g) => g.callee)].sort((a, b) => a.stamp - b.stamp);
 
-  // concerns reports whether a problem is one of this procedure, or of its service as a whole.
+  /**
+   * concerns reports whether a problem is one of this procedure, or of its service as a whole.
+   * @param {ProblemView} problem
+   */
   const concerns = (problem) => (problem.procedure ? keyOf(problem.procedure) === key : !!p.service && problem.service === p.service);
 
   const divided = () => p.invoke === "roundrobin" && p.callees.length > 0 && !p.rule && !hasOneRotation(p);
@@ -64,21 +88,24 @@ export function procedureView([realm, match, uri]) {
   function show() {
     p = store.procedures.get(key) ?? { realm, match, uri, callees: [] };
     const known = p.callees.length || p.declared;
-    about.replaceChildren(...[p.invoke, match === "exact" ? "" : match + " match", `realm ${realm}`, p.service ? el("a", { href: serviceAddress(p.service) }, `service ${p.service}`) : p.declared ? `declared by ${p.declared}` : known ? "not declared" : ""].filter(Boolean)
+    about.replaceChildren(...[p.invoke ?? "", match === "exact" ? "" : match + " match", `realm ${realm}`, p.service ? el("a", { href: serviceAddress(p.service) }, `service ${p.service}`) : p.declared ? `declared by ${p.declared}` : known ? "not declared" : ""].filter(Boolean)
       .flatMap((t, i) => [i ? " · " : "", i ? t : el("strong", null, t)]));
     incidents.node.hidden = !p.declared;
     if (p.declared && !p.service) stopSeries ??= followSeries({ realm, match, uri }, (series) => graphs.show(series, incidentsOf(p)));
-    const text = !store.loaded ? "" : !known ? "No callee has registered this procedure, and it is not declared." : (rules[p.rule] ?? (divided() ? rules.traffic : rules[p.invoke]) ?? "");
+    const read = store.loaded && (known || store.cluster?.undeclared === undefined || store.window?.uri === uri);
+    const text = !read ? "" : !known ? "No callee has registered this procedure, and it is not declared." : (rules[p.rule ?? ""] ?? (divided() ? rules.traffic : rules[p.invoke ?? ""]) ?? "");
     setText(explained, !p.callees.length && known ? text + " No callee has registered it yet." : text);
     draw();
     details();
   }
 
   function draw() {
-    const all = visible(), active = activeOf(p);
-    circle.node.hidden = all.length > ringSize || !all.length;
-    const state = (c) => (gone.some((g) => g.callee === c) ? "gone" : c.away ? "away" : c.drained && c !== p.callees[active] ? "drained" : c.unreachable ? "unreachable" : c === p.callees[active] ? "active" : c.ejectedUntil ? "ejected" : active < 0 ? "turn" : "standby");
-    if (!circle.node.hidden) circle.show(all.map((c) => ({ ...c, name: briefNameOf({ ...who.get(c.session), ...c }), place: p.callees.indexOf(c) + 1, state: state(c) })), p.rule || divided() ? "random" : p.invoke);
+    const all = visible();
+    const fitsRing = all.length > 0 && all.length <= ringSize;
+    circle.node.toggleAttribute("hidden", !fitsRing);
+    /** @param {CalleeView} c */
+    const state = (c) => (gone.some((g) => g.callee === c) ? "gone" : c.role === "serving" ? "turn" : c.role);
+    if (fitsRing) circle.show(all.map((c) => ({ ...c, name: briefNameOf({ ...who.get(c.session), ...c }), place: p.callees.indexOf(c) + 1, state: state(c) })), p.rule || divided() ? "random" : p.invoke);
     calls = [];
     counted.clear();
     for (const head of figureHeads) head.hidden = !p.declared;
@@ -90,7 +117,7 @@ export function procedureView([realm, match, uri]) {
       if (s !== "gone") counted.set(c.session, mine);
       const facts = [c.instance && nameOf({ ...known, instance: "" }), known.authrole, `session ${c.session}`, `for ${ago(c.stamp / 1000)}`].filter(Boolean);
       const name = el("td", { class: "who" }, el("strong", null, nameOf(known)), el("small", null, facts.join(" · ")));
-      return el("tr", { class: s }, el("td", { class: "number" }, s === "gone" ? "✕" : p.callees.indexOf(c) + 1), name, cell, ...mine, el("td", { class: "where" }, c.replica));
+      return el("tr", { class: s }, el("td", { class: "number" }, s === "gone" ? "✕" : String(p.callees.indexOf(c) + 1)), name, cell, ...mine, el("td", { class: "where" }, c.replica));
     }));
     table.hidden = !all.length;
     setText(more, all.length > tableSize ? `and ${plural(all.length - tableSize, "more callee")}` : p.declared ? "" : "Errors and latency are counted only for procedures that have a WampProcedure.");
@@ -98,17 +125,22 @@ export function procedureView([realm, match, uri]) {
     turn();
   }
 
-  const word = (s) => ({ gone: "gone", active: "▶ active", standby: "standby", ejected: "ejected", drained: "drained", away: "reconnecting", unreachable: "unreachable", turn: p.invoke === "roundrobin" && !p.rule ? "in turn" : "any" })[s];
+  /** @param {string} state */
+  function word(state) {
+    if (state !== "turn") return words[state] ?? state;
+    return p.invoke === "roundrobin" && !p.rule ? "in turn" : "any";
+  }
 
   // turn moves the hand to the callee of the next call.
   let next = -2;
   function turn() {
-    const turns = store.rotations[p.registration], now = nextOf(p);
+    const now = nextOf(p);
+    const turns = now >= 0 ? turnsOf(p) : undefined;
     const all = store.figures.get(key), [callsNow, errors, p99] = callCells(all);
-    const fast = now >= 0 ? rate(turns.rate) : callsNow;
+    const fast = turns ? rate(turns.rate) : callsNow;
     figures.hidden = !fast && !all;
     setText(speed, fast);
-    setText(count, [fast ? " calls/s" : "", errors ? errors + " errors" : "", p99 ? "p99 " + p99 : "", all ? `${all.running} running, ${all.waiting} waiting` : "", now >= 0 ? `rotation owned by ${turns.owner}` : ""].filter(Boolean).join(" · "));
+    setText(count, [fast ? " calls/s" : "", errors ? errors + " errors" : "", p99 ? "p99 " + p99 : "", all ? `${all.running} running, ${all.waiting} waiting` : "", turns ? `rotation owned by ${turns.owner}` : ""].filter(Boolean).join(" · "));
     for (const c of all?.callees ?? []) {
       const texts = callCells(c);
       for (const [i, cell] of (counted.get(c.session) ?? []).entries()) setText(cell, texts[i]);
@@ -117,21 +149,24 @@ export function procedureView([realm, match, uri]) {
     if (now === next) return;
     if (calls[next]) {
       setText(calls[next], "in turn");
-      calls[next].parentNode.classList.remove("next");
+      calls[next].parentElement?.classList.remove("next");
     }
     if (calls[now]) {
       setText(calls[now], "→ next");
-      calls[now].parentNode.classList.add("next");
+      calls[now].parentElement?.classList.add("next");
     }
-    if (now >= 0) circle.point(p.callees[now].session, turns.rate);
+    if (turns) circle.point(p.callees[now].session, turns.rate);
     next = now;
   }
 
-  // showTraffic lists the calls of each entry of spec.traffic, so that a canary can be compared with the others.
+  /**
+   * showTraffic lists the calls of each entry of spec.traffic, so that a canary can be compared with the others.
+   * @param {EntryFigures[]} entries
+   */
   function showTraffic(entries) {
     traffic.hidden = !entries.length;
     const total = entries.reduce((sum, e) => sum + e.calls, 0);
-    const sorted = entries.toSorted((a, b) => !a.instances - !b.instances || a.instances.localeCompare(b.instances));
+    const sorted = entries.toSorted((a, b) => Number(!a.instances) - Number(!b.instances) || a.instances.localeCompare(b.instances));
     entryRows.replaceChildren(...sorted.map((e) => {
       const share = total ? Math.round((100 * e.calls) / total) + "%" : "";
       const cells = callCells(e).slice(0, 3).map((text, i) => el("td", { class: "number", "data-label": figureLabels[i] }, text));
@@ -145,6 +180,7 @@ export function procedureView([realm, match, uri]) {
     if (!store.loaded || now === asked) return;
     asked = now;
     try {
+      /** @type {ProcedureDetails} */
       const got = await ask("procedure", { realm, match, uri });
       for (const [i, c] of (got.callees.callees ?? []).entries()) who.set(c.session, got.callees.sessions?.[i] ?? {});
       const known = new Set(past.map((e) => e.id));
@@ -156,6 +192,7 @@ export function procedureView([realm, match, uri]) {
     }
   }
 
+  /** @param {JournalEvent[]} all */
   function happened(all) {
     const mine = all.filter((e) => e.procedure && keyOf(e.procedure) === key);
     if (!mine.length) return;
@@ -197,7 +234,7 @@ export function procedureView([realm, match, uri]) {
       if (changed.events) happened(changed.events);
       if (changed.activity) turn();
     },
-    wanted: () => ({ procedures: [p], callees: true }),
+    wanted: () => ({ procedures: [p], callees: true, window: p.declared ? undefined : { uri } }),
     close() {
       stopSeries?.();
       clearTimeout(leaving);

@@ -1,7 +1,7 @@
 // The list of procedures. Only the rows in the window exist.
 import { callCells, count, el, plural, rate, setText } from "./dom.js";
 import { procedureAddress } from "./addresses.js";
-import { activeOf, briefNameOf, hasOneRotation, keyOf, nameOf, nextOf, store, watch } from "./store.js";
+import { activeOf, briefNameOf, hasOneRotation, keyOf, nameOf, nextOf, store, turnsOf, watch } from "./store.js";
 
 const shownCallees = 6;
 const chipRoom = 44; // characters that fit into the column of callees
@@ -9,15 +9,24 @@ const chipFrame = 5; // the border and the mark of a chip, in characters
 const longestName = 14;
 const spare = 4; // rows above and below the window
 
+const pageSize = 500; // undeclared procedures that are read at a time
+const mostUndeclared = 10000;
+
 const rerankEvery = 2000; // rows must stay long enough to be clicked
 
-// rankings are the orders by figures: the column, the name of its button, and the value of which the largest comes first.
+/**
+ * rankings are the orders by figures: the column, the name of its button, and the value of which the largest comes first.
+ * @type {Record<string, {column: string, name?: string, of: (f: CallFigures) => number}>}
+ */
 const rankings = {
   calls: { column: "Calls/s", name: "Busiest", of: (f) => f.calls },
   errors: { column: "Errors", name: "Most failing", of: (f) => f.errors },
   p99: { column: "p99", name: "Slowest", of: (f) => f.p99 ?? 0 },
-  waiting: { column: "Waiting", of: (f) => f.waiting },
+  waiting: { column: "Waiting", of: (f) => f.waiting ?? 0 },
 };
+
+/** @type {Record<string, number | undefined>} */
+const steps = { ArrowDown: 1, ArrowUp: -1, PageDown: 10, PageUp: -10, Home: -Infinity, End: Infinity };
 
 // What was chosen last in the list of all procedures is there again when that is opened again.
 const remembered = { text: "", realm: "", problems: false, ranking: "", at: 0 };
@@ -47,6 +56,8 @@ export function procedureList(service, wantedByView) {
   const box = el("div", { class: "rows", role: "listbox", tabindex: "0", "aria-label": "Procedures", onkeydown: key }, space);
   const uncounted = el("p", { class: "quiet uncounted" }, "n/a: errors and latency are counted only for procedures that have a WampProcedure.");
   const empty = el("div", { class: "empty" });
+  const beyond = el("p", { class: "quiet" });
+  /** @type {(ranking: string, text: string | undefined) => HTMLElement} */
   const rankButton = (ranking, text) => el("button", { type: "button", "data-ranking": ranking, onclick: () => rankBy(ranking) }, text);
   const orders = el("div", { class: "orders", role: "group", "aria-label": "Order" },
     rankButton("", "A–Z"), ["calls", "p99", "errors"].map((ranking) => rankButton(ranking, rankings[ranking].name)));
@@ -54,20 +65,28 @@ export function procedureList(service, wantedByView) {
     el("span", null, rankButton("", "Procedure")), ["Policy", "Callees in their order", ""].map((t) => el("span", null, t)),
     Object.entries(rankings).map(([ranking, { column }]) => el("span", null, rankButton(ranking, column))));
   const node = el("div", { class: "procedures" },
-    el("div", { class: "tools" }, search, orders, realm, el("label", null, problems, " needs attention"), total), head, box, uncounted, empty);
+    el("div", { class: "tools" }, search, orders, realm, el("label", null, problems, " needs attention"), total), head, box, beyond, uncounted, empty);
   search.value = chosen.text;
   problems.checked = chosen.problems;
 
-  let all = [], found = [], late = 0;
+  /** @type {ProcedureView[]} */
+  let all = [];
+  /** @type {ProcedureView[]} */
+  let found = [];
+  let late = 0;
+  let counted = store.cluster?.undeclared; // when the list was last collected
+  let limit = pageSize; // of the undeclared procedures
+  let unread = 0; // undeclared procedures that match and are beyond the limit
   let rankedAt = 0; // when the order was last computed from new figures
-  const rows = new Map(); // by key: those in the window
+  /** @type {Map<string, ReturnType<typeof row>>} by key: those in the window */
+  const rows = new Map();
   const place = new ResizeObserver(() => draw());
   place.observe(box);
   addEventListener("scroll", draw, { passive: true });
 
   function collect() {
     all = [...store.procedures.values()].filter((p) => !service || p.service === service).sort((a, b) => (a.realm < b.realm ? -1 : a.realm > b.realm ? 1 : a.uri < b.uri ? -1 : a.uri > b.uri ? 1 : a.match < b.match ? -1 : 1));
-    const realms = [...new Set(all.map((p) => p.realm))];
+    const realms = [...new Set([...all.map((p) => p.realm), ...(service ? [] : (store.cluster?.realms ?? []))])].sort();
     if (realms.join() !== [...realm.options].slice(1).map((o) => o.value).join()) {
       realm.replaceChildren(el("option", { value: "" }, "All realms"), ...realms.map((r) => el("option", { value: r }, r)));
       realm.value = realms.includes(chosen.realm) ? chosen.realm : "";
@@ -75,7 +94,17 @@ export function procedureList(service, wantedByView) {
     realm.hidden = realms.length < 2;
   }
 
+  /** undeclared returns the undeclared procedures that the list needs. They have no service and no problem. */
+  const undeclared = () => (service || chosen.problems ? undefined : { realm: chosen.realm, text: chosen.text, limit });
+
+  /** countAll returns how many procedures exist, including the undeclared ones that were not read. */
+  function countAll() {
+    const others = service ? undefined : store.cluster?.undeclared;
+    return others === undefined ? all.length : others + all.filter((p) => p.declared).length;
+  }
+
   function filter() {
+    if (chosen.text !== search.value || chosen.realm !== realm.value) limit = pageSize;
     Object.assign(chosen, { text: search.value, realm: realm.value, problems: problems.checked });
     const words = chosen.text.toLowerCase().split(/\s+/).filter(Boolean);
     found = all.filter((p) => (!chosen.realm || p.realm === chosen.realm) && (!chosen.problems || note(p)) && words.every((w) => `${p.uri} ${p.service ?? ""}`.toLowerCase().includes(w)));
@@ -83,12 +112,20 @@ export function procedureList(service, wantedByView) {
     chosen.at = Math.min(chosen.at, Math.max(0, found.length - 1));
     uncounted.hidden = found.every((p) => p.declared);
     head.hidden = !found.length;
-    const counted = found.length === all.length ? plural(all.length, "procedure") : `${count(found.length)} of ${plural(all.length, "procedure")}`;
-    setText(total, store.loaded ? counted : "");
-    empty.replaceChildren(...(found.length || !store.loaded ? [] : nothing(all.length, service)));
+    const paged = !!undeclared() && store.cluster?.undeclared !== undefined;
+    const read = paged && store.window?.text === chosen.text && store.window.realm === chosen.realm && store.window.limit ? store.window : undefined;
+    const known = store.loaded && (!paged || !!read);
+    unread = read ? Math.max(0, read.matching - found.filter((p) => !p.declared).length) : 0;
+    const matching = found.length + unread;
+    const existing = Math.max(countAll(), matching);
+    const text = matching === existing ? plural(existing, "procedure") : `${count(matching)} of ${plural(existing, "procedure")}`;
+    setText(total, known ? text : "");
+    setText(beyond, unread && limit >= mostUndeclared ? `Search to find the other ${count(unread)}.` : "");
+    empty.replaceChildren(...(found.length || !known ? [] : nothing(existing, service)));
     draw();
   }
 
+  /** @param {string} ranking */
   function rankBy(ranking) {
     chosen.ranking = ranking;
     chosen.at = 0;
@@ -97,7 +134,7 @@ export function procedureList(service, wantedByView) {
 
   // rank moves the procedures with figures to the front of found.
   function rank() {
-    for (const button of node.querySelectorAll("[data-ranking]")) button.ariaPressed = String(button.dataset.ranking === chosen.ranking);
+    for (const button of node.querySelectorAll("[data-ranking]")) button.ariaPressed = String(button.getAttribute("data-ranking") === chosen.ranking);
     if (!chosen.ranking) return;
     const { of } = rankings[chosen.ranking];
     const valued = found.map((p) => {
@@ -114,6 +151,9 @@ export function procedureList(service, wantedByView) {
     space.style.height = found.length * h + "px";
     const top = -box.getBoundingClientRect().top;
     const first = Math.max(0, Math.floor(top / h) - spare), last = Math.min(found.length, Math.ceil((top + innerHeight) / h) + spare);
+    const readUpToLimit = store.window?.limit === limit;
+    if (unread && readUpToLimit && last > found.length - pageSize / 5) limit = Math.min(limit + pageSize, mostUndeclared);
+    /** @type {Set<string>} */
     const now = new Set();
     for (let i = first; i < last; i++) {
       const k = keyOf(found[i]), p = store.procedures.get(k) ?? found[i];
@@ -127,9 +167,9 @@ export function procedureList(service, wantedByView) {
       r.node.style.transform = `translateY(${i * h}px)`;
       r.node.id = "row" + i;
       r.node.classList.toggle("end", i === found.length - 1);
-      r.node.setAttribute("aria-selected", i === chosen.at);
-      r.node.setAttribute("aria-posinset", i + 1);
-      r.node.setAttribute("aria-setsize", found.length);
+      r.node.setAttribute("aria-selected", String(i === chosen.at));
+      r.node.setAttribute("aria-posinset", String(i + 1));
+      r.node.setAttribute("aria-setsize", String(found.length + unread));
       r.show(p);
     }
     for (const [k, r] of rows) {
@@ -148,14 +188,15 @@ export function procedureList(service, wantedByView) {
     late = setTimeout(() => node.isConnected && watch((wantedByView ?? view.wanted)()), 120);
   }
 
+  /** @param {KeyboardEvent} e */
   function key(e) {
-    const step = { ArrowDown: 1, ArrowUp: -1, PageDown: 10, PageUp: -10, Home: -Infinity, End: Infinity }[e.key];
+    const step = steps[e.key];
     if (e.key === "Enter" && found[chosen.at]) location.hash = procedureAddress(found[chosen.at]);
     if (!step) return;
     e.preventDefault();
     chosen.at = Math.max(0, Math.min(found.length - 1, chosen.at + step));
     const h = height(), at = box.getBoundingClientRect().top + chosen.at * h;
-    const bar = document.querySelector("header").offsetHeight + 60;
+    const bar = (document.querySelector("header")?.offsetHeight ?? 0) + 60;
     if (at < bar) scrollBy(0, at - bar);
     else if (at + h > innerHeight) scrollBy(0, at + h - innerHeight + 8);
     draw();
@@ -167,14 +208,20 @@ export function procedureList(service, wantedByView) {
     }
   });
 
+  /** @type {Required<View>} */
   const view = {
     node,
     update(changed) {
-      if (changed.set || (changed.procedures && chosen.problems)) {
+      const recounted = changed.cluster && !service && store.cluster?.undeclared !== counted;
+      counted = store.cluster?.undeclared;
+      if (changed.set || recounted || (changed.procedures && chosen.problems)) {
         collect();
         filter();
       } else if (changed.procedures) {
-        for (const k of changed.procedures) rows.get(k)?.show(store.procedures.get(k));
+        for (const k of changed.procedures) {
+          const p = store.procedures.get(k);
+          if (p) rows.get(k)?.show(p);
+        }
       }
       if (changed.figures && chosen.ranking && Date.now() - rankedAt >= rerankEvery) {
         rankedAt = Date.now();
@@ -182,7 +229,7 @@ export function procedureList(service, wantedByView) {
       }
       if (changed.activity) for (const r of rows.values()) r.turn();
     },
-    wanted: () => ({ procedures: [...rows.values()].map((r) => r.p), service, ranked: !!chosen.ranking }),
+    wanted: () => ({ procedures: [...rows.values()].flatMap((r) => r.p ?? []), service, ranked: !!chosen.ranking, window: undeclared() }),
     close() {
       removeEventListener("scroll", draw);
       place.disconnect();
@@ -192,6 +239,9 @@ export function procedureList(service, wantedByView) {
   return view;
 }
 
+/** @type {Record<string, string | undefined>} by role */
+const chipStates = { active: " active", drained: " drained", unreachable: " failing", ejected: " failing" };
+
 // row is a line of the list.
 function row() {
   const uri = el("span", { class: "uri" }), policy = el("span", { class: "policy" }), callees = el("span", { class: "callees" });
@@ -199,21 +249,26 @@ function row() {
   const figures = ["speed", "errors", "p99", "waiting"].map((kind) => el("span", { class: kind }));
   const r = {
     node: el("a", { class: "row", role: "option", tabindex: "-1" }, uri, policy, callees, said, el("span", { class: "figures" }, figures)),
+    /** @type {ProcedureView | null} */
     p: null,
+    /** @type {HTMLElement[]} by the place of the callee */
+    chips: [],
+    next: -1,
+    /** @param {ProcedureView} p */
     show(p) {
       if (r.p === p) return;
       r.p = p;
       r.node.href = procedureAddress(p);
       uri.replaceChildren(p.uri || "(all URIs)", p.match === "exact" ? "" : el("small", null, p.match));
       uri.title = `${p.uri} in realm ${p.realm}`;
-      setText(policy, p.rule ? `${p.invoke}, ${p.rule}` : p.invoke);
+      setText(policy, p.rule ? `${p.invoke}, ${p.rule}` : (p.invoke ?? ""));
       const active = activeOf(p);
       const turns = hasOneRotation(p) ? " turn" : "";
       r.chips = [];
       const shown = fitting(p.callees, active);
       for (const i of shown) {
         const c = p.callees[i];
-        const state = i === active ? " active" : c.drained ? " drained" : c.unreachable || c.ejectedUntil ? " failing" : turns;
+        const state = chipStates[c.role] ?? turns;
         r.chips[i] = el("span", { class: "chip" + state, "data-place": i + 1, title: `${nameOf(c)} at ${c.replica}` }, chipName(c, p.callees.length));
       }
       const more = p.callees.length - shown.length;
@@ -222,13 +277,14 @@ function row() {
       r.turn();
     },
     turn() {
+      if (!r.p) return;
       const next = nextOf(r.p);
       if (next !== r.next) {
         r.chips[r.next]?.classList.remove("next");
         r.chips[next]?.classList.add("next");
         r.next = next;
       }
-      const turns = store.rotations[r.p.registration];
+      const turns = turnsOf(r.p);
       const cells = callCells(store.figures.get(keyOf(r.p)));
       if (next >= 0 && turns) cells[0] = rate(turns.rate); // it is newer
       if (!r.p.declared) cells[1] = "n/a";
@@ -241,13 +297,21 @@ function row() {
   return r;
 }
 
-// chipName returns the name of one of several callees. Names of pods differ at their end.
+/**
+ * chipName returns the name of one of several callees. Names of pods differ at their end.
+ * @param {Callee} c
+ * @param {number} callees
+ */
 function chipName(c, callees) {
   const name = briefNameOf(c);
   return callees > 1 && name.length > longestName ? "…" + name.slice(1 - longestName) : name;
 }
 
-// fitting returns the indexes of the callees that a row has room for. The active one is among them.
+/**
+ * fitting returns the indexes of the callees that a row has room for. The active one is among them.
+ * @param {Callee[]} callees
+ * @param {number} active
+ */
 function fitting(callees, active) {
   const shown = [];
   let used = 0;
@@ -260,11 +324,16 @@ function fitting(callees, active) {
   return shown;
 }
 
+/** @param {ProcedureView} p */
 function note(p) {
   if (!p.callees.length) return p.note && !/^(no callee|not Redundant)/.test(p.note) ? `no callee, ${p.note}` : "no callee";
   return p.note ?? "";
 }
 
+/**
+ * @param {number} all
+ * @param {string} service
+ */
 function nothing(all, service) {
   if (all) return [el("p", null, "No procedure fits.")];
   if (service) return [el("p", { class: "quiet" }, "No instance has registered a procedure.")];

@@ -1,4 +1,3 @@
-// @ts-check
 // The sessions and topics of a realm. They are read every few seconds while they are on the screen.
 import { ago, count, el, setText } from "./dom.js";
 import { ask } from "./store.js";

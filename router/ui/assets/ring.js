@@ -6,13 +6,22 @@ const swing = 6; // calls a second up to which the hand turns, instead of jumpin
 
 export function ring() {
   const nodes = svg("g"), track = svg("circle", { class: "track", cx: middle, cy: middle });
-  const hand = svg("g", { class: "hand" }, svg("path"));
+  const arrow = svg("path");
+  const hand = svg("g", { class: "hand" }, arrow);
   const words = svg("text", { class: "center", x: middle, y: middle + 5 });
   const node = svg("svg", { class: "ring", viewBox: `0 0 ${size} ${size}`, role: "img" }, track, hand, svg("circle", { class: "hub", cx: middle, cy: middle, r: 44 }), words, nodes);
-  let places = new Map(); // by session: angle in degrees, and the element
-  let angle = 0, pointed = null;
+  /** @type {Map<number, {angle: number, node: Element}>} by session, with the angle in degrees */
+  let places = new Map();
+  let angle = 0;
+  /** @type {Element | null} */
+  let pointed = null;
 
-  // turnTo moves the hand clockwise, as the rotation goes.
+  /**
+   * turnTo moves the hand.
+   * @param {number} session
+   * @param {boolean} smooth
+   * @param {boolean} clockwise as the rotation goes; otherwise the shorter way
+   */
   function turnTo(session, smooth, clockwise) {
     const to = places.get(session);
     hand.style.display = to ? "" : "none";
@@ -30,15 +39,19 @@ export function ring() {
 
   return {
     node,
-    // show draws the callees: {session, replica, name, place, state}, with state active, standby, turn or gone.
+    /**
+     * show draws the callees.
+     * @param {{session: number, replica: string, name: string, place: number, state: string}[]} callees
+     * @param {string | undefined} invoke
+     */
     show(callees, invoke) {
       const n = callees.length, small = n > 8;
       const radius = n === 1 ? 0 : small ? 160 : 140, r = small ? 26 : 44;
-      track.setAttribute("r", radius);
+      track.setAttribute("r", String(radius));
       const edge = middle - radius - r - 4;
       node.setAttribute("viewBox", `0 ${edge} ${size} ${Math.max(radius + 6, n > 1 && n !== 3 ? radius + r + 4 : r + 4) + middle - edge}`);
       const reach = radius - r - 4;
-      hand.firstChild.setAttribute("d", `M${middle - 5} ${middle} L${middle - 3} ${middle - reach + 12} h-6 L${middle} ${middle - reach} L${middle + 9} ${middle - reach + 12} h-6 L${middle + 5} ${middle} z`);
+      arrow.setAttribute("d", `M${middle - 5} ${middle} L${middle - 3} ${middle - reach + 12} h-6 L${middle} ${middle - reach} L${middle + 9} ${middle - reach + 12} h-6 L${middle + 5} ${middle} z`);
       places = new Map();
       nodes.replaceChildren(...callees.map((c, i) => {
         const at = (i / n) * 360, rad = ((at - 90) * Math.PI) / 180;
@@ -59,11 +72,16 @@ export function ring() {
       if (active) turnTo(active.session, true, false);
       else hand.style.display = "none";
     },
-    // point moves the hand to the callee of the next call.
+    /**
+     * point moves the hand to the callee of the next call.
+     * @param {number} session
+     * @param {number} rate
+     */
     point(session, rate) {
       turnTo(session, rate <= swing, true);
     },
   };
 }
 
+/** @type {(text: string, most: number) => string} */
 const short = (text, most) => (text.length > most ? "…" + text.slice(1 - most) : text);

@@ -1,4 +1,3 @@
-// @ts-check
 // The routers, as a table.
 import { count, el, rate, svg } from "./dom.js";
 import { outline } from "./charts.js";

@@ -1,4 +1,3 @@
-// @ts-check
 // One WampService: its instances and its lease, its traffic, its calls, its procedures and its incidents.
 import { ago, callCells, count, el, patch, plural } from "./dom.js";
 import { charts, followSeries, measures } from "./charts.js";

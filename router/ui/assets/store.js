@@ -15,10 +15,14 @@ export const store = {
   loaded: false,
   /** @type {Record<string, {calls: number, errors: number} | undefined>} counters by name */
   replicas: {},
-  rotations: {}, // turns by registration
+  /** @type {Record<number, Turns | undefined>} by registration */
+  rotations: {},
+  /** @type {Message["window"]} the undeclared procedures that were last read for this page */
+  window: undefined,
   /** @type {Map<string, ProcedureFigures>} calls of declared procedures by keyOf: a second, over the last seconds */
   figures: new Map(),
-  events: [], // the newest last
+  /** @type {JournalEvent[]} the newest last */
+  events: [],
   live: false,
 };
 
@@ -27,9 +31,13 @@ let page = "";
 let screen = "";
 /** @type {Wanted} */
 let wanted = { procedures: [] };
+/** @type {(changed: Changed) => void} */
 let listener = () => {};
 
-// connect calls changed with what a message has changed.
+/**
+ * connect calls changed with what a message has changed.
+ * @param {(changed: Changed) => void} changed
+ */
 export function connect(changed) {
   listener = changed;
   const source = new EventSource("events");
@@ -45,7 +53,9 @@ export function connect(changed) {
   document.addEventListener("visibilitychange", report);
 }
 
+/** @param {Message} m */
 function take(m) {
+  /** @type {Changed} */
   const changed = {};
   if (!store.live) {
     store.live = changed.live = true;
@@ -84,6 +94,10 @@ function take(m) {
         changed.set = store.procedures.delete(key) || changed.set;
       }
     }
+  }
+  if (m.window) {
+    store.window = m.window;
+    changed.set = true;
   }
   if (m.activity) {
     store.replicas = m.activity.replicas;
@@ -127,6 +141,7 @@ async function report() {
     callees: wanted.callees,
     service: wanted.service,
     ranked: wanted.ranked,
+    window: wanted.window,
   });
   if (!page || next === screen) return;
   screen = next;
@@ -137,9 +152,13 @@ async function report() {
   }
 }
 
-// ask requests something that is not in the stream. Errors are the server's text.
+/**
+ * ask requests something that is not in the stream. Errors are the server's text.
+ * @param {string} path
+ * @param {object} query
+ */
 export async function ask(path, query) {
-  const answer = await fetch(`${path}?${new URLSearchParams(query)}`);
+  const answer = await fetch(`${path}?${new URLSearchParams(Object.entries(query))}`);
   if (!answer.ok) throw Object.assign(new Error((await answer.text()).trim()), { code: answer.status });
   return answer.json();
 }
@@ -153,20 +172,32 @@ export const sharesCalls = (invoke) => invoke === "roundrobin" || invoke === "ra
  */
 export const hasOneRotation = (p) => p.invoke === "roundrobin" && !p.rule && p.callees.length > 0 && !p.callees.some((c) => c.traffic);
 
-// nextOf returns the index of the callee that gets the next turn of a rotation, or -1 when that is not known.
+/** @param {ProcedureView} p */
+export const turnsOf = (p) => store.rotations[p.registration ?? 0];
+
+/**
+ * nextOf returns the index of the callee that gets the next turn of a rotation, or -1 when that is not known.
+ * @param {ProcedureView} p
+ */
 export function nextOf(p) {
-  const turns = store.rotations[p.registration];
+  const turns = turnsOf(p);
   if (!turns || !hasOneRotation(p)) return -1;
   const at = p.callees.findIndex((c) => c.stamp > turns.last);
   return at < 0 ? 0 : at;
 }
 
-// activeOf returns the index of the callee that gets all calls, or -1 when they are shared.
+/**
+ * activeOf returns the index of the callee that gets all calls, or -1 when they are shared.
+ * @param {ProcedureView} p
+ */
 export function activeOf(p) {
   return p.rule ? -1 : p.callees.findIndex((c) => c.stamp === p.active);
 }
 
-// nameOf returns the instance of a callee, else its authid and address. Anonymous authids are random and left out.
+/**
+ * nameOf returns the instance of a callee, else its authid and address. Anonymous authids are random and left out.
+ * @param {Callee} c
+ */
 export function nameOf(c) {
   return c.instance || [c.authid?.startsWith("anonymous-") ? "" : c.authid, c.address].filter(Boolean).join("@") || `session ${c.session}`;
 }

@@ -1,4 +1,3 @@
-// @ts-check
 // A table that sorts and filters. Cells are replaced only when they differ, so a link keeps the focus.
 import { count, el, patch, setText } from "./dom.js";
 

@@ -22,6 +22,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/controllers/ownership"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // Dial connects to a port of a pod.
@@ -35,10 +36,15 @@ type Source struct {
 	Clock func() time.Time
 }
 
-// Look reads everything about a cluster. What is missing because this user may not read it, or a router
+// Look reads all of a cluster but its undeclared procedures. What is missing because this user may not read it, or a router
 // does not answer, is said in the result; the error is that there is no such cluster, or that the API server
 // does not answer.
 func (s *Source) Look(ctx context.Context, name types.NamespacedName) (*routers.Cluster, error) {
+	return s.LookAt(ctx, name, view.Selection{})
+}
+
+// LookAt is Look with the undeclared procedures that are selected.
+func (s *Source) LookAt(ctx context.Context, name types.NamespacedName, selection view.Selection) (*routers.Cluster, error) {
 	c, err := s.Outline(ctx, name)
 	if err != nil {
 		return nil, err
@@ -53,7 +59,7 @@ func (s *Source) Look(ctx context.Context, name types.NamespacedName) (*routers.
 	}
 	readers := s.readers(c.Pods, token)
 	defer readers.Close()
-	readers.Look(ctx, c)
+	readers.Look(ctx, c, selection)
 	return c, nil
 }
 

@@ -36,6 +36,7 @@ const (
 	KindRecalled       Kind = 26
 	KindAudit          Kind = 27
 	KindOver           Kind = 28
+	KindNote           Kind = 40
 	KindDelivered      Kind = 64
 	KindFragment       Kind = 65
 )
@@ -68,6 +69,7 @@ var kindNames = map[Kind]string{
 	KindRecalled:       "Recalled",
 	KindAudit:          "Audit",
 	KindOver:           "Over",
+	KindNote:           "Note",
 	KindDelivered:      "Delivered",
 	KindFragment:       "Fragment",
 }

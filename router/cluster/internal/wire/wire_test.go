@@ -82,6 +82,7 @@ func examples(version int) []example {
 		{"all slow", Slow{Realm: "realm1", Topic: "com.news"}, 0},
 		{"some slow", Slow{Realm: "realm1", Topic: "com.news", OthersKeepUp: true}, 6},
 		{"slow over", SlowOver{Realm: "realm1", Topic: "com.news"}, 0},
+		{"note", Note{Content: "{}"}, 6},
 		{"fence", Fence{Number: 0x11}, 0},
 		{"fenced", Fenced{Number: 0x11}, 0},
 		{"mark", Mark{Number: 0x11, ForAll: true}, 0},

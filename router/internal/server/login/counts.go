@@ -51,6 +51,9 @@ func (g *Gate) loggedIn(s *session.Session, hello *session.Hello, served bool, m
 	if !knownMethods[method] {
 		key.method = otherLogin
 	}
+	if key.result == loginDenied {
+		g.Realms.Calls.LoginFailed(hello.Realm, key.method, hello.AuthID, loginReason(err))
+	}
 	log, leftOut := g.logins.count(key, time.Now())
 	if !log {
 		return

@@ -19,7 +19,7 @@ var ofProcedure = []string{"realm", "procedure", "match"}
 var (
 	descEnded = describe("procedure_calls_total", "Finished calls of a declared procedure, counted at the caller's router. The outcome is ok, error (from the "+
 		"callee), timeout, canceled (by the caller), lost (the callee or its router failed), no_callee, unavailable (no"+
-		" callee accepted the call) or refused (the router could not pass the call or its result on).", append(ofProcedure, "outcome")...)
+		" callee accepted the call) or refused (the call was denied, or the router could not pass it or its result on).", append(ofProcedure, "outcome")...)
 	descRunning = describe("procedure_calls_in_flight", "Calls of a declared procedure that a callee is working on. Counted at the callee's router.", ofProcedure...)
 	descWaiting = describe("procedure_calls_waiting", "Calls of a declared procedure that are waiting, because there is no callee or all callees have reached their "+
 		"concurrency limit. Counted at the caller's router.", ofProcedure...)

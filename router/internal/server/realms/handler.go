@@ -79,6 +79,7 @@ func (h *handler) PublishRefused(topic, why string) { h.broker.PublishRefused(to
 
 // GoodbyeSent implements session.GoodbyeObserver.
 func (h *handler) GoodbyeSent() {
+	h.noteEnding("")
 	h.unlist(h.dealer.GoodbyeSent)
 }
 
@@ -100,6 +101,7 @@ func (h *handler) Forget() {
 // Leave implements session.Handler. The session is removed from the lists first, so that no call is
 // routed to it while its open calls are answered.
 func (h *handler) Leave() {
+	h.noteLeave()
 	h.unwatchSilence()
 	if h.expiry != nil {
 		h.expiry.Stop()

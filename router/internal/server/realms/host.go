@@ -66,6 +66,13 @@ func (h host) Changed(key cluster.ProcedureKey) {
 // ObservePeers receives the function that lists the other routers.
 func (h host) ObservePeers(live func() []*registry.Member) { h.LivePeers = live }
 
+// ReceiveNote receives what another router has passed to Node.SendNote.
+func (h host) ReceiveNote(from *registry.Member, content string) {
+	if h.Notes != nil {
+		h.Notes(from, content)
+	}
+}
+
 // Pending implements cluster.Host.
 func (h host) Pending(f func(cluster.Callee, cluster.Caller)) {
 	for _, session := range h.all() {

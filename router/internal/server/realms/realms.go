@@ -16,8 +16,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
 	"github.com/wamp-operator/wamp-operator/router/httpapi"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/liveness"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/calllog"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/clientlog"
 	"github.com/wamp-operator/wamp-operator/router/meta"
 	"github.com/wamp-operator/wamp-operator/router/outgoing"
@@ -55,6 +57,11 @@ type Config struct {
 	Log     *clientlog.Log
 	// Changed notifies the state stream. The zero key stands for the replica.
 	Changed func(admin.ProcedureKey)
+	// Calls is the list of failed and slow calls. Jobs gets the calls about leases, and Notes the notes of other routers.
+	// Each may be nil.
+	Calls *calllog.Log
+	Jobs  func(contract.JobEvent)
+	Notes func(from *registry.Member, content string)
 
 	// The following need the Set themselves. They are assigned before Serve is called.
 
@@ -74,10 +81,11 @@ type Set struct {
 	// Refusing is set shortly after the drain began. New sessions are refused from then on.
 	Refusing atomic.Bool
 
-	ctx    context.Context
-	byName sync.Map        // string: *Realm
-	unused map[string]bool // the realms that the last Forget found unused
-	silent silentCallees
+	ctx     context.Context
+	byName  sync.Map        // string: *Realm
+	unused  map[string]bool // the realms that the last Forget found unused
+	silent  silentCallees
+	endings endings
 	// services is the index of the documents that are served.
 	services atomic.Pointer[services.Index]
 

@@ -44,10 +44,11 @@ func (r *Set) serve(access map[string]*auth.Realm, history map[string][]broker.H
 			found = &Realm{Name: name, Cluster: handle}
 			found.Broker = broker.New(broker.Config{Name: name, Realm: handle, Access: &found.Access, Limits: r.brokerLimits(name), Logger: r.Log.Logger})
 			crossbar := func() bool { return found.Access.Load().Crossbar() }
-			found.meta = meta.New(meta.Config{Realm: handle, Broker: found.Broker, Sessions: r, Crossbar: crossbar, Replicas: r.Node.Members, Memory: r.Limits.Memory})
+			found.meta = meta.New(meta.Config{Realm: handle, Broker: found.Broker, Sessions: r, Crossbar: crossbar, Replicas: r.Node.Members, Jobs: r.Jobs, Memory: r.Limits.Memory})
 			found.Dealer = dealer.New(name, handle, found.meta, r.dealerLimits(name))
 			found.Dealer.SetTracer(r.Tracer)
 			found.Dealer.SetLogger(r.Log.Logger)
+			found.Dealer.SetCallLog(r.Calls)
 			found.HTTP = httpapi.Realm{Name: name, Dealer: found.Dealer, Broker: found.Broker, Access: &found.Access}
 			found.Broker.OnEviction(found.HTTP.Evict)
 			found.Broker.SetExport(r.Exporter(name))

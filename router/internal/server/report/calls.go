@@ -2,21 +2,18 @@ package report
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/calllog"
 	"github.com/wamp-operator/wamp-operator/router/session"
 )
 
 func callName(ref dealer.CallRef) string {
-	if ref.Replica != "" {
-		return fmt.Sprintf("%s/%d", ref.Replica, ref.Number)
-	}
-	return fmt.Sprintf("%d.%d", ref.Caller, ref.Request)
+	return calllog.Ref{Router: ref.Replica, Session: uint64(ref.Caller), Number: cmp.Or(ref.Number, uint64(ref.Request))}.String()
 }
 
 // Calls returns the oldest open calls; see view.OpenCalls.
@@ -77,5 +74,18 @@ func Deliveries(in *realms.Set, names []string) view.Deliveries {
 			}
 		})
 	})
+	return out
+}
+
+// EndedDeliveries returns those of the named calls that have ended with an error or late at a callee here.
+func EndedDeliveries(in *realms.Set, names []string) view.Deliveries {
+	recorded := in.Calls.Deliveries()
+	out := view.Deliveries{}
+	for _, name := range names {
+		d, found := recorded[name]
+		if found {
+			out[name] = view.Delivery{Procedure: d.Procedure, Instance: d.Instance, Ended: d.At, RanSeconds: d.Ran.Seconds()}
+		}
+	}
 	return out
 }

@@ -25,6 +25,8 @@ type memberState struct {
 	*registry.Member
 	// stopped reports that RouterStopped was recorded.
 	stopped bool
+	// takesNotes reports that a note has come from it.
+	takesNotes bool
 }
 
 // compareMembers returns the changes of the other routers.
@@ -70,17 +72,23 @@ type subjectState struct {
 	// lastMove is the time of the newest change of the active instance that was read, in microseconds since 1970.
 	lastMove int64
 	// inOutage reports that the subject has had instances and has none.
-	inOutage bool
+	inOutage    bool
+	outageEnded time.Time
 	// disturbed is the time of the last recorded change that callers may notice.
 	disturbed time.Time
 }
 
-type instanceName struct{ name, router string }
+type instanceName struct {
+	name, router string
+	// since is the time of its oldest registration.
+	since time.Time
+}
 
 // compareSubjects returns the changes of the subjects that may have some.
 func (r *Recorder) compareSubjects(pending pendingChanges) []incidents.Change {
 	subjects := r.changedSubjects(pending)
 	callees := r.calleesOf(subjects)
+	r.listsChanged = r.listsChanged || pending.all || len(subjects) > 0
 	var changes []incidents.Change
 	for _, subject := range subjects {
 		state := r.subjects[subject]
@@ -88,7 +96,12 @@ func (r *Recorder) compareSubjects(pending pendingChanges) []incidents.Change {
 			state = &subjectState{}
 			r.subjects[subject] = state
 		}
+		before := state.instances
 		changes = append(changes, r.compareInstances(subject, state, callees[subject], pending.since)...)
+		r.noteDepartures(subject, before, state.instances, callees[subject])
+		if subject.Service != "" {
+			r.Past.setServed(subject, len(state.instances) > 0)
+		}
 		changes = append(changes, r.compareActive(subject, state)...)
 	}
 	slices.SortStableFunc(changes, func(a, b incidents.Change) int { return orderSubjects(a.Subject, b.Subject) })
@@ -106,15 +119,25 @@ func (r *Recorder) compareSubjects(pending pendingChanges) []incidents.Change {
 func (r *Recorder) changedSubjects(pending pendingChanges) []view.Subject {
 	found := map[view.Subject]bool{}
 	add := func(key cluster.ProcedureKey) {
-		subject, declared := r.subjectOf(key)
+		subject, declared := r.reporter.subjectOf(key)
 		if declared {
 			found[subject] = true
 		}
 	}
+	registered := func(key cluster.ProcedureKey) {
+		subject, _ := r.reporter.subjectOf(key)
+		if subject.Service != "" && !key.IsService() {
+			r.Past.remember(key)
+		}
+	}
 	for key := range pending.keys {
 		add(clusterKey(key))
+		registered(clusterKey(key))
 	}
 	if pending.all {
+		for key := range r.reporter.realms.Node.DeclaredKeys {
+			registered(key)
+		}
 		for _, key := range r.reporter.realms.Node.ServiceKeys() {
 			add(key)
 		}
@@ -123,7 +146,12 @@ func (r *Recorder) changedSubjects(pending pendingChanges) []view.Subject {
 				add(cluster.ProcedureKey{Realm: realm.Name, Match: figures.Match, URI: figures.URI})
 			}
 		}
-		maps.DeleteFunc(r.subjects, func(subject view.Subject, _ *subjectState) bool { return !found[subject] })
+		for subject := range r.subjects {
+			if !found[subject] {
+				delete(r.subjects, subject)
+				r.Past.setServed(subject, false)
+			}
+		}
 	}
 	return slices.Collect(maps.Keys(found))
 }
@@ -196,6 +224,7 @@ func (r *Recorder) compareInstances(subject view.Subject, state *subjectState, c
 	switch {
 	case len(present) > 0 && state.inOutage:
 		state.inOutage = false
+		state.outageEnded = at
 		changes = append(changes, incidents.Change{At: at, Kind: incidents.OutageEnded, Subject: subject})
 	case len(present) == 0 && state.instances != nil && !state.inOutage && !expected:
 		state.inOutage = true
@@ -208,10 +237,29 @@ func (r *Recorder) compareInstances(subject view.Subject, state *subjectState, c
 	return changes
 }
 
+// noteDepartures notes how the instances of this router have left a subject. One that was sent away has no ending.
+func (r *Recorder) noteDepartures(subject view.Subject, before, after map[wamp.ID]instanceName, callees []registry.CalleeInfo) {
+	in := r.reporter.realms
+	for session, instance := range before {
+		_, stays := after[session]
+		if stays || instance.router != in.Replica || len(r.departures) == incidents.Kept {
+			continue
+		}
+		ending := in.EndingOf(session)
+		away := slices.ContainsFunc(callees, func(c registry.CalleeInfo) bool { return c.Session == session && c.Away })
+		if ending != "" && !away {
+			r.departures = append(r.departures, departure{
+				Subject: subject, Session: strconv.FormatUint(uint64(session), 10), Instance: instance.name,
+				Ending: ending, Stayed: time.Since(instance.since),
+			})
+		}
+	}
+}
+
 func (r *Recorder) nameOf(callee *registry.CalleeInfo) instanceName {
 	who := r.reporter.realms.Node.CalleeName(callee)
 	name := v1alpha1.RouterCalleeState{Instance: who.Instance, AuthID: who.AuthID, Address: who.Address}.Name()
-	return instanceName{name: cmp.Or(name, "session "+strconv.FormatUint(uint64(callee.Session), 10)), router: callee.Replica}
+	return instanceName{name: cmp.Or(name, "session "+strconv.FormatUint(uint64(callee.Session), 10)), router: callee.Replica, since: registry.StampTime(callee.Stamp)}
 }
 
 // compareActive returns the take-overs since the last comparison.

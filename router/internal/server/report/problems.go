@@ -1,6 +1,8 @@
 package report
 
 import (
+	"cmp"
+	"slices"
 	"sync"
 	"time"
 
@@ -8,8 +10,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/services"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/admin"
+	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/calllog"
+	"github.com/wamp-operator/wamp-operator/router/transport"
 )
 
 const (
@@ -22,6 +27,7 @@ const (
 // ProblemFinder finds the problems of the declared procedures and services, as this router sees them.
 type ProblemFinder struct {
 	reporter  *Reporter
+	recorder  *Recorder
 	documents func() *config.Documents
 
 	mu sync.Mutex
@@ -30,14 +36,15 @@ type ProblemFinder struct {
 	// index is that of the services in indexed.
 	index   *services.Index
 	indexed *config.Documents
+	full    fullness
 	found   []view.Problem
 	foundAt time.Time
 }
 
 // NewProblemFinder returns the finder of a router. Documents returns what is served, or nil while the
 // router's callee lists are not those of the cluster.
-func NewProblemFinder(reporter *Reporter, documents func() *config.Documents) *ProblemFinder {
-	return &ProblemFinder{reporter: reporter, documents: documents}
+func NewProblemFinder(reporter *Reporter, recorder *Recorder, clients *transport.Stats, documents func() *config.Documents) *ProblemFinder {
+	return &ProblemFinder{reporter: reporter, recorder: recorder, full: fullness{clients: clients}, documents: documents}
 }
 
 // Sample records how many calls of each procedure have ended so far.
@@ -49,7 +56,7 @@ func (f *ProblemFinder) Sample() {
 	for realm := range f.reporter.realms.All {
 		for figures := range realm.Dealer.Figures {
 			current := totalsOf(figures)
-			if current.all == 0 {
+			if current == (totals{}) {
 				continue
 			}
 			window := f.window(figures)
@@ -75,15 +82,84 @@ func (f *ProblemFinder) Find() []view.Problem {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if docs != f.indexed {
-		f.index = services.NewIndex(docs.Services, docs.Procedures, docs.PartitionPolicy())
-		f.indexed = docs
-	} else if time.Since(f.foundAt) < problemsValid {
-		return f.found
+	if f.useDocuments(docs) || time.Since(f.foundAt) >= problemsValid {
+		f.found = append(f.ofCallees(docs), f.ofFailures()...)
+		f.foundAt = time.Now()
 	}
-	f.found = append(f.ofCallees(docs), f.ofCalls()...)
-	f.foundAt = time.Now()
 	return f.found
+}
+
+// findNow returns the problems that consist of failures, and with callees also those of the callee lists. It reports
+// false if the router cannot judge.
+func (f *ProblemFinder) findNow(callees bool) (ofCallees, ofFailures []view.Problem, ok bool) {
+	docs := f.documents()
+	if docs == nil {
+		return nil, nil, false
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.useDocuments(docs) {
+		f.foundAt = time.Time{}
+	}
+	if callees {
+		ofCallees = f.ofCallees(docs)
+	}
+	return ofCallees, f.ofFailures(), true
+}
+
+// useDocuments indexes the documents, and reports whether they are new.
+func (f *ProblemFinder) useDocuments(docs *config.Documents) bool {
+	if docs == f.indexed {
+		return false
+	}
+	f.index = services.NewIndex(docs.Services, docs.Procedures, docs.PartitionPolicy())
+	f.indexed = docs
+	return true
+}
+
+// ofFailures returns the problems of calls, jobs, crashes and limits. A subject has each reason once, since both are
+// the labels of a metric.
+func (f *ProblemFinder) ofFailures() []view.Problem {
+	found := slices.Concat(f.ofCalls(), f.ofDenials(), f.recorder.Jobs.find(f.reporter), f.recorder.crashes.find(), f.full.find(f.reporter))
+	slices.SortFunc(found, func(a, b view.Problem) int {
+		return cmp.Or(orderSubjects(a.Subject, b.Subject), cmp.Compare(a.Reason, b.Reason), a.Since.Compare(b.Since), cmp.Compare(a.Text, b.Text))
+	})
+	return slices.CompactFunc(found, func(a, b view.Problem) bool { return a.Subject == b.Subject && a.Reason == b.Reason })
+}
+
+// ofDenials returns the problems of the calls that have recently lost their permission, and still lack it.
+func (f *ProblemFinder) ofDenials() []view.Problem {
+	bySubject := map[view.Subject][]view.CallGroup{}
+	for _, group := range f.reporter.realms.Calls.Groups(calllog.PermissionRemoved) {
+		rules := f.reporter.realms.Access(group.Realm)
+		if time.Since(group.Last) > view.RecentFor || rules == nil || rules.Role(group.Role).Allows(auth.Call, group.URI) {
+			continue
+		}
+		f.reporter.completeGroup(&group)
+		subject := view.Subject{Realm: group.Realm}
+		if group.Declared != nil {
+			subject = *group.Declared
+		}
+		bySubject[subject] = append(bySubject[subject], group)
+	}
+	var found []view.Problem
+	for subject, groups := range bySubject {
+		found = append(found, view.JudgeDenials(subject, groups)...)
+	}
+	return found
+}
+
+// recentFailures returns the groups of the calls that have recently failed, by their declaration without its service.
+func (f *ProblemFinder) recentFailures() map[view.Subject][]view.CallGroup {
+	bySubject := map[view.Subject][]view.CallGroup{}
+	for _, cause := range []calllog.Cause{calllog.RuntimeError, calllog.TimedOut, calllog.GivenUp, calllog.Lost, calllog.Refused, calllog.NoCallee} {
+		for _, group := range f.reporter.realms.Calls.Groups(cause) {
+			if group.Declared != nil && time.Since(group.Last) <= longWindow {
+				bySubject[*group.Declared] = append(bySubject[*group.Declared], group)
+			}
+		}
+	}
+	return bySubject
 }
 
 func (f *ProblemFinder) ofCallees(docs *config.Documents) []view.Problem {
@@ -109,6 +185,7 @@ func (f *ProblemFinder) ofCallees(docs *config.Documents) []view.Problem {
 }
 
 func (f *ProblemFinder) ofCalls() []view.Problem {
+	failures := f.recentFailures()
 	var found []view.Problem
 	for realm := range f.reporter.realms.All {
 		for figures := range realm.Dealer.Figures {
@@ -117,11 +194,12 @@ func (f *ProblemFinder) ofCalls() []view.Problem {
 				continue
 			}
 			subject := view.Subject{Realm: realm.Name, URI: figures.URI, Match: v1alpha1.MatchPolicy(figures.Match.String())}
+			recent := f.window(figures).recent(f.reporter.realms.Replica, current)
+			recent.Name(failures[subject])
 			service, _ := f.index.Lookup(subject.Realm, subject.Match, subject.URI)
 			if service != nil {
 				subject.Service = service.ID()
 			}
-			recent := f.window(figures).recent(f.reporter.realms.Replica, current)
 			found = append(found, view.JudgeCalls(subject, recent)...)
 		}
 	}

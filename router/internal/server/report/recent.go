@@ -5,6 +5,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/calllog"
 )
 
 // The recent calls of a procedure are those of the last shortWindow. If these are fewer than enoughCalls, the
@@ -16,21 +17,56 @@ const (
 	enoughCalls = 20
 )
 
-// totals are the calls of a procedure since counting began.
-type totals struct{ all, errors, timeouts, lost, unserved, late uint64 }
+// totals are the calls of a procedure since counting began. Calls of unknown URIs and calls that were never allowed
+// are left out, because any client can make them. Each field is a sum of counters, so it never decreases.
+type totals struct {
+	all uint64
+	// These have failed.
+	raised, timeouts, givenUp, lost, refused, unserved, denied uint64
+	// applicationErrors were answered. late took longer than latencyTarget; of those, slow had a result.
+	applicationErrors, late, slow uint64
+	// unknown are the calls of unknown URIs, which count in late if they waited for a callee.
+	unknown uint64
+}
 
 func totalsOf(f *dealer.Figures) totals {
 	ended, late := f.Ended()
+	causes := f.Causes()
 	t := totals{
-		errors:   ended[dealer.Failed],
-		timeouts: ended[dealer.TimedOut],
-		lost:     ended[dealer.Lost],
-		unserved: ended[dealer.NoCallee] + ended[dealer.Unavailable],
-		late:     late,
+		raised:            causes[calllog.RuntimeError],
+		timeouts:          causes[calllog.TimedOut],
+		givenUp:           causes[calllog.GivenUp],
+		lost:              causes[calllog.Lost],
+		refused:           causes[calllog.Refused],
+		unserved:          causes[calllog.NoCallee],
+		denied:            causes[calllog.PermissionRemoved],
+		applicationErrors: causes[calllog.ApplicationError],
+		late:              late,
+		slow:              causes[calllog.Slow],
+		unknown:           causes[calllog.UnknownURI],
 	}
-	for _, n := range ended {
-		t.all += n
-	}
+	t.all = ended[dealer.OK] + ended[dealer.Canceled] + t.applicationErrors + t.failed() - t.givenUp
+	return t
+}
+
+func (t *totals) failed() uint64 {
+	return t.raised + t.timeouts + t.givenUp + t.lost + t.refused + t.unserved + t.denied
+}
+
+// since returns the calls after earlier totals.
+func (t totals) since(before *totals) totals {
+	t.all -= before.all
+	t.raised -= before.raised
+	t.timeouts -= before.timeouts
+	t.givenUp -= before.givenUp
+	t.lost -= before.lost
+	t.refused -= before.refused
+	t.unserved -= before.unserved
+	t.denied -= before.denied
+	t.applicationErrors -= before.applicationErrors
+	t.late -= before.late
+	t.slow -= before.slow
+	t.unknown -= before.unknown
 	return t
 }
 
@@ -69,13 +105,17 @@ func (w *callWindow) add(now time.Time, current totals) {
 
 // recent returns the calls from the beginning of the window to the current totals.
 func (w *callWindow) recent(router string, current totals) *view.CallCounts {
+	t := current.since(&w.before)
 	return &view.CallCounts{
-		Routers:  []string{router},
-		All:      current.all - w.before.all,
-		Errors:   current.errors - w.before.errors,
-		Timeouts: current.timeouts - w.before.timeouts,
-		Lost:     current.lost - w.before.lost,
-		Unserved: current.unserved - w.before.unserved,
-		Late:     current.late - w.before.late,
+		Routers:           []string{router},
+		All:               t.all,
+		Errors:            t.raised + t.applicationErrors,
+		ApplicationErrors: t.applicationErrors,
+		Timeouts:          t.timeouts + t.givenUp,
+		GivenUp:           t.givenUp,
+		Lost:              t.lost,
+		Refused:           t.refused,
+		Unserved:          t.unserved,
+		Late:              max(t.late-min(t.late, t.unknown), min(t.late, t.slow)),
 	}
 }

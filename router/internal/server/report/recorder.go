@@ -2,6 +2,7 @@ package report
 
 import (
 	"context"
+	"log/slog"
 	"net/url"
 	"strconv"
 	"sync"
@@ -31,24 +32,44 @@ const (
 // Its subjects are the services, and the declared procedures outside of services. Others are not recorded, so that
 // clients cannot make it grow. It only reads what the administration port shows anyway.
 type Recorder struct {
-	wake chan struct{}
+	Past *Past
+	Jobs *Jobs
+
+	crashes crashes
+	wake    chan struct{}
+	// stopping takes the request of HandOver, which is closed when it is done.
+	stopping chan chan struct{}
 
 	pendingMu sync.Mutex
 	pending   pendingChanges
 
 	// Only the goroutine of Run uses the fields from here to mu.
 	reporter *Reporter
+	finder   *ProblemFinder
 	members  map[cluster.MemberID]*memberState
 	subjects map[view.Subject]*subjectState
 	// routerLeft is when a router was last lost or began to stop.
 	routerLeft time.Time
 	counted    map[*dealer.Figures]*countedCalls
 	totals     routerTotals
+	// departures are the instances that have left this router in the current comparison.
+	departures []departure
+	// ofCallees are the problems of the callee lists, which are judged again only if listsChanged is set.
+	ofCallees    []view.Problem
+	listsChanged bool
+	episodes     map[episodeKey]*episode
+	// foundAtStart has the problems that are older than the router, until their episode begins.
+	foundAtStart map[episodeKey]bool
+	// newEpisodes counts those of the current step.
+	newEpisodes int
+	incidentLog incidentLog
 
 	mu sync.Mutex
 	// since is when the first comparison was made. It is zero until then.
 	since time.Time
 	log   incidents.Log
+	// changes counts the changes in log.
+	changes uint64
 	// router is the series of all calls, without Recent.
 	router view.Series
 	// series has an entry for each subject with calls within view.SeriesLength.
@@ -62,15 +83,24 @@ type pendingChanges struct {
 	keys  map[admin.ProcedureKey]struct{}
 	// all reports that any subject may have changed.
 	all bool
+	// notes are those of other routers, and noteBytes is their size.
+	notes     []receivedNote
+	noteBytes int
 }
 
 // NewRecorder returns an empty recorder. Run starts it.
-func NewRecorder() *Recorder {
+func NewRecorder(logger *slog.Logger) *Recorder {
 	return &Recorder{
-		wake:     make(chan struct{}, 1),
-		members:  map[cluster.MemberID]*memberState{},
-		subjects: map[view.Subject]*subjectState{},
-		series:   map[view.Subject]*subjectSeries{},
+		Past:         &Past{},
+		Jobs:         NewJobs(),
+		stopping:     make(chan chan struct{}),
+		episodes:     map[episodeKey]*episode{},
+		foundAtStart: map[episodeKey]bool{},
+		incidentLog:  incidentLog{logger: logger},
+		wake:         make(chan struct{}, 1),
+		members:      map[cluster.MemberID]*memberState{},
+		subjects:     map[view.Subject]*subjectState{},
+		series:       map[view.Subject]*subjectSeries{},
 	}
 }
 
@@ -119,8 +149,9 @@ func (r *Recorder) takePending() pendingChanges {
 
 // Run records until ctx ends. It begins when serving reports true for the first time: until then the router's lists
 // are not those of the cluster.
-func (r *Recorder) Run(ctx context.Context, reporter *Reporter, serving func() bool) {
-	r.reporter = reporter
+func (r *Recorder) Run(ctx context.Context, finder *ProblemFinder, serving func() bool) {
+	r.finder = finder
+	r.reporter = finder.reporter
 	for !serving() {
 		if !sleep(ctx, settleTime) {
 			return
@@ -130,14 +161,24 @@ func (r *Recorder) Run(ctx context.Context, reporter *Reporter, serving func() b
 	step := time.NewTimer(untilNextStep())
 	defer step.Stop()
 	pause := settleTime
+	var logDue <-chan time.Time // nil unless a change waits for its line
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-step.C:
 			r.compare() // first, so that the calls of this step count for its changes
+			r.greet()
+			r.tellOfJobs()
 			r.sample(time.Now())
 			step.Reset(untilNextStep())
+		case done := <-r.stopping:
+			r.handOver()
+			close(done)
+		case <-logDue:
+			logDue = nil
+			r.logIncidents(false)
+			continue
 		case <-r.wake:
 			if !sleep(ctx, pause) {
 				return
@@ -145,6 +186,9 @@ func (r *Recorder) Run(ctx context.Context, reporter *Reporter, serving func() b
 			began := time.Now()
 			r.compare()
 			pause = min(max(settleTime, idleFactor*time.Since(began)), view.SeriesStep/2)
+		}
+		if logDue == nil {
+			logDue = time.After(logDelay)
 		}
 	}
 }
@@ -167,9 +211,15 @@ func sleep(ctx context.Context, d time.Duration) bool {
 // begin reads the present state, which is no change.
 func (r *Recorder) begin() {
 	now := time.Now()
-	r.takePending()
+	notes := r.takePending().notes
 	r.compareMembers(now)
 	r.compareSubjects(pendingChanges{since: now, all: true})
+	r.readNotes(notes)
+	r.greet()
+	r.ofCallees, _, _ = r.finder.findNow(true)
+	for i := range r.ofCallees {
+		r.foundAtStart[episodeOf(&r.ofCallees[i])] = true
+	}
 	r.totals = r.readTotals(now)
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -181,26 +231,38 @@ func (r *Recorder) compare() {
 	pending := r.takePending()
 	changes := append(r.compareMembers(pending.since), r.compareSubjects(pending)...)
 	r.mu.Lock()
-	defer r.mu.Unlock()
 	for _, change := range changes {
-		r.log.Add(change)
+		r.add(change)
 	}
+	r.mu.Unlock()
+	if len(r.departures) > 0 {
+		r.recordDepartures(r.departures)
+		r.broadcast(&note{Departures: r.departures})
+		r.departures = nil
+	}
+	r.readNotes(pending.notes)
 }
 
-// History answers GET /v1/history for the router with these names.
-func (r *Recorder) History(router, member string, query url.Values) *incidents.History {
+// add records a change. Called with mu held.
+func (r *Recorder) add(change incidents.Change) {
+	r.changes++
+	r.log.Add(change)
+}
+
+// HistoryOf answers GET /v1/history for the router of a reporter. The query may be nil.
+func (r *Recorder) HistoryOf(reporter *Reporter, query url.Values) *incidents.History {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	out := &incidents.History{Router: router, Member: member, Since: r.since, Version: r.log.Version()}
+	out := &incidents.History{Router: reporter.realms.Replica, Member: reporter.realms.Node.Member(), Since: r.since, Version: r.log.Version()}
 	if query.Get("unless") != strconv.FormatUint(out.Version, 10) {
-		out.Changes, out.Impacts = r.log.Entries()
+		r.log.CopyTo(out)
 	}
 	return out
 }
 
 // subjectOf returns the subject that a procedure or the election of a service belongs to, and reports whether there is one.
-func (r *Recorder) subjectOf(key cluster.ProcedureKey) (view.Subject, bool) {
-	d := r.reporter.realms.Node.Declaration(key)
+func (r *Reporter) subjectOf(key cluster.ProcedureKey) (view.Subject, bool) {
+	d := r.realms.Node.Declaration(key)
 	switch {
 	case d == nil:
 		return view.Subject{}, false

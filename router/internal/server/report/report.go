@@ -19,12 +19,15 @@ import (
 
 // Reporter implements the part of admin.Source that describes realms and procedures.
 type Reporter struct {
-	realms *realms.Set
-	http   *httpapi.Server
+	realms      *realms.Set
+	http        *httpapi.Server
+	suggestions suggestions
 }
 
 // New returns the Reporter of a replica.
-func New(in *realms.Set, requests *httpapi.Server) *Reporter { return &Reporter{in, requests} }
+func New(in *realms.Set, requests *httpapi.Server) *Reporter {
+	return &Reporter{realms: in, http: requests}
+}
 
 // Activity implements admin.Source.
 func (r *Reporter) Activity(registrations []uint64) v1alpha1.RouterActivity {

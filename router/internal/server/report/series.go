@@ -38,16 +38,29 @@ type routerTotals struct {
 
 // stepCalls are the calls of one subject that ended in one step.
 type stepCalls struct {
-	errors   uint64
-	answered v1alpha1.RouterTimes
-	effect   incidents.Effect
+	errors uint64
+	// denied, unserved and lost are parts of effect.Failed.
+	denied, unserved, lost uint64
+	answered               v1alpha1.RouterTimes
+	effect                 incidents.Effect
 }
 
 // subjectSeries is the past of one subject.
 type subjectSeries struct {
 	points []view.Point
-	// unattributed are the steps within prelude that have not counted for a change. They have no subject.
+	// unattributed are the steps that have not counted for a change: those within prelude, and those with failures
+	// within shortWindow. They have no subject.
 	unattributed []incidents.Impact
+}
+
+// firstFailure returns the end of the first unattributed step with a failed call, but no time after the last failure.
+func (s *subjectSeries) firstFailure(last time.Time) time.Time {
+	for _, step := range s.unattributed {
+		if step.Failed > 0 && step.At.Before(last) {
+			return step.At
+		}
+	}
+	return last
 }
 
 // sample ends a step.
@@ -59,6 +72,7 @@ func (r *Recorder) sample(now time.Time) {
 	before := r.totals
 	r.totals = r.readTotals(now)
 	memory := memoryInUse()
+	found := r.findProblems()
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -82,6 +96,7 @@ func (r *Recorder) sample(now time.Time) {
 		})
 		series.unattributed = append(series.unattributed, incidents.Impact{At: now, Effect: step.effect})
 	}
+	r.recordProblems(found, steps, now)
 	for subject, series := range r.series {
 		r.attribute(subject, series, now)
 		series.points = slices.DeleteFunc(series.points, expired)
@@ -89,22 +104,42 @@ func (r *Recorder) sample(now time.Time) {
 	maps.DeleteFunc(r.series, func(_ view.Subject, series *subjectSeries) bool { return len(series.points) == 0 })
 }
 
-// attribute counts the latest calls of a subject for its last change, or else for the last router that left.
+// findProblems returns the problems at the end of a step.
+func (r *Recorder) findProblems() []view.Problem {
+	judge := r.listsChanged || slices.ContainsFunc(r.ofCallees, func(p view.Problem) bool {
+		return p.Reason == view.CalleesFailing || p.Reason == view.NoUsableCallee // an ejection ends without a change
+	})
+	ofCallees, ofFailures, ok := r.finder.findNow(judge)
+	if ok && judge {
+		r.ofCallees = ofCallees
+		r.listsChanged = false
+	}
+	return append(ofFailures, r.ofCallees...)
+}
+
+// attribute counts the latest calls of a subject for its last change, for its problem, or for the last router that left.
 func (r *Recorder) attribute(subject view.Subject, series *subjectSeries, now time.Time) {
-	var impact incidents.Impact
+	impact := incidents.Impact{Subject: subject}
 	state := r.subjects[subject]
+	failing := r.failingSince(subject, now)
 	switch {
 	case state != nil && !state.disturbed.IsZero() && (state.inOutage || now.Sub(state.disturbed) <= aftermath):
 		impact.At = state.disturbed
-		impact.Subject = subject
+	case !failing.IsZero():
+		impact.At = failing
 	case now.Sub(r.routerLeft) <= aftermath:
-		impact.At = r.routerLeft
+		impact = incidents.Impact{At: r.routerLeft}
 	default:
-		series.unattributed = slices.DeleteFunc(series.unattributed, func(step incidents.Impact) bool { return now.Sub(step.At) >= prelude })
+		series.unattributed = slices.DeleteFunc(series.unattributed, func(step incidents.Impact) bool {
+			age := now.Sub(step.At)
+			return age >= shortWindow || age >= prelude && step.Failed == 0
+		})
 		return
 	}
 	for _, step := range series.unattributed {
-		impact.Add(step.Effect)
+		if !failing.IsZero() || now.Sub(step.At) < prelude+view.SeriesStep {
+			impact.Add(step.Effect)
+		}
 	}
 	series.unattributed = nil
 	if impact.Calls > 0 {
@@ -130,7 +165,7 @@ func (r *Recorder) readCalls() map[view.Subject]*stepCalls {
 			if current == last.totals {
 				continue
 			}
-			subject, declared := r.subjectOf(cluster.ProcedureKey{Realm: realm.Name, Match: figures.Match, URI: figures.URI})
+			subject, declared := r.reporter.subjectOf(cluster.ProcedureKey{Realm: realm.Name, Match: figures.Match, URI: figures.URI})
 			if !declared {
 				continue
 			}
@@ -149,10 +184,13 @@ func (r *Recorder) readCalls() map[view.Subject]*stepCalls {
 
 // add adds the calls between two readings.
 func (s *stepCalls) add(before, now *countedCalls) {
-	failed := now.timeouts - before.timeouts + now.lost - before.lost + now.unserved - before.unserved
-	s.errors += failed + now.errors - before.errors
+	calls := now.since(&before.totals)
+	s.errors += calls.failed() + calls.applicationErrors
+	s.denied += calls.denied
+	s.unserved += calls.unserved
+	s.lost += calls.lost
 	s.answered = durations.Sum(s.answered, durations.Since(now.answered, before.answered))
-	effect := incidents.Effect{Calls: now.all - before.all, Failed: failed}
+	effect := incidents.Effect{Calls: calls.all, Failed: calls.failed()}
 	for bucket := range durations.Since(now.waited, before.waited).Buckets {
 		effect.WaitedSeconds = max(effect.WaitedSeconds, math.Exp2(float64(bucket)/4)) // its upper bound
 	}

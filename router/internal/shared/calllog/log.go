@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -253,6 +254,9 @@ func (l *Log) Groups(cause Cause) []view.CallGroup {
 			continue
 		}
 		listed := view.CallGroup{CallKind: g.kind, Count: g.count, First: g.first, Last: last, Detail: g.detail}
+		if declared := g.family.key.declared; declared != (Pattern{}) {
+			listed.Declared = &view.Subject{Realm: g.kind.Realm, URI: declared.URI, Match: v1alpha1.MatchPolicy(declared.Match.String())}
+		}
 		for n := range min(g.count, view.CallsPerGroup) {
 			listed.Latest = append(listed.Latest, l.describe(g.newest(n)))
 		}

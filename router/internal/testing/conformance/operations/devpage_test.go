@@ -85,6 +85,19 @@ func TestPageOfDevelopmentCluster(t *testing.T) {
 			break
 		}
 	}
+	// The page gets the undeclared procedures that it says it shows.
+	watch := func(fields string) {
+		t.Helper()
+		response, err := http.Post(address+"/watch", "application/json", strings.NewReader(fmt.Sprintf(`{"page":%q,%s}`, id, fields)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = response.Body.Close()
+		if response.StatusCode != http.StatusNoContent {
+			t.Fatalf("watch: %s", response.Status)
+		}
+	}
+	watch(`"window":{"limit":100}`)
 	rotating := serving(t, dev, 0, "com.example.rotate", "roundrobin")
 	registration := uint64(0)
 	for registration == 0 {
@@ -94,20 +107,13 @@ func TestPageOfDevelopmentCluster(t *testing.T) {
 			}
 		}
 	}
-	body := strings.NewReader(fmt.Sprintf(`{"page":%q,"registrations":[%d]}`, id, registration))
-	response, err := http.Post(address+"/watch", "application/json", body)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_ = response.Body.Close()
-	if response.StatusCode != http.StatusNoContent {
-		t.Fatalf("watch: %s", response.Status)
-	}
+	watch(fmt.Sprintf(`"window":{"limit":100},"registrations":[%d]`, registration))
 	for turns := uint64(0); turns == 0; {
 		rotating()
 		turns = next().Activity.Rotations[registration].Count
 	}
 
+	watch(`"window":{"uri":"com.example.first"}`)
 	serving(t, dev, 0, "com.example.first", "first")
 	serving(t, dev, 1, "com.example.first", "first")
 	for known := false; !known; {

@@ -74,7 +74,7 @@ func TestHistoryHasOneIncidentForAFault(t *testing.T) {
 	}{
 		"the router of the active instance loses power": {
 			func(c *routertest.Cluster, _, _ *wamptest.Client) { c.PowerOff(0) },
-			`failure: \S+0 lost; orders moved from one to two; calls waited up to [\d.]+ m?s; no call failed`,
+			`failure: \S+0 lost; orders moved from one to two; calls waited up to [\d.]+ m?s; no call failed, not counting callers at \S+0`,
 		},
 		"that router is cut off for a while": {
 			func(c *routertest.Cluster, _, _ *wamptest.Client) {
@@ -89,7 +89,7 @@ func TestHistoryHasOneIncidentForAFault(t *testing.T) {
 		},
 		"the active instance is killed": {
 			func(_ *routertest.Cluster, active, _ *wamptest.Client) { active.Kill() },
-			`failure: orders moved from one to two \(the instance left\);.* no call failed`,
+			`failure: orders moved from one to two \(the instance crashed or lost its connection\);.* no call failed`,
 		},
 		"all instances are killed": {
 			func(_ *routertest.Cluster, active, standby *wamptest.Client) {
@@ -135,7 +135,7 @@ func TestHistoryOfACalleeWithManyProcedures(t *testing.T) {
 		began := time.Now()
 		active.Kill()
 		time.Sleep(time.Second)
-		want := "failure: shop.p000 and many other procedures moved from one to two (the instance left)"
+		want := "failure: shop.p000 and many other procedures moved from one to two (the instance crashed or lost its connection)"
 		if got := incidentsAfter(t, c, began); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}

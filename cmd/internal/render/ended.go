@@ -1,0 +1,72 @@
+package render
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/view"
+)
+
+// EndedCalls are recent failed or slow calls, in groups.
+type EndedCalls struct {
+	// Items are the groups, the newest first. Omitted is the number of older ones.
+	Items   []view.CallGroup `json:"items"`
+	Omitted int              `json:"omitted,omitempty"`
+	// Totals counts the calls of all realms by cause, since each router started.
+	Totals map[view.Cause]uint64 `json:"totals"`
+	Notes  []string              `json:"notes,omitempty"`
+
+	now time.Time
+}
+
+// NewEndedCalls lists groups; trouble has the routers that did not answer.
+func NewEndedCalls(ended *view.EndedCalls, omitted int, trouble map[string]string, now time.Time) *EndedCalls {
+	out := &EndedCalls{Items: ended.Groups, Omitted: omitted, Totals: ended.Totals, now: now}
+	for _, router := range slices.SortedFunc(maps.Keys(trouble), routers.CompareNames) {
+		out.Notes = append(out.Notes, fmt.Sprintf("The calls of callers at %s are missing: %s.", router, trouble[router]))
+	}
+	return out
+}
+
+// Write prints the latest call of each group for people.
+func (e *EndedCalls) Write(w io.Writer) error {
+	var rows [][]string
+	var notes []string
+	for i := range e.Items {
+		group := &e.Items[i]
+		var call view.EndedCall
+		if len(group.Latest) > 0 {
+			call = group.Latest[0]
+		}
+		ran := ""
+		if call.RanSeconds > 0 {
+			ran = millis(new(1000 * call.RanSeconds))
+		}
+		rows = append(rows, []string{
+			ago(e.now, group.Last), fmt.Sprint(group.Count), string(group.Cause), group.Realm, group.URI, group.Error,
+			call.Caller, call.Instance, millis(new(1000 * call.WaitedSeconds)), ran, call.TraceID,
+		})
+		if hint := group.Hint(); hint != "" {
+			notes = append(notes, group.URI+": "+hint)
+		}
+	}
+	if len(rows) == 0 {
+		fmt.Fprintln(w, "No such calls in the last hour.")
+	} else if err := table(w, []string{"LAST", "COUNT", "CAUSE", "REALM", "PROCEDURE", "ERROR", "CALLER", "INSTANCE", "WAITED", "RAN", "TRACE"}, rows); err != nil {
+		return err
+	}
+	if e.Omitted > 0 {
+		fmt.Fprintf(w, "and %s\n", plural(e.Omitted, "older group"))
+	}
+	for i, note := range append(notes, e.Notes...) {
+		if i == 0 {
+			fmt.Fprintln(w)
+		}
+		fmt.Fprint(w, wrapped("", note))
+	}
+	return nil
+}

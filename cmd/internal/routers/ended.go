@@ -1,0 +1,30 @@
+package routers
+
+import (
+	"context"
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/internal/view"
+)
+
+func (r *Reader) ended(ctx context.Context) (*view.EndedCalls, error) {
+	out := &view.EndedCalls{}
+	return out, r.get(ctx, "/v1/ended", nil, out)
+}
+
+// EndedCalls returns at most limit groups of failed or slow calls that selects reports true for, the newest first. It
+// also returns the number of further groups, and the routers that did not answer.
+func (all Readers) EndedCalls(ctx context.Context, selects func(*view.CallGroup) bool, limit int) (ended *view.EndedCalls, omitted int, trouble map[string]string) {
+	answers, trouble := ask(all, func(r *Reader) (*view.EndedCalls, error) { return r.ended(ctx) })
+	ended = view.MergeEndedCalls(answers)
+	ended.Groups = slices.DeleteFunc(ended.Groups, func(g view.CallGroup) bool { return !selects(&g) })
+	omitted = max(0, len(ended.Groups)-limit)
+	ended.Groups = ended.Groups[:len(ended.Groups)-omitted]
+	query := view.DeliveriesQuery(ended.Groups)
+	deliveries, _ := ask(all, func(r *Reader) (*view.Deliveries, error) { // without an answer the instance stays empty
+		answer := &view.Deliveries{}
+		return answer, r.get(ctx, "/v1/deliveries", query, answer)
+	})
+	view.NameCallees(ended.Groups, deliveries)
+	return ended, omitted, trouble
+}

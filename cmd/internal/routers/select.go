@@ -1,0 +1,93 @@
+package routers
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
+)
+
+// fewNames is the size of a page that serves as a list of suggestions.
+const fewNames = 1000
+
+// Everything selects all procedures. A selection with its Limit is read to the last page.
+var Everything = view.Selection{Limit: view.MaxPage}
+
+// Suggestions selects the first procedures whose URI contains a text.
+func Suggestions(text string) view.Selection { return view.Selection{Limit: fewNames, Text: text} }
+
+// state reads the services and the declared procedures of a router, and those undeclared ones that are selected.
+func (r *Reader) state(ctx context.Context, selection view.Selection) (*view.State, error) {
+	var all *view.State
+	for {
+		page := &view.State{}
+		err := r.get(ctx, "/v1/state", selection.Query(), page)
+		switch {
+		case err != nil:
+			return nil, err
+		case !page.Complete || page.Router == nil:
+			return nil, errors.New("the router returned an incomplete state")
+		case all == nil:
+			all = page
+		default:
+			all.Procedures = append(all.Procedures, page.Procedures...)
+		}
+		if selection.Limit != Everything.Limit || page.Totals == nil || page.Totals.Next == nil {
+			return all, nil
+		}
+		selection.After = *page.Totals.Next
+		selection.URI = ""
+	}
+}
+
+// readStates reads the states into c. A router before 0.6.0 answers with all procedures. The others must do so too then,
+// since a callee counts only if its own router lists it.
+func (all Readers) readStates(ctx context.Context, c *Cluster, selection view.Selection) {
+	states, trouble := ask(all, func(r *Reader) (*view.State, error) { return r.state(ctx, selection) })
+	c.States = map[string]*v1alpha1.RouterState{}
+	c.Totals = map[string]*view.Totals{}
+	c.Trouble = trouble
+	c.ListsUndeclared = selection == Everything
+	for name, state := range states {
+		c.States[name] = &state.RouterState
+		if state.Totals != nil {
+			c.Totals[name] = state.Totals
+		}
+	}
+	if selection != Everything && len(c.Totals) > 0 && len(c.Totals) < len(c.States) {
+		all.readStates(ctx, c, Everything)
+	}
+	if len(c.Totals) < len(c.States) {
+		c.Totals = nil
+	}
+}
+
+// Find adds the procedures with a URI to c, which has only the declared ones. If neither such a procedure nor a service
+// of that name exists, it adds some whose URI contains the text.
+func (all Readers) Find(ctx context.Context, c *Cluster, uri string) {
+	if c.Totals == nil {
+		return
+	}
+	heard := all.heard(c)
+	trouble := c.Trouble
+	heard.readStates(ctx, c, view.Selection{URI: uri})
+	if !c.knows(uri) {
+		heard.readStates(ctx, c, Suggestions(uri))
+	}
+	for name, why := range trouble {
+		c.Trouble[name] = why
+	}
+}
+
+// knows reports whether a procedure has a URI, or a service has a name.
+func (c *Cluster) knows(name string) bool {
+	for _, state := range c.States {
+		if slices.ContainsFunc(state.Procedures, func(p v1alpha1.RouterProcedureState) bool { return p.URI == name }) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(c.Procedures, func(p v1alpha1.WampProcedure) bool { return p.Spec.URI == name }) ||
+		slices.ContainsFunc(c.Services, func(s v1alpha1.WampService) bool { return s.Name == name || s.ID() == name })
+}

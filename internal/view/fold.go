@@ -1,0 +1,71 @@
+package view
+
+import (
+	"reflect"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// Changes is what a line of the state stream has changed in a Report.
+type Changes struct {
+	Procedures []ProcedureKey
+	// Services are WampService.IDs.
+	Services []string
+}
+
+// KeyOf returns the key of a registered procedure.
+func KeyOf(p *v1alpha1.RouterProcedureState) ProcedureKey {
+	return ProcedureKey{Realm: p.Realm, URI: p.URI, Match: p.Match}
+}
+
+// Fold adds a line of the state stream. It ignores the lines before the first complete one, and reports false for them.
+// A complete line replaces the maps of the report, and any other line changes them.
+func (r *Report) Fold(line *v1alpha1.RouterState) (changes Changes, heard bool) {
+	if r.Procedures == nil && !line.Complete {
+		return changes, false
+	}
+	switch {
+	case line.Router != nil:
+		r.Router = line.Router
+	case r.Router == nil:
+		r.Router = &v1alpha1.RouterReplicaState{}
+	}
+	r.Procedures, changes.Procedures = foldEntries(r.Procedures, line.Procedures, line.Complete, func(p *v1alpha1.RouterProcedureState) (ProcedureKey, bool) {
+		p.ChangedAgo = 0
+		return KeyOf(p), len(p.Callees) > 0
+	})
+	r.Services, changes.Services = foldEntries(r.Services, line.Services, line.Complete, func(s *v1alpha1.RouterServiceState) (string, bool) {
+		s.ChangedAgo = 0
+		return s.Service, len(s.Instances) > 0
+	})
+	return changes, true
+}
+
+// foldEntries applies the entries of a line, and returns the keys whose entries differ. prepare clears what is no part
+// of an entry's state, and returns its key and whether it exists.
+func foldEntries[Key comparable, Entry any](before map[Key]Entry, entries []Entry, complete bool, prepare func(*Entry) (Key, bool)) (after map[Key]Entry, changed []Key) {
+	after = before
+	if complete || after == nil {
+		after = make(map[Key]Entry, len(entries))
+	}
+	for _, entry := range entries {
+		key, exists := prepare(&entry)
+		old, existed := before[key]
+		if exists && (!existed || !reflect.DeepEqual(old, entry)) || !exists && existed && !complete {
+			changed = append(changed, key)
+		}
+		if exists {
+			after[key] = entry
+		} else {
+			delete(after, key)
+		}
+	}
+	if complete {
+		for key := range before {
+			if _, still := after[key]; !still {
+				changed = append(changed, key)
+			}
+		}
+	}
+	return after, changed
+}

@@ -1,0 +1,119 @@
+package view
+
+import (
+	"fmt"
+	"time"
+)
+
+const (
+	// leastRepeats is how often a job must fail, or an instance crash, to be a problem.
+	leastRepeats = 3
+	// repeatMargin is added to the time within which the next repeat is expected.
+	repeatMargin = 10 * time.Second
+	// RecentFor is how long denied calls and refusals of a full router remain a problem.
+	RecentFor = time.Minute
+	// JobAbsentAfter is how long an instance must have asked in vain for a lease that nobody holds.
+	JobAbsentAfter = 10 * time.Second
+	// MaxJobPause and MaxCrashPause are the longest pauses within one series. Packages restart a failed job after at
+	// most 30 s, and Kubernetes a crashed container after at most five minutes.
+	MaxJobPause   = time.Minute
+	MaxCrashPause = 6 * time.Minute
+)
+
+// Repeats is a series of failures of one job or instance. The zero value is empty.
+type Repeats struct {
+	Instance    string
+	Count       uint64
+	First, Last time.Time
+	// pause is the time between the last two failures.
+	pause time.Duration
+}
+
+// Add adds a failure. After a pause of more than maxPause it begins a new series.
+func (r *Repeats) Add(instance string, at time.Time, maxPause time.Duration) {
+	pause := at.Sub(r.Last)
+	if pause > maxPause {
+		*r = Repeats{First: at}
+		pause = 0
+	}
+	r.Instance = instance
+	r.Count++
+	r.Last = at
+	r.pause = pause
+}
+
+// continues reports whether another failure must be expected. Restarts double their pause.
+func (r *Repeats) continues(now time.Time, maxPause time.Duration) bool {
+	return r.Count >= leastRepeats && now.Sub(r.Last) <= min(2*r.pause+repeatMargin, maxPause)
+}
+
+// JudgeCrashes returns the problem of an instance that keeps crashing, if it does.
+func JudgeCrashes(subject Subject, crashes *Repeats, now time.Time) []Problem {
+	if !crashes.continues(now, MaxCrashPause) {
+		return nil
+	}
+	return []Problem{{
+		Reason: CalleeCrashes, Subject: subject, Summary: "an instance keeps crashing", Since: crashes.First, Last: crashes.Last,
+		Text: fmt.Sprintf("The connection of %s has ended %d times without GOODBYE. Read the log of its previous run, and check its network.", crashes.Instance, crashes.Count),
+	}}
+}
+
+// JudgeJobFailures returns the problem of a job that keeps failing, if it does.
+func JudgeJobFailures(subject Subject, failures *Repeats, now time.Time) []Problem {
+	if !failures.continues(now, MaxJobPause) {
+		return nil
+	}
+	return []Problem{{
+		Reason: JobFails, Subject: subject, Summary: "the job keeps failing", Since: failures.First, Last: failures.Last,
+		Text: fmt.Sprintf("The job has failed %d times, last at %s. The log of that instance has the error.", failures.Count, failures.Instance),
+	}}
+}
+
+// JobWithoutLease returns the problem of a service whose lease nobody takes, although an instance asks for it.
+func JobWithoutLease(subject Subject, waiting string, since time.Time) Problem {
+	return Problem{
+		Reason: JobNotRunning, Subject: subject, Summary: "the job runs nowhere", Since: since,
+		Text: waiting + " waits for the lease, and no instance holds it. Check whether the active instance has the job, or switch over.",
+	}
+}
+
+// JobRefused returns the problem of a job whose requests for a lease are all refused.
+func JobRefused(subject Subject, instance, uri string, since time.Time) Problem {
+	return Problem{
+		Reason: JobNotRunning, Subject: subject, Summary: "a job runs nowhere", Since: since,
+		Text: fmt.Sprintf("%s asks for the lease of %s, which has none. List that procedure in a WampService.", instance, uri),
+	}
+}
+
+// JudgeDenials returns the problem that the groups of one subject with CausePermissionRemoved show, if any.
+func JudgeDenials(subject Subject, groups []CallGroup) []Problem {
+	p := Problem{Reason: CallsDenied, Subject: subject, Summary: "calls are denied"}
+	var denied uint64
+	var most *CallGroup
+	for i := range groups {
+		group := &groups[i]
+		denied += group.Count
+		if most == nil || group.Count > most.Count {
+			most = group
+		}
+		if group.Last.After(p.Last) {
+			p.Last = group.Last
+		}
+	}
+	if denied < leastCalls {
+		return nil
+	}
+	p.Since = most.First
+	p.Cause = fmt.Sprintf("the role %s may no longer call %s", most.Role, most.URI)
+	p.Text = fmt.Sprintf("The role %s could call %s until its permissions were changed. Restore the permission %s in the WampRealm, or stop the callers.",
+		most.Role, most.URI, most.Permission)
+	return []Problem{p}
+}
+
+// FullRouter returns the problem of a router that refuses clients because it has reached a limit of its own.
+func FullRouter(router, limit string, refused uint64, since, last time.Time) Problem {
+	return Problem{
+		Reason: RouterFull, Router: router, Summary: router + " is full", Cause: limit, Since: since, Last: last,
+		Text: fmt.Sprintf("The router has refused %s because of %s. Raise that limit, or reduce the load.", count(refused, "request"), limit),
+	}
+}

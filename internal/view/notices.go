@@ -1,0 +1,112 @@
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+)
+
+const (
+	// noticeFor is how long after its last call a group is a notice.
+	noticeFor = 5 * time.Minute
+	// noticesPerCause is how many groups of one cause are notices.
+	noticesPerCause = 3
+)
+
+// Notices returns the recent errors that are no problems: those that any client can cause, the application's own
+// errors, and the failures of procedures that nothing declares. The Reason of a notice is the Cause of its calls.
+// Neither alerts nor status --check count notices.
+func Notices(ended *EndedCalls, now time.Time) []Problem {
+	byCause := map[Cause][]*CallGroup{}
+	for i := range ended.Groups {
+		group := &ended.Groups[i]
+		if now.Sub(group.Last) <= noticeFor && group.isNotice() {
+			byCause[group.Cause] = append(byCause[group.Cause], group)
+		}
+	}
+	var found []Problem
+	for _, groups := range byCause {
+		slices.SortStableFunc(groups, func(a, b *CallGroup) int { return cmp.Compare(b.Count, a.Count) })
+		for _, group := range groups[:min(len(groups), noticesPerCause)] {
+			found = append(found, group.notice())
+		}
+		if more := len(groups) - noticesPerCause; more > 0 {
+			found[len(found)-1].Text += fmt.Sprintf(" %d similar notices are not shown.", more)
+		}
+	}
+	slices.SortStableFunc(found, func(a, b Problem) int { return cmp.Compare(b.Reason, a.Reason) })
+	return found
+}
+
+func (g *CallGroup) isNotice() bool {
+	switch g.Cause {
+	case CauseUnknownURI, CauseDenied, CauseLoginFailed, CauseApplicationError:
+		return true
+	case CauseSlow, CausePermissionRemoved:
+		return false
+	}
+	return g.Declared == nil
+}
+
+func (g *CallGroup) notice() Problem {
+	p := Problem{Reason: Reason(g.Cause), Subject: Subject{Realm: g.Realm}, Since: g.First, Last: g.Last}
+	caller := ""
+	if len(g.Latest) > 0 {
+		caller = g.Latest[0].Caller
+	}
+	if g.Cause == CauseLoginFailed {
+		p.Summary = "log-ins fail"
+		p.Text = fmt.Sprintf("%s with the method %s ended with %s, the last one as %s.", count(g.Count, "log-in"), g.Role, g.Error, strconv.Quote(caller))
+		return p
+	}
+	p.Summary = g.URI + " " + g.Cause.predicate()
+	p.Text = count(g.Count, "call")
+	if g.Error != "" {
+		p.Text += " got " + g.Error
+	}
+	p.Text += ", the last one from " + caller + "."
+	if hint := g.Hint(); hint != "" {
+		p.Text += " " + hint
+	}
+	return p
+}
+
+// predicate completes a sentence that begins with the called URI.
+func (c Cause) predicate() string {
+	switch c {
+	case CauseUnknownURI:
+		return "is not registered"
+	case CauseDenied:
+		return "is denied"
+	case CauseApplicationError:
+		return "answers with an error"
+	case CauseTimedOut, CauseGivenUp:
+		return "does not answer"
+	case CauseRefused, CauseNoCallee:
+		return "is refused"
+	}
+	return "fails"
+}
+
+// Hint returns the sentences that help to correct the calls of a group, or "".
+func (g *CallGroup) Hint() string {
+	switch {
+	case g.Nearest != "":
+		return "The nearest registered URI is " + g.Nearest + "."
+	case g.Permission != "":
+		return fmt.Sprintf("The role %s lacks the permission %s.", g.Role, g.Permission)
+	case g.Detail != "":
+		return "The router said: " + g.Detail + "."
+	}
+	return ""
+}
+
+// count returns a number of things.
+func count(n uint64, one string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return fmt.Sprintf("%d %ss", n, one)
+}

@@ -1,0 +1,17 @@
+package wire
+
+// Note carries a part of the sender's history to the recorder of another router. It is not acknowledged, and no call
+// depends on it. Routers before 0.6.0 ignore it.
+type Note struct {
+	Content string
+}
+
+// Frame implements Message.
+func (m Note) Frame() Frame {
+	return Frame{Kind: KindNote, text: m.Content}
+}
+
+// Note returns the content of a frame of KindNote.
+func (f *Frame) Note() Note {
+	return Note{Content: f.text}
+}

@@ -1,0 +1,30 @@
+package cluster
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// noteReceiver is a Host that receives what others pass to SendNote. Host is released, so it cannot get this method.
+type noteReceiver interface {
+	// ReceiveNote must not block. The content is valid only during the call.
+	ReceiveNote(from *registry.Member, content string)
+}
+
+// SendNote sends a part of this router's history to another one, and reports whether a link has taken it.
+func (n *Node) SendNote(to *registry.Member, content string) bool {
+	return peer.Send(to, nil, wire.Note{Content: content})
+}
+
+// receiveNote passes a note to the host, and reports whether the frame is one.
+func (n *Node) receiveNote(from *registry.Member, f *wire.Frame) bool {
+	if f.Kind != wire.KindNote {
+		return false
+	}
+	receiver, ok := n.host.(noteReceiver)
+	if ok {
+		receiver.ReceiveNote(from, f.Note().Content)
+	}
+	return true
+}

@@ -1,0 +1,84 @@
+package report
+
+import (
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/incidents"
+	"github.com/wamp-operator/wamp-operator/internal/view"
+)
+
+// maxCrashing is how many crashed instances are followed.
+const maxCrashing = 1024
+
+// departure is an instance that has left a subject, as its own router saw that.
+type departure struct {
+	view.Subject
+	Session  string           `json:"session"`
+	Instance string           `json:"instance"`
+	Ending   incidents.Ending `json:"ending"`
+	// Stayed is how long the session was an instance.
+	Stayed time.Duration `json:"stayed"`
+}
+
+// recordDepartures records how instances have left, here or at another router.
+func (r *Recorder) recordDepartures(all []departure) {
+	now := time.Now()
+	recorded := map[string]bool{}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for i := range all {
+		left := &all[i]
+		if left.Ending == incidents.Crashed {
+			r.crashes.add(left, now)
+		}
+		if !recorded[left.Session] {
+			recorded[left.Session] = true
+			r.add(incidents.Change{At: now, Kind: incidents.SessionEnded, ID: left.Session, Ending: left.Ending})
+		}
+	}
+}
+
+// crashes has the recent crashes in the whole cluster, by instance. It is safe for concurrent use.
+type crashes struct {
+	mu     sync.Mutex
+	series map[crashing]*view.Repeats
+}
+
+type crashing struct {
+	subject  view.Subject
+	instance string
+}
+
+func (c *crashes) add(left *departure, now time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	key := crashing{left.Subject, left.Instance}
+	series := c.series[key]
+	switch {
+	case series != nil && now.Add(-left.Stayed).Before(series.Last.Add(-2*settleTime)):
+		return // no restart, but another process with the same name
+	case series == nil && len(c.series) == maxCrashing:
+		return
+	case series == nil:
+		series = &view.Repeats{}
+		if c.series == nil {
+			c.series = map[crashing]*view.Repeats{}
+		}
+		c.series[key] = series
+	}
+	series.Add(left.Instance, now, view.MaxCrashPause)
+}
+
+// find returns the problems of the instances that keep crashing.
+func (c *crashes) find() (found []view.Problem) {
+	now := time.Now()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	maps.DeleteFunc(c.series, func(_ crashing, series *view.Repeats) bool { return now.Sub(series.Last) > view.MaxCrashPause })
+	for key, series := range c.series {
+		found = append(found, view.JudgeCrashes(key.subject, series, now)...)
+	}
+	return found
+}

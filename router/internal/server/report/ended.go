@@ -1,0 +1,109 @@
+package report
+
+import (
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/view"
+	"github.com/wamp-operator/wamp-operator/router/admin"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+)
+
+const (
+	// suggestionValid is how long the nearest URI is reused while calls of the unknown one continue.
+	suggestionValid = time.Minute
+	// searchEvery is the shortest time between two searches, and searchedAtOnce the most URIs in one. A search reads
+	// all procedures, and clients choose how many unknown URIs there are.
+	searchEvery    = time.Second
+	searchedAtOnce = 8
+)
+
+// suggestions has the nearest registered URI of each unknown one.
+type suggestions struct {
+	mu       sync.Mutex
+	byKind   map[view.CallKind]suggestion
+	searched time.Time
+}
+
+type suggestion struct {
+	uri string
+	at  time.Time
+}
+
+// EndedCalls answers GET /v1/ended.
+func EndedCalls(r *Reporter) *view.EndedCalls {
+	out := r.realms.Calls.List()
+	var unknown []*view.CallGroup
+	for i := range out.Groups {
+		group := &out.Groups[i]
+		r.completeGroup(group)
+		if group.Cause == view.CauseUnknownURI {
+			unknown = append(unknown, group)
+		}
+	}
+	r.suggestions.add(r.realms.Node, unknown)
+	return out
+}
+
+// completeGroup adds the service of a group, and the permission that its calls lack.
+func (r *Reporter) completeGroup(group *view.CallGroup) {
+	if declared := group.Declared; declared != nil {
+		d := r.realms.Node.Declaration(clusterKey(admin.ProcedureKey{Realm: declared.Realm, Match: declared.Match, URI: declared.URI}))
+		if d != nil {
+			declared.Service = d.Service
+		}
+	}
+	if group.Cause != view.CauseDenied && group.Cause != view.CausePermissionRemoved {
+		return
+	}
+	rules := r.realms.Access(group.Realm)
+	if rules != nil && rules.Role(group.Role).Asks(cluster.Exact, group.URI) == nil { // otherwise an authorizer decides
+		group.Permission = fmt.Sprintf("{uri: %s, allow: [call]}", group.URI)
+	}
+}
+
+// add sets Nearest in groups, which are sorted with the newest first.
+func (s *suggestions) add(node *cluster.Node, groups []*view.CallGroup) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := time.Now()
+	kept := make(map[view.CallKind]suggestion, len(groups))
+	var searches []search
+	for _, group := range groups {
+		known, found := s.byKind[group.CallKind]
+		if found {
+			kept[group.CallKind] = known
+		}
+		outdated := !found || group.Last.Sub(known.at) > suggestionValid
+		if outdated && len(searches) < searchedAtOnce && now.Sub(s.searched) >= searchEvery {
+			searches = append(searches, search{group.CallKind, view.NewNearest(group.URI)})
+		}
+	}
+	if len(searches) > 0 {
+		s.searched = now
+		runSearches(node, searches)
+	}
+	for _, done := range searches {
+		kept[done.kind] = suggestion{uri: done.nearest.URI, at: now}
+	}
+	s.byKind = kept
+	for _, group := range groups {
+		group.Nearest = kept[group.CallKind].uri
+	}
+}
+
+type search struct {
+	kind    view.CallKind
+	nearest *view.Nearest
+}
+
+func runSearches(node *cluster.Node, searches []search) {
+	for key := range node.ProcedureKeys {
+		for i := range searches {
+			if key.Match == cluster.Exact && key.Realm == searches[i].kind.Realm {
+				searches[i].nearest.Consider(key.URI)
+			}
+		}
+	}
+}

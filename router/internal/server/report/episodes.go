@@ -1,0 +1,147 @@
+package report
+
+import (
+	"cmp"
+	"maps"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/incidents"
+	"github.com/wamp-operator/wamp-operator/internal/view"
+)
+
+const (
+	// episodePause is the time without a failed call after which a further failure begins a new entry of the history.
+	episodePause = 15 * time.Second
+	// maxNewEpisodes is how many problems one step records. One fault can give thousands of procedures a problem.
+	maxNewEpisodes = 20
+)
+
+// episodeKey identifies a problem in the history, where a service stands for all its procedures.
+type episodeKey struct {
+	subject view.Subject
+	reason  view.Reason
+}
+
+// episode is a current problem.
+type episode struct {
+	// change is its entry in the history. Kind is empty until it is recorded.
+	change incidents.Change
+	// settled reports that a problem without failures needs no further attention.
+	settled bool
+	// recovered reports a step with calls and without a failure since the last failure.
+	recovered bool
+}
+
+func episodeOf(p *view.Problem) episodeKey {
+	if p.Service != "" {
+		return episodeKey{view.Subject{Realm: p.Realm, Service: p.Service}, p.Reason}
+	}
+	return episodeKey{p.Subject, p.Reason}
+}
+
+// concernsCalls reports whether an episode consists of failed calls.
+func (k episodeKey) concernsCalls() bool {
+	return k.reason == view.CallsFail || k.reason == view.CallsUnserved || k.reason == view.CallsDenied
+}
+
+// recordProblems adds the problems at the end of a step to the history. Called with mu held.
+func (r *Recorder) recordProblems(found []view.Problem, steps map[view.Subject]*stepCalls, now time.Time) {
+	latest := map[episodeKey]*view.Problem{}
+	for i := range found {
+		key := episodeOf(&found[i])
+		if latest[key] == nil || found[i].Last.After(latest[key].Last) {
+			latest[key] = &found[i]
+		}
+	}
+	maps.DeleteFunc(r.episodes, func(key episodeKey, _ *episode) bool { return latest[key] == nil })
+	maps.DeleteFunc(r.foundAtStart, func(key episodeKey, _ bool) bool { return latest[key] == nil })
+	r.newEpisodes = 0
+	for key, p := range latest {
+		e := r.episodes[key]
+		first := e == nil
+		if first {
+			e = &episode{}
+			r.episodes[key] = e
+		}
+		switch p.Reason {
+		case view.NoCallee, view.StandbyMissing, view.PolicyDiffers, view.GuaranteeLimited: // other changes show the cause
+		case view.NoUsableCallee, view.CalleesFailing, view.ProceduresMissing, view.CallsSlow, view.JobNotRunning:
+			r.recordState(key, e, p, first, now)
+		default:
+			r.recordFailures(key, e, p, steps[key.subject], now)
+		}
+	}
+}
+
+// recordState records a problem without failures once, when it has lasted for a step. One that the router found when
+// it started is no change.
+func (r *Recorder) recordState(key episodeKey, e *episode, p *view.Problem, first bool, now time.Time) {
+	switch {
+	case first:
+		e.settled = r.foundAtStart[key]
+		delete(r.foundAtStart, key)
+		e.change.At = now
+	case !e.settled:
+		e.settled = true
+		r.beginEpisode(key, e, p, e.change.At, time.Time{})
+	}
+}
+
+// recordFailures records or extends a problem that consists of failures. step may be nil.
+func (r *Recorder) recordFailures(key episodeKey, e *episode, p *view.Problem, step *stepCalls, now time.Time) {
+	last := cmp.Or(p.Last, now)
+	began := cmp.Or(p.Since, last)
+	if series := r.series[key.subject]; key.concernsCalls() && series != nil {
+		if step == nil || !r.isNews(key, step) {
+			e.recovered = e.recovered || step != nil
+			return
+		}
+		began = series.firstFailure(last)
+	}
+	ended := e.recovered && last.Sub(e.change.Until) > episodePause
+	e.recovered = false
+	switch {
+	case e.change.Kind == "" || ended:
+		r.beginEpisode(key, e, p, began, last)
+	case last.After(e.change.Until):
+		e.change.Until = last
+		r.log.Extend(e.change)
+	}
+}
+
+// isNews reports whether a step has failed calls of an episode that no change of the instances explains.
+func (r *Recorder) isNews(key episodeKey, step *stepCalls) bool {
+	state := cmp.Or(r.subjects[key.subject], &subjectState{})
+	switch key.reason {
+	case view.CallsDenied:
+		return step.denied > 0
+	case view.CallsUnserved:
+		return step.unserved > 0 && !state.inOutage && time.Since(state.outageEnded) > view.SeriesStep
+	}
+	others := step.effect.Failed - step.denied - step.unserved
+	return others > step.lost || step.lost > 0 && time.Since(state.disturbed) > aftermath
+}
+
+func (r *Recorder) beginEpisode(key episodeKey, e *episode, p *view.Problem, at, until time.Time) {
+	r.newEpisodes++
+	e.change = incidents.Change{
+		At: at, Until: until, Kind: incidents.ProblemFound, Subject: key.subject, Router: p.Router, ID: string(key.reason), Detail: p.Gist(),
+	}
+	if p.Router != "" {
+		e.change.ID += " " + p.Router
+	}
+	if r.newEpisodes <= maxNewEpisodes {
+		r.add(e.change)
+	}
+}
+
+// failingSince returns the time of the recorded problem that the failed calls of a subject count for, or zero.
+func (r *Recorder) failingSince(subject view.Subject, now time.Time) time.Time {
+	for _, reason := range []view.Reason{view.CallsDenied, view.CallsFail, view.CallsUnserved} {
+		e := r.episodes[episodeKey{subject, reason}]
+		if e != nil && e.change.Kind != "" && now.Sub(e.change.Until) <= 2*view.SeriesStep {
+			return e.change.At
+		}
+	}
+	return time.Time{}
+}

@@ -1,0 +1,122 @@
+package report
+
+import (
+	"reflect"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/config"
+	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/calllog"
+)
+
+const (
+	// roleKept is how long the earlier permissions of a role count as recent, and roleVersions how many are kept.
+	roleKept     = time.Hour
+	roleVersions = 8
+	// maxRemembered is the least number of procedures of services that are remembered after their last change.
+	maxRemembered = 10_000
+)
+
+// Past tells a mistake of the caller from a fault of the application. A denied call is a fault if an edit has taken
+// the permission away. A call without a callee is a fault if the service is down, or has had that procedure.
+// It implements calllog.Past.
+type Past struct {
+	// Realms must be set before a session joins.
+	Realms *realms.Set
+
+	mu    sync.RWMutex
+	roles map[roleKey][]earlierRole
+	// served has the services with an instance.
+	served map[view.Subject]bool
+	// newer and older have the procedures of services that have been registered. newer replaces older when it is full.
+	newer, older map[cluster.ProcedureKey]bool
+}
+
+type roleKey struct{ realm, role string }
+
+type earlierRole struct {
+	*auth.Role
+	replaced time.Time
+}
+
+// KeepRoles keeps the roles that new documents change. It must be called before they are served.
+func (p *Past) KeepRoles(served, next *config.Documents) {
+	specs := map[roleKey]*v1alpha1.Role{}
+	for _, realm := range next.Realms {
+		for i := range realm.Spec.Roles {
+			specs[roleKey{realm.Spec.Realm, realm.Spec.Roles[i].Name}] = &realm.Spec.Roles[i]
+		}
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	kept := map[roleKey][]earlierRole{}
+	for _, realm := range served.Realms {
+		rules := p.Realms.Access(realm.Spec.Realm)
+		for i := range realm.Spec.Roles {
+			spec := &realm.Spec.Roles[i]
+			key := roleKey{realm.Spec.Realm, spec.Name}
+			versions := slices.DeleteFunc(p.roles[key], func(r earlierRole) bool { return time.Since(r.replaced) > roleKept })
+			if rules != nil && !reflect.DeepEqual(spec, specs[key]) {
+				versions = append(versions, earlierRole{rules.Role(spec.Name), time.Now()})
+			}
+			if len(versions) > 0 {
+				kept[key] = versions[max(0, len(versions)-roleVersions):]
+			}
+		}
+	}
+	p.roles = kept
+}
+
+// CouldCall implements calllog.Past.
+func (p *Past) CouldCall(realm, role, uri string) bool {
+	p.mu.RLock()
+	defer p.mu.RUnlock()
+	return slices.ContainsFunc(p.roles[roleKey{realm, role}], func(r earlierRole) bool {
+		return time.Since(r.replaced) <= roleKept && r.Allows(auth.Call, uri)
+	})
+}
+
+// Promises implements calllog.Past.
+func (p *Past) Promises(realm string, covering calllog.Pattern, uri string) bool {
+	pattern := cluster.ProcedureKey{Realm: realm, Match: covering.Match, URI: covering.URI}
+	d := p.Realms.Node.Declaration(pattern)
+	if d == nil || d.Service == "" {
+		return true
+	}
+	p.mu.RLock()
+	defer p.mu.RUnlock()
+	called := cluster.ProcedureKey{Realm: realm, URI: uri}
+	remembered := p.newer[called] || p.older[called] || p.newer[pattern] || p.older[pattern]
+	return remembered || !p.served[view.Subject{Realm: realm, Service: d.Service}]
+}
+
+// remember notes that a procedure of a service is or was registered.
+func (p *Past) remember(key cluster.ProcedureKey) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.newer == nil || len(p.newer) >= maxRemembered {
+		p.older = p.newer
+		p.newer = map[cluster.ProcedureKey]bool{}
+	}
+	p.newer[key] = true
+}
+
+// setServed notes whether a service has an instance.
+func (p *Past) setServed(service view.Subject, served bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !served {
+		delete(p.served, service)
+		return
+	}
+	if p.served == nil {
+		p.served = map[view.Subject]bool{}
+	}
+	p.served[service] = true
+}

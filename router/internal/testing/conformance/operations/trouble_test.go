@@ -1,0 +1,410 @@
+package operations_test
+
+import (
+	"bytes"
+	"fmt"
+	"log/slog"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// logBuffer is the log of all routers of a test.
+type logBuffer struct {
+	mu   sync.Mutex
+	text bytes.Buffer
+}
+
+func (l *logBuffer) Write(line []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.Write(line)
+}
+
+func (l *logBuffer) String() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.String()
+}
+
+// shop is a cluster with the service orders, and a caller at the last router.
+type shop struct {
+	*routertest.Cluster
+	t      *testing.T
+	log    *logBuffer
+	caller *wamptest.Client
+}
+
+func runShop(t *testing.T, cfg routertest.Config, fields string, test func(*shop)) {
+	t.Helper()
+	t.Parallel()
+	log := &logBuffer{}
+	cfg.Documents = routertest.OpenRealm + routertest.Service("orders", fields)
+	cfg.Logger = slog.New(slog.NewTextHandler(log, nil))
+	routertest.Run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
+		time.Sleep(time.Second) // the routers begin to record shortly after they serve
+		caller := c.JoinWith(c.Size()-1, map[string]any{"authextra": map[string]any{"instance": "front"}})
+		test(&shop{Cluster: c, t: t, log: log, caller: caller})
+	})
+}
+
+// instance registers orders.get with a handler.
+func (s *shop) instance(router int, name string, handle func(*wamptest.Client, *wamptest.Message)) *wamptest.Client {
+	s.t.Helper()
+	callee := s.JoinWith(router, map[string]any{"authextra": map[string]any{"instance": name}})
+	if _, err := callee.Register("orders.get", map[string]any{"invoke": "first"}, func(m *wamptest.Message) { handle(callee, m) }); err != nil {
+		s.t.Fatal(err)
+	}
+	return callee
+}
+
+func answers(c *wamptest.Client, m *wamptest.Message) { c.Yield(m) }
+func raises(c *wamptest.Client, m *wamptest.Message)  { c.Fail(m, wamp.ErrRuntime, "secret argument") }
+func hangs(*wamptest.Client, *wamptest.Message)       {}
+
+func stop(c *wamptest.Client) {
+	_ = c.Send(&wamp.Message{Type: wamp.Goodbye, URI: "wamp.close.normal"})
+}
+
+func askAll[T any](s *shop, path string) map[string]*T {
+	answers := map[string]*T{}
+	for _, router := range s.Running() {
+		answers[fmt.Sprint(router)] = decodeAdmin[T](s.t, s.Cluster, router, path)
+	}
+	return answers
+}
+
+func (s *shop) ended() *view.EndedCalls {
+	ended := view.MergeEndedCalls(askAll[view.EndedCalls](s, "/v1/ended"))
+	view.NameCallees(ended.Groups, askAll[view.Deliveries](s, "/v1/deliveries?"+view.DeliveriesQuery(ended.Groups).Encode()))
+	return ended
+}
+
+func (s *shop) expect(what, got, pattern string) {
+	s.t.Helper()
+	if !regexp.MustCompile("^" + pattern + "$").MatchString(got) {
+		s.t.Errorf("%s:\ngot  %s\nwant %s", what, got, pattern)
+	}
+}
+
+func describeAll(found []view.Problem) string {
+	var lines []string
+	for i := range found {
+		lines = append(lines, fmt.Sprintf("%s: %s. %s", found[i].Reason, found[i].Title(), found[i].Text))
+	}
+	return strings.Join(lines, "\n")
+}
+
+func (s *shop) expectProblems(pattern string) {
+	s.t.Helper()
+	s.expect("problems", describeAll(view.MergeProblems(askAll[view.Problems](s, "/v1/problems")).Problems), pattern)
+}
+
+func (s *shop) expectIncidents(after time.Time, pattern string) {
+	s.t.Helper()
+	s.expect("incidents", incidentsAfter(s.t, s.Cluster, after), pattern)
+}
+
+// settled waits until earlier changes belong to no later incident, and returns the time.
+func settled() time.Time {
+	time.Sleep(afterIncident)
+	return time.Now()
+}
+
+func TestBrokenReleaseIsOneFailure(t *testing.T) {
+	runShop(t, routertest.Config{Replicas: 2}, "standbys: 0", func(s *shop) {
+		old := s.instance(0, "old", answers)
+		s.instance(0, "new", raises)
+		began := settled()
+		stop(old)
+		time.Sleep(time.Second)
+		callFor(s.caller, "orders.get", 40*time.Second)
+		s.expectProblems(`CallsFail: .* 400 got an error from the callee \(wamp.error.runtime_error\)\. They include calls of orders.get\..*`)
+		s.caller.StartOptions("orders.get", map[string]any{"_traceparent": "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"}, nil)
+		time.Sleep(2 * time.Minute)
+
+		summary := `orders moved from old to new \(the instance stopped\); orders: calls of orders.get fail with wamp.error.runtime_error; 401 calls failed`
+		s.expectIncidents(began, "failure: "+summary)
+		s.expect("the log", s.log.String(), `(?s).*level=WARN msg=incident[^\n]*`+summary+`.*`)
+		group := s.ended().Groups[0]
+		call := group.Latest[0]
+		s.expect("the call", fmt.Sprintln(group.Cause, group.URI, group.Count, call.Caller, call.Instance, call.TraceID), "RuntimeError orders.get 401 front new 0af7651916cd43dd8448eb211c80319c\n")
+		if strings.Contains(s.Admin(1, "/v1/ended")+s.log.String(), "secret argument") {
+			s.t.Error("an argument is shown")
+		}
+	})
+}
+
+func TestCallersThatGiveUp(t *testing.T) {
+	runShop(t, routertest.Config{Replicas: 2}, "standbys: 0", func(s *shop) {
+		s.instance(0, "one", hangs)
+		began := settled()
+		giveUp := func(after time.Duration) {
+			for range 6 {
+				request, _ := s.caller.StartOptions("orders.get", nil, nil)
+				time.AfterFunc(after, func() { s.caller.Cancel(request, nil) })
+			}
+			time.Sleep(after + 6*time.Second)
+		}
+		giveUp(300 * time.Millisecond)
+		s.expectProblems("")
+		giveUp(10 * time.Second)
+		s.expectProblems(`CallsFail: .* 6 were given up by their callers\..*`)
+		s.expectIncidents(began, "failure: orders: calls of orders.get get no answer in time; 6 calls failed")
+		call := s.ended().Groups[0].Latest[0]
+		if call.Instance != "one" || call.RanSeconds < 9.9 || call.WaitedSeconds > 0.1 {
+			s.t.Errorf("the call is listed as %+v", call)
+		}
+	})
+}
+
+func TestSlowCallIsListed(t *testing.T) {
+	runShop(t, routertest.Config{}, "standbys: 0", func(s *shop) {
+		s.instance(0, "one", func(c *wamptest.Client, m *wamptest.Message) {
+			time.AfterFunc(3*time.Second, func() { c.Yield(m) })
+		})
+		s.caller.StartCall("orders.get")
+		time.Sleep(5 * time.Second)
+		group := s.ended().Groups[0]
+		s.expect("the call", fmt.Sprintf("%s %s %.0f", group.Cause, group.Latest[0].Instance, group.Latest[0].RanSeconds), "Slow one 3")
+	})
+}
+
+// Whatever a client calls, and however it logs in, it raises no alarm.
+func TestMistakesOfClientsAreNotices(t *testing.T) {
+	runShop(t, routertest.Config{}, "standbys: 0, latencyTarget: 1s", func(s *shop) {
+		s.Declare(strings.Replace(routertest.OpenRealm, "      permissions:\n", "      permissions:\n        - {uri: orders.purge, allow: [register]}\n", 1) +
+			routertest.Service("orders", "standbys: 0, latencyTarget: 1s"))
+		s.instance(0, "one", func(c *wamptest.Client, m *wamptest.Message) { c.Fail(m, "orders.error.sold_out") })
+		time.Sleep(time.Hour + time.Minute) // until then the role could recently call orders.purge
+		began := time.Now()
+		for _, uri := range []string{"orders.gte", "odrers.get", "orders.purge", "orders.get"} {
+			callFor(s.caller, uri, time.Second)
+		}
+		hello := &wamp.Message{Type: wamp.Hello, URI: routertest.Realm, Dict: wamp.MustDict(wamp.JSON, map[string]any{
+			"roles": map[string]any{"caller": map[string]any{}}, "authid": "eve", "authmethods": []any{"ticket"},
+		})}
+		if _, err := wamptest.Enter(s.t, s.Dial(0, wamp.JSON), hello, nil); err == nil {
+			s.t.Error("the log-in has succeeded")
+		}
+		time.Sleep(20 * time.Second)
+		s.expectProblems("")
+		s.expectIncidents(began, "")
+		notices := describeAll(view.Notices(s.ended(), time.Now()))
+		for _, want := range []string{
+			`orders.gte is not registered\. 10 calls .* nearest registered URI is orders.get\.`, `odrers.get is not registered.* is orders.get\.`,
+			`orders.purge is denied.* The role all lacks the permission \{uri: orders.purge, allow: \[call\]\}`,
+			`orders.get answers with an error\. 10 calls got orders.error.sold_out`, `log-ins fail.* as "eve"`,
+		} {
+			s.expect("notices", notices, "(?s:.*)"+want+"(?s:.*)")
+		}
+	})
+}
+
+func TestDroppedProcedureIsNoTypo(t *testing.T) {
+	runShop(t, routertest.Config{}, "standbys: 0, hold: 0s", func(s *shop) {
+		old := startInstance(s.t, s.Cluster, 0, "old", "orders.get", "orders.list")
+		s.instance(0, "new", answers)
+		began := settled()
+		stop(old)
+		time.Sleep(time.Second)
+		callFor(s.caller, "orders.list", 2*time.Second)
+		time.Sleep(10 * time.Second)
+		s.expectProblems(`CallsUnserved: .* They include calls of orders.list\.`)
+		s.expectIncidents(began, `failure: orders moved .*; orders: calls of orders.list find no callee; 20 calls failed`)
+	})
+}
+
+func TestRemovedPermission(t *testing.T) {
+	runShop(t, routertest.Config{}, "standbys: 0", func(s *shop) {
+		s.instance(0, "one", answers)
+		began := settled()
+		service := routertest.Service("orders", "standbys: 0")
+		s.Declare(strings.Replace(routertest.OpenRealm, "[call, register,", "[register,", 1) + service)
+		callFor(s.caller, "orders.get", 10*time.Second)
+		s.expectProblems(`CallsDenied: .* Restore the permission \{uri: orders.get, allow: \[call\]\} .*`)
+		if got := s.Metrics().Sum("procedure_calls_total"); got != 100 {
+			s.t.Errorf("the metric counts %v calls, want 100", got)
+		}
+		time.Sleep(10 * time.Second)
+		s.expectIncidents(began, `failure: WampRealm realm1 changed; orders: calls are denied \(the role all may no longer call orders.get\); 100 calls failed`)
+		s.Declare(routertest.OpenRealm + service)
+		s.expectProblems("")
+	})
+}
+
+func TestCleanRolloutIsRoutine(t *testing.T) {
+	runShop(t, routertest.Config{Replicas: 3}, "", func(s *shop) {
+		old := []*wamptest.Client{s.instance(0, "old-0", answers), s.instance(1, "old-1", answers)}
+		began := settled()
+		for i, instance := range old {
+			s.instance(i, fmt.Sprint("new-", i), answers)
+			stop(instance)
+			time.Sleep(time.Second)
+			callFor(s.caller, "orders.get", 3*time.Second)
+		}
+		time.Sleep(afterIncident)
+		s.expectIncidents(began, `(routine: [^\n]*\n?)+`)
+		s.expect("the log", s.log.String(), `(?s).*level=INFO msg=incident[^\n]*orders moved.*`)
+		if strings.Contains(s.log.String(), "severity=failure") {
+			s.t.Errorf("a router has logged a failure:\n%s", s.log)
+		}
+	})
+}
+
+func TestInstanceThatKeepsCrashing(t *testing.T) {
+	runShop(t, routertest.Config{Replicas: 3}, "standbys: 0", func(s *shop) {
+		s.instance(0, "stable", answers)
+		began := settled()
+		for i := range 5 {
+			time.Sleep(10 * time.Second)
+			instance := s.instance(i, "shaky", answers)
+			time.Sleep(10 * time.Second)
+			instance.Kill()
+		}
+		time.Sleep(6 * time.Second)
+		s.expectProblems(`CalleeCrashes: .* The connection of shaky has ended 5 times .*`)
+		time.Sleep(time.Minute)
+		s.expectProblems("")
+		s.expectIncidents(began, `failure: [^\n]*orders: an instance keeps crashing\nroutine: orders gained shaky`)
+	})
+}
+
+// askLease makes one call about a lease, and waits for the answer.
+func askLease(callee *wamptest.Client, procedure, uri string, keywords map[string]any) {
+	<-callee.Start(&wamp.Message{Type: wamp.Call, URI: procedure, Payload: wamp.MustPayload(wamp.JSON, []any{uri}, keywords)})
+}
+
+func TestJobs(t *testing.T) {
+	const lease, release = "wamp.service.lease", "wamp.service.release"
+	for name, tc := range map[string]struct {
+		// second is what the active instance does once a second, while the standby waits for the lease.
+		second func(active *wamptest.Client)
+		want   string
+	}{
+		"runs": {func(active *wamptest.Client) { askLease(active, lease, "orders.get", nil) }, ""},
+		"returns at once, and runs again": {func(active *wamptest.Client) {
+			askLease(active, lease, "orders.get", nil)
+			askLease(active, release, "orders.get", nil)
+		}, ""},
+		"fails at each start": {func(active *wamptest.Client) {
+			askLease(active, lease, "orders.get", nil)
+			askLease(active, release, "orders.get", map[string]any{"failed": true})
+		}, `JobFails: .* failed 15 times, last at one\..*`},
+		"is missing": {func(*wamptest.Client) {}, `JobNotRunning: .* two waits for the lease, .*`},
+		"belongs to no service": {func(active *wamptest.Client) {
+			_, _ = active.Register("unlisted.work", nil, nil)
+			askLease(active, lease, "unlisted.work", nil)
+		}, `JobNotRunning: Realm realm1: .* one asks for the lease of unlisted.work, .*\n.*two waits.*`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			runShop(t, routertest.Config{Replicas: 2}, "", func(s *shop) {
+				active, standby := s.instance(0, "one", answers), s.instance(1, "two", answers)
+				time.Sleep(6 * time.Second)
+				for range 15 {
+					tc.second(active)
+					askLease(standby, lease, "orders.get", nil)
+					askLease(s.caller, lease, "orders.get", map[string]any{"failed": true}) // it is no instance
+					time.Sleep(time.Second)
+				}
+				s.expectProblems(tc.want)
+				if calls := s.Router(0).Activity(nil).Calls; calls != 0 {
+					s.t.Errorf("%d requests about leases count as calls", calls)
+				}
+			})
+		})
+	}
+}
+
+func TestFullRouter(t *testing.T) {
+	few := func(_ int, c *v1alpha1.RouterConfiguration) { c.Limits.Connections = new(int32(2)) }
+	runShop(t, routertest.Config{Configure: few}, "standbys: 0", func(s *shop) {
+		s.instance(0, "one", answers)
+		began := settled()
+		response, err := s.HTTP().Get("http://" + s.Address(0) + "/")
+		if err == nil {
+			_ = response.Body.Close()
+		}
+		time.Sleep(6 * time.Second)
+		s.expectProblems(`RouterFull: \S+ is full\. The router has refused 1 request because of limits.connections\..*`)
+		s.expectIncidents(began, `failure: \S+ is full \(limits.connections\)`)
+		time.Sleep(2 * view.RecentFor)
+		s.expectProblems("")
+	})
+}
+
+func TestHistorySurvivesARollingRestart(t *testing.T) {
+	runShop(t, routertest.Config{Replicas: 3}, "standbys: 0", func(s *shop) {
+		one := s.instance(0, "one", hangs)
+		two := s.instance(1, "two", answers)
+		began := settled()
+		callFor(s.caller, "orders.get", 2*time.Second)
+		one.Kill()
+		settled()
+		stop(two)
+		stop(s.caller)
+		for router := range s.Size() {
+			s.Restart(router)
+			s.Settle()
+			time.Sleep(time.Second)
+		}
+		s.expectIncidents(began, `(?s:.*)\nfailure: orders moved from one to two \(the instance crashed or lost its connection\); 20 calls failed`)
+	})
+}
+
+func TestCountOfALostRouterIsMissed(t *testing.T) {
+	runShop(t, routertest.Config{Replicas: 3}, "standbys: 0", func(s *shop) {
+		one := s.instance(0, "one", hangs)
+		s.instance(1, "two", answers)
+		began := settled()
+		callFor(s.caller, "orders.get", 2*time.Second)
+		one.Kill()
+		callFor(s.Join(1), "orders.get", time.Second)
+		settled()
+		s.Kill(2)
+		time.Sleep(10 * time.Second)
+		s.expectIncidents(began, `failure: \S+2 lost\nfailure: orders moved .*, not counting callers at \S+2`)
+	})
+}
+
+func TestStateLeavesUndeclaredProceduresOut(t *testing.T) {
+	runShop(t, routertest.Config{Replicas: 2}, "", func(s *shop) {
+		var uris []string
+		for i := range 25 {
+			uris = append(uris, fmt.Sprintf("device.d%02d", i))
+		}
+		startInstance(s.t, s.Cluster, 0, "devices", uris...)
+		s.instance(1, "one", answers)
+		s.Settle()
+		read := func(selection view.Selection) (string, *view.Totals) {
+			state := decodeAdmin[view.State](s.t, s.Cluster, 1, "/v1/state?"+selection.Query().Encode())
+			var listed []string
+			for i := range state.Procedures {
+				listed = append(listed, state.Procedures[i].URI)
+			}
+			return strings.Join(listed, " "), state.Totals
+		}
+		listed, totals := read(view.Selection{})
+		s.expect("no selection", fmt.Sprint(listed, *totals), `orders.get\{25 1 0 <nil>\}`)
+		listed, _ = read(view.Selection{URI: "device.d07"})
+		s.expect("one URI", listed, "orders.get device.d07")
+		var pages []string
+		for next := &view.Beginning; next != nil; next = totals.Next {
+			listed, totals = read(view.Selection{Text: "D1 dev", Limit: 4, After: *next})
+			pages = append(pages, fmt.Sprint(totals.Matching, ": ", strings.ReplaceAll(listed, "device.d", "")))
+		}
+		s.expect("pages", strings.Join(pages, ", "), "10: 10 11 12 13, 6: 14 15 16 17, 2: 18 19")
+
+		s.Declare(routertest.OpenRealm + routertest.Service("device", ""))
+		_, totals = read(view.Selection{})
+		s.expect("undeclared after an edit", fmt.Sprint(totals.Undeclared), "1")
+	})
+}

@@ -1,0 +1,105 @@
+// The recent failed and slow calls. They are read every few seconds while they are on the screen.
+import { ago, count, duration, el, patch, setText } from "./dom.js";
+import { subjectAddress } from "./addresses.js";
+import { badge } from "./problems.js";
+import { ask } from "./store.js";
+import { table } from "./table.js";
+
+const every = 2000;
+
+/** @type {Record<string, string | undefined>} */
+const causes = {
+  RuntimeError: "handler raised",
+  TimedOut: "timed out",
+  GivenUp: "caller gave up",
+  Lost: "callee lost",
+  NoCallee: "no callee",
+  Refused: "refused",
+  PermissionRemoved: "permission removed",
+  Denied: "denied",
+  UnknownURI: "unknown URI",
+  ApplicationError: "application's error",
+  Slow: "slow",
+};
+
+/** @param {CallGroup} group */
+const causeOf = (group) => causes[group.cause] ?? group.cause;
+
+/**
+ * @param {string[]} path
+ * @returns {View}
+ */
+export function callsView([kind]) {
+  const slow = kind === "slow";
+  const groups = groupsTable(slow ? "Slow calls" : "Failed calls");
+  const remark = el("p", { class: "quiet", role: "status" });
+  const choice = el("div", { class: "tools" });
+  patch(choice, [el("a", { href: slow ? "#/calls" : "#/calls/slow" }, slow ? "Show failed calls →" : "Show slow calls →")]);
+  const node = el("div", { class: "ended" }, groups.node, remark, choice);
+  let timer = 0;
+  let closed = false;
+
+  async function read() {
+    try {
+      if (!document.hidden) show(await ask("calls", { slow: String(slow) }));
+    } catch (thrown) {
+      setText(remark, /** @type {Error} */ (thrown).message);
+    }
+    if (!closed) timer = setTimeout(read, every);
+  }
+
+  /** @param {EndedCalls} got */
+  function show(got) {
+    groups.show(got.groups, got.total);
+    if (!got.routers) setText(remark, "No router has reported its calls. Routers before 0.6.0 do not.");
+    else if (!got.total) setText(remark, `No call has ${slow ? "been slow" : "failed"} in the last hour.`);
+    else setText(remark, "A row counts the calls with the same cause, URI and error, and describes the latest one. Arguments are not recorded.");
+  }
+
+  read();
+  return {
+    node,
+    update() {},
+    close() {
+      closed = true;
+      clearTimeout(timer);
+    },
+  };
+}
+
+/** @param {string} title */
+function groupsTable(title) {
+  return table({
+    title,
+    class: "groups",
+    folded: 25,
+    key: (/** @type {CallGroup} */ group) => [group.cause, group.realm, group.uri, group.error, group.role].join("\n"),
+    text: (group) => [group.uri, group.realm, group.error, causeOf(group), ...group.latest.flatMap((call) => [call.caller, call.instance, call.traceId])].join(" "),
+    columns: [
+      { title: "Procedure", class: "called", order: (group) => group.uri ?? "", cell: called },
+      { title: "Cause", class: "cause", order: causeOf, cell: (group) => [badge(toneOf(group), causeOf(group)), el("small", null, group.error)] },
+      { title: "Calls", label: "calls", class: "number", order: (group) => group.count, cell: (group) => count(group.count) },
+      { title: "Last", label: "ago", class: "number", order: (group) => Date.parse(group.last), cell: (group) => ago(Date.parse(group.last)) },
+      { title: "Caller", label: "called", class: "party", cell: ({ latest: [call] }) => call?.caller },
+      { title: "Instance", label: "had it", class: "party", cell: ({ latest: [call] }) => call?.instance },
+      { title: "Waited", label: "waited", class: "number", cell: ({ latest: [call] }) => call && duration(1000 * call.waitedSeconds) },
+      { title: "Ran", label: "ran", class: "number", cell: ({ latest: [call] }) => (call?.ranSeconds ? duration(1000 * call.ranSeconds) : "") },
+    ],
+  });
+}
+
+/** @param {CallGroup} group */
+function called(group) {
+  const uri = group.declared ? el("a", { class: "uri", href: subjectAddress(group.declared) }, group.uri) : el("span", { class: "uri" }, group.uri);
+  const trace = group.latest[0]?.traceId;
+  return [uri, el("small", null, `realm ${group.realm}`, trace && ` · trace ${trace}`), group.hint && el("small", { class: "hint" }, group.hint)];
+}
+
+/**
+ * toneOf is amber for what any client can cause.
+ * @param {CallGroup} group
+ */
+function toneOf({ failed, cause }) {
+  if (!failed) return "idle";
+  return cause === "Denied" || cause === "UnknownURI" ? "warning" : "error";
+}

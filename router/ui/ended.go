@@ -1,0 +1,71 @@
+package ui
+
+import (
+	"context"
+	"net/http"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/view"
+)
+
+// shownGroups is how many groups of failed calls, and of slow ones, a page gets.
+const shownGroups = 100
+
+// groupView is a group of failed or slow calls.
+type groupView struct {
+	view.CallGroup
+	// Failed is false for slow calls and for the application's own errors.
+	Failed bool   `json:"failed"`
+	Hint   string `json:"hint,omitempty"`
+}
+
+// readEnded asks a router for its failed calls, from which the notices follow. Routers before 0.6.0 report none.
+func (p *peer) readEnded(ctx context.Context) {
+	got, err := ask[view.EndedCalls](ctx, p, "/v1/ended")
+	h := p.hub
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if err != nil || ctx.Err() != nil || !p.connected || reflect.DeepEqual(got, p.ended) {
+		return
+	}
+	p.ended = got
+	h.each(func(page *page) { page.cluster = true })
+}
+
+// notices returns the recent errors that need no attention.
+func (h *hub) notices() []problemView {
+	answers := map[string]*view.EndedCalls{}
+	for name, p := range h.peers {
+		if p.connected && p.ended != nil {
+			answers[name] = p.ended
+		}
+	}
+	out := []problemView{}
+	for _, notice := range view.Notices(view.MergeEndedCalls(answers), time.Now()) {
+		out = append(out, problemView{
+			Problem:  Problem{Title: notice.Title(), Text: notice.Text},
+			Severity: noticed, Calls: notice.Reason != view.Reason(view.CauseLoginFailed),
+		})
+	}
+	return out
+}
+
+// calls serves the latest groups of failed calls or, with slow=true, of slow ones.
+func (s *Server) calls(w http.ResponseWriter, r *http.Request) {
+	all := func(*peer) bool { return true }
+	answers := askAll[view.EndedCalls](r.Context(), s.hub, "/v1/ended", all)
+	slow := r.URL.Query().Get("slow") == "true"
+	groups := slices.DeleteFunc(view.MergeEndedCalls(answers).Groups, func(g view.CallGroup) bool { return !g.Cause.IsListed(!slow, slow) })
+	total := len(groups)
+	groups = groups[:min(total, shownGroups)]
+	if total > 0 {
+		view.NameCallees(groups, askAll[view.Deliveries](r.Context(), s.hub, "/v1/deliveries?"+view.DeliveriesQuery(groups).Encode(), all))
+	}
+	shown := make([]groupView, len(groups))
+	for i := range groups {
+		shown[i] = groupView{CallGroup: groups[i], Failed: groups[i].Cause.IsFailedCall(), Hint: groups[i].Hint()}
+	}
+	reply(w, map[string]any{"groups": shown, "total": total, "routers": len(answers)})
+}

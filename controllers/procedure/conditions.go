@@ -3,7 +3,6 @@ package procedure
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -99,7 +98,7 @@ func available(o observation) conditions.State {
 	case o.live.Unreachable() == len(o.live.Callees):
 		return conditions.False(ReasonCalleesUnreachable,
 			"No callee's host acknowledges TCP: check the nodes and the network of the callees in "+o.calleeList()+".")
-	case !slices.ContainsFunc(o.live.Callees, func(c v1alpha1.RouterCalleeState) bool { return !c.Drained && !c.Unreachable }):
+	case o.roster().Available() == 0:
 		return conditions.False(ReasonCalleesDrained, "spec.traffic drains all reachable callees, so none can take over: start another one, or run kubectl wamp undrain.")
 	case o.service != nil:
 		return serviceAvailable(o.service)

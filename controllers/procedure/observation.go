@@ -7,6 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/attachment"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // observation is what the status is decided from.
@@ -66,15 +67,12 @@ func (o observation) activePod() string {
 	return cmp.Or(pod, active.Instance, active.Address, active.AuthID)
 }
 
-// usable returns the callees that get calls or could take over.
-func (o observation) usable() (usable []v1alpha1.RouterCalleeState) {
-	for i, callee := range o.live.Callees {
-		incomplete := o.service != nil && o.service.Instances[i].Lacks > 0
-		if !callee.Unreachable && !callee.Drained && !incomplete {
-			usable = append(usable, callee)
-		}
+// roster divides the callees by what they can do.
+func (o observation) roster() *view.Roster {
+	if o.service != nil {
+		return view.RosterOf(o.service.Instances)
 	}
-	return usable
+	return view.RosterOfCallees(o.live.Callees)
 }
 
 // calleeList returns the field of the status that lists the callees.
@@ -84,5 +82,3 @@ func (o observation) calleeList() string {
 	}
 	return "status.calleeList"
 }
-
-func isDrained(callee v1alpha1.RouterCalleeState) bool { return callee.Drained }

@@ -2,12 +2,10 @@ package procedure
 
 import (
 	"fmt"
-	"slices"
-
-	"k8s.io/utils/ptr"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // Reasons of Redundant for standbys that exist and can be lost together with the active callee. The status is True:
@@ -27,19 +25,23 @@ func redundant(o observation) conditions.State {
 		return conditions.True(ReasonSingleCallee,
 			"invoke: single allows one callee and no standby: declare invoke: first for a hot standby.")
 	}
-	wanted := 1 + int(ptr.Deref(o.procedure.Spec.Standbys, 1))
+	wanted := view.Wanted(&o.procedure.Spec)
 	registered := len(o.live.Callees)
-	usable := o.usable()
+	roster := o.roster()
+	usable := roster.Fit
 	switch {
 	case len(usable) >= wanted:
 		return placement(o, usable)
 	case o.live.Unreachable() > 0:
 		return conditions.False(ReasonStandbyMissing, fmt.Sprintf(
 			"%d of %d callees are reachable: find the unreachable ones in %s.", registered-o.live.Unreachable(), wanted, o.calleeList()))
-	case slices.ContainsFunc(o.live.Callees, isDrained):
+	case len(roster.Ejected) > 0:
+		return conditions.False(ReasonStandbyMissing, fmt.Sprintf(
+			"%d of %d callees are fit, and others are ejected after failed calls: find them in %s.", len(usable), wanted, o.calleeList()))
+	case len(roster.Drained) > 0:
 		return conditions.False(ReasonStandbyMissing, fmt.Sprintf(
 			"%d of %d callees can get calls, and spec.traffic drains others: start more, or run kubectl wamp undrain.", len(usable), wanted))
-	case len(usable) < registered:
+	case len(roster.Incomplete) > 0:
 		return conditions.False(ReasonStandbyMissing, fmt.Sprintf(
 			"%d of %d instances have all procedures that are served: compare them in %s.", len(usable), wanted, o.calleeList()))
 	}
@@ -61,6 +63,9 @@ func placement(o observation, usable []v1alpha1.RouterCalleeState) conditions.St
 			return conditions.True(ReasonSharedRouter, fmt.Sprintf(
 				"The active callee and all standbys are connected to the router %s: if it is lost, calls wait or fail until one has reconnected. Reconnect a standby to change that.", router))
 		}
+	}
+	if len(usable) == 1 {
+		return conditions.True(ReasonStandbysThere, "spec.standbys asks for no standby.")
 	}
 	return conditions.True(ReasonStandbysThere, "If a callee fails, another one takes over.")
 }

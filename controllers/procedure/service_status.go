@@ -2,13 +2,13 @@ package procedure
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // Reasons of conditions that only a WampService has.
@@ -97,11 +97,11 @@ func serviceAvailable(service *routerstate.Service) conditions.State {
 	if more := service.MissingCount - len(named); more > 0 {
 		missing += fmt.Sprintf(" and %d more", more)
 	}
-	drained := slices.IndexFunc(service.Callees, isDrained)
-	if drained >= 0 {
+	drained := view.RosterOf(service.Instances).Drained
+	if len(drained) > 0 {
 		return conditions.False(ReasonProceduresMissing, fmt.Sprintf(
 			"%s is drained, and no instance that gets calls has registered %s: start one that does, run kubectl wamp undrain, or mark them optional in spec.procedures.",
-			service.Callees[drained].Name(), missing))
+			drained[0].Name(), missing))
 	}
 	if hasActive {
 		return conditions.False(ReasonProceduresMissing, fmt.Sprintf(

@@ -1,6 +1,7 @@
 package routerstate
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"math/rand/v2"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // cluster reads the state of the routers of one WampCluster.
@@ -54,8 +56,8 @@ func (c *cluster) watch(targets []Target, token string) {
 			if t, still := wanted[name]; !still || t != r.target || token != c.token {
 				r.cancel()
 				if r.report != nil {
-					change.Procedures = append(change.Procedures, slices.Collect(maps.Keys(r.report.procedures))...)
-					change.Services = slices.AppendSeq(change.Services, maps.Keys(r.report.services))
+					change.Procedures = append(change.Procedures, slices.Collect(maps.Keys(r.report.Procedures))...)
+					change.Services = slices.AppendSeq(change.Services, maps.Keys(r.report.Services))
 				}
 				delete(c.routers, name)
 				change.Replicas = true
@@ -118,24 +120,26 @@ func (c *cluster) take(r *router, line *v1alpha1.RouterState) (heard bool) {
 			next = &report{}
 			if r.report != nil && line.Complete {
 				// The report of the broken stream is still there to compare with.
-				next.procedures = r.report.procedures
-				next.services = r.report.services
+				next.Procedures = r.report.Procedures
+				next.Services = r.report.Services
 			}
 		}
-		before := next.replica
-		var changed []snapshot.ProcedureKey
-		if changed, heard = next.fold(line); !heard {
+		before := *cmp.Or(next.Router, &v1alpha1.RouterReplicaState{})
+		var folded view.Changes
+		folded, heard = next.Fold(line)
+		if !heard {
 			return
 		}
-		change.Services = next.foldServices(line)
-		if !r.connected || before.Minority != next.replica.Minority || len(before.Members) != len(next.replica.Members) {
+		changed := folded.Procedures
+		change.Services = folded.Services
+		if !r.connected || before.Minority != next.Router.Minority || len(before.Members) != len(next.Router.Members) {
 			// Its report has another weight in the merge now: any procedure may differ.
-			changed = append(changed, slices.Collect(maps.Keys(next.procedures))...)
-			change.Services = slices.AppendSeq(change.Services, maps.Keys(next.services))
+			changed = append(changed, slices.Collect(maps.Keys(next.Procedures))...)
+			change.Services = slices.AppendSeq(change.Services, maps.Keys(next.Services))
 		}
 		change.Procedures = changed
-		change.addRefusals(before.RefusedRegistrations, next.replica.RefusedRegistrations)
-		change.Replicas = !r.connected || !sameButSessions(before, next.replica)
+		change.addRefusals(before.RefusedRegistrations, next.Router.RefusedRegistrations)
+		change.Replicas = !r.connected || !sameButSessions(before, *next.Router)
 		r.report, r.connected, r.trouble = next, true, ""
 	})
 	return heard
@@ -149,8 +153,8 @@ func (c *cluster) lost(r *router, reason error) (was bool) {
 		}
 		was = r.connected
 		if was {
-			change.Procedures = slices.Collect(maps.Keys(r.report.procedures))
-			change.Services = slices.Collect(maps.Keys(r.report.services))
+			change.Procedures = slices.Collect(maps.Keys(r.report.Procedures))
+			change.Services = slices.Collect(maps.Keys(r.report.Services))
 		}
 		change.Replicas = was || r.trouble != reason.Error()
 		r.connected, r.trouble = false, reason.Error()
@@ -235,7 +239,7 @@ func (c *cluster) viewLocked() View {
 		replica := Replica{Connected: r.connected, Trouble: r.trouble}
 		replica.Believed = believed[name] != nil && c.reachability == Reachable
 		if r.report != nil {
-			state := r.report.replica
+			state := *r.report.Router
 			replica.State = &state
 		}
 		v.Replicas[name] = replica

@@ -9,59 +9,7 @@ import (
 )
 
 // report is what one router has reported on its current stream.
-type report struct {
-	replica    v1alpha1.RouterReplicaState
-	procedures map[snapshot.ProcedureKey]v1alpha1.RouterProcedureState
-	services   map[string]v1alpha1.RouterServiceState
-}
-
-// fold adds a line of the stream and returns the procedures that it changed. Lines before the first
-// complete one are ignored; heard is false for them.
-func (r *report) fold(line *v1alpha1.RouterState) (changed []snapshot.ProcedureKey, heard bool) {
-	if r.procedures == nil && !line.Complete {
-		return nil, false
-	}
-	if line.Router != nil {
-		r.replica = *line.Router
-	}
-	if line.Complete {
-		return r.replace(line.Procedures), true
-	}
-	for _, p := range line.Procedures {
-		key := keyOf(p)
-		old, known := r.procedures[key]
-		switch {
-		case len(p.Callees) == 0 && known:
-			delete(r.procedures, key)
-			changed = append(changed, key)
-		case len(p.Callees) > 0 && (!known || !equal(old, p)):
-			r.procedures[key] = p
-			changed = append(changed, key)
-		}
-	}
-	return changed, true
-}
-
-func (r *report) replace(procedures []v1alpha1.RouterProcedureState) (changed []snapshot.ProcedureKey) {
-	next := make(map[snapshot.ProcedureKey]v1alpha1.RouterProcedureState, len(procedures))
-	for _, p := range procedures {
-		if len(p.Callees) > 0 {
-			next[keyOf(p)] = p
-		}
-	}
-	for key, p := range next {
-		if old, known := r.procedures[key]; !known || !equal(old, p) {
-			changed = append(changed, key)
-		}
-	}
-	for key := range r.procedures {
-		if _, still := next[key]; !still {
-			changed = append(changed, key)
-		}
-	}
-	r.procedures = next
-	return changed
-}
+type report = view.Report
 
 // merge returns a procedure of the cluster from the reports of its routers.
 func merge(key snapshot.ProcedureKey, reports map[string]*report) (Procedure, bool) {
@@ -71,19 +19,11 @@ func merge(key snapshot.ProcedureKey, reports map[string]*report) (Procedure, bo
 func sortedReports(reports map[string]*report) []view.Report {
 	sorted := make([]view.Report, 0, len(reports))
 	for _, name := range sortedNames(reports) {
-		r := reports[name]
-		sorted = append(sorted, view.Report{Name: name, Router: &r.replica, Procedures: r.procedures, Services: r.services})
+		r := *reports[name]
+		r.Name = name
+		sorted = append(sorted, r)
 	}
 	return sorted
-}
-
-func keyOf(p v1alpha1.RouterProcedureState) snapshot.ProcedureKey {
-	return snapshot.ProcedureKey{Realm: p.Realm, URI: p.URI, Match: p.Match}
-}
-
-func equal(a, b v1alpha1.RouterProcedureState) bool {
-	return a.Invoke == b.Invoke && a.Registration == b.Registration && slices.Equal(a.Callees, b.Callees) &&
-		a.Active == b.Active && a.Term == b.Term && slices.Equal(a.ActiveChanges, b.ActiveChanges)
 }
 
 func sortedNames(reports map[string]*report) []string {

@@ -52,19 +52,19 @@ func TestFold(t *testing.T) {
 		{"complete again, without x and with z", v1alpha1.RouterState{Complete: true,
 			Procedures: []v1alpha1.RouterProcedureState{procedure("z", b)}}, true, []string{"x", "z"}},
 	} {
-		changed, heard := r.fold(&step.line)
-		if heard != step.heard || !slices.Equal(names(changed), step.changed) {
-			t.Errorf("%s: heard %v, changed %v, want %v, %v", step.name, heard, names(changed), step.heard, step.changed)
+		changed, heard := r.Fold(&step.line)
+		if heard != step.heard || !slices.Equal(names(changed.Procedures), step.changed) {
+			t.Errorf("%s: heard %v, changed %v, want %v, %v", step.name, heard, names(changed.Procedures), step.heard, step.changed)
 		}
 	}
-	if r.replica.Replica != "demo-0" || len(r.procedures) != 1 {
+	if r.Router.Replica != "demo-0" || len(r.Procedures) != 1 {
 		t.Errorf("folded into %+v", r)
 	}
 }
 
 func reportOf(procedures ...v1alpha1.RouterProcedureState) *report {
 	r := &report{}
-	r.fold(&v1alpha1.RouterState{Complete: true, Procedures: procedures})
+	r.Fold(&v1alpha1.RouterState{Complete: true, Procedures: procedures})
 	return r
 }
 

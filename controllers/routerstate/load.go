@@ -15,6 +15,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 const (
@@ -234,8 +235,7 @@ func (c *clusterLoad) read(ctx context.Context, w *Watcher, s *loadStream, token
 			pause = w.options.Retry
 			c.take(s, line)
 		})
-		var status *statusError
-		if errors.As(err, &status) && status.code == http.StatusNotFound {
+		if view.HasStatus(err, http.StatusNotFound) {
 			err, pause = &OldRouterError{Replica: s.target.Replica}, 20*w.options.Retry
 		}
 		c.mu.Lock()

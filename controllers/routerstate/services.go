@@ -1,7 +1,6 @@
 package routerstate
 
 import (
-	"reflect"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -23,33 +22,6 @@ func (w *Watcher) Service(name types.NamespacedName, id string) (Service, bool) 
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return view.OneService(id, sortedReports(c.heard()))
-}
-
-// foldServices adds the services of a line, and returns the IDs of those that it changed.
-func (r *report) foldServices(line *v1alpha1.RouterState) (changed []string) {
-	before := r.services
-	if line.Complete || r.services == nil {
-		r.services = make(map[string]v1alpha1.RouterServiceState, len(line.Services))
-	}
-	for _, service := range line.Services {
-		service.ChangedAgo = 0
-		if !reflect.DeepEqual(before[service.Service], service) {
-			changed = append(changed, service.Service)
-		}
-		if len(service.Instances) == 0 {
-			delete(r.services, service.Service)
-		} else {
-			r.services[service.Service] = service
-		}
-	}
-	if line.Complete {
-		for id := range before {
-			if _, still := r.services[id]; !still {
-				changed = append(changed, id)
-			}
-		}
-	}
-	return changed
 }
 
 // features are those that the status of a declaration can depend on.

@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 var demo = types.NamespacedName{Namespace: "apps", Name: "demo"}
@@ -283,7 +284,7 @@ func TestSilence(t *testing.T) {
 		if h.dialed("10.0.0.0") != 1 || !h.View(demo).Replicas["demo-0"].Connected {
 			t.Error("empty lines do not keep the stream")
 		}
-		time.Sleep(silence + time.Second)
+		time.Sleep(view.Silence + time.Second)
 		synctest.Wait()
 		if n := h.dialed("10.0.0.0"); n < 2 {
 			t.Error("a silent stream is not opened again")

@@ -1,0 +1,41 @@
+package render
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/testing/servicestates"
+	"github.com/wamp-operator/wamp-operator/internal/view"
+)
+
+func TestCommandsAgreeWithTheView(t *testing.T) {
+	servicestates.Each(t, func(c *servicestates.Case) {
+		cluster := &routers.Cluster{
+			States: c.States, Services: []v1alpha1.WampService{*c.Service}, Addresses: map[string]string{}, Problems: map[string]*view.Problems{},
+		}
+		for name := range c.States {
+			cluster.Addresses[name] = name + ":9090"
+			cluster.Problems[name] = view.NewProblems(c.Problems)
+		}
+		status := NewStatus(cluster, now)
+		if row := status.Services[0]; row.Instances != len(c.Roles) || row.Active != c.ActiveName() {
+			t.Errorf("status has %+v", row)
+		}
+		if status.NeedsAttention != (len(c.Problems) > 0) || len(status.Problems) != len(c.Problems) {
+			t.Errorf("needsAttention is %v, with %+v and %v", status.NeedsAttention, status.Problems, status.Findings)
+		}
+		instances, err := NewInstances(cluster, "", c.Service.Name, now)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var roles []string
+		for _, instance := range instances.Items {
+			roles = append(roles, instance.Calls)
+		}
+		if !slices.Equal(roles, c.Roles) {
+			t.Errorf("callees has the roles %v", roles)
+		}
+	})
+}

@@ -1,0 +1,52 @@
+package procedure
+
+import (
+	"slices"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/servicestates"
+	"github.com/wamp-operator/wamp-operator/internal/view"
+)
+
+// problemsOf maps each reason of a false condition to the problems that page and commands may show for it.
+var problemsOf = map[string][]view.Reason{
+	ReasonNoCallee:           {view.NoCallee},
+	ReasonCalleesUnreachable: {view.NoUsableCallee},
+	ReasonCalleesDrained:     {view.NoUsableCallee},
+	ReasonProceduresMissing:  {view.ProceduresMissing},
+	// Routers ignore the ejection of all callees, so Available stays true beside NoUsableCallee.
+	ReasonStandbyMissing: {view.StandbyMissing, view.CalleesFailing, view.NoUsableCallee},
+}
+
+func TestConditionsAgreeWithTheView(t *testing.T) {
+	servicestates.Each(t, func(c *servicestates.Case) {
+		service := view.AllServices(c.States)[c.Service.ID()]
+		o := observed(c.Service.Spec.Invoke, 0, func(o *observation) {
+			o.procedure = asProcedure(c.Service)
+			o.service = &service
+			o.live = service.Procedure
+		})
+		got, _ := serviceStatus(o, &v1alpha1.WampServiceStatus{}, now)
+		scaledToZero := len(c.Roles) == 0 && *c.Service.Spec.Standbys == 0 // it is not Available, and needs no attention
+		for _, kind := range []string{v1alpha1.ConditionAvailable, v1alpha1.ConditionRedundant} {
+			condition := meta.FindStatusCondition(got.Conditions, kind)
+			if condition.Status != metav1.ConditionTrue && !scaledToZero && !c.Has(problemsOf[condition.Reason]...) {
+				t.Errorf("%s is %s without such a problem", kind, condition.Reason)
+			}
+		}
+		if meta.IsStatusConditionTrue(got.Conditions, v1alpha1.ConditionAvailable) && c.Has(view.NoCallee, view.ProceduresMissing) {
+			t.Error("Available is true")
+		}
+		if meta.IsStatusConditionTrue(got.Conditions, v1alpha1.ConditionRedundant) && c.Has(view.NoCallee, view.NoUsableCallee, view.StandbyMissing) {
+			t.Error("Redundant is true")
+		}
+		standbys := slices.DeleteFunc(slices.Clone(c.Roles), func(role string) bool { return role != view.RoleStandby })
+		if c.Truth.Active != 0 && (int(got.Standbys) != len(standbys) || got.ActiveInstance != c.ActiveName()) {
+			t.Errorf("the status has %d standbys, and %s is active", got.Standbys, got.ActiveInstance)
+		}
+	})
+}

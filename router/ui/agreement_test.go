@@ -1,0 +1,33 @@
+package ui
+
+import (
+	"maps"
+	"slices"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/servicestates"
+	"github.com/wamp-operator/wamp-operator/internal/view"
+)
+
+func TestPageAgreesWithTheView(t *testing.T) {
+	servicestates.Each(t, func(c *servicestates.Case) {
+		h := newHub(nowhere{})
+		h.served.services = map[string]*v1alpha1.WampService{c.Service.ID(): c.Service}
+		for _, name := range slices.Sorted(maps.Keys(c.States)) {
+			h.peers[name] = &peer{Router: Router{Name: name}, hub: h, full: true}
+			h.peers[name].take(t.Context(), &view.State{RouterState: *c.States[name]})
+		}
+		row := h.services(c.Service.ID())[0]
+		var roles []string
+		for _, instance := range row.Detail.Instances {
+			roles = append(roles, instance.Role)
+		}
+		if !slices.Equal(roles, c.Roles) || row.Holder != c.ActiveName() {
+			t.Errorf("the roles are %v, and %q is active", roles, row.Holder)
+		}
+		if len(c.Problems) == 0 && row.Severity != "" || len(c.Problems) > 0 && row.State != c.Problems[0].Summary {
+			t.Errorf("the state is %q", row.State)
+		}
+	})
+}

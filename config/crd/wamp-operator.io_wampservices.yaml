@@ -155,9 +155,9 @@ spec:
                   finishWithin:
                     default: 20s
                     description: |-
-                      finishWithin is the time that the active instance, or the holder of a pool's lease, gets to finish its calls and
-                      release its lease in a planned change. If the instance needs longer, a switchover or failback is aborted. In other
-                      planned changes, such as a drain, the next instance takes over anyway. A duration from 100ms to 5m.
+                      finishWithin is the time that a planned change gives each open call of the active instance, and its job. A stream
+                      that needs longer is ended. Anything else that needs longer fails a switchover and postpones a failback; other
+                      planned changes, such as a drain, proceed. A duration from 100ms to 5m.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:

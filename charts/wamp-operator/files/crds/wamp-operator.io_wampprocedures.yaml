@@ -158,9 +158,9 @@ spec:
                   finishWithin:
                     default: 20s
                     description: |-
-                      finishWithin is the time that the active callee gets to finish its calls in a planned change, while new calls
-                      wait. If the callee needs longer, a switchover or failback is aborted. In other planned changes, such as a drain,
-                      the next callee becomes active anyway. A duration from 100ms to 5m.
+                      finishWithin is the time that a planned change gives each open call of the active callee, and its job. A stream
+                      that needs longer is ended. Anything else that needs longer fails a switchover and postpones a failback; other
+                      planned changes, such as a drain, proceed. A duration from 100ms to 5m.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:

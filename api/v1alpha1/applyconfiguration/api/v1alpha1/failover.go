@@ -38,9 +38,9 @@ type FailoverApplyConfiguration struct {
 	// failbackAfter is how long a preferred instance must be registered and healthy before it replaces the active
 	// callee. A switchover is not undone until the preferred instance has restarted. A duration from 0s to 720h.
 	FailbackAfter *v1.Duration `json:"failbackAfter,omitempty"`
-	// finishWithin is the time that the active callee gets to finish its calls in a planned change, while new calls
-	// wait. If the callee needs longer, a switchover or failback is aborted. In other planned changes, such as a drain,
-	// the next callee becomes active anyway. A duration from 100ms to 5m.
+	// finishWithin is the time that a planned change gives each open call of the active callee, and its job. A stream
+	// that needs longer is ended. Anything else that needs longer fails a switchover and postpones a failback; other
+	// planned changes, such as a drain, proceed. A duration from 100ms to 5m.
 	FinishWithin *v1.Duration `json:"finishWithin,omitempty"`
 	// leaseDuration is how long a lease for background work lasts unless the active callee renews it. A successor
 	// waits until the lease is released or has expired. A duration from 1s to 5m. Defaults to 5s.

@@ -3,7 +3,7 @@ import { ago, el, plural } from "./dom.js";
 import { procedureAddress, serviceAddress } from "./addresses.js";
 
 const shownProblems = 3;
-const signs = { error: "✕", warning: "▲", risk: "◆", notice: "ⓘ", good: "●", idle: "○" };
+const signs = { error: "✕", warning: "▲", risk: "◆", notice: "◇", good: "●", idle: "○" };
 let unfolded = false; // the reader has opened the further problems
 // copied is the command that was copied last, with the text of its button. A command that is drawn again must equal the
 // present one, or it would lose its selection.

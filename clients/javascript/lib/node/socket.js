@@ -19,6 +19,12 @@ class NodeSocket {
   #socket;
   /** @type {import('node:net').Socket | undefined} */
   #stream;
+  /** Whether a message was sent in this turn of the event loop. Further ones are written together at its end. */
+  #busy = false;
+  #flush = () => {
+    this.#busy = false;
+    if (this.#stream?.writableCorked) this.#stream.uncork();
+  };
   /** About how many bytes were sent since the last READ_PING. */
   #unread = 0;
   #caughtUp = Promise.resolve();
@@ -58,6 +64,9 @@ class NodeSocket {
   /** @param {string} message */
   send(message) {
     this.#unread += message.length;
+    if (!this.#busy) process.nextTick(this.#flush);
+    else if (!this.#stream?.writableCorked) this.#stream?.cork();
+    this.#busy = true;
     this.#socket.send(message);
   }
 
@@ -75,6 +84,7 @@ class NodeSocket {
 
   close() {
     this.#onCaughtUp();
+    this.#flush();
     this.#socket.terminate();
   }
 

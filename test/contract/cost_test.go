@@ -1,6 +1,7 @@
 package contract
 
 import (
+	"cmp"
 	"flag"
 	"slices"
 	"strconv"
@@ -13,8 +14,8 @@ var cost = flag.Bool("cost", false, "measure the CPU time of a call beside bare 
 // maxCost is how many times the CPU time of bare Autobahn a small call may take.
 const maxCost = 1.3
 
-// TestCost is a benchmark: make bench-clients. Both sides use JSON, and make one call at a time. Rounds alternate, and
-// the least time counts, because a busy machine only adds to it.
+// TestCost is a benchmark: make bench-clients. Both sides use JSON. They run at the same time, because the load of the
+// machine changes CPU times by half, and the round with the median ratio counts.
 func TestCost(t *testing.T) {
 	if !*cost {
 		t.Skip("make bench-clients runs this")
@@ -25,25 +26,40 @@ func TestCost(t *testing.T) {
 		if l.name == "go" {
 			continue
 		}
-		t.Run(l.name, func(t *testing.T) {
-			command, env := l.prepare(t)
-			command[len(command)-1] = strings.Replace(command[len(command)-1], "program.", "cost.", 1)
-			times := map[string][]float64{}
-			for range 3 {
-				for _, side := range []string{"package", "autobahn"} {
-					p := startProcess(t, side, append(slices.Clone(command), side), slices.Concat(env, w.settings(side))...)
-					p.exitCode()
-					microseconds, err := strconv.ParseFloat(strings.TrimSpace(p.output()), 64)
-					must(t, err)
-					times[side] = append(times[side], microseconds)
+		for _, inFlight := range []string{"1", "16"} {
+			t.Run(l.name+"/"+inFlight+"_in_flight", func(t *testing.T) {
+				command, env := l.prepare(t)
+				command[len(command)-1] = strings.Replace(command[len(command)-1], "program.", "cost.", 1)
+				start := func(side string) *process {
+					return startProcess(t, side, append(slices.Clone(command), side, inFlight), slices.Concat(env, w.settings(side))...)
 				}
-			}
-			ours := slices.Min(times["package"])
-			bare := slices.Min(times["autobahn"])
-			t.Logf("package %.0f µs, Autobahn %.0f µs: %.2f times", ours, bare, ours/bare)
-			if ours > maxCost*bare {
-				t.Errorf("the package takes more than %v times the CPU time of Autobahn", maxCost)
-			}
-		})
+				var rounds []round
+				for range 3 {
+					ours := start("package")
+					bare := start("autobahn")
+					rounds = append(rounds, round{ours: microseconds(ours), bare: microseconds(bare)})
+				}
+				slices.SortFunc(rounds, func(a, b round) int { return cmp.Compare(a.ratio(), b.ratio()) })
+				median := rounds[1]
+				t.Logf("package %.0f µs, Autobahn %.0f µs: %.2f times", median.ours, median.bare, median.ratio())
+				if median.ratio() > maxCost {
+					t.Errorf("the package takes more than %v times the CPU time of Autobahn", maxCost)
+				}
+			})
+		}
 	}
+}
+
+// round has the microseconds of a call with the package and with bare Autobahn.
+type round struct{ ours, bare float64 }
+
+func (r round) ratio() float64 { return r.ours / r.bare }
+
+// microseconds waits for the figure that a program prints.
+func microseconds(p *process) float64 {
+	p.t.Helper()
+	p.exitCode()
+	figure, err := strconv.ParseFloat(strings.TrimSpace(p.output()), 64)
+	must(p.t, err)
+	return figure
 }

@@ -7,7 +7,9 @@ const { WebSocket } = require('ws');
 
 /** @type {any} */ (globalThis).WebSocket ??= WebSocket; // the newest Autobahn expects that of Node.js 22
 
-const CALLS = 10_000;
+const CALLS = 9600;
+const [side, inFlight] = process.argv.slice(2);
+const uri = `com.cost.${side}`;
 
 /** @param {number[]} args */
 const add = async ([a, b]) => a + b;
@@ -15,9 +17,12 @@ const add = async ([a, b]) => a + b;
 /** @param {{call(uri: string, args: number[]): PromiseLike<number>}} caller */
 async function measure(caller) {
   let began;
-  for (const calls of [CALLS, CALLS]) { // the first round warms up
+  async function loop() {
+    for (let i = 0; i < CALLS / Number(inFlight); i++) assert.equal(await caller.call(uri, [i, 1]), i + 1);
+  }
+  for (let round = 0; round < 2; round++) { // the first one warms up
     began = process.cpuUsage();
-    for (let i = 0; i < calls; i++) assert.equal(await caller.call('com.cost.add', [i, 1]), i + 1);
+    await Promise.all(Array.from({ length: Number(inFlight) }, loop));
   }
   const { user, system } = process.cpuUsage(began);
   console.log((user + system) / CALLS);
@@ -26,7 +31,7 @@ async function measure(caller) {
 async function withPackage() {
   const services = [new Service(), new Service()];
   const [callee, caller] = services;
-  callee.procedure('com.cost.add', add);
+  callee.procedure(uri, add);
   for (const service of services) service.start();
   await callee.ready();
   await measure(caller);
@@ -45,10 +50,10 @@ function join() {
 
 async function withAutobahn() {
   const callee = await join();
-  const registration = await callee.register('com.cost.add', add);
+  const registration = await callee.register(uri, add);
   await measure(await join());
   await registration.unregister();
   process.exit();
 }
 
-(process.argv[2] === 'package' ? withPackage : withAutobahn)();
+(side === 'package' ? withPackage : withAutobahn)();

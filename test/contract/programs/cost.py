@@ -11,7 +11,10 @@ from autobahn.asyncio.wamp import ApplicationRunner, ApplicationSession
 from autobahn.wamp.serializer import JsonSerializer
 from wamp_service import Service
 
-CALLS = 2000
+CALLS = 1600
+SIDE = sys.argv[1]
+IN_FLIGHT = int(sys.argv[2])
+URI = f"com.cost.{SIDE}"
 
 
 async def add(a: int, b: int) -> int:
@@ -19,16 +22,19 @@ async def add(a: int, b: int) -> int:
 
 
 async def measure(call: Callable[..., Awaitable[Any]]) -> None:
+    async def loop(calls: int) -> None:
+        for i in range(calls // IN_FLIGHT):
+            assert await call(URI, i, 1) == i + 1
+
     for calls in CALLS // 10, CALLS:  # the first round warms up
         began = time.process_time()
-        for i in range(calls):
-            assert await call("com.cost.add", i, 1) == i + 1
+        await asyncio.gather(*(loop(calls) for _ in range(IN_FLIGHT)))
     print((time.process_time() - began) / CALLS * 1e6)
 
 
 async def with_package() -> None:
     callee = Service()
-    callee.procedure("com.cost.add")(add)
+    callee.procedure(URI)(add)
     async with callee, Service() as caller:
         await callee.ready()
         await measure(caller.call)
@@ -48,9 +54,9 @@ async def join() -> Any:
 
 async def with_autobahn() -> None:
     callee = await join()
-    registration = await callee.register(add, "com.cost.add")
+    registration = await callee.register(add, URI)
     await measure((await join()).call)
     await registration.unregister()
 
 
-asyncio.run({"package": with_package, "autobahn": with_autobahn}[sys.argv[1]]())
+asyncio.run({"package": with_package, "autobahn": with_autobahn}[SIDE]())

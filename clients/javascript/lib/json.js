@@ -50,6 +50,7 @@ function toJson(value, key, depth) {
   if (typeof value !== 'object' || value === null) return value;
   if (depth > MAX_DEPTH) throw new TypeError('a value refers to itself, or is nested too deeply');
   if (value instanceof Uint8Array) return `\0${toBase64(value)}`;
+  if (value instanceof Date && Number.isNaN(value.getTime())) throw refusal('an invalid Date', key);
   const plain = typeof value.toJSON === 'function' ? value.toJSON(String(key)) : value;
   if (plain !== value) return toJson(plain, key, depth + 1);
   if (Array.isArray(value)) return arrayToJson(value, depth + 1);
@@ -68,7 +69,7 @@ function toJson(value, key, depth) {
  * @param {string} kind the name in its toString tag, which is Object for a program's own classes
  */
 function hidesContent(value, kind) {
-  if (Symbol.asyncIterator in value) return true;
+  if (Symbol.asyncIterator in value || kind === 'Error') return true;
   const isEmpty = Object.keys(value).length === 0;
   return Symbol.iterator in value ? isEmpty || kind !== 'Object' : isEmpty && kind !== 'Object';
 }

@@ -24,6 +24,7 @@ test('a value whose content would be lost is refused', () => {
   const lossy = [
     new Map([[1, 2]]), new Set([1]), new Blob(['a']), new Blob(['a']).stream(), new Float32Array(1), new Error('text'), /a/,
     Promise.resolve(), new URLSearchParams('a=1'), [1].values(), Readable.from([]), NaN, Infinity, 1n, [() => {}], [Symbol('a')],
+    Object.assign(new Error('text'), { code: 'ENOENT' }), new Date(NaN),
   ];
   for (const [i, value] of lossy.entries()) {
     assert.throws(() => fields({ nested: value }), { error: 'wamp.error.invalid_payload' }, `value ${i}`);

@@ -42,6 +42,12 @@ class SendingTest(RouterTest):
             peer.send(ERROR, CALL, sent[1], {}, "wamp.error.canceled")
         call.cancel()
 
+    async def test_keys_are_converted_like_values(self) -> None:
+        peer = await self.join()
+        call = asyncio.create_task(self.service.call("com.p", {LINE.id: {Size.SMALL: LINE}}))
+        self.assertEqual((await peer.expect(CALL))[4], [{SENT["id"]: {"s": SENT}}])
+        call.cancel()
+
     @unittest.skipIf(HAS_PYDANTIC, "pydantic is installed")
     async def test_validation_without_pydantic_names_the_extra(self) -> None:
         with self.assertRaisesRegex(ImportError, r"wamp-service\[pydantic\]"):
@@ -82,6 +88,33 @@ class ValidationTest(RouterTest):
             error = await peer.expect(ERROR)
             self.assertEqual(error[4], "wamp.error.invalid_argument")
             self.assertIn(field, error[5][0])
+
+    async def test_binary_and_strict_models_make_the_round_trip(self) -> None:
+        import pydantic
+
+        class File(pydantic.BaseModel):
+            data: bytes
+            ages: set[datetime.timedelta]
+
+        class Strict(pydantic.BaseModel, strict=True):
+            id: uuid.UUID
+            count: int
+
+        peer = await self.join()
+
+        async def echo(model: Any, **changes: Any) -> Any:
+            call = asyncio.create_task(self.service.call("com.p", model, returns=type(model)))
+            sent = await peer.expect(CALL)
+            peer.send(RESULT, sent[1], {}, [{**sent[4][0], **changes}])
+            return await soon(call)
+
+        for data in b"\0abcd", b"text", b"\xff":
+            file = File(data=data, ages={datetime.timedelta(days=1)})
+            self.assertEqual(await echo(file), file)
+        strict = Strict(id=LINE.id, count=1)
+        self.assertEqual(await echo(strict), strict)
+        with self.assertRaisesRegex(CallError, "com.p: result.count: "):
+            await echo(strict, count="1")
 
     async def test_event_that_does_not_fit_is_logged(self) -> None:
         got: list[list[Line]] = []

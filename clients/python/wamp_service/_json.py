@@ -12,7 +12,7 @@ import enum
 import json
 import sys
 import uuid
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from ._errors import INVALID_PAYLOAD, PAYLOAD_SIZE_EXCEEDED, PayloadError
@@ -39,11 +39,12 @@ YIELD = 70
 
 # A Message is the list of its fields, beginning with its type.
 Message = list[Any]
+_BINARY = (bytes, bytearray, memoryview)
 
 
 def _to_json(value: Any) -> Any:
     """Returns what is sent for a value that JSON does not have."""
-    if isinstance(value, bytes | bytearray | memoryview):
+    if isinstance(value, _BINARY):
         return "\0" + base64.b64encode(value).decode()
     if isinstance(value, enum.Enum):
         return value.value
@@ -55,11 +56,43 @@ def _to_json(value: Any) -> Any:
         return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
     pydantic = sys.modules.get("pydantic")  # a program that has a model has imported it
     if pydantic and isinstance(value, pydantic.BaseModel):
-        try:
-            return value.model_dump(mode="json", by_alias=True)
-        except ValueError:  # pydantic writes bytes as text, which fails unless they are UTF-8
-            return value.model_dump(by_alias=True)
+        return _model_to_json(value)
     raise TypeError(f"a value of type {type(value).__name__} cannot be sent")
+
+
+def _model_to_json(model: Any) -> Any:
+    """Returns what pydantic writes for a model, except that binary data stays binary. pydantic writes it as text."""
+    from pydantic_core import to_jsonable_python
+
+    dumped = model.model_dump(by_alias=True)
+    if not _has_bytes(dumped):
+        return model.model_dump(mode="json", by_alias=True)
+
+    def convert(value: Any) -> Any:
+        if isinstance(value, set | frozenset):
+            return list(value)
+        return _to_json(value) if isinstance(value, _BINARY) else to_jsonable_python(value)
+
+    return _converted(dumped, convert)
+
+
+def _has_bytes(value: Any) -> bool:
+    if isinstance(value, dict):
+        return any(map(_has_bytes, value.values()))
+    if isinstance(value, list | tuple | set | frozenset):
+        return any(map(_has_bytes, value))
+    return isinstance(value, _BINARY)
+
+
+def _converted(value: Any, convert: Callable[[Any], Any]) -> Any:
+    """Returns a copy in which convert has replaced each key and value that JSON does not have."""
+    if isinstance(value, str | int | float | None):
+        return value
+    if isinstance(value, dict):
+        return {_converted(key, convert): _converted(item, convert) for key, item in value.items()}
+    if isinstance(value, list | tuple):
+        return tuple(_converted(item, convert) for item in value)
+    return _converted(convert(value), convert)
 
 
 _encoder = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, default=_to_json)
@@ -68,7 +101,11 @@ _encoder = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, default=_
 def fields(*values: Any) -> bytes:
     """Returns values as the fields of a message, each behind a comma. It raises PayloadError."""
     try:
-        return b"," + _encoder.encode(values)[1:-1].encode()
+        try:
+            text = _encoder.encode(values)
+        except TypeError:  # the encoder converts values, but no keys
+            text = _encoder.encode(_converted(values, _to_json))
+        return b"," + text[1:-1].encode()
     except Exception as error:
         raise PayloadError(INVALID_PAYLOAD, f"not valid JSON: {error}") from None
 

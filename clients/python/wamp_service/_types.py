@@ -4,6 +4,7 @@ import contextlib
 import decimal
 import functools
 import inspect
+import json
 import typing
 from collections.abc import Callable, Iterator
 from types import ModuleType
@@ -103,8 +104,18 @@ def _validate(adapter: Any, value: Any, name: str) -> Any:
     from pydantic import ValidationError
 
     try:
-        return adapter.validate_python(value)
+        return _by_either_rules(adapter, value)
     except ValidationError as error:
         # Not the error's own text, which quotes the value.
         found = [f"{'.'.join(map(str, (name, *e['loc'])))}: {e['msg']}" for e in error.errors()[:_MAX_FIELDS]]
         raise MismatchError("; ".join(found)) from None
+
+
+def _by_either_rules(adapter: Any, value: Any) -> Any:
+    """Only the rules for Python take bytes, and only those for JSON let a strict model take a string for a UUID."""
+    try:
+        return adapter.validate_python(value)
+    except ValueError:
+        with contextlib.suppress(TypeError):  # the value has bytes
+            return adapter.validate_json(json.dumps(value))
+        raise

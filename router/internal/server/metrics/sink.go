@@ -98,7 +98,9 @@ func (s realmSink) admit(series int) bool {
 	if s.reserved || s.take(series) {
 		return true
 	}
-	s.all.omitted += series
+	if !s.all.deleted[s.labels[0]] {
+		s.all.omitted += series
+	}
 	return false
 }
 

@@ -46,7 +46,7 @@ deploy: kube-tool ## Install this checkout into kubectl's current cluster: kind,
 E2E_RUN ?=
 
 .PHONY: e2e
-e2e: kube-tool python-client $(NPM_CLIENTS:%=%/node_modules/.package-lock.json) ## Install, fail over, roll out, uninstall, upgrade and roll back on a real Kubernetes of two nodes
+e2e: kube-tool day-libraries $(NPM_CLIENTS:%=%/node_modules/.package-lock.json) ## Install, fail over, roll out, uninstall, upgrade and roll back on a real Kubernetes of two nodes
 	@$(if $(GIVEN_KUBECONFIG),,$(KUBE) binaries >/dev/null)
 	@cd $(TEST_SRC) && WAMP_E2E=1 go test -vet=off ./e2e -count=1 -v -timeout 90m $(if $(E2E_RUN),-run '$(E2E_RUN)') -args $(DEMO_FLAGS) $(E2E_FLAGS)
 

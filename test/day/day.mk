@@ -5,10 +5,17 @@
 DAY_SEEDS = $(if $(filter file,$(origin SEEDS)),1,$(SEEDS))
 DAY = bin/day -python '$(OLDEST_PYTHON)' -seeds $(DAY_SEEDS) -first $(FIRST) -settings '$(SETTINGS)' -previous '$(PREVIOUS)' $(DAY_FLAGS)
 
-.PHONY: day-tools
-day-tools: tested-programs python-client clients/node_modules/.package-lock.json
+.PHONY: day-libraries
+day-libraries: python-client clients/node_modules/.package-lock.json
 	@touch clients/node_modules/go.mod # a package of npm has Go files, which ./... must not match
+
+.PHONY: day-tools
+day-tools: tested-programs day-libraries
 	@cd test && go build -o '$(CURDIR)/bin/day' ./cmd/day
+
+.PHONY: test-day
+test-day: ## Test the judge of make day
+	@cd test && $(GO_TEST) ./day
 
 .PHONY: day
 day: day-tools ## Run the example shop through releases, edits and faults, and judge what its clients see (SEEDS=1 FIRST=1 STEPS= SETTINGS= PREVIOUS=)

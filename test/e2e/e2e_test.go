@@ -110,6 +110,7 @@ func broken(t *testing.T, b *bench) {
 // withExamples are the steps in which the shipped examples connect through the Service.
 func withExamples(t *testing.T, b *bench) {
 	b.local(t, "Releases of the callees", func(t *testing.T, ctx context.Context) { releases(t, ctx, b.exampleSite(t, ctx)) })
+	b.local(t, "Releases of the shop", func(t *testing.T, ctx context.Context) { shopReleases(t, ctx, b) })
 	b.local(t, "A node dies behind the Service", func(t *testing.T, ctx context.Context) {
 		nodeDiesBehindService(t, ctx, b.exampleSite(t, ctx))
 		// The WampCluster of the demonstration may have had routers on that node.
@@ -125,7 +126,7 @@ func setUp(t *testing.T, ctx context.Context, b *bench) {
 	if b.Cluster.Local() { // what a run that failed has left
 		_, err := b.Cluster.Helm(ctx, "uninstall", "-n", demo.OperatorNamespace, demo.Release, "--ignore-not-found", "--wait", "--timeout=60s")
 		must(t, err)
-		_, err = b.Cluster.Kubectl(ctx, "delete", "namespaces", demo.Namespace, "wamp-secure", "wamp-upgrade", "wamp-six", "wamp-example", "wamp-founding", "--ignore-not-found", "--timeout=90s")
+		_, err = b.Cluster.Kubectl(ctx, "delete", "namespaces", demo.Namespace, "wamp-secure", "wamp-upgrade", "wamp-six", "wamp-example", "wamp-shop", "wamp-founding", "--ignore-not-found", "--timeout=90s")
 		must(t, err)
 	}
 	begin := time.Now()

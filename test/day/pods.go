@@ -1,0 +1,194 @@
+package day
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+// Kubernetes is an empty namespace in a cluster that has the operator, and whose nodes share this machine's files.
+type Kubernetes struct {
+	// Kubectl runs kubectl in the namespace, and returns its output.
+	Kubectl func(ctx context.Context, args ...string) (string, error)
+	// Image is any image that the nodes have. The pods run this machine's programs from mounted folders, because no
+	// registry is at hand for images of Python.
+	Image string
+}
+
+// RunOnPods runs the releases of a day with Deployments, the operator and its readiness gate. The fronts run on this
+// machine, and connect through the routers' Service. It ignores o.Settings and o.Scenarios, and deletes nothing.
+func RunOnPods(ctx context.Context, o Options, k Kubernetes) error {
+	o.Settings = Default
+	o.Scenarios = []string{"add", "drop", "rename", "unready", "slow", "pool"}
+	p := &pods{day: &day{Options: o}, Kubernetes: k, followed: map[string]bool{}, releases: map[string]Release{}}
+	p.platform = p
+	ctx, cancel := context.WithCancel(ctx)
+	defer p.readers.Wait()
+	defer cancel()
+	return p.run(ctx)
+}
+
+// pods is the platform of `make e2e-long`. Each pod appends its records to a file in the day's folder.
+type pods struct {
+	*day
+	Kubernetes
+	// address is the host and port of the routers' Service.
+	address string
+	// releases has the last complete rollout of each service.
+	releases map[string]Release
+	// readers follow the files of records. followed belongs to the one that looks for new files.
+	readers  sync.WaitGroup
+	followed map[string]bool
+}
+
+const (
+	recordsSuffix  = ".records"
+	rolloutTimeout = "--timeout=3m"
+)
+
+func (p *pods) kubectl(args ...string) string {
+	out, err := p.Kubectl(p.ctx, args...)
+	must(err)
+	return strings.TrimSpace(out)
+}
+
+func (p *pods) apply(content []byte, err error) {
+	must(err)
+	file := filepath.Join(p.Dir, "applied.yaml")
+	must(os.WriteFile(file, content, 0o600))
+	p.kubectl("apply", "-f", file)
+}
+
+func (p *pods) startRouters() {
+	p.apply(p.original.documents())
+	p.kubectl("wait", "--for=condition=Ready", "wampcluster/"+clusterName, rolloutTimeout)
+	p.address = p.kubectl("get", "service", clusterName, "-o", "jsonpath={.spec.clusterIP}") + ":8080"
+	p.readers.Go(p.followRecords)
+}
+
+func (p *pods) startServices() {
+	for _, service := range services {
+		p.replace(service, firstRelease)
+	}
+}
+
+func (p *pods) connection(string) []string { return []string{"WAMP_ADDRESS=ws://" + p.address + "/ws"} }
+
+func (p *pods) serve(m *manifest) {
+	p.apply(m.documents())
+	p.kubectl("wait", "--for=condition=Programmed", "wampservices", "--all", rolloutTimeout)
+}
+
+func (p *pods) replace(service string, release Release) {
+	p.apply(p.deployment(service, release))
+	p.kubectl("rollout", "status", "deployment/"+service, rolloutTimeout)
+	p.await("the old pods of "+service+" to end", func() bool {
+		p.sleep(time.Second) // kubectl is no cheap poll
+		return len(strings.Fields(p.kubectl("get", "pods", "-l", "app="+service, "-o", "name"))) == replicas
+	})
+	p.releases[service] = release
+}
+
+func (p *pods) stall(service string, release Release, duration time.Duration) {
+	selector := "app=" + service + ",release=" + release.Name
+	p.apply(p.deployment(service, release))
+	p.await("the event ReadinessGateClosed", func() bool {
+		p.sleep(time.Second)
+		pod := p.kubectl("get", "pods", "-l", selector, "-o", "jsonpath={.items[*].metadata.name}")
+		events := p.kubectl("get", "events", "--field-selector", "reason=ReadinessGateClosed,involvedObject.name="+pod, "-o", "jsonpath={.items[*].message}")
+		return strings.Contains(events, release.Drop[0])
+	})
+	p.sleep(duration)
+	if ready := p.kubectl("get", "pods", "-l", selector, "-o", `jsonpath={.items[*].status.conditions[?(@.type=="Ready")].status}`); ready != "False" {
+		p.row.violatef("the rollout has not stalled at one unready pod: Ready is %q", ready)
+	}
+	p.replace(service, p.releases[service])
+}
+
+func (p *pods) reset() { must(errors.New("a step on pods was aborted")) }
+
+// deployment returns a Deployment like those of the examples, with the default strategy and grace period.
+func (p *pods) deployment(service string, release Release) ([]byte, error) {
+	type object = map[string]any
+	env := []object{{"name": "INSTANCE", "valueFrom": object{"fieldRef": object{"fieldPath": "metadata.name"}}}}
+	for _, variable := range slices.Concat(p.Programs.env(), p.connection(service), release.Env(), []string{p.ledger()}) {
+		name, value, _ := strings.Cut(variable, "=")
+		env = append(env, object{"name": name, "value": value})
+	}
+	var volumes, mounts []object
+	for i, path := range []string{"/usr", "/lib", "/lib64", p.Programs.Repo, p.Programs.Packages, p.Dir} {
+		if _, err := os.Stat(path); err != nil {
+			continue // only some architectures have /lib64
+		}
+		name := fmt.Sprintf("host-%d", i)
+		volumes = append(volumes, object{"name": name, "hostPath": object{"path": path}})
+		mounts = append(mounts, object{"name": name, "mountPath": path, "readOnly": path != p.Dir})
+	}
+	redirect := []string{"/usr/bin/sh", "-c", `exec "$@" >>"$0/$INSTANCE` + recordsSuffix + `"`, p.Dir}
+	return json.Marshal(object{
+		"apiVersion": "apps/v1", "kind": "Deployment", "metadata": object{"name": service},
+		"spec": object{
+			"replicas": replicas,
+			"selector": object{"matchLabels": object{"app": service}},
+			"template": object{
+				"metadata": object{"labels": object{"app": service, "release": release.Name}},
+				"spec": object{
+					"readinessGates":  []object{{"conditionType": "wamp-operator.io/registered"}},
+					"securityContext": object{"runAsUser": os.Getuid()},
+					"volumes":         volumes,
+					"containers": []object{{
+						"name": service, "image": p.Image, "command": append(redirect, p.Programs.command(service)...), "env": env, "volumeMounts": mounts,
+					}},
+				},
+			},
+		},
+	})
+}
+
+// followRecords reads the file of each pod that appears, until the day ends.
+func (p *pods) followRecords() {
+	for p.ctx.Err() == nil {
+		paths, _ := filepath.Glob(filepath.Join(p.Dir, "*"+recordsSuffix)) // the pattern is valid
+		for _, path := range paths {
+			if !p.followed[path] {
+				p.followed[path] = true
+				p.readers.Go(func() { p.follow(path) })
+			}
+		}
+		time.Sleep(pollInterval)
+	}
+}
+
+func (p *pods) follow(path string) {
+	file, err := os.Open(path)
+	if err != nil {
+		p.journal.notef("%v", err)
+		return
+	}
+	defer file.Close()
+	p.journal.read(strings.TrimSuffix(filepath.Base(path), recordsSuffix), growingFile{p.ctx, file})
+}
+
+// growingFile waits at the end of a file until ctx ends.
+type growingFile struct {
+	ctx  context.Context
+	file io.Reader
+}
+
+func (g growingFile) Read(buffer []byte) (int, error) {
+	for {
+		n, err := g.file.Read(buffer)
+		if !errors.Is(err, io.EOF) || g.ctx.Err() != nil {
+			return n, err
+		}
+		time.Sleep(pollInterval)
+	}
+}

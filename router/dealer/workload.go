@@ -16,6 +16,9 @@ func (cl *Client) Workloads() map[wamp.ID]departure.Workload {
 	for id, inv := range cl.invocations.All() {
 		w := all[inv.registration.id]
 		w.Open = append(w.Open, id)
+		if inv.streamed {
+			w.Streams++
+		}
 		all[inv.registration.id] = w
 	}
 	return all

@@ -26,7 +26,7 @@ const (
 	maxAttempt = 2 * time.Second
 	// rest is the least time between two attempts.
 	rest = 1500 * time.Millisecond
-	// LastAttempt is how long before the deadline the session gets no more work in any case.
+	// LastAttempt is how long before the deadline the session gets no more work, other than calls back: see finish.
 	LastAttempt = 2500 * time.Millisecond
 )
 
@@ -44,10 +44,11 @@ type Session interface {
 
 // Workload is the work of a registration.
 type Workload struct {
-	Open   []wamp.ID // invocations
-	Limit  int       // of open invocations; 0 is none
-	Ended  uint32    // counts invocations
-	Latest Durations
+	Open    []wamp.ID // invocations
+	Streams int       // how many of them have had a progressive result
+	Limit   int       // of open invocations; 0 is none
+	Ended   uint32    // counts invocations
+	Latest  Durations
 }
 
 // Departure is the state of one session. It is not safe for concurrent use.
@@ -87,7 +88,7 @@ func (d *Departure) Step(now time.Time) bool {
 		calls, invocations = d.session.Open()
 		return calls+invocations == 0
 	case !now.Before(d.last):
-		d.pauseAll()
+		d.finish(now, calls)
 		d.session.Hold(invocations == 0)
 	case long || now.Before(d.next):
 		d.serve(now)
@@ -108,6 +109,8 @@ func (d *Departure) observe(now time.Time) (anyLong bool) {
 			r.begin(w, now)
 		}
 		r.observe(w, now, d.last)
+		r.streams = w.Streams
+		r.short = w.Latest.areShort()
 		r.late = w.Latest.outlast(d.deadline.Sub(now) - longCall) // serve reviews the pauses only that often
 		d.registrations[id], anyLong = r, anyLong || r.oldest >= longCall
 	}
@@ -148,6 +151,21 @@ func (d *Departure) try(now time.Time, invocations int) {
 	}
 	// They may also need further calls. But a session that keeps calling itself always has invocations.
 	d.session.Hold(invocations == 0 && (d.repeats || d.failed > 0) || d.failed%3 == 2)
+}
+
+// finish pauses the registrations for the last attempt. An invocation may wait for a call of its own, whose callee calls
+// back. While that is possible, idle registrations with short calls serve on, except at the very end.
+func (d *Departure) finish(now time.Time, calls int) {
+	mayAwaitCallback := false
+	if calls > 0 && d.deadline.Sub(now) > longCall {
+		for _, r := range d.registrations {
+			mayAwaitCallback = mayAwaitCallback || len(r.seen) > r.streams
+		}
+	}
+	for id, r := range d.registrations {
+		serves := mayAwaitCallback && r.short && len(r.seen) == 0
+		d.pause(id, !serves)
+	}
 }
 
 func (d *Departure) pauseAll() {

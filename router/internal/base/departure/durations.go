@@ -19,3 +19,6 @@ func (d *Durations) Add(took time.Duration) {
 func (d *Durations) outlast(left time.Duration) bool {
 	return min(d[0], d[1]) > LastAttempt && max(d[0], d[1]) > left
 }
+
+// areShort reports whether there were calls, and neither was long.
+func (d *Durations) areShort() bool { return d[0] > 0 && max(d[0], d[1]) < longCall }

@@ -15,6 +15,9 @@ type registration struct {
 	slow bool
 	// late means the same, judged by its last calls that have ended.
 	late bool
+	// short means that its last calls were not long.
+	short   bool
+	streams int // see Workload
 
 	// Only invocations that began after since show what further calls would take.
 	since       time.Time

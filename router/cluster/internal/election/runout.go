@@ -58,8 +58,8 @@ type runOutSeat struct {
 type runOut struct {
 	elections map[Key]struct{}
 	since     time.Time
-	// callee and realm are those of the session.
-	callee registry.CalleeHandle
+	// handle and realm are those of the session.
+	handle registry.CalleeHandle
 	realm  string
 	// finishWithin is the largest of the elections. hurried reports that the session is leaving or a switchover is forced.
 	finishWithin time.Duration
@@ -137,7 +137,7 @@ func (m *Machine) joinRunOut(c *candidate, next change) *runOut {
 	session := c.entry.Session
 	r := m.runOuts[session]
 	if r == nil {
-		r = &runOut{since: m.now, callee: c.entry.Handle, realm: c.key.Realm}
+		r = &runOut{since: m.now, handle: c.entry.Handle, realm: c.key.Realm}
 		m.runOuts[session] = r
 		if len(longCallsOf(c.entry.Handle, noTime)) == 0 { // otherwise the next tick decides, when the other elections have joined
 			r.pause = minPause
@@ -253,7 +253,7 @@ func (m *Machine) advanceRunOuts() {
 // oldestAwaited returns the oldest long call that the handovers of a session wait for, or the zero value.
 func (m *Machine) oldestAwaited(r *runOut, session wamp.ID) (oldest contract.LongCall) {
 	holders := map[Key]*candidate{}
-	for _, call := range longCallsOf(r.callee, m.now.Add(-r.finishWithin)) {
+	for _, call := range longCallsOf(r.handle, m.now.Add(-r.finishWithin)) {
 		procedure := Key{Realm: r.realm, Match: call.Match, URI: call.URI}
 		c, known := holders[procedure]
 		if !known {

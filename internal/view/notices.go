@@ -33,7 +33,7 @@ func Notices(ended *EndedCalls, now time.Time) []Problem {
 			found = append(found, group.notice())
 		}
 		if more := len(groups) - noticesPerCause; more > 0 {
-			found[len(found)-1].Text += fmt.Sprintf(" %d similar notices are not shown.", more)
+			found[len(found)-1].Text += " Not shown: " + count(uint64(more), "similar notice") + "."
 		}
 	}
 	slices.SortStableFunc(found, func(a, b Problem) int { return cmp.Compare(b.Reason, a.Reason) })

@@ -73,6 +73,9 @@ func (c *call) record(how Outcome, errorURI string, took, served time.Duration) 
 // causeOf returns why a call is listed. A stream that has begun is neither slow nor given up.
 func (c *call) causeOf(how Outcome, errorURI string, took time.Duration) (cause calllog.Cause, listed bool) {
 	streamed := c.extras != nil && (c.extras.streamed.Load() || c.extras.pieces)
+	if (how == TimedOut || how == Canceled) && c.waitedForUnknownURI() {
+		return calllog.UnknownURI, true
+	}
 	switch how {
 	case OK:
 		return calllog.Slow, !streamed
@@ -96,6 +99,12 @@ func (c *call) causeOf(how Outcome, errorURI string, took time.Duration) (cause 
 		return calllog.RuntimeError, true
 	}
 	return calllog.ApplicationError, true
+}
+
+// waitedForUnknownURI reports whether the call was held because a service's pattern covers its URI, although the service
+// has no such procedure. Its caller may give up before the hold ends.
+func (c *call) waitedForUnknownURI() bool {
+	return c.figures != nil && !c.isPromised() && c.client.dealer.realm.Serving(c.uri) == 0
 }
 
 // isPromised reports whether the caller could expect a callee.

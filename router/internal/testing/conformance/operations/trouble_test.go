@@ -209,6 +209,25 @@ func TestMistakesOfClientsAreNotices(t *testing.T) {
 	})
 }
 
+func TestTypoWhoseCallerLeavesBeforeTheHoldEnds(t *testing.T) {
+	runShop(t, routertest.Config{}, "standbys: 0, hold: 10s", func(s *shop) {
+		s.instance(0, "one", answers)
+		began := settled()
+		for range 10 {
+			s.caller.StartOptions("orders.gte", map[string]any{"timeout": 1000}, nil)
+			request, _ := s.caller.StartOptions("orders.egt", nil, nil)
+			time.AfterFunc(3*time.Second, func() { s.caller.Cancel(request, nil) })
+		}
+		time.Sleep(20 * time.Second)
+		s.expectProblems("")
+		s.expectIncidents(began, "")
+		notices := describeAll(view.Notices(s.ended(), time.Now()))
+		for _, uri := range []string{"orders.gte", "orders.egt"} {
+			s.expect("notices", notices, "(?s:.*)"+uri+` is not registered\. 10 calls(?s:.*)`)
+		}
+	})
+}
+
 func TestDroppedProcedureIsNoTypo(t *testing.T) {
 	runShop(t, routertest.Config{}, "standbys: 0, hold: 0s", func(s *shop) {
 		old := startInstance(s.t, s.Cluster, 0, "old", "orders.get", "orders.list")

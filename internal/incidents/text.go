@@ -249,12 +249,14 @@ func instancePredicate(events []*Event) string {
 	var names []string
 	balance := map[string]int{}
 	endings := map[string]Ending{}
+	joinedFirst := map[string]bool{}
 	for _, e := range events {
 		if !e.ofInstance() {
 			continue
 		}
 		if _, known := balance[e.Instance]; !known {
 			names = append(names, e.Instance)
+			joinedFirst[e.Instance] = e.Kind == InstanceJoined
 		}
 		if e.Kind == InstanceJoined {
 			balance[e.Instance]++
@@ -268,6 +270,8 @@ func instancePredicate(events []*Event) string {
 		switch {
 		case balance[name] < 0 && endings[name] == Stopped:
 			found.add(name, "retired")
+		case balance[name] == 0 && endings[name] == Stopped && joinedFirst[name]:
+			found.add(name, "briefly had")
 		case balance[name] == 0 && endings[name] == Stopped:
 			found.add(name, "restarted")
 		case balance[name] < 0:

@@ -172,7 +172,7 @@ func (j *Jobs) find(r *Reporter) []view.Problem {
 		}
 		longest, known := waiting[subject]
 		if !known {
-			held[subject] = r.realms.Node.LeaseOf(key.procedure).Session != 0
+			held[subject] = r.leaseIsHeld(subject, key.procedure)
 		}
 		if !known || one.waiting.Before(accepted[longest].waiting) {
 			waiting[subject] = key
@@ -185,6 +185,16 @@ func (j *Jobs) find(r *Reporter) []view.Problem {
 		}
 	}
 	return append(found, r.ofRefusedJobs(refused)...)
+}
+
+// leaseIsHeld reports whether a session has the lease that a procedure stands for. The procedures of a pool follow no
+// election, so only the key of their service finds it.
+func (r *Reporter) leaseIsHeld(subject view.Subject, procedure cluster.ProcedureKey) bool {
+	node := r.realms.Node
+	if subject.Service != "" && node.LeaseOf(registry.ServiceKey(subject.Realm, subject.Service)).Session != 0 {
+		return true
+	}
+	return node.LeaseOf(procedure).Session != 0
 }
 
 // idleSubjects notes whether the leases that sessions here wait for are held. It returns those that nobody has held for

@@ -123,6 +123,8 @@ func (r *Recorder) attribute(subject view.Subject, series *subjectSeries, now ti
 	state := r.subjects[subject]
 	failing := r.failingSince(subject, now)
 	switch {
+	case !failing.IsZero() && r.episodes[episodeKey{subject, view.CallsDenied}] != nil: // no change of instances explains those
+		impact.At = failing
 	case state != nil && !state.disturbed.IsZero() && (state.inOutage || now.Sub(state.disturbed) <= aftermath):
 		impact.At = state.disturbed
 	case !failing.IsZero():

@@ -343,6 +343,25 @@ func TestJobs(t *testing.T) {
 	}
 }
 
+func TestJobOfAPoolRuns(t *testing.T) {
+	runShop(t, routertest.Config{Replicas: 2}, "invoke: roundrobin", func(s *shop) {
+		instances := []*wamptest.Client{s.Join(0), s.Join(1)}
+		for _, instance := range instances {
+			if _, err := instance.Register("orders.get", map[string]any{"invoke": "roundrobin"}, nil); err != nil {
+				s.t.Fatal(err)
+			}
+		}
+		time.Sleep(6 * time.Second)
+		for range 20 {
+			for _, instance := range instances {
+				askLease(instance, "wamp.service.lease", "orders.get", nil)
+			}
+			time.Sleep(time.Second)
+		}
+		s.expectProblems("")
+	})
+}
+
 func TestFullRouter(t *testing.T) {
 	few := func(_ int, c *v1alpha1.RouterConfiguration) { c.Limits.Connections = new(int32(2)) }
 	runShop(t, routertest.Config{Configure: few}, "standbys: 0", func(s *shop) {

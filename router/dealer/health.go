@@ -60,7 +60,7 @@ func (cl *Client) recordInterrupt(id wamp.ID, inv *invocation, i *cluster.Interr
 	}
 	timedOut := i.Reason == wamp.ErrTimeout
 	failed := timedOut && reg.timeoutIsFailure(inv, timeout)
-	for range reg.countUnanswered(inv, timeout, failed) {
+	for range cl.countUnanswered(inv, timeout, failed) {
 		cl.recordFailure(reg, inv.period)
 	}
 	if timedOut && !told && reg.limit > 0 {
@@ -73,7 +73,7 @@ func (cl *Client) recordInterrupt(id wamp.ID, inv *invocation, i *cluster.Interr
 func (r *registration) timeoutIsFailure(inv *invocation, timeout time.Duration) bool {
 	had := inv.age()
 	if inv.streamed {
-		had = r.silentFor(inv, backlog.Now())
+		had = min(had, time.Duration(backlog.Now()-r.answeredAt))
 	}
 	if r.failing && r.limit > 0 {
 		// Behind a callee that hangs, calls wait and arrive with little time left. That time adds up.

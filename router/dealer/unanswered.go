@@ -7,15 +7,16 @@ import (
 )
 
 // Callers may give up before the declared timeout, so that no call of a hung callee ever reaches it. Therefore the times
-// for which a registration had such calls add up, until it answers one. Once the sum reaches the timeout, each of
-// those calls is a failure. Calls that overlap count their common time once, and time without a call does not count.
+// for which a registration had such calls add up, until its session answers any call. Once the sum reaches the timeout,
+// each of those calls is a failure. Calls that overlap count their common time once, and time without a call does not count.
+// Nor does a call whose handler seems to wait for a call of its own: the outage of one service must not eject its callers.
 // The methods here are called with Client.mu held.
 
 // minPatience is how long a callee must have had a call for it to count. A healthy callee may be too slow for
 // a caller that gives up sooner.
 const minPatience = 3 * time.Second
 
-// unansweredCalls are the calls that were given up since the last answer of a registration.
+// unansweredCalls are the calls that were given up since the last answer of a session.
 type unansweredCalls struct {
 	period uint32 // see cluster.CalleeHealth
 	// pending is how many of them are not yet recorded as failures.
@@ -30,23 +31,42 @@ func (r *registration) noteAnswer() {
 	r.answeredAt = backlog.Now()
 }
 
-// silentFor returns for how long the callee has had an invocation without answering any.
-func (r *registration) silentFor(inv *invocation, now backlog.Moment) time.Duration {
-	return min(inv.age(), time.Duration(now-r.answeredAt))
+// lastAnswer returns when the session last answered a call of any watched registration.
+func (cl *Client) lastAnswer() (at backlog.Moment) {
+	for _, r := range cl.registrations {
+		at = max(at, r.answeredAt)
+	}
+	return at
+}
+
+// awaitsNestedCall reports whether the session has made a call since an invocation began, and has waited for it for a while.
+func (cl *Client) awaitsNestedCall(inv *invocation, now backlog.Moment) bool {
+	for _, c := range cl.calls.All() {
+		streams := c.extras != nil && c.extras.streamed.Load()
+		if c.Open() && !streams && c.since >= inv.since && time.Duration(now-c.since) >= minPatience/2 {
+			return true
+		}
+	}
+	return false
 }
 
 // countUnanswered adds an invocation that has ended without an answer, and returns how many failures are to be recorded now.
 // failed reports that the invocation is a failure by itself.
-func (r *registration) countUnanswered(inv *invocation, timeout time.Duration, failed bool) (failures int) {
+func (cl *Client) countUnanswered(inv *invocation, timeout time.Duration, failed bool) (failures int) {
 	if failed {
 		failures = 1
 	}
-	now := backlog.Now()
-	silent := r.silentFor(inv, now)
-	if silent < minPatience || inv.streamed || inv.killed || inv.period != r.health.Period() {
+	r := inv.registration
+	if inv.age() < minPatience || inv.streamed || inv.killed || inv.period != r.health.Period() {
 		return failures
 	}
-	if r.unanswered == nil || r.unanswered.period != inv.period {
+	now := backlog.Now()
+	answeredAt := cl.lastAnswer()
+	silent := min(inv.age(), time.Duration(now-answeredAt))
+	if silent < minPatience || cl.awaitsNestedCall(inv, now) {
+		return failures
+	}
+	if r.unanswered == nil || r.unanswered.period != inv.period || r.unanswered.until < answeredAt {
 		r.unanswered = &unansweredCalls{period: inv.period}
 	}
 	u := r.unanswered

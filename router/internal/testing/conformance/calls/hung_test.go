@@ -35,6 +35,14 @@ func TestHungCalleeOfImpatientCallers(t *testing.T) {
 		"late answers": {every: second, patience: 5 * second, cancel: "skip", handle: func(c *wamptest.Client, m *wamptest.Message) {
 			time.AfterFunc(8*second, func() { c.Yield(m) })
 		}},
+		"waiting for another service": {every: second, patience: 10 * second, handle: func(c *wamptest.Client, _ *wamptest.Message) {
+			callWithin(c, "absent", 11*second)
+		}},
+		"answers of another procedure": {every: second, patience: 10 * second, handle: func(c *wamptest.Client, m *wamptest.Message) {
+			if m.Request%7 == 1 {
+				c.StartCall("other")
+			}
+		}},
 		"one answer in twenty": {every: second, patience: 10 * second, handle: func(c *wamptest.Client, m *wamptest.Message) {
 			if m.Request%20 == 0 {
 				c.Yield(m)
@@ -43,12 +51,15 @@ func TestHungCalleeOfImpatientCallers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			documents := routertest.OpenRealm + routertest.Procedure(suite.URI, "invoke: first, timeout: 30s, outlierDetection: {}")
+			documents := routertest.OpenRealm + routertest.Procedure(suite.URI, "invoke: first, timeout: 30s, outlierDetection: {}") +
+				routertest.Procedure("other", "invoke: first, timeout: 30s, outlierDetection: {}") +
+				routertest.Procedure("absent", "invoke: first, hold: 20s")
 			routertest.Run(t, routertest.Config{Replicas: 2, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
 				callee := c.Join(0)
 				callee.On(wamp.Interrupt, func(m *wamptest.Message) { callee.Fail(m, wamp.ErrCanceled) })
 				mustRegister(t, callee, suite.URI, map[string]any{"invoke": "first"}, func(m *wamptest.Message) { test.handle(callee, m) })
 				mustRegister(t, c.Join(1), suite.URI, map[string]any{"invoke": "first"}, func(*wamptest.Message) {}) // the standby
+				mustRegister(t, callee, "other", map[string]any{"invoke": "first"}, func(m *wamptest.Message) { callee.Yield(m) })
 				caller := c.Join(1)
 				var ejectedAfter time.Duration
 				for elapsed := time.Duration(0); elapsed < 70*second && ejectedAfter == 0; elapsed += second {

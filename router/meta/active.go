@@ -150,6 +150,6 @@ func (m *Meta) parseSwitchover(a *arguments) (s control.Switchover, err error) {
 	if s.Timeout = time.Duration(milliseconds) * time.Millisecond; err != nil || s.Timeout > maxSwitchoverTimeout {
 		return s, a.invalid("timeout", "must be a number of milliseconds from 1 to %d", maxSwitchoverTimeout.Milliseconds())
 	}
-	s.Force, err = a.boolean(named, "force")
+	s.Force, err = a.boolean("force")
 	return s, err
 }

@@ -181,8 +181,8 @@ func (a *arguments) match(place int) (wamp.Match, error) {
 	return match, nil
 }
 
-func (a *arguments) boolean(place int, name string) (bool, error) {
-	v, ok := a.get(place, name)
+func (a *arguments) boolean(name string) (bool, error) {
+	v, ok := a.get(named, name)
 	if !ok {
 		return false, nil
 	}

@@ -92,7 +92,7 @@ func (a *arguments) filter() (f broker.Filter, err error) {
 	}
 	var errLimit, errReverse, errTopic error
 	f.Limit, errLimit = a.count(1, "limit")
-	f.Reverse, errReverse = a.boolean(named, "reverse")
+	f.Reverse, errReverse = a.boolean("reverse")
 	if f.Topic, _, errTopic = a.str(named, "topic", false); f.Topic != "" {
 		errTopic = a.checkURI("topic", f.Topic, wamp.Exact)
 	}

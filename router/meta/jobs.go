@@ -18,7 +18,7 @@ func (m *Meta) noteJob(kind contract.JobEventKind, caller *session.Session, proc
 // noteJobFailure notes the argument failed of a call about a lease. An invalid value must not cost a job its lease, so
 // it counts as false.
 func (m *Meta) noteJobFailure(a *arguments, procedure cluster.ProcedureKey) {
-	failed, _ := a.boolean(named, "failed")
+	failed, _ := a.boolean("failed")
 	if failed {
 		m.noteJob(contract.JobFailed, a.caller, procedure)
 	}

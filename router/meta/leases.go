@@ -95,7 +95,7 @@ func (m *Meta) startLease(realm serviceRealm, a *arguments, done func(wamp.Paylo
 		done(wamp.Payload{}, err)
 		return
 	}
-	wait, err := a.boolean(named, "wait")
+	wait, err := a.boolean("wait")
 	if err != nil {
 		done(wamp.Payload{}, err)
 		return

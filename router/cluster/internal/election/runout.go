@@ -132,8 +132,8 @@ func runsOut(c *candidate, next change) bool {
 	return !unfit && !c.pool && !c.outlastsElection() && next.cause != standing.Recovered
 }
 
-// joinRunOut adds a holder to the run-out of its session, and returns that.
-func (m *Machine) joinRunOut(c *candidate, next change) *runOut {
+// joinRunOut adds a holder to the run-out of its session.
+func (m *Machine) joinRunOut(c *candidate, next change) {
 	session := c.entry.Session
 	r := m.runOuts[session]
 	if r == nil {
@@ -156,7 +156,6 @@ func (m *Machine) joinRunOut(c *candidate, next change) *runOut {
 		c.runOut.insists = o.force
 		r.hurried = r.hurried || o.force
 	}
-	return r
 }
 
 // leaveRunOut removes an election from the run-out of a session, if it is in it.

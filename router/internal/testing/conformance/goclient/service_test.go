@@ -249,8 +249,11 @@ func TestJobBesideAnUnlistedProcedure(t *testing.T) {
 					service.Procedure(uri, echo)
 				}
 				service.Job(reportingJob(name, events))
-				ended := make(chan error)
-				go func() { ended <- service.Run(t.Context()) }()
+				ended := make(chan struct{})
+				go func() {
+					defer close(ended)
+					_ = service.Run(t.Context()) // it ends with the test
+				}()
 				t.Cleanup(func() { <-ended })
 				time.Sleep(time.Second)
 			}

@@ -45,6 +45,10 @@ func (r *router) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 	var answer any
 	switch request.URL.Path {
 	case "/v1/state":
+		if r.state.Router == nil {
+			answer = r.state
+			break
+		}
 		state := *r.state
 		self := *state.Router
 		if r.asked.Add(1) >= r.settles && r.settles > 0 {

@@ -104,7 +104,7 @@ interop: interop-libraries ## Test running routers with Autobahn|JS, wampy.js, A
 
 .PHONY: interop-libraries interop-previous
 interop-libraries: $(INTEROP_TOOLS)
-	@$(INTEROP_TEST) ./interop ./demo ./e2e
+	@$(INTEROP_TEST) ./interop ./demo ./e2e ./day
 
 interop-previous: $(INTEROP_TOOLS)
 	@$(INTEROP_TEST) ./previous

@@ -156,6 +156,7 @@ func (d *day) crash(i *instance) {
 	killed := d.journal.now()
 	i.kill()
 	f := d.exceptions.addFault(killed, hitsNothing)
+	f.kill = true
 	if d.hasWorked(i) {
 		f.hits = lostWith(i.program)
 		d.exceptions.allowJobPause(i.program, leaseTakeOver)
@@ -186,6 +187,7 @@ func (d *day) restartRouter(i int) {
 func (d *day) crashRouter(i int) {
 	d.journal.notef("SIGKILL to %s", routerName(i))
 	f := d.exceptions.addFault(d.journal.now(), func(o *operation) bool { return !o.Idempotent })
+	f.kill = true
 	f.router = true
 	must(d.routers.processes[i].Kill())
 	d.exceptions.wait = leaseTakeOver + routerTakeOver

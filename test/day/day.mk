@@ -13,10 +13,10 @@ day-libraries: python-client clients/node_modules/.package-lock.json
 day-tools: tested-programs day-libraries
 	@cd test && go build -o '$(CURDIR)/bin/day' ./cmd/day
 
-.PHONY: test-day
-test-day: ## Test the judge of make day
-	@cd test && $(GO_TEST) ./day
-
 .PHONY: day
 day: day-tools ## Run the example shop through releases, edits and faults, and judge what its clients see (SEEDS=1 FIRST=1 STEPS= SETTINGS= PREVIOUS=)
 	@$(DAY) -steps '$(STEPS)'
+
+.PHONY: day-short
+day-short: day-tools ## Run a part of the day within four minutes, without judging how long take-overs take
+	@$(DAY) -steps add,canary,large,routers,switchover -timed=false

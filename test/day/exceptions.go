@@ -15,6 +15,8 @@ const (
 	drainTimeout = 20 * time.Second
 	// longestPause is the default hold, before which the pause of a handover has to end.
 	longestPause = 10 * time.Second
+	// callTimeout is the default timeout of the packages.
+	callTimeout = 10 * time.Second
 	// leaseTakeOver is how long a standby waits for the lease of a lost instance.
 	leaseTakeOver = 5500 * time.Millisecond
 	// routerTakeOver is added if the instance of an exclusive service is lost with its router.
@@ -36,6 +38,8 @@ type fault struct {
 	during judge.Span
 	// hits reports whether the fault can fail a request that is open at some moment of during.
 	hits func(*operation) bool
+	// kill reports that a process has died. The packages repeat the idempotent calls that it had.
+	kill bool
 	// router reports that a router is lost. Its last events may be lost too, if subscribers get a gap notice.
 	router bool
 }
@@ -89,6 +93,10 @@ func (e *exceptions) addFault(now time.Duration, hits func(*operation) bool) *fa
 func (e *exceptions) troubled(span judge.Span) bool {
 	return slices.ContainsFunc(e.faults, func(f *fault) bool { return f.during.Overlaps(span) }) ||
 		slices.ContainsFunc(e.absences, func(a *absence) bool { return a.during.Overlaps(span) })
+}
+
+func (e *exceptions) killedDuring(span judge.Span) bool {
+	return slices.ContainsFunc(e.faults, func(f *fault) bool { return f.kill && f.during.Overlaps(span) })
 }
 
 const errTimeout = "wamp.error.timeout"

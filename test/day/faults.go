@@ -43,19 +43,30 @@ func hangingRelease(d *day) {
 		d.awaitFailure(uriRecent)
 		d.expectProblem(orders, "timed out")
 		if timeout := d.manifest.Services[orders].Timeout; d.manifest.Services[orders].OutlierDetection != nil {
-			d.awaitSuccessor(broken)
-			took := d.journal.now() - f.during.From
-			if d.Timed && took > timeout.Duration+leaseTakeOver+slack {
-				d.row.violatef("the standby took over after %.1f s, and the timeout is %v", took.Seconds(), timeout.Duration)
-			}
+			d.awaitAnswers(uriRecent, f.during.From+slack)
+			d.checkHungTakeOver(broken, f.during.From, timeout.Duration)
 		}
 		// Without outlierDetection, routers never replace the instance.
 		d.journal.notef("SIGKILL to %s", broken.name)
+		f.kill = true
 		broken.kill()
 		d.awaitSuccessor(broken)
 		f.during.To = d.journal.now()
 		d.scaleUp(orders, firstRelease)
 	})
+}
+
+// checkHungTakeOver checks when a standby got its first call. The routers eject the instance after the timeout, and
+// with exclusive they wait until the callers of its last calls have given up.
+func (d *day) checkHungTakeOver(broken *instance, since, timeout time.Duration) {
+	limit := timeout + callTimeout
+	inTime := d.journal.has(func(o *operation) bool {
+		served := o.Kind == kindHandler && o.service() == orders && o.by != broken.name
+		return served && o.life.From > since && o.life.From <= since+limit+slack
+	})
+	if d.Timed && !inTime {
+		d.row.violatef("the standby got no call within %v", limit)
+	}
 }
 
 func failingPoolJob(d *day) {

@@ -217,13 +217,16 @@ func (r *reports) checkNoAlarmSince(began time.Time) error {
 // checkCount checks that the incidents have each call that failed since the last tally, and no call that did not.
 func (d *day) checkCount(r *reports, v *verdict) error {
 	least, most := 0, 0
-	for _, call := range d.journal.find(func(o *operation) bool { return o.Kind == kindCall || o.Kind == kindStream }) {
+	calls := d.journal.find(func(o *operation) bool { return o.Kind == kindCall || o.Kind == kindStream })
+	for _, call := range calls {
 		end := call.life.To
 		failed := call.Error != ""
-		// A mistyped URI and a single large result are no incidents.
-		required := failed && call.URI != uriMistyped && call.URI != uriDump
+		// A mistyped URI and a single large result are no incidents. An incident counts the calls of its own service,
+		// and not those of other services that pass the failure on.
+		passedOn := failed && slices.ContainsFunc(calls, func(o *operation) bool { return isNested(o, call) && !o.succeeded() })
+		required := failed && call.URI != uriMistyped && call.URI != uriDump && !passedOn
 		// Routers also count a call whose caller has left, and an attempt that the package has repeated.
-		possible := failed || call.Abandoned || call.Idempotent && d.exceptions.troubled(call.life)
+		possible := failed || call.Abandoned || call.Idempotent && d.exceptions.killedDuring(call.life)
 		switch {
 		case required && end > d.tally.at && end <= v.step.To:
 			least++

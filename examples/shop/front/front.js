@@ -1,10 +1,12 @@
 // Plays the shop's customers, and prints what they see.
 'use strict';
 const { setTimeout: sleep } = require('node:timers/promises');
-const { Service } = require('wamp-service');
+const { Service, run } = require('wamp-service');
 const { browse, download, listOrders, order, report, watch } = require('./customers');
 
 const service = new Service();
+// On one connection, the answers of short calls would queue behind the pages of a download.
+const downloads = new Service({ instance: `${service.instance}-downloads` });
 
 service.subscribe('com.shop.news.', (args, _, event) => console.log(event.topic, ...args), {
   match: 'prefix',
@@ -16,19 +18,20 @@ service.subscribe('com.shop.news.', (args, _, event) => console.log(event.topic,
  * Starts an action again and again. Like a new customer, it does not wait for the previous one.
  * @param {number} seconds
  * @param {(service: Service) => Promise<string>} action
+ * @param {Service} via
  */
-async function every(seconds, action) {
+async function every(seconds, action, via = service) {
   while (!service.stopping) {
-    action(service).then(console.log, (error) => console.log(`${action.name} failed: ${error}`));
+    action(via).then(console.log, (error) => console.log(`${action.name} failed: ${error}`));
     await sleep(seconds * 1000, undefined, { ref: false });
   }
 }
 
-service.run(() => Promise.all([
+run([service, downloads], () => Promise.all([
   every(2, browse),
   every(3, order),
   every(5, listOrders),
   every(60, report),
-  every(60, download),
+  every(60, download, downloads),
   watch(service, console.log),
 ]));

@@ -3,7 +3,7 @@
 'use strict';
 const { randomBytes } = require('node:crypto');
 const { createInterface } = require('node:readline');
-const { CallError, Service } = require('wamp-service');
+const { CallError, Service, run } = require('wamp-service');
 const customers = require('../../../examples/shop/front/customers');
 
 /** @import { CallOptions } from 'wamp-service' */
@@ -86,6 +86,7 @@ class RecordingService extends Service {
 }
 
 const service = new RecordingService();
+const downloads = new RecordingService({ instance: `${service.instance}-downloads` }); // as in the shop's front
 const ignore = () => {}; // each result and error has been recorded
 
 service.subscribe('com.shop.news.', (args, _, event) => record('event', { uri: event.topic, subject: args[0] }), {
@@ -103,12 +104,12 @@ const commands = {
     return customers.watch(service, ignore);
   },
   report: () => customers.report(service),
-  download: () => customers.download(service),
+  download: () => customers.download(downloads),
   call: (uri) => service.call(uri),
 };
 
-service.run(async () => {
-  await service.ready();
+run([service, downloads], async () => {
+  await Promise.all([service.ready(), downloads.ready()]);
   record('ready');
   for await (const line of createInterface({ input: process.stdin })) {
     const [command, uri] = line.split(' ');

@@ -98,6 +98,7 @@ var (
 // renamedPackages lists the internal packages that released signatures mention under an earlier name. No program
 // outside the module can name such a package, so none can notice the change.
 var renamedPackages = strings.NewReplacer(
+	"/internal/merged.", "/internal/view.",
 	"/router/internal/handover.", "/router/internal/contract.",
 	"/router/internal/lines.", "/router/internal/loglimit.",
 )

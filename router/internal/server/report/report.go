@@ -21,12 +21,12 @@ import (
 type Reporter struct {
 	realms      *realms.Set
 	http        *httpapi.Server
-	suggestions suggestions
+	suggestions *suggestions // a pointer, because the released type is comparable
 }
 
 // New returns the Reporter of a replica.
 func New(in *realms.Set, requests *httpapi.Server) *Reporter {
-	return &Reporter{realms: in, http: requests}
+	return &Reporter{realms: in, http: requests, suggestions: &suggestions{}}
 }
 
 // Activity implements admin.Source.

@@ -54,7 +54,7 @@ func BuildPackages(ctx context.Context, repo, source, dir string) error {
 func (p Programs) command(program string) []string {
 	switch program {
 	case orders:
-		return []string{p.Python, "-B", filepath.Join(p.Repo, "test/day/programs/orders.py"), filepath.Join(p.Repo, "examples/shop/orders/orders.py")}
+		return []string{p.Python, "-B", filepath.Join(p.Repo, "test/day/programs/orders_release.py"), filepath.Join(p.Repo, "examples/shop/orders/orders.py")}
 	case front:
 		return []string{"node", filepath.Join(p.Repo, "test/day/programs/front.js")}
 	default:

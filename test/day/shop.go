@@ -26,7 +26,7 @@ const (
 	uriPrice   = stockPrefix + "price"
 	uriReserve = stockPrefix + "reserve"
 	uriCatalog = stockPrefix + "catalog"
-	// uriDump has a result of 2 MB. programs/orders.py adds it to each release.
+	// uriDump has a result of 2 MB. programs/orders_release.py adds it to each release.
 	uriDump = ordersPrefix + "dump"
 
 	catalogPages = 64

@@ -41,11 +41,10 @@ func (d *day) ask(caller *instance, command, uri string) string {
 }
 
 // call has a front call a procedure, and waits for the answer. The judge sees it like any other call.
-func (d *day) call(uri string) *operation {
+func (d *day) call(uri string) {
 	id := d.ask(d.serving(front)[0], "call "+uri, uri)
 	ended := func(o *operation) bool { return o.ID == id && !o.open() }
 	d.await("the end of the call of "+uri, func() bool { return d.journal.has(ended) })
-	return d.journal.find(ended)[0]
 }
 
 // awaitJob waits until an instance runs the job of a service, and returns its name.

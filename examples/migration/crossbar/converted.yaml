@@ -12,7 +12,9 @@ spec:
     tls: {secretName: shop-tls}
     webSocket: {allowedOrigins: ['https://shop.example.com'], compression: {}}
     longPoll: {path: /lp}
-  limits: {keepAlive: 30s}
+  # A silent client is disconnected after three times keepAlive, which is auto_ping_interval plus
+  # auto_ping_timeout.
+  limits: {keepAlive: 13.333s}
   # For clients outside of the Kubernetes cluster add: service: {type: LoadBalancer}
 ---
 apiVersion: wamp-operator.io/v1alpha1

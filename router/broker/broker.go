@@ -114,11 +114,10 @@ type Client struct {
 	// publisher is nil before the first publication.
 	publisher *fanout.Publisher
 
-	testaments    *testaments              // nil before the first
-	hasTestaments atomic.Bool              // for other goroutines
-	retainedEarly uint8                    // see earlyRetained
-	joined        uint64                   // see author
-	presence      atomic.Pointer[presence] // nil before the first testament
+	testaments    atomic.Pointer[testaments] // nil before the first
+	hasTestaments atomic.Bool                // for other goroutines
+	retainedEarly uint8                      // see earlyRetained
+	joined        uint64                     // see author
 
 	// mu is held across the calls of Realm.Subscribe and Unsubscribe, so that the cluster gets
 	// those of one session in order.

@@ -36,9 +36,17 @@ type presenceTopic struct {
 	state     *cluster.Event // shared with the store; nil if the session has retained no event
 }
 
+// presence returns nil before the first testament of the session.
+func (c *Client) presence() *presence {
+	if t := c.testaments.Load(); t != nil {
+		return &t.presence
+	}
+	return nil
+}
+
 // presenceOn returns the entry of a topic on which the session has a testament, or nil.
 func (c *Client) presenceOn(topic string) *presenceTopic {
-	p := c.presence.Load()
+	p := c.presence()
 	if p == nil {
 		return nil
 	}
@@ -55,10 +63,7 @@ func (c *Client) addPresence(testament *cluster.Event, answer *access.Answer) *p
 	if t := c.presenceOn(testament.Topic); t != nil {
 		return t
 	}
-	if c.presence.Load() == nil {
-		c.presence.Store(&presence{})
-	}
-	p := c.presence.Load()
+	p := c.presence()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	t := &presenceTopic{name: testament.Topic, testament: testamentHash(testament), answer: answer}
@@ -71,7 +76,7 @@ func (c *Client) addPresence(testament *cluster.Event, answer *access.Answer) *p
 
 // keepPresence removes the topics that none of the testaments has.
 func (c *Client) keepPresence(testaments []testament) {
-	p := c.presence.Load()
+	p := c.presence()
 	if p == nil {
 		return
 	}
@@ -104,7 +109,7 @@ func (c *Client) publishOwn(e *cluster.Event, o *options, except *Client) *subsc
 	if topic == nil {
 		c.retainedEarly++
 	} else {
-		p := c.presence.Load()
+		p := c.presence()
 		p.mu.Lock()
 		defer p.mu.Unlock()
 	}
@@ -121,7 +126,7 @@ func (c *Client) publishOwn(e *cluster.Event, o *options, except *Client) *subsc
 // RestorePresence publishes again what the session has retained on the topics of its testaments. It reports whether
 // that covers all testaments. It may be called from any goroutine.
 func (c *Client) RestorePresence() (complete bool) {
-	p := c.presence.Load()
+	p := c.presence()
 	if p == nil {
 		return true
 	}

@@ -31,11 +31,13 @@ func ParseScope(s string) (Scope, error) {
 	return 0, fmt.Errorf("unknown scope %q: use destroyed or detached", s)
 }
 
-// testaments are those of one session. Only its reading goroutine accesses them.
+// testaments are those of one session. Only its reading goroutine accesses them, except for presence.
 type testaments struct {
 	list  []testament // in the order in which they were added
 	bytes int
 	last  uint64
+
+	presence presence
 }
 
 type testament struct {
@@ -67,10 +69,10 @@ func (c *Client) AddTestament(topic string, payload wamp.Payload, given wamp.Dic
 	c.describe(&e, &o, given)
 	own := cloneEvent(&e)
 	own.Everywhere = false
-	if c.testaments == nil {
-		c.testaments = &testaments{}
+	if c.testaments.Load() == nil {
+		c.testaments.Store(&testaments{})
 	}
-	t := c.testaments
+	t := c.testaments.Load()
 	limits := &c.broker.limits
 	size := eventSize(own)
 	if len(t.list) >= limits.Testaments || t.bytes+size > limits.TestamentBytes {
@@ -98,10 +100,10 @@ func (c *Client) AddTestament(topic string, payload wamp.Payload, given wamp.Dic
 
 // LastTestament returns the publication id of the newest testament, or 0.
 func (c *Client) LastTestament() wamp.ID {
-	if c.testaments == nil {
+	if c.testaments.Load() == nil {
 		return 0
 	}
-	if list := c.testaments.list; len(list) > 0 {
+	if list := c.testaments.Load().list; len(list) > 0 {
 		return list[len(list)-1].event.Publication
 	}
 	return 0
@@ -109,7 +111,7 @@ func (c *Client) LastTestament() wamp.ID {
 
 // FlushTestaments removes the testaments of a scope, and returns how many there were.
 func (c *Client) FlushTestaments(scope Scope) int {
-	t := c.testaments
+	t := c.testaments.Load()
 	if t == nil {
 		return 0
 	}
@@ -133,13 +135,13 @@ func (c *Client) HasTestaments() bool { return c.hasTestaments.Load() }
 
 // publishTestaments publishes the testaments of the session.
 func (c *Client) publishTestaments() {
-	if c.testaments == nil {
+	if c.testaments.Load() == nil {
 		return
 	}
 	c.keepPresence(nil)
 	reachable := true // the authorizer
 	for _, scope := range []Scope{Detached, Destroyed} {
-		for _, t := range c.testaments.list {
+		for _, t := range c.testaments.Load().list {
 			if t.scope != scope {
 				continue
 			}
@@ -156,8 +158,8 @@ func (c *Client) publishTestaments() {
 			c.broker.publishForSession(t.event, nil)
 		}
 	}
-	c.broker.limits.Lasting.Give(c.testaments.bytes)
-	c.testaments = nil
+	c.broker.limits.Lasting.Give(c.testaments.Load().bytes)
+	c.testaments.Store(nil)
 }
 
 // Testament delivers the testament of a session whose replica has failed to the subscribers on this

@@ -126,7 +126,7 @@ type Client struct {
 	// memory is the budget for copies of calls. Above memoryLimit the next call waits.
 	memory      *budget.Budget
 	memoryLimit int64
-	role        []byte // its name
+	role        *[]byte // its name; never nil, and a pointer to keep the size class
 	// measured and measuredLast remember the last procedure; see figuresOf.
 	measured     *declaredFigures
 	measuredLast *Figures
@@ -167,9 +167,10 @@ func (cl *Client) Forget() {
 func (d *Dealer) Join(s *session.Session) *Client {
 	cl := &Client{dealer: d, session: s, memory: budget.New(d.limits.CallMemory, d.limits.Calls), memoryLimit: d.limits.memoryLimit()}
 	cl.calls.Forget = over
+	cl.role = new([]byte)
 	role := s.Identity.Role
 	if role != nil {
-		cl.role = []byte(role.Name)
+		*cl.role = []byte(role.Name)
 	}
 	if d.limits.CallsInFlight > 0 {
 		cl.callEnds = make(chan struct{}, 1)

@@ -15,7 +15,7 @@ import (
 // progressive call ends with its next piece or result.
 
 // Role implements cluster.Caller.
-func (c *call) Role() []byte { return c.client.role }
+func (c *call) Role() []byte { return *c.client.role }
 
 // Refusal implements cluster.Caller.
 func (c *call) Refusal(procedure string) *cluster.Error {

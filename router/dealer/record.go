@@ -144,7 +144,7 @@ func (cl *Client) denyCall(m *wamp.Message) {
 	cl.failures.Add(1)
 	s.Refuse(wamp.Call, m.Request, errorURI, text)
 
-	ended := calllog.Call{Cause: calllog.Denied, URI: m.URI, Error: errorURI, Role: string(cl.role), Detail: text}
+	ended := calllog.Call{Cause: calllog.Denied, URI: m.URI, Error: errorURI, Role: string(*cl.role), Detail: text}
 	log := cl.dealer.ended
 	if log != nil && s.LastAnswer() == nil && log.Past.CouldCall(cl.dealer.name, ended.Role, m.URI) {
 		ended.Cause = calllog.PermissionRemoved

@@ -36,9 +36,12 @@ func (s *Session) Attribute(name string) string {
 	case "authprovider":
 		return s.Identity.Provider
 	}
-	for i := range s.attributes {
-		if s.attributes[i].Name == name {
-			return s.attributes[i].Value
+	if s.attributes == nil {
+		return ""
+	}
+	for _, attribute := range *s.attributes {
+		if attribute.Name == name {
+			return attribute.Value
 		}
 	}
 	return ""

@@ -32,7 +32,7 @@ type reply struct {
 // Decide returns what the session may do by the current rules, and the authorizer's answer if one was
 // needed. It waits for that answer. Only for the goroutine that reads the connection.
 func (s *Session) Decide(r access.Request, options wamp.Dict) (access.Decision, *access.Answer) {
-	d := access.Decide(s.currentRole(), r, nil)
+	d := access.Decide(s.Role(), r, nil)
 	early := s.prefetched
 	s.prefetched, s.lastAnswer = nil, nil
 	if d.Ask == nil {
@@ -44,7 +44,7 @@ func (s *Session) Decide(r access.Request, options wamp.Dict) (access.Decision, 
 		s.Via().BeforeWait()
 		s.lastAnswer = s.answerTo(*d.Ask, r, options)
 	}
-	return access.Decide(s.currentRole(), r, s.lastAnswer), s.lastAnswer // the rules may have changed meanwhile
+	return access.Decide(s.Role(), r, s.lastAnswer), s.lastAnswer // the rules may have changed meanwhile
 }
 
 // LastAnswer returns the authorizer's part in the last decision, or nil. Only for the goroutine that reads the
@@ -93,7 +93,7 @@ func (s *Session) answerTo(by auth.Authorizer, r access.Request, options wamp.Di
 // question returns what an authorizer has to answer before a message can be handled, or nil. Only for
 // the goroutine that reads the connection.
 func (s *Session) question(m *wamp.Message) *access.Question {
-	role := s.currentRole()
+	role := s.Role()
 	if !role.HasAuthorizer() || s.Authorize != nil || s.cfg.Authorizers == nil {
 		return nil
 	}
@@ -155,14 +155,6 @@ func (s *Session) RoleIn(rules *auth.Realm) *auth.Role {
 	return role
 }
 
-// currentRole is a faster Role for the goroutine that reads the connection.
-func (s *Session) currentRole() *auth.Role {
-	if rules := s.Access.Load(); rules != s.rules {
-		s.rules, s.role = rules, s.RoleIn(rules)
-	}
-	return s.role
-}
-
 // Actions is Decide for a URI and the options of the message that is being handled.
 func (s *Session) Actions(action auth.Action, uri string) auth.Action {
 	return s.actions(access.Request{Action: action, URI: uri})
@@ -175,7 +167,7 @@ func (s *Session) Allowed(action auth.Action, uri string) bool {
 
 // AllowedPattern is Allowed for every URI that a pattern matches.
 func (s *Session) AllowedPattern(action auth.Action, match wamp.Match, uri string) bool {
-	if role := s.currentRole(); role.Asks(match, uri) == nil {
+	if role := s.Role(); role.Asks(match, uri) == nil {
 		return role.AllowsPattern(action, match, uri)
 	}
 	return s.actions(access.Request{Action: action, Match: match, URI: uri})&action != 0
@@ -183,7 +175,7 @@ func (s *Session) AllowedPattern(action auth.Action, match wamp.Match, uri strin
 
 func (s *Session) actions(r access.Request) auth.Action {
 	if r.Action == auth.Disclose { // part of the answer to the request itself
-		return access.Decide(s.currentRole(), r, s.lastAnswer).May
+		return access.Decide(s.Role(), r, s.lastAnswer).May
 	}
 	d, _ := s.Decide(r, s.in.Dict)
 	return d.May
@@ -191,7 +183,7 @@ func (s *Session) actions(r access.Request) auth.Action {
 
 // Undecided reports whether an authorizer decides on a URI. Only for the goroutine that reads the
 // connection.
-func (s *Session) Undecided(uri string) bool { return s.currentRole().Asks(wamp.Exact, uri) != nil }
+func (s *Session) Undecided(uri string) bool { return s.Role().Asks(wamp.Exact, uri) != nil }
 
 // NotAuthorized answers a request that the last decision did not allow.
 func (s *Session) NotAuthorized(of wamp.MessageType, request wamp.ID, action auth.Action, uri string) {

@@ -24,7 +24,10 @@ func (s *Session) admit(router Router, m *wamp.Message) *Refusal {
 	if s.reused {
 		s.restartHandshake()
 	}
-	s.protocol.Features, s.attributes = hello.Features, hello.Attributes
+	s.protocol.Features = hello.Features
+	if len(hello.Attributes) > 0 {
+		s.attributes = new(hello.Attributes)
+	}
 	s.welcomeMu.Lock()
 	s.repeatsCalls, _ = hello.AuthExtra.Bool(repeatsCallsKey)
 	if s.repeatsCalls {
@@ -37,8 +40,6 @@ func (s *Session) admit(router Router, m *wamp.Message) *Refusal {
 		return refusal
 	}
 	s.admitter, _ = s.handler.(callAdmitter)
-	s.rules = s.Access.Load()
-	s.role = s.RoleIn(s.rules)
 	if refusal := s.sendWelcome(); refusal != nil {
 		return refusal
 	}

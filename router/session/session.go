@@ -154,11 +154,14 @@ type Session struct {
 	repeatsCalls bool
 	// callsEnded is set before open calls are ended without an answer. Guarded by welcomeMu.
 	callsEnded bool
-	format     wamp.Format
-	attributes []Attribute // does not change once the client has joined
-	begun      *begun      // nil without repeatsCalls
+	// ending and saidGoodbye belong to the reading goroutine. They stand here to avoid padding.
+	ending      ending
+	saidGoodbye bool
+	format      wamp.Format
+	attributes  *[]Attribute // nil without any; does not change once the client has joined
+	begun       *begun       // nil without repeatsCalls
 
-	// These fields belong to the reading goroutine. rules are those in which role was looked up.
+	// These fields belong to the reading goroutine.
 	deadline  backlog.Moment      // of the handshake; 0 before Run
 	handshake *time.Timer         // nil after WELCOME
 	joining   *joining            // nil outside of Router.Join
@@ -168,20 +171,15 @@ type Session struct {
 	finishBy  backlog.Moment // see awaitCalls
 	// fault is the close frame for a client on a WebSocket that violated the protocol.
 	fault     *transport.CloseError
-	rules     *auth.Realm
-	role      *auth.Role
 	in        wamp.Message
 	frame     []byte // the message that in aliases
 	inbox     *inbox
 	admitter  callAdmitter // the handler, or nil
 	requests  uint32       // see Requests
-	ending    ending
-	left      bool // handler.Leave was called
-	reused    bool // the connection had a session before
-	large     bool // frame is a large message
+	left      bool         // handler.Leave was called
+	reused    bool         // the connection had a session before
+	large     bool         // frame is a large message
 	continues bool
-	// saidGoodbye: see SaidGoodbye.
-	saidGoodbye bool
 	accessState
 	// RunningJobs is nil until the session asks for a lease. Package meta keeps it up to date, on the goroutine
 	// that reads the connection.

@@ -110,8 +110,8 @@ const (
 	// warmUpRounds let the lists of the history of changes reach their full capacity.
 	warmUpRounds = 10
 	// boundedGrowth is what the heap of three routers may gain in a pass, in tables that have a fixed bound and are not
-	// full yet, such as the log of changes.
-	boundedGrowth = 160 << 10
+	// full yet: the history of changes, its logged lines, and the recent crashes. These gain up to 200 KiB.
+	boundedGrowth = 320 << 10
 )
 
 // The test measures the heap of the process, so it is not parallel.

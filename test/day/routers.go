@@ -68,10 +68,16 @@ func (r *routers) configure(m *manifest) error {
 
 func (r *routers) file(name string) string { return filepath.Join(r.dir, name) }
 
-func (r *routers) documentsFile(i int) string { return r.file(routerName(i) + "-documents.yaml") }
+// documentsFile has the same name at each router, because routers compare their documents together with the names of the files.
+func (r *routers) documentsFile(i int) string {
+	return r.file(filepath.Join(routerName(i)+"-documents", "wamp.yaml"))
+}
 
 func (r *routers) writeDocuments(i int, content []byte) error {
 	path := r.documentsFile(i)
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return err
+	}
 	if err := os.WriteFile(path+".new", content, 0o600); err != nil {
 		return err
 	}

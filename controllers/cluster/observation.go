@@ -178,7 +178,7 @@ func (o observation) warnings() string {
 	return ""
 }
 
-// scalingProgress says how far scaling is, and why a pod is missing or not ready.
+// scalingProgress returns the status message of a scaling step, including why a pod is missing or not ready.
 func (o observation) scalingProgress() string {
 	unready := slices.ContainsFunc(o.pods, func(p podState) bool { return !p.ready })
 	if !unready && o.refusal == "" {

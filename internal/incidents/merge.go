@@ -29,8 +29,8 @@ type Severity string
 
 // The severities.
 const (
-	// Failure is a lost router, a crash, a take-over or an outage that nobody asked for, or anything that made calls or
-	// jobs fail.
+	// Failure is the severity of a lost router, a crash, an unplanned take-over or outage, and any incident with
+	// failed calls or jobs.
 	Failure Severity = "failure"
 	// Routine is all else, such as a start, a rolling update or a switchover.
 	Routine Severity = "routine"

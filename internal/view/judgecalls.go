@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// leastCalls is how many calls must be affected, so that a single failure is no problem.
+	// leastCalls is the minimum number of affected calls for which a problem is reported.
 	leastCalls = 5
 	// failingShare and lateShare are the shares of the calls that may fail, and may exceed latencyTarget.
 	failingShare = 0.05

@@ -12,7 +12,7 @@ const (
 	repeatMargin = 10 * time.Second
 	// RecentFor is how long denied calls and refusals of a full router remain a problem.
 	RecentFor = time.Minute
-	// JobAbsentAfter is how long an instance must have asked in vain for a lease that nobody holds.
+	// JobAbsentAfter is how long a requested lease must have had no holder before the job is reported as not running.
 	JobAbsentAfter = 10 * time.Second
 	// MaxJobPause and MaxCrashPause are the longest pauses within one series. Packages restart a failed job after at
 	// most 30 s, and Kubernetes a crashed container after at most five minutes.
@@ -69,7 +69,7 @@ func JudgeJobFailures(subject Subject, failures *Repeats, now time.Time) []Probl
 	}}
 }
 
-// JobWithoutLease returns the problem of a service whose lease nobody takes, although an instance asks for it.
+// JobWithoutLease returns the problem for a service whose lease is requested but has no holder.
 func JobWithoutLease(subject Subject, waiting string, since time.Time) Problem {
 	return Problem{
 		Reason: JobNotRunning, Subject: subject, Summary: "the job runs nowhere", Since: since,

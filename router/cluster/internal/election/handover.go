@@ -83,7 +83,8 @@ func (m *Machine) hold(c *candidate) {
 	}
 }
 
-// noteDue tells the run-out and the departure of a session whether a handover of one of its holders is due.
+// noteDue adds a holder to its session's run-out while a handover is due, and removes it otherwise. If no handover is
+// due, a pending Leave stops waiting for this election.
 func (m *Machine) noteDue(c *candidate, next change, due bool) {
 	if due && runsOut(c, next) {
 		m.joinRunOut(c, next)

@@ -31,7 +31,7 @@ type News struct {
 	// LargestTerm and Places are sent on new links only.
 	LargestTerm uint64
 	Places      []RememberedPlace `cbor:",omitempty"`
-	// The other fields are those of a tenure.LeaseNews. Serial is 0 if there is no lease.
+	// The remaining fields carry a tenure.LeaseNews. Serial is 0 if the message has no lease.
 	Session      wamp.ID
 	Term, Serial uint64
 	Remaining    time.Duration

@@ -206,7 +206,7 @@ func (m *Machine) hasRunOut(c *candidate, next change) bool {
 	return true
 }
 
-// limitPause gives up the pause of a holder if its calls have not ended in time.
+// limitPause resumes the run-out if a holder's open calls have not ended within the limit of the pause.
 func (m *Machine) limitPause(c *candidate) {
 	r := m.runOutOf(c)
 	if r == nil || r.pause == 0 || (c.switchover != nil && c.switchover.handedOver) {

@@ -13,7 +13,7 @@ import (
 func TestCanaryRecipesMatchThePodsOfTheirTools(t *testing.T) {
 	page := read(t, "releasing.md")
 	share := regexp.MustCompile(`instances: (\S+), percent: (\d+)`)
-	_, section, _ := strings.Cut(page, "## Run a canary")
+	_, section, _ := strings.Cut(page, "## Canaries with Flagger")
 	entry := share.FindStringSubmatch(section)
 	const stable, canary = "billing-primary-6c9b7f5d8-x2k4q", "billing-7d9f8c6b5-m8w7z"
 	if entry == nil || entry[2] != "95" || !instances.MatchName(entry[1], stable) || instances.MatchName(entry[1], canary) {

@@ -41,7 +41,7 @@ router would misread it, such as a fraction in place of a whole number.`,
 				return err
 			}
 			// With --config alone these are warnings: installed systemd units start a router only if that check passes.
-			misread := docs.Misread()
+			misread := docs.NotServedAsWritten()
 			if len(documents) > 0 && len(misread) > 0 {
 				return errors.Join(misread...)
 			}

@@ -31,15 +31,15 @@ func (v *verdict) vouchesForName(a *Attempt, method string) bool {
 	return a.AuthID != ""
 }
 
-// For returns the role of one client, in which {authid} stands for its proven authid. The receiver lacks such
+// WithAuthID returns the role of one client, in which {authid} stands for its proven authid. The receiver lacks such
 // permissions, and is the result if it declares none or if the authid is not one plain component. It may be nil.
-func (r *Role) For(authID string) *Role {
+func (r *Role) WithAuthID(authID string) *Role {
 	if r == nil || len(r.own) == 0 || !ownuris.Plain(authID) {
 		return r
 	}
 	role := *r
 	role.own = nil
-	role.registrable = r.registrable.For(authID)
+	role.registrable = r.registrable.WithAuthID(authID)
 	var exact []v1alpha1.Permission
 	var ends map[string]Action
 	for _, p := range r.own {

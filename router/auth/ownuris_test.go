@@ -60,13 +60,13 @@ func TestOwnPermissionsNeverReachAnotherDevice(t *testing.T) {
 		}
 		base := compileRole(&declared)
 		base.setWildcardFirst(seed%2 == 0)
-		role := base.For("d1")
+		role := base.WithAuthID("d1")
 		for _, uri := range uris {
 			if role.Actions(uri) != 0 && !slices.Contains(strings.Split(uri, "."), "d1") {
 				t.Fatalf("%v: d1 may use %s", declared.Permissions, uri)
 			}
 			for _, authID := range []string{"", "d1.d10", ".", "d 1", "#", "d\x001", "\xff", ownuris.Placeholder} {
-				if base.For(authID) != base || base.Actions(uri) != 0 {
+				if base.WithAuthID(authID) != base || base.Actions(uri) != 0 {
 					t.Fatalf("%v: %q may use %s", declared.Permissions, authID, uri)
 				}
 			}
@@ -102,7 +102,7 @@ func TestAuthIDStandsForItsTextAndOlderRoutersAllowNoMore(t *testing.T) {
 			role.setWildcardFirst(seed%2 == 0)
 			return role
 		}
-		role, asText := compile(declared).For("d1"), compile(written)
+		role, asText := compile(declared).WithAuthID("d1"), compile(written)
 		older := role
 		if reduced := ownuris.ForOlderRouters([]v1alpha1.Role{declared}); reduced != nil {
 			older = compile(reduced[0])
@@ -119,7 +119,7 @@ func TestAuthIDDoesNotOpenTheMetaAPI(t *testing.T) {
 	role := compileRole(&v1alpha1.Role{Permissions: []v1alpha1.Permission{
 		{URI: "{authid}.", Match: v1alpha1.PatternPrefix, Allow: []v1alpha1.Action{v1alpha1.ActionCall}},
 	}})
-	if role.For("wamp").Allows(Call, "wamp.session.kill") {
+	if role.WithAuthID("wamp").Allows(Call, "wamp.session.kill") {
 		t.Error("the client wamp may call the meta API")
 	}
 }

@@ -28,7 +28,7 @@ type Role struct {
 
 	authorizer *Authorizer // asked where no permission matches; nil without one
 
-	own []v1alpha1.Permission // those with {authid}, which count only in the result of For
+	own []v1alpha1.Permission // those with {authid}, which count only in the result of WithAuthID
 
 	registrable *Role // see withRegistrable; nil when it is the same
 }

@@ -171,7 +171,7 @@ func (b *Broker) Testament(content []byte) {
 	}
 	r := access.Request{Action: auth.Publish, URI: e.Topic}
 	authID, _ := wamp.Dict{Format: wamp.MessagePack, Raw: content}.Str("authid")
-	if !access.Decide(b.access.Load().Role(role).For(authID), r, authorizerOf(content)).Allows(auth.Publish) {
+	if !access.Decide(b.access.Load().Role(role).WithAuthID(authID), r, authorizerOf(content)).Allows(auth.Publish) {
 		return
 	}
 	o, err := parseForwarded(e.Options)

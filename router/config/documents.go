@@ -44,7 +44,7 @@ type Documents struct {
 	Unknown []string
 	// advice is the part of Warnings with file and line.
 	advice []string
-	// refused and misread are the results of RefusedByKubernetes and Misread.
+	// refused and misread are the results of RefusedByKubernetes and NotServedAsWritten.
 	refused, misread []error
 }
 

@@ -11,9 +11,9 @@ import (
 // served such documents, so a router serves them with a warning.
 func (d *Documents) RefusedByKubernetes() []error { return d.refused }
 
-// Misread returns those of RefusedByKubernetes that a router does not serve as they are written. wamp-router check -f
-// fails for them.
-func (d *Documents) Misread() []error { return d.misread }
+// NotServedAsWritten returns the errors of RefusedByKubernetes for values to which a router would give another meaning.
+// wamp-router check -f fails for them.
+func (d *Documents) NotServedAsWritten() []error { return d.misread }
 
 // checkSchema compares a document that a router can serve with the CRD of its kind. The operator's documents
 // come from the API server.

@@ -148,7 +148,7 @@ func (s *Session) RoleIn(rules *auth.Realm) *auth.Role {
 	if last := s.lastRole.Load(); last != nil && last.rules == rules {
 		return last.role
 	}
-	role := rules.Role(s.Identity.Role.Name).For(s.Identity.ProvenAuthID())
+	role := rules.Role(s.Identity.Role.Name).WithAuthID(s.Identity.ProvenAuthID())
 	if rules == s.Access.Load() {
 		s.lastRole.Store(&roleIn{rules, role})
 	}

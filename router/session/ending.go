@@ -22,8 +22,8 @@ func endingOf(from phase, farewell *wamp.Message) ending {
 	return endedAbruptly
 }
 
-// Ending reports whether the client has ended the session with GOODBYE, or the session has ended without any GOODBYE.
-// Neither holds if the router said GOODBYE first. Only during Handler.Leave.
-func (s *Session) Ending() (clientSaidGoodbye, abrupt bool) {
-	return s.ending == endedByGoodbye, s.ending == endedAbruptly
-}
+// EndedAbruptly reports whether the session has ended without any GOODBYE. It is valid only during Handler.Leave.
+func (s *Session) EndedAbruptly() bool { return s.ending == endedAbruptly }
+
+// EndedByRouter reports whether the router said GOODBYE first. It is valid only during Handler.Leave.
+func (s *Session) EndedByRouter() bool { return s.ending == endedByRouter }

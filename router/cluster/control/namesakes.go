@@ -113,14 +113,14 @@ func (m *Machine) weighDoubt(session wamp.ID, p *ping) {
 	callee, ok := p.callee.(contract.Doubtable)
 	if ok && m.Now.Sub(p.weighedAt) >= weighEvery {
 		p.weighedAt = m.Now
-		callee.SetDoubt(m.doubtAbout(session, p.keepsOut))
+		callee.SetLivenessDoubt(m.doubtAbout(session, p.keepsOut))
 	}
 }
 
 // endDoubt handles that the session has answered, or cannot be pinged.
 func (p *ping) endDoubt() {
 	if callee, ok := p.callee.(contract.Doubtable); ok {
-		callee.SetDoubt(liveness.NoDoubt)
+		callee.SetLivenessDoubt(liveness.NoDoubt)
 	}
 }
 

@@ -4,6 +4,6 @@ import "github.com/wamp-operator/wamp-operator/router/internal/base/liveness"
 
 // Doubtable is a Pingable whose silence after a ping can be acted on.
 type Doubtable interface {
-	// SetDoubt does not block.
-	SetDoubt(liveness.Doubt)
+	// SetLivenessDoubt does not block.
+	SetLivenessDoubt(liveness.Doubt)
 }

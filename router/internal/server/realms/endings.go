@@ -33,11 +33,10 @@ func (h *handler) noteEnding(ending incidents.Ending) {
 
 // noteLeave is noteEnding for Leave.
 func (h *handler) noteLeave() {
-	saidGoodbye, abrupt := h.session.Ending()
 	switch {
-	case abrupt:
+	case h.session.EndedAbruptly():
 		h.noteEnding(incidents.Crashed)
-	case !saidGoodbye:
+	case h.session.EndedByRouter():
 		h.noteEnding("")
 	}
 }

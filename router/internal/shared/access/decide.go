@@ -98,10 +98,10 @@ func CallContinues(before, now *auth.Role, procedure string) bool {
 func CallOfRoleContinues(before, now *auth.Role, procedure string) bool {
 	continues := false
 	for _, authID := range authIDsIn(procedure) {
-		if Decide(before.For(authID), Request{Action: auth.Call, URI: procedure}, nil).Refuses(auth.Call) {
+		if Decide(before.WithAuthID(authID), Request{Action: auth.Call, URI: procedure}, nil).Refuses(auth.Call) {
 			continue
 		}
-		if continues = CallContinues(before.For(authID), now.For(authID), procedure); !continues {
+		if continues = CallContinues(before.WithAuthID(authID), now.WithAuthID(authID), procedure); !continues {
 			return false
 		}
 	}
@@ -110,7 +110,7 @@ func CallOfRoleContinues(before, now *auth.Role, procedure string) bool {
 
 // RefusesAll reports whether a request is forbidden to every client of a role, whatever an authorizer answers.
 func RefusesAll(role *auth.Role, r Request) bool {
-	return !slices.ContainsFunc(authIDsIn(r.URI), func(authID string) bool { return !Decide(role.For(authID), r, nil).Refuses(r.Action) })
+	return !slices.ContainsFunc(authIDsIn(r.URI), func(authID string) bool { return !Decide(role.WithAuthID(authID), r, nil).Refuses(r.Action) })
 }
 
 // authIDsIn returns the authids for which permissions with {authid} can match a URI, and "" for all others.

@@ -135,6 +135,7 @@ func (l *Log) Add(c *Call) {
 	set := &l.sets[c.Cause]
 	set.mu.Lock()
 	g := set.groupOf(c, now)
+	set.setFamily(g, c.Declared)
 	g.count++
 	g.detail = keep(g.detail, c.Detail)
 	last := g.newest(0)
@@ -171,17 +172,28 @@ func (s *groupSet) groupOf(c *Call, now time.Time) *group {
 	for _, text := range []*string{&kind.Realm, &kind.URI, &kind.Error, &kind.Role} {
 		*text = strings.Clone(*text)
 	}
-	key := familyKey{realm: kind.Realm}
-	if c.Declared != nil {
-		key.declared = *c.Declared
+	g := &group{kind: kind, first: now}
+	s.groups[kind] = g
+	return g
+}
+
+// setFamily puts a group into the family of the declaration that covers its latest call. An edit can change that.
+func (s *groupSet) setFamily(g *group, declared *Pattern) {
+	key := familyKey{realm: g.kind.Realm}
+	if declared != nil {
+		key.declared = *declared
+	}
+	if g.family != nil {
+		if g.family.key == key {
+			return
+		}
+		s.leaveFamily(g)
 	}
 	if s.families[key] == nil {
 		s.families[key] = &family{key: key}
 	}
-	g := &group{kind: kind, family: s.families[key], first: now}
+	g.family = s.families[key]
 	g.family.size++
-	s.groups[kind] = g
-	return g
 }
 
 // mostDispensable returns an expired group, or else the rarest and oldest one of the largest family.
@@ -210,6 +222,10 @@ func (s *groupSet) mostDispensable(now time.Time) *group {
 
 func (s *groupSet) remove(g *group) {
 	delete(s.groups, g.kind)
+	s.leaveFamily(g)
+}
+
+func (s *groupSet) leaveFamily(g *group) {
 	g.family.size--
 	if g.family.size == 0 {
 		delete(s.families, g.family.key)

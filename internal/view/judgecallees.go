@@ -82,7 +82,8 @@ func ofCallees(subject Subject, spec *v1alpha1.WampProcedureSpec, roster *Roster
 		}
 		problem.Text = fmt.Sprintf("%d of the %d wanted callees can get calls%s. Start %d more, or lower spec.standbys.", fit, wanted, why, wanted-fit)
 		if len(roster.Incomplete) > 0 {
-			problem.Text += " Not all procedures are registered by " + some(describe(roster.Incomplete, "")) + "."
+			problem.Text = fmt.Sprintf("%d of the %d wanted instances can serve all procedures%s. Not all procedures are registered by %s. "+
+				"Finish the rollout, or mark those procedures as optional.", fit, wanted, why, some(describe(roster.Incomplete, "")))
 		}
 	default:
 		return nil

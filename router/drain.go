@@ -46,6 +46,7 @@ func (r *Router) Drain(ctx context.Context) {
 	}
 	r.draining.Store(true)
 	r.admin.Changed(admin.ProcedureKey{})
+	r.recorder.NoteDrain()
 	r.log.Info("draining", "sessions", r.realms.Count())
 	settled := time.NewTimer(admitTime(ctx))
 	defer settled.Stop()

@@ -94,7 +94,7 @@ func (c *Change) ofInstance() bool { return c.Kind == InstanceJoined || c.Kind =
 // Impact is what the callers at one router noticed around a change.
 type Impact struct {
 	// At and Subject are those of the change. An empty Subject stands for the calls of everything that has not
-	// changed itself, after a change of a router.
+	// changed itself, after a change of a router. Failed calls for which their router knows no change have their own time.
 	At time.Time `json:"at"`
 	view.Subject
 	Effect
@@ -152,6 +152,8 @@ type Log struct {
 	manifests []Change
 	endings   []Change
 	impacts   []Impact
+	// unexplained are failed calls without a change. Another router may have recorded their problem.
+	unexplained []Impact
 	// inherited is sorted by Since, the newest first. Its histories do not change.
 	inherited []*History
 }
@@ -235,6 +237,19 @@ func (l *Log) AddImpact(impact Impact) {
 	l.impacts = appendBounded(l.impacts, impact)
 }
 
+// AddUnexplained records failed calls for which the router knows no change. Merge counts them for an incident of their
+// subject at that time, if there is one.
+func (l *Log) AddUnexplained(impact Impact) {
+	l.version++
+	l.unexplained = appendBounded(l.unexplained, impact)
+}
+
+// RemoveUnexplained removes the unexplained calls of a subject from a time on, because they now count for a change.
+func (l *Log) RemoveUnexplained(subject view.Subject, from time.Time) {
+	l.version++
+	l.unexplained = slices.DeleteFunc(l.unexplained, func(i Impact) bool { return i.Subject == subject && !i.At.Before(from) })
+}
+
 func appendBounded[T any](list []T, entry T) []T {
 	if len(list) == Kept {
 		list = slices.Delete(list, 0, 1)
@@ -250,7 +265,7 @@ func (l *Log) CopyTo(history *History) {
 	history.Changes = slices.Concat(l.routers, l.instances, l.subjects)
 	slices.SortStableFunc(history.Changes, func(a, b Change) int { return a.At.Compare(b.At) })
 	history.Findings = slices.Concat(l.problems, l.manifests, l.endings)
-	history.Impacts = slices.Clone(l.impacts)
+	history.Impacts = slices.Concat(l.impacts, l.unexplained)
 	history.Inherited = slices.Clone(l.inherited)
 }
 

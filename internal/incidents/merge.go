@@ -332,8 +332,8 @@ func attribute(groups []*eventGroup, impact Impact) {
 			continue
 		}
 		for _, e := range g.events {
-			apart := impact.At.Sub(e.At).Abs()
-			concerned := e.Subject == impact.Subject && (e.ofRouter() || e.Subject != view.Subject{})
+			apart := e.distanceTo(impact.At)
+			concerned := e.Subject == impact.Subject && e.Kind != InstanceJoined && (e.ofRouter() || e.Subject != view.Subject{})
 			if concerned && apart < distance {
 				nearest = g
 				distance = apart
@@ -343,6 +343,14 @@ func attribute(groups []*eventGroup, impact Impact) {
 	if nearest != nil {
 		nearest.callers.Add(impact.Effect)
 	}
+}
+
+// distanceTo returns how far a time is from a change. A problem lasts until its latest failure.
+func (c *Change) distanceTo(at time.Time) time.Duration {
+	if c.Until.After(c.At) {
+		return max(0, c.At.Sub(at), at.Sub(c.Until))
+	}
+	return at.Sub(c.At).Abs()
 }
 
 func (g *eventGroup) incident(uncounted []string) Incident {

@@ -80,6 +80,9 @@ func (c *call) causeOf(how Outcome, errorURI string, took time.Duration) (cause 
 	case OK:
 		return calllog.Slow, !streamed
 	case Canceled:
+		if c.isCutOff() {
+			return calllog.Lost, true
+		}
 		return calllog.GivenUp, !streamed && took >= view.GivenUpAfter
 	case TimedOut:
 		return calllog.TimedOut, true
@@ -99,6 +102,11 @@ func (c *call) causeOf(how Outcome, errorURI string, took time.Duration) (cause 
 		return calllog.RuntimeError, true
 	}
 	return calllog.ApplicationError, true
+}
+
+// isCutOff reports whether a canceled call has ended because its router stops, and not by the will of its caller.
+func (c *call) isCutOff() bool {
+	return c.client.session.DrainTimedOut.Load() && !c.killed.Load()
 }
 
 // waitedForUnknownURI reports whether the call was held because a service's pattern covers its URI, although the service

@@ -36,7 +36,12 @@ func (r *Recorder) compareMembers(at time.Time) []incidents.Change {
 		changes = append(changes, incidents.Change{At: at, Kind: kind, Router: m.Replica, ID: string(m.ID)})
 		if kind != incidents.RouterJoined {
 			r.routerLeft = at
+			r.routerLeaving = at
 		}
+	}
+	if began := r.drainBegan.Load(); began != nil {
+		r.routerLeft = *began
+		r.routerLeaving = at
 	}
 	live := r.reporter.realms.LivePeers()
 	for _, id := range slices.Sorted(maps.Keys(r.members)) {
@@ -44,6 +49,9 @@ func (r *Recorder) compareMembers(at time.Time) []incidents.Change {
 		if !known.stopped && known.Draining.Load() {
 			known.stopped = true
 			add(incidents.RouterStopped, known)
+		}
+		if known.stopped {
+			r.routerLeaving = at
 		}
 		if slices.ContainsFunc(live, func(m *registry.Member) bool { return m.ID == id }) {
 			continue

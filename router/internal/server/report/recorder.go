@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -36,7 +37,9 @@ type Recorder struct {
 	Jobs *Jobs
 
 	crashes crashes
-	wake    chan struct{}
+	// drainBegan is nil until this router begins to stop.
+	drainBegan atomic.Pointer[time.Time]
+	wake       chan struct{}
 	// stopping takes the request of HandOver, which is closed when it is done.
 	stopping chan chan struct{}
 
@@ -48,10 +51,12 @@ type Recorder struct {
 	finder   *ProblemFinder
 	members  map[cluster.MemberID]*memberState
 	subjects map[view.Subject]*subjectState
-	// routerLeft is when a router was last lost or began to stop.
-	routerLeft time.Time
-	counted    map[*dealer.Figures]*countedCalls
-	totals     routerTotals
+	// routerLeft is when a router was last lost or began to stop, and routerLeaving when one was last found lost or
+	// stopping. That includes this router.
+	routerLeft    time.Time
+	routerLeaving time.Time
+	counted       map[*dealer.Figures]*countedCalls
+	totals        routerTotals
 	// departures are the instances that have left this router in the current comparison.
 	departures []departure
 	// ofCallees are the problems of the callee lists, which are judged again only if listsChanged is set.
@@ -99,6 +104,7 @@ func NewRecorder(logger *slog.Logger) *Recorder {
 		incidentLog:  incidentLog{logger: logger},
 		wake:         make(chan struct{}, 1),
 		members:      map[cluster.MemberID]*memberState{},
+		counted:      map[*dealer.Figures]*countedCalls{},
 		subjects:     map[view.Subject]*subjectState{},
 		series:       map[view.Subject]*subjectSeries{},
 	}
@@ -121,6 +127,9 @@ func (r *Recorder) Changed(key admin.ProcedureKey) {
 
 // DeclarationsChanged notes that subjects may have been added or removed.
 func (r *Recorder) DeclarationsChanged() { r.note(func(p *pendingChanges) { p.all = true }) }
+
+// NoteDrain notes that this router begins to stop. The calls that fail here from now on count for that.
+func (r *Recorder) NoteDrain() { r.drainBegan.Store(new(time.Now())) }
 
 func (r *Recorder) note(change func(*pendingChanges)) {
 	r.pendingMu.Lock()

@@ -27,6 +27,9 @@ const (
 type countedCalls struct {
 	totals
 	answered, waited v1alpha1.RouterTimes
+	// subject is the one that the procedure belonged to at declaredAt, when it was last found declared.
+	subject    view.Subject
+	declaredAt time.Time
 }
 
 // routerTotals are the totals of the router at a time.
@@ -68,7 +71,7 @@ func (r *Recorder) sample(now time.Time) {
 	end := now.Add(view.SeriesStep / 10).Truncate(view.SeriesStep).Unix() // a timer may fire early by the wall clock
 	oldest := end - int64(view.SeriesLength.Seconds())
 	expired := func(p view.Point) bool { return p.At <= oldest }
-	steps := r.readCalls()
+	steps := r.readCalls(now)
 	before := r.totals
 	r.totals = r.readTotals(now)
 	memory := memoryInUse()
@@ -129,9 +132,12 @@ func (r *Recorder) attribute(subject view.Subject, series *subjectSeries, now ti
 		impact.At = state.disturbed
 	case !failing.IsZero():
 		impact.At = failing
-	case now.Sub(r.routerLeft) <= aftermath:
+	case now.Sub(r.routerLeaving) <= aftermath:
 		impact = incidents.Impact{At: r.routerLeft}
 	default:
+		if n := len(series.unattributed); n > 0 && series.unattributed[n-1].At.Equal(now) && series.unattributed[n-1].Failed > 0 {
+			r.log.AddUnexplained(incidents.Impact{At: now, Subject: subject, Effect: series.unattributed[n-1].Effect})
+		}
 		series.unattributed = slices.DeleteFunc(series.unattributed, func(step incidents.Impact) bool {
 			age := now.Sub(step.At)
 			return age >= shortWindow || age >= prelude && step.Failed == 0
@@ -139,9 +145,13 @@ func (r *Recorder) attribute(subject view.Subject, series *subjectSeries, now ti
 		return
 	}
 	for _, step := range series.unattributed {
-		if !failing.IsZero() || now.Sub(step.At) < prelude+view.SeriesStep {
-			impact.Add(step.Effect)
+		if failing.IsZero() && now.Sub(step.At) >= prelude+view.SeriesStep {
+			continue
 		}
+		if step.Failed > 0 && step.At.Before(now) {
+			r.log.RemoveUnexplained(subject, step.At)
+		}
+		impact.Add(step.Effect)
 	}
 	series.unattributed = nil
 	if impact.Calls > 0 {
@@ -150,38 +160,47 @@ func (r *Recorder) attribute(subject view.Subject, series *subjectSeries, now ti
 }
 
 // readCalls returns the calls that have ended since the last step.
-func (r *Recorder) readCalls() map[view.Subject]*stepCalls {
+func (r *Recorder) readCalls(now time.Time) map[view.Subject]*stepCalls {
+	r.findCalled(now)
 	steps := map[view.Subject]*stepCalls{}
-	counted := make(map[*dealer.Figures]*countedCalls, len(r.counted))
+	for figures, last := range r.counted {
+		current := totalsOf(figures)
+		if current == last.totals {
+			continue
+		}
+		if steps[last.subject] == nil {
+			steps[last.subject] = &stepCalls{}
+		}
+		counts := figures.Counts()
+		before := *last
+		last.totals = current
+		last.answered = times(&counts.Answered)
+		last.waited = times(&counts.Waited)
+		steps[last.subject].add(&before, last)
+	}
+	return steps
+}
+
+// findCalled updates which procedures are counted. One whose declaration was removed stays for shortWindow, because
+// its open calls still end in its figures.
+func (r *Recorder) findCalled(now time.Time) {
 	for realm := range r.reporter.realms.All {
 		for figures := range realm.Dealer.Figures {
-			current := totalsOf(figures)
-			if current.all == 0 {
-				continue
-			}
-			last := r.counted[figures]
-			if last == nil {
-				last = &countedCalls{}
-			}
-			counted[figures] = last
-			if current == last.totals {
+			if totalsOf(figures).all == 0 {
 				continue
 			}
 			subject, declared := r.reporter.subjectOf(cluster.ProcedureKey{Realm: realm.Name, Match: figures.Match, URI: figures.URI})
 			if !declared {
 				continue
 			}
-			if steps[subject] == nil {
-				steps[subject] = &stepCalls{}
+			if r.counted[figures] == nil {
+				r.counted[figures] = &countedCalls{}
 			}
-			counts := figures.Counts()
-			next := countedCalls{totals: current, answered: times(&counts.Answered), waited: times(&counts.Waited)}
-			steps[subject].add(last, &next)
-			*last = next
+			r.counted[figures].subject = subject
+			r.counted[figures].declaredAt = now
 		}
 	}
-	r.counted = counted
-	return steps
+	maps.DeleteFunc(r.counted, func(_ *dealer.Figures, c *countedCalls) bool { return now.Sub(c.declaredAt) > shortWindow })
 }
 
 // add adds the calls between two readings.

@@ -260,6 +260,52 @@ func TestRemovedPermission(t *testing.T) {
 	})
 }
 
+// A router with too few failures for a problem of its own still adds them to the incident.
+func TestFewFailuresAtAnotherRouterCount(t *testing.T) {
+	runShop(t, routertest.Config{Replicas: 2}, "standbys: 0", func(s *shop) {
+		s.instance(0, "one", raises)
+		rare := s.Join(0)
+		began := settled()
+		for range 3 {
+			rare.StartCall("orders.get")
+			callFor(s.caller, "orders.get", 20*time.Second)
+		}
+		settled()
+		rare.StartCall("orders.get") // one failure by itself is no incident
+		settled()
+		s.expectIncidents(began, `failure: orders: calls of orders.get fail with wamp.error.runtime_error; 603 calls failed`)
+	})
+}
+
+func TestFailuresCountAcrossEditsOfTheirDeclaration(t *testing.T) {
+	runShop(t, routertest.Config{}, "standbys: 0", func(s *shop) {
+		s.instance(0, "one", raises)
+		began := settled()
+		service := routertest.OpenRealm + routertest.Service("orders", "standbys: 0")
+		s.Declare(service + routertest.Procedure("orders.get", "invoke: first"))
+		callFor(s.caller, "orders.get", 12*time.Second)
+		s.Declare(service)
+		callFor(s.caller, "orders.get", 2*time.Second)
+		s.expectProblems(`CallsFail: .* They include calls of orders.get\..*`)
+		settled()
+		s.expectIncidents(began, `(?s:.*)failure: [^\n]*; 140 calls failed(?s:.*)`)
+	})
+}
+
+func TestStreamThatOutlastsItsRouterHasFailed(t *testing.T) {
+	runShop(t, routertest.Config{Replicas: 2}, "standbys: 0", func(s *shop) {
+		s.instance(0, "one", func(c *wamptest.Client, m *wamptest.Message) {
+			c.YieldOptions(m, map[string]any{"progress": true})
+		})
+		began := settled()
+		s.caller.StartOptions("orders.get", map[string]any{"receive_progress": true}, func(*wamptest.Message) {})
+		time.Sleep(time.Second)
+		<-s.Drain(1)
+		settled()
+		s.expectIncidents(began, `failure: \S+1 stopped; 1 call failed`)
+	})
+}
+
 func TestCleanRolloutIsRoutine(t *testing.T) {
 	runShop(t, routertest.Config{Replicas: 3}, "", func(s *shop) {
 		old := []*wamptest.Client{s.instance(0, "old-0", answers), s.instance(1, "old-1", answers)}

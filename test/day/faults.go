@@ -90,6 +90,7 @@ func killInstances(d *day) {
 			d.crash(killed)
 			d.awaitSuccessor(killed)
 			d.expectFailure(service, killed.name)
+			d.expectLogged(service, killed.name)
 			d.scaleUp(service, firstRelease)
 		})
 	}

@@ -9,16 +9,12 @@ import (
 	"time"
 )
 
-const (
-	// namedWithin is how soon the reports have to agree with what clients have seen.
-	namedWithin = 15 * time.Second
-	// countedLate is how long after its end a call can still be added to an incident.
-	countedLate = 20 * time.Second
-)
+// namedWithin is how soon the reports have to agree with what clients have seen.
+const namedWithin = 15 * time.Second
 
 // problem is an entry of `wamp status` or of the page, which has a Title instead of Reason and Summary.
 type problem struct {
-	Reason, Summary, Title, Text string
+	Reason, Service, Summary, Title, Text string
 	// Last is the time of the latest failure. A problem that consists of failures stays for some minutes after it.
 	Last time.Time
 }
@@ -36,6 +32,8 @@ type incident struct {
 
 // reports are what an administrator is told at one moment.
 type reports struct {
+	// at is when they had been read.
+	at time.Duration
 	// checkFails reports that `wamp status --check` exits with an error.
 	checkFails bool
 	status     struct {
@@ -44,13 +42,6 @@ type reports struct {
 	}
 	events struct{ Items []incident }
 	page   pageData
-}
-
-// tally is a moment at which the routers and the clients had counted the same calls.
-type tally struct {
-	at time.Duration
-	// failed is the sum of the failed calls of all incidents.
-	failed int
 }
 
 func (d *day) readReports(p *page) (*reports, error) {
@@ -64,6 +55,7 @@ func (d *day) readReports(p *page) (*reports, error) {
 	if err != nil {
 		return nil, err
 	}
+	r.at = d.journal.now()
 	if r.page.Cluster == nil || r.page.History == nil {
 		return nil, errors.New("the page has not loaded")
 	}
@@ -147,42 +139,50 @@ func names(source string, problems []problem, words []string) error {
 	return fmt.Errorf("%s does not name %q, only %q", source, words, problems)
 }
 
+// expectLogged expects that a router logs an incident in the current step, with all the words.
+func (d *day) expectLogged(words ...string) {
+	d.expectReports(func(*reports) error {
+		lines, err := d.routers.loggedIncidents(d.journal.epoch.Add(d.judged))
+		return errors.Join(err, names("the routers' log", lines, words))
+	})
+}
+
+// expectHistoryKept expects that events still has each incident that it had before an action, with its failed calls.
+func (d *day) expectHistoryKept(action func()) {
+	before := d.expectReports(func(*reports) error { return nil })
+	action()
+	if before == nil {
+		return
+	}
+	d.expectReports(func(r *reports) error {
+		for _, known := range before.events.Items {
+			kept := func(i incident) bool { return i.Began.Equal(known.Began) && i.Callers.Failed >= known.Callers.Failed }
+			if !slices.ContainsFunc(r.events.Items, kept) {
+				return fmt.Errorf("events has lost the incident %q", known.Summary)
+			}
+		}
+		return nil
+	})
+}
+
 // compareReports compares the reports after a step with what the clients have seen.
 func (d *day) compareReports(v *verdict) {
 	lostRouter := slices.ContainsFunc(d.exceptions.faults, func(f *fault) bool { return f.router && f.during.Overlaps(v.step) })
 	r := d.expectReports(func(r *reports) error {
 		err := r.checkPage()
 		if v.row.Failed == 0 && !d.exceptions.troubled(v.step) {
-			err = errors.Join(err, r.checkNoAlarmSince(d.journal.epoch.Add(v.step.From)))
+			err = errors.Join(err, r.checkNoAlarmSince(d.journal.epoch.Add(v.step.From), d.withoutStandby()))
 		}
 		if !lostRouter {
-			err = errors.Join(err, d.checkCount(r, v))
+			err = errors.Join(err, d.checkCount(r, v.step.To))
 		}
 		return err
 	})
 	// While a procedure is absent, its calls keep failing, and the routers' count is always behind.
 	absent := slices.ContainsFunc(d.exceptions.absences, func(a *absence) bool { return a.during.To > v.step.To })
 	if r != nil && !absent {
-		d.tally = tally{at: v.step.To, failed: failedCalls(r.events.Items)}
+		d.setTally(r, !lostRouter)
 	}
-}
-
-// retally forgets the calls so far, after a time in which nothing was judged.
-func (d *day) retally() {
-	if d.Reports {
-		d.sleep(countedLate)
-		if r := d.expectReports(func(*reports) error { return nil }); r != nil {
-			d.tally = tally{at: d.judged, failed: failedCalls(r.events.Items)}
-		}
-	}
-}
-
-func failedCalls(incidents []incident) int {
-	sum := 0
-	for _, i := range incidents {
-		sum += i.Callers.Failed
-	}
-	return sum
 }
 
 // checkPage checks that the page agrees with the commands.
@@ -197,46 +197,27 @@ func (r *reports) checkPage() error {
 }
 
 // checkNoAlarmSince checks that nothing after a time is reported as a failure. Problems may remain of earlier failures.
-func (r *reports) checkNoAlarmSince(began time.Time) error {
+// The services in withoutStandby must be reported as such, and no others.
+func (r *reports) checkNoAlarmSince(began time.Time, withoutStandby []string) error {
 	if r.checkFails && len(r.status.Problems) == 0 {
 		return fmt.Errorf("status --check fails after a clean step: %q", r.status.Findings)
 	}
+	var reported []string
 	for _, p := range r.status.Problems {
-		if p.Last.IsZero() || p.Last.After(began) {
+		switch {
+		case p.Reason == "StandbyMissing":
+			reported = append(reported, p.Service)
+		case p.Last.IsZero() || p.Last.After(began):
 			return fmt.Errorf("status has a problem after a clean step: %v", p)
 		}
+	}
+	if !slices.Equal(reported, withoutStandby) {
+		return fmt.Errorf("status misses a standby for %q, and %q lack one", reported, withoutStandby)
 	}
 	for _, i := range r.events.Items {
 		if i.Severity == "failure" && i.Began.After(began) {
 			return fmt.Errorf("events has a failure in a clean step: %s", i.Summary)
 		}
-	}
-	return nil
-}
-
-// checkCount checks that the incidents have each call that failed since the last tally, and no call that did not.
-func (d *day) checkCount(r *reports, v *verdict) error {
-	least, most := 0, 0
-	calls := d.journal.find(func(o *operation) bool { return o.Kind == kindCall || o.Kind == kindStream })
-	for _, call := range calls {
-		end := call.life.To
-		failed := call.Error != ""
-		// A mistyped URI and a single large result are no incidents. An incident counts the calls of its own service,
-		// and not those of other services that pass the failure on.
-		passedOn := failed && slices.ContainsFunc(calls, func(o *operation) bool { return isNested(o, call) && !o.succeeded() })
-		required := failed && call.URI != uriMistyped && call.URI != uriDump && !passedOn
-		// Routers also count a call whose caller has left, and an attempt that the package has repeated.
-		possible := failed || call.Abandoned || call.Idempotent && d.exceptions.killedDuring(call.life)
-		switch {
-		case required && end > d.tally.at && end <= v.step.To:
-			least++
-			most++
-		case required && end > v.step.To, !required && possible && end > d.tally.at-countedLate:
-			most++
-		}
-	}
-	if counted := failedCalls(r.events.Items) - d.tally.failed; counted < least || counted > most {
-		return fmt.Errorf("events counts %d failed calls, and the clients allow for %d to %d", counted, least, most)
 	}
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
@@ -20,7 +21,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
 )
 
-const routerCount = 3
+const (
+	routerCount = 3
+	// connectionLimit is far above what the shop needs, and low enough for a step to fill a router.
+	connectionLimit = 200
+)
 
 // routers are the three router processes of a day. Each has its own copy of the documents, as each pod has.
 type routers struct {
@@ -42,6 +47,7 @@ func (r *routers) configure(m *manifest) error {
 	cluster.Configure = func(i int, c *v1alpha1.RouterConfiguration) {
 		c.Documents = []string{r.documentsFile(i)}
 		c.Limits = m.Cluster.Limits
+		c.Limits.Connections = new(int32(connectionLimit))
 		if r.secure {
 			c.TLS = &v1alpha1.RouterTLS{CertFile: r.file("tls.crt"), KeyFile: r.file("tls.key")}
 		}
@@ -194,4 +200,27 @@ func (r *routers) lookUp(instance string) v1alpha1.RouterInstanceState {
 		}
 	}
 	return v1alpha1.RouterInstanceState{}
+}
+
+var incidentLine = regexp.MustCompile(`(?m)^time=(\S+) level=\w+ msg=incident .*summary=(.*)`)
+
+// loggedIncidents returns the incidents that the routers have logged since a time.
+func (r *routers) loggedIncidents(since time.Time) ([]problem, error) {
+	var found []problem
+	for i := range routerCount {
+		content, err := os.ReadFile(r.file(routerName(i) + ".log"))
+		if err != nil {
+			return nil, err
+		}
+		for _, line := range incidentLine.FindAllStringSubmatch(string(content), -1) {
+			at, err := time.Parse(time.RFC3339, line[1])
+			if err != nil {
+				return nil, err
+			}
+			if at.After(since) {
+				found = append(found, problem{Summary: line[2]})
+			}
+		}
+	}
+	return found, nil
 }

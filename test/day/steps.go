@@ -40,6 +40,9 @@ var scenarios = []scenario{
 	{"denied", deniedCalls},
 	{"exceptions", failingHandlers},
 	{"job", failingJob},
+	{"no-job", missingJob},
+	{"ejected", allEjected},
+	{"full", fullRouter},
 	{"mistakes", clientMistakes},
 }
 
@@ -156,6 +159,7 @@ func scaleToZero(d *day) {
 			d.expectProblem(service)
 			d.sleep(observation)
 			d.expectFailure(service)
+			d.expectLogged(service, "all instances")
 			d.start(service, firstRelease)
 			d.active(service)
 			vacancy.during.To = d.journal.now()
@@ -178,9 +182,11 @@ func largeResult(d *day) {
 
 func rollRouters(d *day) {
 	d.step("roll out routers", func() {
-		for i := routerCount - 1; i >= 0; i-- {
-			d.stir()
-			d.restartRouter(i)
-		}
+		d.expectHistoryKept(func() {
+			for i := routerCount - 1; i >= 0; i-- {
+				d.stir()
+				d.restartRouter(i)
+			}
+		})
 	})
 }

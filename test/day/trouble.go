@@ -1,13 +1,18 @@
 package day
 
 import (
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 )
 
 // These scenarios have trouble that disconnects nothing. The reports have to name it.
@@ -69,6 +74,75 @@ func failingJob(d *day) {
 	})
 }
 
+// missingJob makes a release without the job the active one, beside standbys that wait for the lease.
+func missingJob(d *day) {
+	d.step("the active instance lacks the job", func() {
+		jobless := d.start(orders, Release{Name: "jobless", Drop: []string{"job"}})
+		f := d.exceptions.addFault(d.journal.now(), hitsNothing)
+		d.expectHandover(orders, judge.Forever)
+		_, err := d.wamp("switchover", uriPlace, "--to", jobless.name)
+		must(err)
+		d.await("the job to end", func() bool { return d.journal.jobHolder(orders) == "" })
+		d.expectProblem(orders, "the job runs nowhere")
+		d.stop(jobless)
+		f.during.To = d.journal.now()
+	})
+}
+
+// allEjected lets the handlers of all instances hang, with settings that eject each within some seconds.
+func allEjected(d *day) {
+	d.step("all instances are ejected", func() {
+		broken := d.serving(orders)
+		f := d.exceptions.addFault(d.journal.now(), dependsOn(orders))
+		d.withoutJob(orders)
+		d.edit(func(m *manifest) {
+			m.Services[orders].Timeout = &metav1.Duration{Duration: 2 * time.Second}
+			m.Services[orders].OutlierDetection = &v1alpha1.OutlierDetection{}
+		})
+		for _, i := range broken {
+			d.tell(i, "hang")
+		}
+		d.await("all instances to be ejected", func() bool {
+			return !slices.ContainsFunc(broken, func(i *instance) bool { return d.routers.lookUp(i.name).EjectedUntil == 0 })
+		})
+		d.expectProblem(orders, "no usable callee", "ejected")
+		f.kill = true
+		for _, i := range broken {
+			d.journal.notef("SIGKILL to %s", i.name)
+			i.kill()
+		}
+		d.restoreManifest()
+		d.scaleUp(orders, firstRelease)
+		d.awaitJob(orders)
+		f.during.To = d.journal.now()
+	})
+}
+
+// fullRouter takes all connections that a router admits. The shop keeps those that it has.
+func fullRouter(d *day) {
+	d.step("a full router refuses clients", func() {
+		full := d.random.IntN(routerCount)
+		f := d.exceptions.addFault(d.journal.now(), hitsNothing)
+		var dialer net.Dialer
+		var idle []net.Conn
+		closeAll := func() {
+			for _, conn := range idle {
+				_ = conn.Close() // nothing was written
+			}
+		}
+		defer closeAll()
+		for range connectionLimit + 1 {
+			conn, err := dialer.DialContext(d.ctx, "tcp", d.routers.replicas[full].Address)
+			must(err)
+			idle = append(idle, conn)
+		}
+		d.expectProblem(routerName(full)+" is full", "limits.connections")
+		closeAll()
+		d.expectFailure(routerName(full)+" is full", "limits.connections")
+		f.during.To = d.journal.now()
+	})
+}
+
 // clientMistakes must be named, and raise no alarm. Only the production settings have log-ins.
 func clientMistakes(d *day) {
 	d.step("a mistyped URI, a wrong password", func() {
@@ -81,7 +155,7 @@ func clientMistakes(d *day) {
 			d.logInWrongly()
 			d.expectNotice("log-in", principals[front])
 		}
-		d.expectReports(func(r *reports) error { return r.checkNoAlarmSince(began) })
+		d.expectReports(func(r *reports) error { return r.checkNoAlarmSince(began, nil) })
 	})
 }
 

@@ -1,6 +1,6 @@
 """Runs the shop's orders, changed into one of the day's releases, and prints the records of journal.go.
 
-ADD names further procedures and DROP omitted ones. With SLOW, the start and the first answers take some seconds.
+ADD names further procedures and DROP omitted ones, or the job. With SLOW, the start and the first answers take some seconds.
 Each line of standard input turns a fault on: hang, fail-calls or fail-job.
 """
 
@@ -114,6 +114,9 @@ class Service(wamp_service.Service):
         return stream if inspect.isasyncgenfunction(handler) else answer
 
     def job(self, function: Any) -> Any:
+        if "job" in DROPPED:
+            return function
+
         @functools.wraps(function)
         async def run(lease: Lease) -> None:
             with recorded("job", term=lease.term):

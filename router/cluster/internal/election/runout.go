@@ -13,8 +13,11 @@ import (
 
 // A planned handover begins with a run-out: the holder serves on, and keeps its job, until a pause is likely to be short.
 // That is when no long call is open, or when the oldest one is about as old as the one before it was at its end. A pause
-// that takes too long all the same is given up, and the run-out goes on. After a few of these the next pause is the last,
-// and lasts until the open calls have ended.
+// that takes too long all the same is given up, and the run-out goes on. One that cannot succeed, because later calls of the
+// same procedure are far from their end, is given up without having begun. After a few of these the next pause is the last,
+// and lasts until the open calls have ended. A failback gains too little to fail calls for: it has no last pause, and tries
+// less and less often. An instance that is stopping gets killed after a grace period, so it makes the last pause as soon as
+// its long calls are seen to leave no gap.
 //
 // A call outlasts a handover when it has been open for finishWithin since the handover was due. The handover does not wait
 // for a stream that does, and ends it. It waits for another such call only if it is a failback or a switchover without
@@ -23,16 +26,6 @@ import (
 // The elections of a session run out together, since their calls may depend on each other.
 
 const (
-	// minPause and maxPause bound a pause that is not the last. Waiting calls fail after 10 s with the default timeout of the
-	// packages, and have yet to be executed then.
-	minPause = 3 * time.Second
-	maxPause = 8 * time.Second
-	// pauseLead is how long before the expected end of the oldest call a pause begins.
-	pauseLead = time.Second
-	// pauseRest is the least time between two pauses, in which the calls that have waited are served.
-	pauseRest = time.Second
-	// maxFailedPauses is how many pauses are given up before the last. A handover that is in a hurry gives up one.
-	maxFailedPauses = 2
 	// partnerPatience is how long a regrouping waits for a moment that suits its partners too, as a multiple of finishWithin.
 	partnerPatience = 3
 	// maxLateCall is how long a switchover waits for a call that the holder got during the run-out. Such a call would have
@@ -52,63 +45,6 @@ type runOutSeat struct {
 	insists bool
 	// stuck reports that a switchover has waited long enough for a call.
 	stuck bool
-}
-
-// runOut decides when the handovers away from a session may pause its calls.
-type runOut struct {
-	elections map[Key]struct{}
-	since     time.Time
-	// handle and realm are those of the session.
-	handle registry.CalleeHandle
-	realm  string
-	// finishWithin is the largest of the elections. hurried reports that the session is leaving or a switchover is forced.
-	finishWithin time.Duration
-	hurried      bool
-
-	// pause is the limit of the next or the present pause. It is 0 while long calls are in the way.
-	pause time.Duration
-	// begun reports that a holder has acted on pause, which then stays until it is given up.
-	begun    bool
-	failures int
-	retryAt  time.Time
-
-	// oldest is the oldest call that was awaited at the last tick. took is the age at which the one before it ended, and
-	// longest the largest such age. Both are 0 until a call has ended.
-	oldest        contract.LongCall
-	took, longest time.Duration
-	logged        bool
-}
-
-// isLast reports whether the next pause lasts until the open calls have ended.
-func (r *runOut) isLast() bool { return r.failures >= maxFailedPauses || (r.hurried && r.failures > 0) }
-
-// plan sets pause, given the oldest call that has to end. That is the zero value if there is none.
-func (r *runOut) plan(now time.Time, oldest contract.LongCall) {
-	if r.oldest.ID != 0 && oldest.ID != r.oldest.ID {
-		r.took = r.oldest.Age
-		r.longest = max(r.longest, r.took)
-	}
-	r.oldest = oldest
-	switch {
-	case r.begun:
-	case now.Before(r.retryAt):
-		r.pause = 0
-	case oldest.ID == 0:
-		r.pause = minPause
-	case oldest.Age >= now.Sub(r.since): // nothing is known about the calls from before the run-out
-		r.pause = 0
-	default:
-		r.pause = max(pauseFor(oldest.Age, r.took), pauseFor(oldest.Age, r.longest))
-	}
-}
-
-// pauseFor returns the limit of a pause if a call of some age is about to end, given what another one took. Otherwise it
-// returns 0.
-func pauseFor(age, took time.Duration) time.Duration {
-	if took == 0 || (took-age).Abs() > pauseLead {
-		return 0
-	}
-	return min(max(2*took, minPause), maxPause)
 }
 
 // outlasts reports whether a call has been open for a time since the handover became due.
@@ -149,6 +85,10 @@ func (m *Machine) joinRunOut(c *candidate, next change) {
 	}
 	c.runOut.limit = c.finishWithin()
 	c.runOut.insists = next.cause != standing.Failback
+	if !r.necessary && next.cause != standing.Failback {
+		r.necessary = true
+		r.estimateAt = time.Time{}
+	}
 	r.finishWithin = max(r.finishWithin, c.finishWithin())
 	r.hurried = r.hurried || m.isLeaving(session)
 	if o := c.switchover; o != nil {
@@ -221,13 +161,7 @@ func (m *Machine) limitPause(c *candidate) {
 	if endsOtherwise || m.now.Sub(c.phaseSince) < limit || m.workOfSession(c).Done() {
 		return
 	}
-	r.failures++
-	if r.failures > maxFailedPauses {
-		r.failures = 0
-	}
-	r.pause = 0
-	r.begun = false
-	r.retryAt = m.now.Add(pauseRest)
+	r.giveUp(m.now)
 	m.wakeRunOut(r, c.entry.Session)
 }
 
@@ -249,9 +183,10 @@ func (m *Machine) advanceRunOuts() {
 	}
 }
 
-// oldestAwaited returns the oldest long call that the handovers of a session wait for, or the zero value.
-func (m *Machine) oldestAwaited(r *runOut, session wamp.ID) (oldest contract.LongCall) {
+// oldestAwaited returns the calls of the procedure with the oldest long call that the handovers of a session wait for.
+func (m *Machine) oldestAwaited(r *runOut, session wamp.ID) (oldest openCalls) {
 	holders := map[Key]*candidate{}
+	calls := map[Key]openCalls{}
 	for _, call := range longCallsOf(r.handle, m.now.Add(-r.finishWithin)) {
 		procedure := Key{Realm: r.realm, Match: call.Match, URI: call.URI}
 		c, known := holders[procedure]
@@ -262,9 +197,12 @@ func (m *Machine) oldestAwaited(r *runOut, session wamp.ID) (oldest contract.Lon
 		if c == nil || c.isGivenUp(m.now, call) {
 			continue
 		}
-		m.noteOutlasting(r, c, call)
-		if oldest.ID == 0 || call.ID < oldest.ID {
-			oldest = call
+		m.noteAwaited(r, c, call)
+		open := calls[procedure]
+		open.add(call, m.now.Sub(r.since))
+		calls[procedure] = open
+		if oldest.first.ID == 0 || open.first.ID <= oldest.first.ID {
+			oldest = open
 		}
 	}
 	return oldest
@@ -280,17 +218,15 @@ func (m *Machine) pausingHolder(procedure Key, session wamp.ID) *candidate {
 	return m.lookUp(key, session)
 }
 
-// noteOutlasting handles a call that outlasts a handover which does not go on without it.
-func (m *Machine) noteOutlasting(r *runOut, c *candidate, call contract.LongCall) {
-	if !c.runOut.outlasts(m.now, call, c.runOut.limit) {
-		return
-	}
-	if c.switchover != nil {
-		late := call.Age < m.now.Sub(c.runOut.since)
-		c.runOut.stuck = c.runOut.stuck || !late || call.Age >= maxLateCall
-	} else if !r.logged {
+// noteAwaited handles a call without which a handover does not go on.
+func (m *Machine) noteAwaited(r *runOut, c *candidate, call contract.LongCall) {
+	waited := m.now.Sub(c.runOut.since)
+	switch {
+	case c.switchover != nil && c.runOut.outlasts(m.now, call, c.runOut.limit):
+		c.runOut.stuck = c.runOut.stuck || call.Age >= min(waited, maxLateCall)
+	case !r.necessary && !r.logged && waited >= c.runOut.limit:
 		r.logged = true
-		m.logger.Warn("a failback waits for calls that take longer than failover.finishWithin", "session", c.entry.Session)
+		m.logger.Warn("a failback has waited for long calls for more than failover.finishWithin", "session", c.entry.Session)
 	}
 }
 

@@ -168,6 +168,72 @@ func TestHandoverBetweenLongCalls(t *testing.T) {
 	}
 }
 
+// No pause that is short enough for the waiting calls can succeed here. Calls of two procedures hide that from the estimate.
+func TestFailbackWaitsForAGapBetweenLongCalls(t *testing.T) {
+	t.Parallel()
+	const busy = 3 * time.Minute
+	for name, c := range map[string]struct {
+		uris         []string
+		every, takes time.Duration
+		pauses       int
+	}{
+		"within finishWithin": {[]string{"svc.b"}, 3 * time.Second, 15 * time.Second, 0},
+		"beyond finishWithin": {[]string{"svc.b"}, 5 * time.Second, 25 * time.Second, 0},
+		"two procedures":      {[]string{"svc.b", "svc.long"}, 12 * time.Second, 23 * time.Second, 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withFenced(t, "first", serviceWith("svc", belowSvc, "failover: {prefer: [b], failbackAfter: 1s}"), func(t *testing.T, f *fenced) {
+				old := f.start(0, "a", "svc.a", "svc.b", "svc.long").runJob("svc.a", 0)
+				time.Sleep(2 * time.Second)
+				wait := f.stream(time.Second, busy, "svc.a", 10)
+				for i := range int(busy / c.every) {
+					f.startCall(c.uris[i%len(c.uris)], c.takes)
+					if i == 0 {
+						f.start(1, "b", "svc.a", "svc.b", "svc.long")
+					}
+					time.Sleep(c.every)
+				}
+				waitedAtMost(t, wait(), min(time.Duration(c.pauses), 1)*8*time.Second+500*time.Millisecond)
+				if starts := old.state().starts; starts > 1+c.pauses {
+					t.Errorf("the job has started %d times, want at most %d", starts, 1+c.pauses)
+				}
+				time.Sleep(c.takes + 10*time.Second)
+				f.servedBy("b", "svc.a")
+			})
+		})
+	}
+}
+
+// Kubernetes kills an instance 30 s after SIGTERM, with the calls that it has accepted since.
+func TestLeavingInstanceEndsWithinTheGracePeriod(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		every, takes time.Duration
+		calls        int
+		wait         time.Duration
+	}{
+		"calls of 15 s without a gap":   {5 * time.Second, 15 * time.Second, 12, 15 * time.Second},
+		"calls of 9.5 s without a gap":  {500 * time.Millisecond, 9500 * time.Millisecond, 100, 10 * time.Second},
+		"two calls that happen to meet": {21 * time.Second / 2, 15 * time.Second, 3, time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withFenced(t, "first", serviceOf("svc", belowSvc), func(t *testing.T, f *fenced) {
+				a := f.start(0, "a")
+				f.start(1, "b")
+				time.Sleep(2 * time.Second)
+				wait := f.stream(500*time.Millisecond, 50*time.Second, "svc.a", 10)
+				waitForLong := f.stream(c.every, time.Duration(c.calls)*c.every, "svc.b", c.takes.Milliseconds())
+				time.Sleep(16 * time.Second)
+				leave := a.StartCall(leaveURI)
+				time.Sleep(25 * time.Second)
+				f.succeeded("the leave", leave)
+				waitedAtMost(t, wait(), c.wait)
+				waitForLong()
+			})
+		})
+	}
+}
+
 // Without the run-out the second call would have gone to the successor.
 func TestLateCallThatOutlastsFinishWithinFailsNoSwitchover(t *testing.T) {
 	withFenced(t, "first", serviceWith("svc", belowSvc, "failover: {finishWithin: 4s}"), func(_ *testing.T, f *fenced) {

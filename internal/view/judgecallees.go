@@ -70,6 +70,9 @@ func ofCallees(subject Subject, spec *v1alpha1.WampProcedureSpec, roster *Roster
 		problem.Reason = NoUsableCallee
 		problem.Summary = "no usable callee"
 		problem.Text = fmt.Sprintf("No callee is fit to get calls%s.", why)
+		if len(roster.Ejected) > 0 {
+			problem.Text += " Calls go to ejected callees while there is no other."
+		}
 	case len(roster.Unreachable)+len(roster.Ejected) > 0:
 		problem.Reason = CalleesFailing
 		problem.Summary = "callees are failing"

@@ -36,7 +36,7 @@ func RoleOf(instance *v1alpha1.RouterInstanceState, invoke v1alpha1.InvocationPo
 		return RoleDrained
 	case instance.Unreachable:
 		return RoleUnreachable
-	case instance.EjectedUntil != 0:
+	case instance.EjectedUntil != 0 || instance.EjectionIgnored && !isActive:
 		return RoleEjected
 	case isActive:
 		return RoleActive
@@ -98,7 +98,7 @@ func (r *Roster) add(callee *v1alpha1.RouterCalleeState, incomplete bool) {
 		list = &r.Drained
 	case callee.Unreachable:
 		list = &r.Unreachable
-	case callee.EjectedUntil != 0:
+	case callee.EjectedUntil != 0 || callee.EjectionIgnored:
 		list = &r.Ejected
 	case incomplete:
 		list = &r.Incomplete

@@ -146,6 +146,8 @@ func NewCallees(c *routers.Cluster, key view.ProcedureKey, details map[string]*v
 		}
 		switch role := item.Calls; {
 		case role == view.RoleAway || role == view.RoleDrained || role == view.RoleUnreachable:
+		case role == view.RoleEjected && callee.EjectedUntil == 0:
+			item.Calls = "ejected, like all others"
 		case role == view.RoleEjected:
 			until := time.Unix(callee.EjectedUntil, 0)
 			item.EjectedUntil = &until

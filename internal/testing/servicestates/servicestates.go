@@ -102,6 +102,7 @@ func generateState(random *rand.Rand, service *v1alpha1.WampService) v1alpha1.Ro
 		if sometimes() {
 			instance.EjectedUntil = 1
 		}
+		instance.EjectionIgnored = instance.EjectedUntil == 0 && sometimes()
 		if sometimes() {
 			instance.Lacks = 1
 		}

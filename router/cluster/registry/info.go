@@ -44,6 +44,8 @@ type CalleeInfo struct {
 	Session wamp.ID
 	// EjectedUntil is when the callee gets calls again, if they avoid it because it failed.
 	EjectedUntil time.Time
+	// EjectionIgnored reports that calls do not avoid an ejected callee, because all others are ejected too.
+	EjectionIgnored bool
 	// Unreachable reports that its host is silent.
 	Unreachable bool
 	// Left reports that the registration has ended, and the callee is finishing its calls or is Away: its

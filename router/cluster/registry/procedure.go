@@ -437,6 +437,7 @@ func (p *Procedure) Info() ProcedureInfo {
 		if v.Avoids(&e) {
 			callee.EjectedUntil = ejectedTime(e.EjectedUntil)
 		}
+		callee.EjectionIgnored = v.DetectsOutliers && !v.Avoids(&e) && e.EjectedUntil != 0 && len(v.Entries) > 1
 		info.Callees = append(info.Callees, callee)
 	}
 	return info

@@ -61,7 +61,7 @@ func (r *Reporter) calleeState(key cluster.ProcedureKey, c *registry.CalleeInfo)
 	callee := v1alpha1.RouterCalleeState{
 		Stamp: c.Stamp, Replica: c.Replica, Session: uint64(c.Session),
 		Instance: name.Instance, AuthID: name.AuthID, Address: name.Address, Unreachable: c.Unreachable, Away: c.Away,
-		PodNamespace: name.PodNamespace,
+		PodNamespace: name.PodNamespace, EjectionIgnored: c.EjectionIgnored,
 	}
 	if rule, ok := r.realms.Node.TrafficRule(key, c.Session); ok {
 		callee.Traffic = rule.Instances

@@ -85,6 +85,7 @@ func instancesOf(election *cluster.ProcedureInfo, procedures []cluster.Procedure
 			if c.EjectedUntil.After(found.callee.EjectedUntil) {
 				found.callee.EjectedUntil = c.EjectedUntil
 			}
+			found.callee.EjectionIgnored = found.callee.EjectionIgnored || c.EjectionIgnored
 			if c.Stamp == p.Active {
 				found.activeFor++
 			}
@@ -97,6 +98,7 @@ func instancesOf(election *cluster.ProcedureInfo, procedures []cluster.Procedure
 			all[c.Session] = found
 		}
 		c.EjectedUntil = found.callee.EjectedUntil
+		c.EjectionIgnored = found.callee.EjectionIgnored
 		found.callee = c
 	}
 	return all

@@ -72,6 +72,9 @@ func (s *pageSource) Look(ctx context.Context) (*ui.Cluster, error) {
 	}
 	out := s.served
 	out.Replicas = int(c.Replicas())
+	for _, p := range c.StandaloneProblems() {
+		out.Problems = append(out.Problems, ui.Problem{Title: p.Title(), Text: p.Text})
+	}
 	for name, address := range c.Addresses {
 		out.Routers = append(out.Routers, ui.Router{Name: name, ID: address, Place: address, Get: readers[name].Request})
 	}

@@ -2,6 +2,7 @@ package view
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -47,6 +48,37 @@ func JudgeRouter(name string, links []v1alpha1.RouterLinkState, states map[strin
 	}
 	if unseen := unseenBy(self, states); len(unseen) > 0 {
 		add("is not connected to "+some(unseen), "The ports for gossip and links (TCP and UDP 7946, TCP 7947 by default) must be open between the routers.", time.Time{})
+	}
+	return found
+}
+
+// JudgeStandalone returns the problems of routers without Kubernetes that the operator's conditions would otherwise show.
+// States has the routers that responded, and unlisted is the number of those whose address the reader lacks.
+func JudgeStandalone(states map[string]*v1alpha1.RouterState, unlisted int) []Problem {
+	var found []Problem
+	byHash := map[string][]string{}
+	for _, name := range slices.Sorted(maps.Keys(states)) {
+		router := states[name].Router
+		byHash[router.Documents.Hash] = append(byHash[router.Documents.Hash], name)
+		if router.Waiting != "" {
+			found = append(found, Problem{Summary: name + " has not joined the others", Text: router.Waiting})
+		}
+	}
+	if len(byHash) > 1 {
+		var versions []string
+		for _, names := range byHash {
+			versions = append(versions, some(names))
+		}
+		slices.Sort(versions)
+		found = append(found, Problem{
+			Summary: "The routers serve different documents",
+			Text:    "One version is at " + strings.Join(versions, ", another at ") + ". Copy the same files to all of them.",
+		})
+	}
+	if unlisted > 0 {
+		found = append(found, Problem{
+			Summary: "--admin lacks " + count(uint64(unlisted), "router") + " of this cluster", Text: "The calls and problems there are not shown.",
+		})
 	}
 	return found
 }

@@ -176,21 +176,14 @@ func (s *Status) judgeStandalone(c *routers.Cluster) {
 	s.Procedures.Total = len(c.Procedures)
 	ready := 0
 	hashes := map[string]bool{}
-	for _, name := range slices.Sorted(maps.Keys(c.States)) {
-		router := c.States[name].Router
-		hashes[router.Documents.Hash] = true
-		if router.Ready && len(router.Members) == int(s.Replicas) {
+	for _, state := range c.States {
+		hashes[state.Router.Documents.Hash] = true
+		if state.Router.Ready && len(state.Router.Members) == int(s.Replicas) {
 			ready++
 		}
-		if router.Waiting != "" {
-			s.Findings = append(s.Findings, name+" has not joined the others: "+router.Waiting)
-		}
 	}
-	if len(hashes) > 1 {
-		s.Findings = append(s.Findings, "The routers serve different documents: copy the same files to all of them.")
-	}
-	if unlisted := int(s.Replicas) - len(c.Addresses); unlisted > 0 {
-		s.Findings = append(s.Findings, fmt.Sprintf("--admin lacks %s of this cluster, whose calls and problems are not shown.", plural(unlisted, "router")))
+	for _, p := range c.StandaloneProblems() {
+		s.Findings = append(s.Findings, p.Title()+": "+p.Text)
 	}
 	s.Ready = ready == len(c.Addresses) && len(hashes) == 1 && c.Agree()
 	s.message = fmt.Sprintf("%d of %s responded.", len(c.States), plural(int(s.Replicas), "router"))

@@ -49,8 +49,9 @@ func NewStandalone(addresses []string, token string) (*Standalone, error) {
 // Close ends the connections.
 func (s *Standalone) Close() { s.byAddress.Close() }
 
-// Outline asks the routers for their names. It returns their readers, and a cluster with their addresses. A router
-// that has never answered is named by its address. The error is that no router answers.
+// Outline asks the routers for their names. It returns their readers, and a cluster with their addresses and
+// their states without procedures. A router that has never answered is named by its address. The error is that no
+// router answers.
 func (s *Standalone) Outline(ctx context.Context) (*Cluster, Readers, error) {
 	states, trouble := ask(s.byAddress, func(r *Reader) (*v1alpha1.RouterState, error) {
 		state := &v1alpha1.RouterState{}
@@ -66,7 +67,7 @@ func (s *Standalone) Outline(ctx context.Context) (*Cluster, Readers, error) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	c := &Cluster{Addresses: map[string]string{}, Trouble: map[string]string{}}
+	c := &Cluster{Addresses: map[string]string{}, Trouble: map[string]string{}, States: map[string]*v1alpha1.RouterState{}}
 	readers := Readers{}
 	replicas := len(addresses)
 	for _, address := range addresses {
@@ -82,12 +83,20 @@ func (s *Standalone) Outline(ctx context.Context) (*Cluster, Readers, error) {
 		}
 		c.Addresses[name] = address
 		readers[name] = s.byAddress[address]
+		if state := states[address]; state != nil {
+			c.States[name] = state
+		}
 		if why := trouble[address]; why != "" {
 			c.Trouble[name] = why
 		}
 	}
 	c.Object.Spec.Replicas = new(int32(replicas))
 	return c, readers, nil
+}
+
+// StandaloneProblems returns what view.JudgeStandalone finds in a cluster without Kubernetes.
+func (c *Cluster) StandaloneProblems() []view.Problem {
+	return view.JudgeStandalone(c.States, int(c.Replicas())-len(c.Addresses))
 }
 
 // Look reads the state of the routers, with the undeclared procedures that are selected.

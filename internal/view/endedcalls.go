@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"k8s.io/utils/ptr"
 )
 
 // Cause is why a call is in the list of failed and slow calls. Later releases may add values.
@@ -67,7 +69,7 @@ func (c Cause) IsListed(failed, slow bool) bool {
 
 // EndedCalls is what GET /v1/ended answers: the recent failed and slow calls of this router's callers.
 type EndedCalls struct {
-	// Groups are sorted by their latest call, the newest first.
+	// Groups are in the order of Sort.
 	Groups []CallGroup `json:"groups"`
 	// Totals counts by cause since the router started, including the calls of groups that were dropped.
 	Totals map[Cause]uint64 `json:"totals"`
@@ -96,6 +98,8 @@ type CallGroup struct {
 	Nearest string `json:"nearest,omitempty"`
 	// Permission is the entry of the role's permissions that would allow a denied call.
 	Permission string `json:"permission,omitempty"`
+	// AuthID is the proven authid of the latest denied caller, which {authid} in a permission stands for.
+	AuthID string `json:"authid,omitempty"`
 	// Detail is the router's reason for the latest refusal or denial.
 	Detail string `json:"detail,omitempty"`
 	// Latest has the last calls, the newest first.
@@ -143,11 +147,32 @@ func MergeEndedCalls(answers map[string]*EndedCalls) *EndedCalls {
 	return out
 }
 
-// Sort orders the groups by their latest call, the newest first.
+// leadingGroups is how many groups with one cause and one declaration are listed among the newest ones.
+const leadingGroups = 5
+
+// Sort orders the groups by their latest call, the newest first. Of the groups with the same cause, realm and
+// declaration, only leadingGroups take part in that, and those with repeated calls are preferred. The others follow at the
+// end, so that a flood of different URIs pushes nothing down.
 func (e *EndedCalls) Sort() {
-	slices.SortFunc(e.Groups, func(a, b CallGroup) int {
+	newestFirst := func(a, b CallGroup) int {
 		return cmp.Or(b.Last.Compare(a.Last), cmp.Compare(a.URI, b.URI), cmp.Compare(a.Cause, b.Cause), cmp.Compare(a.Error, b.Error))
+	}
+	slices.SortFunc(e.Groups, func(a, b CallGroup) int {
+		return cmp.Or(cmp.Compare(min(b.Count, 2), min(a.Count, 2)), newestFirst(a, b))
 	})
+	type family struct {
+		cause    Cause
+		declared Subject
+	}
+	sizes := map[family]int{}
+	places := make(map[CallKind]int, len(e.Groups))
+	for i := range e.Groups {
+		group := &e.Groups[i]
+		key := family{group.Cause, ptr.Deref(group.Declared, Subject{Realm: group.Realm})}
+		sizes[key]++
+		places[group.CallKind] = max(sizes[key], leadingGroups)
+	}
+	slices.SortFunc(e.Groups, func(a, b CallGroup) int { return cmp.Or(places[a.CallKind]-places[b.CallKind], newestFirst(a, b)) })
 }
 
 func (g *CallGroup) add(other *CallGroup) {
@@ -159,6 +184,8 @@ func (g *CallGroup) add(other *CallGroup) {
 	if other.Last.After(g.Last) {
 		g.Last = other.Last
 		g.Detail = other.Detail
+		g.AuthID = other.AuthID
+		g.Permission = other.Permission
 	}
 	g.Latest = append(g.Latest, other.Latest...)
 	slices.SortStableFunc(g.Latest, func(a, b EndedCall) int { return b.At.Compare(a.At) })

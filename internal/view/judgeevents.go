@@ -2,6 +2,7 @@ package view
 
 import (
 	"fmt"
+	"strings"
 	"time"
 )
 
@@ -105,8 +106,8 @@ func JudgeDenials(subject Subject, groups []CallGroup) []Problem {
 	}
 	p.Since = most.First
 	p.Cause = fmt.Sprintf("the role %s may no longer call %s", most.Role, most.URI)
-	p.Text = fmt.Sprintf("The role %s could call %s until its permissions were changed. Restore the permission %s in the WampRealm, or stop the callers.",
-		most.Role, most.URI, most.Permission)
+	p.Text = fmt.Sprintf("The role %s could call %s until its permissions were changed. Restore %s in the WampRealm, or stop the callers.",
+		most.Role, most.URI, strings.TrimSpace("the permission "+most.Permission))
 	return []Problem{p}
 }
 

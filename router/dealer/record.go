@@ -153,8 +153,9 @@ func (cl *Client) denyCall(m *wamp.Message) {
 	s.Refuse(wamp.Call, m.Request, errorURI, text)
 
 	ended := calllog.Call{Cause: calllog.Denied, URI: m.URI, Error: errorURI, Role: string(*cl.role), Detail: text}
+	ended.AuthID = s.Identity.ProvenAuthID()
 	log := cl.dealer.ended
-	if log != nil && s.LastAnswer() == nil && log.Past.CouldCall(cl.dealer.name, ended.Role, m.URI) {
+	if log != nil && s.LastAnswer() == nil && log.Past.CouldCall(cl.dealer.name, ended.Role, ended.AuthID, m.URI) {
 		ended.Cause = calllog.PermissionRemoved
 	}
 	figures := cl.figuresOf(m.URI)

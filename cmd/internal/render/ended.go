@@ -13,7 +13,7 @@ import (
 
 // EndedCalls are recent failed or slow calls, in groups.
 type EndedCalls struct {
-	// Items are the groups, the newest first. Omitted is the number of older ones.
+	// Items are the groups, in the order of view.EndedCalls.Sort. Omitted is the number of further ones.
 	Items   []view.CallGroup `json:"items"`
 	Omitted int              `json:"omitted,omitempty"`
 	// Totals counts the calls of all realms by cause, since each router started.
@@ -60,7 +60,7 @@ func (e *EndedCalls) Write(w io.Writer) error {
 		return err
 	}
 	if e.Omitted > 0 {
-		fmt.Fprintf(w, "and %s\n", plural(e.Omitted, "older group"))
+		fmt.Fprintf(w, "and %s\n", plural(e.Omitted, "further group"))
 	}
 	for i, note := range append(notes, e.Notes...) {
 		if i == 0 {

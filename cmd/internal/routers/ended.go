@@ -12,8 +12,8 @@ func (r *Reader) ended(ctx context.Context) (*view.EndedCalls, error) {
 	return out, r.get(ctx, "/v1/ended", nil, out)
 }
 
-// EndedCalls returns at most limit groups of failed or slow calls that selects reports true for, the newest first. It
-// also returns the number of further groups, and the routers that did not answer.
+// EndedCalls returns at most limit groups of failed or slow calls that selects reports true for, in the order of
+// view.EndedCalls.Sort. It also returns the number of further groups, and the routers that did not answer.
 func (all Readers) EndedCalls(ctx context.Context, selects func(*view.CallGroup) bool, limit int) (ended *view.EndedCalls, omitted int, trouble map[string]string) {
 	answers, trouble := ask(all, func(r *Reader) (*view.EndedCalls, error) { return r.ended(ctx) })
 	ended = view.MergeEndedCalls(answers)

@@ -2,12 +2,17 @@ package report
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/ownuris"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/admin"
+	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 )
 
 const (
@@ -58,12 +63,31 @@ func (r *Reporter) completeGroup(group *view.CallGroup) {
 		return
 	}
 	rules := r.realms.Access(group.Realm)
-	if rules != nil && rules.Role(group.Role).Asks(cluster.Exact, group.URI) == nil { // otherwise an authorizer decides
+	if rules != nil {
+		explainDenial(group, rules.Role(group.Role))
+	}
+}
+
+// explainDenial sets the permission that denied calls lack. It proposes none that gives all clients of a role the URI of
+// one of them.
+func explainDenial(group *view.CallGroup, role *auth.Role) {
+	own := role.WithAuthID(group.AuthID)
+	call := access.Request{Action: auth.Call, URI: group.URI}
+	components := strings.Split(group.URI, ".")
+	named := slices.Index(components, group.AuthID)
+	switch {
+	case own.Asks(cluster.Exact, group.URI) != nil: // an authorizer decides
+	case own != role && named >= 0:
+		components[named] = ownuris.Placeholder
+		group.Permission = fmt.Sprintf("{uri: %q, allow: [call]}", strings.Join(components, "."))
+	case !own.Allows(auth.Call, group.URI) && !access.RefusesAll(role, call):
+		group.Detail = fmt.Sprintf("the role %s has %s in this permission, and the URI does not name a proven authid of the caller", group.Role, ownuris.Placeholder)
+	default:
 		group.Permission = fmt.Sprintf("{uri: %s, allow: [call]}", group.URI)
 	}
 }
 
-// add sets Nearest in groups, which are sorted with the newest first.
+// add sets Nearest in groups, of which it searches for the first ones first.
 func (s *suggestions) add(node *cluster.Node, groups []*view.CallGroup) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

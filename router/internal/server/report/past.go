@@ -74,11 +74,11 @@ func (p *Past) KeepRoles(served, next *config.Documents) {
 }
 
 // CouldCall implements calllog.Past.
-func (p *Past) CouldCall(realm, role, uri string) bool {
+func (p *Past) CouldCall(realm, role, authID, uri string) bool {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
 	return slices.ContainsFunc(p.roles[roleKey{realm, role}], func(r earlierRole) bool {
-		return time.Since(r.replaced) <= roleKept && r.Allows(auth.Call, uri)
+		return time.Since(r.replaced) <= roleKept && r.WithAuthID(authID).Allows(auth.Call, uri)
 	})
 }
 

@@ -45,8 +45,8 @@ type Pattern struct {
 type Past interface {
 	// Promises reports whether callers can expect a callee for a URI that a declared pattern covers.
 	Promises(realm string, covering Pattern, uri string) bool
-	// CouldCall reports whether a role was recently allowed to call a URI.
-	CouldCall(realm, role, uri string) bool
+	// CouldCall reports whether a client with a role and a proven authid was recently allowed to call a URI.
+	CouldCall(realm, role, authID, uri string) bool
 }
 
 // Call is a call that has failed or was slow. Add copies the texts that it keeps.
@@ -57,6 +57,8 @@ type Call struct {
 	Declared *Pattern
 	Detail   string
 	Caller   string
+	// AuthID is the proven authid of the caller of a denied call.
+	AuthID string
 	// Ref names the call at a callee of this router, and Number at a callee of another one. Number may be 0.
 	Ref    Ref
 	Number uint64
@@ -108,6 +110,7 @@ type group struct {
 	count  uint64
 	first  time.Time
 	detail string
+	authID string
 	// latest is a ring. The newest call is at (count-1) modulo its length.
 	latest   [view.CallsPerGroup]sample
 	loggedAt time.Time
@@ -138,6 +141,7 @@ func (l *Log) Add(c *Call) {
 	set.setFamily(g, c.Declared)
 	g.count++
 	g.detail = keep(g.detail, c.Detail)
+	g.authID = keep(g.authID, c.AuthID)
 	last := g.newest(0)
 	*last = sample{at: now, caller: keep(last.caller, c.Caller), ref: c.Ref, number: c.Number, took: c.Took, ran: c.Ran, traceID: c.TraceID}
 	logged := g.kind.Cause.IsFailedCall() && set.takeLine(g, now)
@@ -245,7 +249,7 @@ func (s *groupSet) takeLine(g *group, now time.Time) bool {
 	return true
 }
 
-// List returns all groups, the newest first.
+// List returns all groups, in the order of view.EndedCalls.Sort.
 func (l *Log) List() *view.EndedCalls {
 	out := &view.EndedCalls{Groups: []view.CallGroup{}, Totals: map[view.Cause]uint64{}}
 	for cause, n := range l.totals.Load() {
@@ -269,7 +273,7 @@ func (l *Log) Groups(cause Cause) []view.CallGroup {
 		if time.Since(last) >= keptFor {
 			continue
 		}
-		listed := view.CallGroup{CallKind: g.kind, Count: g.count, First: g.first, Last: last, Detail: g.detail}
+		listed := view.CallGroup{CallKind: g.kind, Count: g.count, First: g.first, Last: last, Detail: g.detail, AuthID: g.authID}
 		if declared := g.family.key.declared; declared != (Pattern{}) {
 			listed.Declared = &view.Subject{Realm: g.kind.Realm, URI: declared.URI, Match: v1alpha1.MatchPolicy(declared.Match.String())}
 		}

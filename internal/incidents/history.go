@@ -244,10 +244,10 @@ func (l *Log) AddUnexplained(impact Impact) {
 	l.unexplained = appendBounded(l.unexplained, impact)
 }
 
-// RemoveUnexplained removes the unexplained calls of a subject from a time on, because they now count for a change.
-func (l *Log) RemoveUnexplained(subject view.Subject, from time.Time) {
+// RemoveUnexplained undoes AddUnexplained, for calls that now count for a change.
+func (l *Log) RemoveUnexplained(impact Impact) {
 	l.version++
-	l.unexplained = slices.DeleteFunc(l.unexplained, func(i Impact) bool { return i.Subject == subject && !i.At.Before(from) })
+	l.unexplained = slices.DeleteFunc(l.unexplained, func(known Impact) bool { return known == impact })
 }
 
 func appendBounded[T any](list []T, entry T) []T {

@@ -52,6 +52,18 @@ type Incident struct {
 	// Events are the changes, the oldest first. Omitted is the number of those left out in the middle.
 	Events  []Event `json:"events"`
 	Omitted int     `json:"omitted,omitempty"`
+
+	// changes is the beginning of Summary, without what callers noticed.
+	changes []string
+}
+
+// LocalSummary returns the summary for an incident from the history of one router. That router knows only its own
+// callers, so it cannot state that no call failed.
+func (i *Incident) LocalSummary() string {
+	if i.Callers.Failed == 0 {
+		return strings.Join(i.changes, "; ")
+	}
+	return strings.Join(i.changes, "; ") + "; " + failedCalls(i.Callers.Failed) + " at this router"
 }
 
 // Event is a change with the routers that saw it.
@@ -334,7 +346,9 @@ func attribute(groups []*eventGroup, impact Impact) {
 		for _, e := range g.events {
 			apart := e.distanceTo(impact.At)
 			concerned := e.Subject == impact.Subject && e.Kind != InstanceJoined && (e.ofRouter() || e.Subject != view.Subject{})
-			if concerned && apart < distance {
+			// A failure can be noticed after its first effects. A planned change has none before it.
+			explains := !impact.At.Before(e.At) || e.isFailure() || e.ofRouter()
+			if concerned && explains && apart < distance {
 				nearest = g
 				distance = apart
 			}
@@ -370,12 +384,11 @@ func (g *eventGroup) incident(uncounted []string) Incident {
 	if g.departed && g.callers.Failed > 0 {
 		out.Severity = Failure
 	}
-	out.Summary = strings.Join(slices.Concat(
-		manifestClauses(agreed), routerClauses(agreed), subjectClauses(agreed, out.Subjects), problemClauses(agreed), g.callerClauses(uncounted),
-	), "; ")
-	if out.Summary == "" {
-		out.Summary = agreed[0].statement()
+	out.changes = slices.Concat(manifestClauses(agreed), routerClauses(agreed), subjectClauses(agreed, out.Subjects), problemClauses(agreed))
+	if len(out.changes) == 0 {
+		out.changes = []string{agreed[0].statement()}
 	}
+	out.Summary = strings.Join(slices.Concat(out.changes, g.callerClauses(uncounted)), "; ")
 
 	out.Omitted = max(0, len(g.events)-maxEvents)
 	for i, e := range g.events {

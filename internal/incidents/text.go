@@ -335,17 +335,21 @@ func (g *eventGroup) callerClauses(uncounted []string) []string {
 	if waited >= noticeableWait {
 		out = append(out, "calls waited up to "+duration(waited))
 	}
-	failed := fmt.Sprintf("%d calls failed", g.callers.Failed)
-	switch g.callers.Failed {
-	case 0:
-		failed = "no call failed"
-	case 1:
-		failed = "1 call failed"
-	}
+	failed := failedCalls(g.callers.Failed)
 	if len(uncounted) > 0 {
 		failed += ", not counting callers at " + enumerate(uncounted)
 	}
 	return append(out, failed)
+}
+
+func failedCalls(n uint64) string {
+	switch n {
+	case 0:
+		return "no call failed"
+	case 1:
+		return "1 call failed"
+	}
+	return fmt.Sprintf("%d calls failed", n)
 }
 
 func ofKind(events []*Event, kind Kind) []*Event {

@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// countedLate is how long after its end a call can still be added to an incident.
-const countedLate = 20 * time.Second
+// countedLate is how long after its end a call can still be added to an incident. A problem takes the failures of the
+// last minute.
+const countedLate = 70 * time.Second
 
 // tally is the count of failed calls in one reading of `wamp events`. The next comparison begins there.
 type tally struct {
@@ -44,11 +45,8 @@ func (d *day) setTally(r *reports, compared bool) {
 
 // retally forgets the calls so far, after a time in which nothing was judged.
 func (d *day) retally() {
-	if d.Reports {
-		d.sleep(countedLate)
-		if r := d.expectReports(func(*reports) error { return nil }); r != nil {
-			d.setTally(r, false)
-		}
+	if r := d.expectReports(func(*reports) error { return nil }); r != nil {
+		d.setTally(r, false)
 	}
 }
 

@@ -12,7 +12,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 )
 
 // These scenarios have trouble that disconnects nothing. The reports have to name it.
@@ -74,18 +73,20 @@ func failingJob(d *day) {
 	})
 }
 
-// missingJob makes a release without the job the active one, beside standbys that wait for the lease.
+// missingJob makes a release without the job the active one, beside a standby that waits for the lease.
 func missingJob(d *day) {
 	d.step("the active instance lacks the job", func() {
+		old := d.serving(orders)
 		jobless := d.start(orders, Release{Name: "jobless", Drop: []string{"job"}})
 		f := d.exceptions.addFault(d.journal.now(), hitsNothing)
-		d.expectHandover(orders, judge.Forever)
-		_, err := d.wamp("switchover", uriPlace, "--to", jobless.name)
-		must(err)
-		d.await("the job to end", func() bool { return d.journal.jobHolder(orders) == "" })
+		d.withoutJob(orders)
+		d.stop(old...)
+		d.start(orders, firstRelease)
 		d.expectProblem(orders, "the job runs nowhere")
+		d.expectStop(orders)
 		d.stop(jobless)
 		f.during.To = d.journal.now()
+		d.scaleUp(orders, firstRelease)
 	})
 }
 

@@ -53,12 +53,7 @@ func (r *Recorder) recordProblems(found []view.Problem, steps map[view.Subject]*
 			latest[key] = &found[i]
 		}
 	}
-	maps.DeleteFunc(r.episodes, func(key episodeKey, _ *episode) bool {
-		// The problem ends as soon as the permission is back, but the denied calls of this step still count for it.
-		step := steps[key.subject]
-		lastDenials := key.reason == view.CallsDenied && step != nil && step.denied > 0
-		return latest[key] == nil && !lastDenials
-	})
+	maps.DeleteFunc(r.episodes, func(key episodeKey, _ *episode) bool { return latest[key] == nil })
 	maps.DeleteFunc(r.foundAtStart, func(key episodeKey, _ bool) bool { return latest[key] == nil })
 	r.newEpisodes = 0
 	for key, p := range latest {

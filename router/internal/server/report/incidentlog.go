@@ -69,7 +69,7 @@ func (r *Recorder) logIncidents(final bool) {
 			continue
 		}
 		over := final || now.Sub(incident.Ended) >= overAfter
-		current := loggedLine{incident.Severity, incident.Summary}
+		current := loggedLine{incident.Severity, incident.LocalSummary()}
 		if !known || current.severity != line.severity || over && current != line {
 			line = current
 			l.write(incident, now)
@@ -107,7 +107,8 @@ func (l *incidentLog) write(incident *incidents.Incident, now time.Time) {
 	if incident.Severity == incidents.Failure {
 		level = slog.LevelWarn
 	}
-	summary := incident.Summary[:min(len(incident.Summary), maxLoggedSummary)]
+	summary := incident.LocalSummary()
+	summary = summary[:min(len(summary), maxLoggedSummary)]
 	attributes := []any{"severity", string(incident.Severity), "summary", summary, "began", incident.Began}
 	if leftOut > 0 {
 		attributes = append(attributes, "leftOut", leftOut)

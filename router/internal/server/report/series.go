@@ -16,13 +16,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/dealer"
 )
 
-// Calls count for a change if they end between prelude before it and aftermath after it. Calls of a silent instance
-// time out before it is replaced, and a call that has waited ends some time after the take-over.
-const (
-	prelude   = 10 * time.Second
-	aftermath = 15 * time.Second
-)
-
 // countedCalls are the totals of one declared procedure at the last step.
 type countedCalls struct {
 	totals
@@ -42,28 +35,18 @@ type routerTotals struct {
 // stepCalls are the calls of one subject that ended in one step.
 type stepCalls struct {
 	errors uint64
-	// denied, unserved and lost are parts of effect.Failed.
-	denied, unserved, lost uint64
-	answered               v1alpha1.RouterTimes
-	effect                 incidents.Effect
+	// denied, unserved and lost are parts of effect.Failed. So is rejected, which includes denied; see batch.
+	denied, unserved, lost, rejected uint64
+	answered                         v1alpha1.RouterTimes
+	effect                           incidents.Effect
 }
 
 // subjectSeries is the past of one subject.
 type subjectSeries struct {
 	points []view.Point
-	// unattributed are the steps that have not counted for a change: those within prelude, and those with failures
-	// within shortWindow. They have no subject.
-	unattributed []incidents.Impact
-}
-
-// firstFailure returns the end of the first unattributed step with a failed call, but no time after the last failure.
-func (s *subjectSeries) firstFailure(last time.Time) time.Time {
-	for _, step := range s.unattributed {
-		if step.Failed > 0 && step.At.Before(last) {
-			return step.At
-		}
-	}
-	return last
+	// unattributed are the calls that have not counted for a change, the oldest first: those within prelude, and failures
+	// within shortWindow.
+	unattributed []batch
 }
 
 // sample ends a step.
@@ -76,6 +59,7 @@ func (r *Recorder) sample(now time.Time) {
 	r.totals = r.readTotals(now)
 	memory := memoryInUse()
 	found := r.findProblems()
+	rejections := r.lastRejections()
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -97,7 +81,7 @@ func (r *Recorder) sample(now time.Time) {
 		series.points = append(series.points, view.Point{
 			At: end, Calls: uint32(step.effect.Calls), Errors: uint32(step.errors), P99: float32(durations.Quantile(step.answered, 0.99)),
 		})
-		series.unattributed = append(series.unattributed, incidents.Impact{At: now, Effect: step.effect})
+		series.addBatches(subject, step, rejections[subject], now)
 	}
 	r.recordProblems(found, steps, now)
 	for subject, series := range r.series {
@@ -118,45 +102,6 @@ func (r *Recorder) findProblems() []view.Problem {
 		r.listsChanged = false
 	}
 	return append(ofFailures, r.ofCallees...)
-}
-
-// attribute counts the latest calls of a subject for its last change, for its problem, or for the last router that left.
-func (r *Recorder) attribute(subject view.Subject, series *subjectSeries, now time.Time) {
-	impact := incidents.Impact{Subject: subject}
-	state := r.subjects[subject]
-	failing := r.failingSince(subject, now)
-	switch {
-	case !failing.IsZero() && r.episodes[episodeKey{subject, view.CallsDenied}] != nil: // no change of instances explains those
-		impact.At = failing
-	case state != nil && !state.disturbed.IsZero() && (state.inOutage || now.Sub(state.disturbed) <= aftermath):
-		impact.At = state.disturbed
-	case !failing.IsZero():
-		impact.At = failing
-	case now.Sub(r.routerLeaving) <= aftermath:
-		impact = incidents.Impact{At: r.routerLeft}
-	default:
-		if n := len(series.unattributed); n > 0 && series.unattributed[n-1].At.Equal(now) && series.unattributed[n-1].Failed > 0 {
-			r.log.AddUnexplained(incidents.Impact{At: now, Subject: subject, Effect: series.unattributed[n-1].Effect})
-		}
-		series.unattributed = slices.DeleteFunc(series.unattributed, func(step incidents.Impact) bool {
-			age := now.Sub(step.At)
-			return age >= shortWindow || age >= prelude && step.Failed == 0
-		})
-		return
-	}
-	for _, step := range series.unattributed {
-		if failing.IsZero() && now.Sub(step.At) >= prelude+view.SeriesStep {
-			continue
-		}
-		if step.Failed > 0 && step.At.Before(now) {
-			r.log.RemoveUnexplained(subject, step.At)
-		}
-		impact.Add(step.Effect)
-	}
-	series.unattributed = nil
-	if impact.Calls > 0 {
-		r.log.AddImpact(impact)
-	}
 }
 
 // readCalls returns the calls that have ended since the last step.
@@ -210,6 +155,7 @@ func (s *stepCalls) add(before, now *countedCalls) {
 	s.denied += calls.denied
 	s.unserved += calls.unserved
 	s.lost += calls.lost
+	s.rejected += calls.raised + calls.refused + calls.denied
 	s.answered = durations.Sum(s.answered, durations.Since(now.answered, before.answered))
 	effect := incidents.Effect{Calls: calls.all, Failed: calls.failed()}
 	for bucket := range durations.Since(now.waited, before.waited).Buckets {

@@ -260,6 +260,46 @@ func TestRemovedPermission(t *testing.T) {
 	})
 }
 
+func TestDenialsOfARoleWithOwnURIs(t *testing.T) {
+	realm := func(allow string) string {
+		return `
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: realm1}
+spec:
+  clusterRef: {name: test}
+  realm: realm1
+  principals: [{authid: d7, role: device, ticket: {secretRef: {name: tickets, key: d7}}}]
+  roles:
+  - name: device
+    permissions:
+    - {uri: "device.{authid}.", match: prefix, allow: [` + allow + `]}
+---
+{apiVersion: v1, kind: Secret, metadata: {name: tickets}, stringData: {d7: sesame}}
+`
+	}
+	t.Parallel()
+	routertest.Run(t, routertest.Config{Documents: realm("call")}, func(t *testing.T, c *routertest.Cluster) {
+		s := &shop{Cluster: c, t: t}
+		hello := wamptest.HelloWith(routertest.Realm, wamp.JSON, map[string]any{"authid": "d7", "authmethods": []any{"ticket"}})
+		device, err := wamptest.Enter(t, c.Dial(0, wamp.JSON), hello, func(*wamptest.Message) *wamp.Message {
+			return &wamp.Message{Type: wamp.Authenticate, Text: "sesame"}
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		callFor(device, "device.d8.reboot", time.Second)
+		s.expect("another device's URI", s.ended().Groups[0].Hint(), `.* the URI does not name a proven authid of the caller\.`)
+		s.expectProblems("")
+
+		s.Declare(realm("register"))
+		callFor(device, "device.d7.reboot", 2*time.Second)
+		s.expectProblems(`CallsDenied: .* Restore the permission \{uri: "device.\{authid\}.reboot", allow: \[call\]\} .*`)
+		s.Declare(realm("call"))
+		s.expectProblems("")
+	})
+}
+
 // A router with too few failures for a problem of its own still adds them to the incident.
 func TestFewFailuresAtAnotherRouterCount(t *testing.T) {
 	runShop(t, routertest.Config{Replicas: 2}, "standbys: 0", func(s *shop) {
@@ -274,6 +314,39 @@ func TestFewFailuresAtAnotherRouterCount(t *testing.T) {
 		rare.StartCall("orders.get") // one failure by itself is no incident
 		settled()
 		s.expectIncidents(began, `failure: orders: calls of orders.get fail with wamp.error.runtime_error; 603 calls failed`)
+	})
+}
+
+func TestEarlierFailureDoesNotCountForACleanStop(t *testing.T) {
+	for _, lead := range []time.Duration{time.Second, 4 * time.Second, 9 * time.Second} {
+		t.Run(lead.String(), func(t *testing.T) {
+			runShop(t, routertest.Config{}, "standbys: 0", func(s *shop) {
+				old := s.instance(0, "old", raises)
+				s.instance(0, "new", answers)
+				began := settled()
+				s.caller.StartCall("orders.get")
+				time.Sleep(lead)
+				stop(old)
+				time.Sleep(time.Second)
+				callFor(s.caller, "orders.get", time.Second)
+				settled()
+				s.expectIncidents(began, `routine: orders moved from old to new \(the instance stopped\); no call failed`)
+				if lines := strings.Count(s.log.String(), "orders moved"); lines != 1 {
+					s.t.Errorf("the move has %d lines in the log:\n%s", lines, s.log)
+				}
+			})
+		})
+	}
+}
+
+func TestAllInstancesAreEjected(t *testing.T) {
+	runShop(t, routertest.Config{Replicas: 2}, "timeout: 1s, outlierDetection: {}", func(s *shop) {
+		s.instance(0, "one", hangs)
+		s.instance(1, "two", hangs)
+		began := settled()
+		callFor(s.caller, "orders.get", 15*time.Second)
+		s.expectProblems(`NoUsableCallee: .*one is ejected after failed calls, two is ejected after failed calls.*\nCallsFail: .*`)
+		s.expectIncidents(began, `failure: .*orders: no usable callee.*`)
 	})
 }
 
@@ -292,17 +365,32 @@ func TestFailuresCountAcrossEditsOfTheirDeclaration(t *testing.T) {
 	})
 }
 
+func streams(c *wamptest.Client, m *wamptest.Message) {
+	c.YieldOptions(m, map[string]any{"progress": true})
+}
+
 func TestStreamThatOutlastsItsRouterHasFailed(t *testing.T) {
 	runShop(t, routertest.Config{Replicas: 2}, "standbys: 0", func(s *shop) {
-		s.instance(0, "one", func(c *wamptest.Client, m *wamptest.Message) {
-			c.YieldOptions(m, map[string]any{"progress": true})
-		})
+		s.instance(0, "one", streams)
 		began := settled()
 		s.caller.StartOptions("orders.get", map[string]any{"receive_progress": true}, func(*wamptest.Message) {})
 		time.Sleep(time.Second)
 		<-s.Drain(1)
 		settled()
 		s.expectIncidents(began, `failure: \S+1 stopped; 1 call failed`)
+	})
+}
+
+func TestStreamThatARegroupingEndsHasFailed(t *testing.T) {
+	runShop(t, routertest.Config{Replicas: 2}, "standbys: 0", func(s *shop) {
+		one := s.instance(0, "one", streams)
+		one.On(wamp.Interrupt, func(m *wamptest.Message) { one.Fail(m, wamp.ErrCanceled) })
+		began := settled()
+		s.caller.StartOptions("orders.get", map[string]any{"receive_progress": true}, func(*wamptest.Message) {})
+		time.Sleep(time.Second)
+		s.Declare(routertest.OpenRealm + strings.Replace(routertest.Service("orders", "standbys: 0"), "{name: orders}", "{name: sales}", 1))
+		settled()
+		s.expectIncidents(began, `failure: sales: routers ended open calls; 1 call failed\n(?s:.*)`)
 	})
 }
 

@@ -6,7 +6,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
 )
 
-// forgetNames drops what is kept for deleted realms and for routers that are gone, until the router closes.
+// forgetNames drops what is kept for names that are gone, such as those of deleted realms, until the router closes.
 func (r *Router) forgetNames() {
 	ticker := time.NewTicker(realms.ForgetEvery)
 	defer ticker.Stop()
@@ -19,5 +19,6 @@ func (r *Router) forgetNames() {
 		r.applying.Lock()
 		r.logins.Forget(r.realms.Forget())
 		r.applying.Unlock()
+		r.recorder.Forget()
 	}
 }

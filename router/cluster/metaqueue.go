@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -150,7 +151,7 @@ func (q *metaQueue) next(item *metaItem, turn *time.Time) bool {
 			*item = realm.pop()
 			return true
 		}
-		q.order = append(q.order[:0], q.order[1:]...)
+		q.order = slices.Delete(q.order, 0, 1)
 		if empty {
 			delete(q.byRealm, realm.name)
 			q.spare = realm

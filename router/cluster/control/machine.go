@@ -238,7 +238,7 @@ func (m *Machine) EndStep() {
 func (m *Machine) Tick() {
 	m.slotsChanged = true
 	m.checkMajority()
-	m.expireRotations()
+	m.dropExpired()
 	m.expireAsks()
 	m.decideDoubted()
 	m.expirePartings()

@@ -38,12 +38,14 @@ func (m *Machine) restoreRotation(p *registry.Procedure) {
 	p.Rotation = new(r.Rotation)
 }
 
-// expireRotations removes old rotations.
-func (m *Machine) expireRotations() {
+// dropExpired removes old rotations, and what the election no longer needs.
+func (m *Machine) dropExpired() {
 	if m.Now.Before(m.nextRotationExpiry) {
 		return
 	}
 	m.nextRotationExpiry = m.Now.Add(time.Second)
+	m.election.DropExpired()
+	m.failover.peers = nil // it may refer to members that are gone
 	for id, r := range m.savedRotations {
 		if m.Now.Sub(r.since) > keepRotationFor {
 			m.forgetRotation(id)

@@ -55,6 +55,9 @@ func (l *principals) Remove(s *Session) {
 	}
 	if s.Remote {
 		l.remote[s.Realm]--
+		if l.remote[s.Realm] == 0 {
+			delete(l.remote, s.Realm)
+		}
 	}
 }
 

@@ -15,14 +15,31 @@ import (
 type question struct {
 	procedure wamp.ID
 	owner     *registry.Member
+	// old reports that no such call was sent since the last ForgetQuestions.
+	old bool
 }
 
 // noteQuestion records that a call is about to be sent to an owner that may know a callee.
 func (x *Router) noteQuestion(procedure wamp.ID, owner *registry.Member) {
 	last := &x.questions[registry.SlotOf(procedure)]
 	known := last.Load()
-	if known == nil || *known != (question{procedure, owner}) {
-		last.Store(&question{procedure, owner})
+	if known == nil || *known != (question{procedure: procedure, owner: owner}) {
+		last.Store(&question{procedure: procedure, owner: owner})
+	}
+}
+
+// ForgetQuestions drops the questions that were last asked before its previous call, because they refer to members. It
+// must run so rarely that those calls have arrived by then.
+func (x *Router) ForgetQuestions() {
+	for i := range x.questions {
+		last := &x.questions[i]
+		switch asked := last.Load(); {
+		case asked == nil:
+		case asked.old:
+			last.CompareAndSwap(asked, nil)
+		default:
+			last.CompareAndSwap(asked, &question{procedure: asked.procedure, owner: asked.owner, old: true})
+		}
 	}
 }
 
@@ -65,7 +82,7 @@ func (queues *realmQueues) TakeFormerOwner(p *registry.Procedure) *registry.Memb
 	p.LastOwner.CompareAndSwap(owner, nil)
 	last := &queues.x.questions[registry.SlotOf(p.ID)]
 	asked := last.Load()
-	if asked != nil && *asked == (question{p.ID, owner}) {
+	if asked != nil && asked.procedure == p.ID && asked.owner == owner {
 		last.CompareAndSwap(asked, nil)
 	}
 	return owner

@@ -339,6 +339,9 @@ func (m *Machine) nextInLine(key Key, list *registry.CalleeList) *registry.Entry
 // needsState reports whether the terms and places of an election have to be remembered.
 func (m *Machine) needsState(key Key) bool {
 	list := m.list(key)
+	if _, s := m.declaredIn(key); s != nil && len(list.Entries) == 0 {
+		return false // a pattern selects any number of procedures in the course of time
+	}
 	_, follows := list.Follows()
 	return (list.Held && !follows) || (m.failoverOf(key) != nil && m.ServiceFor(key) == "")
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// keptEndings is the least number of endings that are kept. The recorder asks for each within seconds.
+// keptEndings is the least number of recent endings that are kept. The recorder asks for each within seconds.
 const keptEndings = 4096
 
 // endings has the callees here that have recently ended without stopping by themselves, by session.
@@ -29,6 +29,14 @@ func (h *handler) noteEnding(ending incidents.Ending) {
 		all.newer = map[wamp.ID]incidents.Ending{}
 	}
 	all.newer[h.session.ID] = ending
+}
+
+// forget drops the endings that were noted before its previous call.
+func (all *endings) forget() {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	all.oldest = all.newer
+	all.newer = nil
 }
 
 // noteLeave is noteEnding for Leave.

@@ -30,6 +30,9 @@ func (r *Set) Forget() (forgotten []string) {
 		}
 	}
 	r.Node.ForgetMembers()
+	r.Calls.Forget()
+	r.endings.forget()
+	r.RefusedRegistrations() // drops the old ones, also if nobody asks for them
 	return forgotten
 }
 

@@ -21,6 +21,8 @@ const (
 	roleVersions = 8
 	// maxRemembered is the least number of procedures of services that are remembered after their last change.
 	maxRemembered = 10_000
+	// procedureKept is how long such a procedure is remembered after it was last registered or called.
+	procedureKept = time.Hour
 )
 
 // Past tells a mistake of the caller from a fault of the application. A denied call is a fault if an edit has taken
@@ -34,8 +36,9 @@ type Past struct {
 	roles map[roleKey][]earlierRole
 	// served has the services with an instance.
 	served map[view.Subject]bool
-	// newer and older have the procedures of services that have been registered. newer replaces older when it is full.
-	newer, older map[cluster.ProcedureKey]bool
+	// newer and older have the procedures of services that have been registered, with the time of their last use.
+	// newer replaces older when it is full.
+	newer, older map[cluster.ProcedureKey]*time.Time
 }
 
 type roleKey struct{ realm, role string }
@@ -89,10 +92,10 @@ func (p *Past) Promises(realm string, covering calllog.Pattern, uri string) bool
 	if d == nil || d.Service == "" {
 		return true
 	}
+	now := time.Now()
+	remembered := p.renew(cluster.ProcedureKey{Realm: realm, URI: uri}, now) || p.renew(pattern, now)
 	p.mu.RLock()
 	defer p.mu.RUnlock()
-	called := cluster.ProcedureKey{Realm: realm, URI: uri}
-	remembered := p.newer[called] || p.older[called] || p.newer[pattern] || p.older[pattern]
 	return remembered || !p.served[view.Subject{Realm: realm, Service: d.Service}]
 }
 
@@ -102,9 +105,9 @@ func (p *Past) remember(key cluster.ProcedureKey) {
 	defer p.mu.Unlock()
 	if p.newer == nil || len(p.newer) >= maxRemembered {
 		p.older = p.newer
-		p.newer = map[cluster.ProcedureKey]bool{}
+		p.newer = map[cluster.ProcedureKey]*time.Time{}
 	}
-	p.newer[key] = true
+	p.newer[key] = new(time.Now())
 }
 
 // setServed notes whether a service has an instance.

@@ -1,145 +1,186 @@
 package fleet_test
 
 import (
+	"bytes"
 	"fmt"
+	"maps"
+	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-func liveHeap() int64 {
-	runtime.GC()
-	runtime.GC() // the first one only moves pools to their victim caches
-	var m runtime.MemStats
-	runtime.ReadMemStats(&m)
-	return int64(m.HeapAlloc)
-}
+const (
+	// rememberedFor is longer than two periods of realms.ForgetEvery.
+	rememberedFor = 130 * time.Second
+	// reportedFor is longer than the hour for which routers report failed calls and refused registrations.
+	reportedFor = time.Hour + rememberedFor
+	// rounds is how many rounds of new names are measured. What is kept for each name of a kind grows by at least that
+	// much in each of two routers. What is created once, or is under way, stays below it.
+	rounds = 5
+)
 
-// scope runs the cleanups of clients early, so that the test keeps none of their memory.
-type scope struct {
-	testing.TB
-	cleanups []func()
-}
-
-func (s *scope) Cleanup(f func()) { s.cleanups = append(s.cleanups, f) }
-
-func (s *scope) end() {
-	for _, f := range s.cleanups {
-		f()
-	}
-	s.cleanups = nil
+// notCounted are the types and fields that the census leaves out.
+var notCounted = []string{
+	// The test's own.
+	"routertest.", "memnet.",
+	// Kept for longer than the test can wait. See TestOldChangesExpire and TestPartingsExpire.
+	"incidents.Log", "report.incidentLog", "control.Machine.partings",
+	// Tables of a fixed size in a lasting router or service, which fill with use: the calls of the last 15 minutes, the
+	// buckets of histograms, and the last eight changes of the active instance, which its status shows.
+	"view.Series", "dealer.Figures.shards", "v1alpha1.RouterTimes", "control.observed.changes",
 }
 
 // churn uses names that no earlier round has used.
 type churn struct {
 	*routertest.Cluster
-	clients scope
-	policy  string
+	t      *testing.T
+	policy string
 }
 
 var serviceKinds = []string{"invoke: single", "invoke: first", "invoke: last", "invoke: roundrobin", "invoke: random", "invoke: first, failover: {exclusive: true}"}
 
+func (c *churn) kinds() []string {
+	if c.policy == "Majority" {
+		return serviceKinds
+	}
+	return serviceKinds[:len(serviceKinds)-1]
+}
+
+// declare declares some documents beside the lasting realm, which has a lasting service of each kind.
 func (c *churn) declare(documents string) {
+	for i, kind := range c.kinds() {
+		documents += routertest.Service(fmt.Sprint("lasting", i), kind)
+	}
 	c.Declare(threeRouters(c.policy, routertest.OpenRealm+documents).Documents)
 }
 
 func (c *churn) join(at int, realm, instance string) *wamptest.Client {
 	dialer := transport.Dialer{NetDial: c.NetDial}
-	conn := must(dialer.Dial(c.clients.Context(), "tcp://"+c.Address(at), wamp.MessagePack))
+	conn := must(dialer.Dial(c.t.Context(), "tcp://"+c.Address(at), wamp.MessagePack))
 	hello := wamptest.HelloWith(realm, wamp.MessagePack, map[string]any{"authextra": map[string]any{"instance": instance}})
-	return must(wamptest.Enter(&c.clients, conn, hello, nil))
+	return must(wamptest.Enter(c.t, conn, hello, nil))
 }
 
-// round creates realms and services, uses them, and deletes them. One service of each kind is in the lasting realm.
+// round uses new procedures of a lasting service, a new service, and a new realm, for each kind of service. Then it
+// deletes them, and replaces the first router by one with a new name.
 func (c *churn) round(number int) {
+	type place struct{ realm, service string }
+	var places []place
 	documents := ""
-	realms := map[string]string{}
-	for i, kind := range serviceKinds {
-		if strings.Contains(kind, "exclusive") && c.policy != "Majority" {
-			continue
-		}
-		lasting, own := fmt.Sprintf("s%dx%d", number, i), fmt.Sprintf("p%dx%d", number, i)
-		realms[lasting], realms[own] = routertest.Realm, own
-		rest := routertest.OpenRealm + routertest.Service(own, kind) + routertest.Procedure("plain."+own, kind+", hold: 1s")
-		documents += routertest.Service(lasting, kind) + "---" + strings.ReplaceAll(rest, routertest.Realm, own)
+	for i, kind := range c.kinds() {
+		service, realm := fmt.Sprintf("s%dx%d", number, i), fmt.Sprintf("r%dx%d", number, i)
+		places = append(places, place{routertest.Realm, fmt.Sprintf("lasting%d.n%d", i, number)}, place{routertest.Realm, service}, place{realm, realm})
+		rest := routertest.OpenRealm + routertest.Service(realm, kind) + routertest.Procedure("plain."+realm, kind+", hold: 1s")
+		documents += routertest.Service(service, kind) + "---" + strings.ReplaceAll(rest, routertest.Realm, realm)
 	}
 	c.declare(documents)
-	for service, realm := range realms {
-		c.use(realm, service)
+	var clients []*wamptest.Client
+	for _, p := range places {
+		clients = append(clients, c.use(p.realm, p.service)...)
 	}
-	c.clients.end()
-	time.Sleep(100 * time.Millisecond)
+	c.Kill(0)
+	c.Start(0)
+	c.Settle()
+	for _, client := range clients {
+		client.Kill()
+	}
+	time.Sleep(time.Second)
 	c.declare("")
 }
 
-func (c *churn) use(realm, service string) {
-	caller := c.join(2, realm, "caller-"+service)
-	caller.Listen(service+".", prefix)
-	for at := range 2 {
-		callee := c.join(at, realm, fmt.Sprint(service, "-", at))
+// use connects a callee to each router and a caller to the last one, which use URIs below a name.
+func (c *churn) use(realm, name string) []*wamptest.Client {
+	caller := c.join(2, realm, "caller-"+name)
+	caller.Listen(name+".", prefix)
+	clients := []*wamptest.Client{caller}
+	for _, at := range []int{1, 0, 2} {
+		callee := c.join(at, realm, fmt.Sprint(name, "-", at))
+		clients = append(clients, callee)
 		answer := func(m *wamptest.Message) { callee.Yield(m) }
-		_, _ = callee.Register(service+".run", nil, answer) // the second one is refused with single
-		must(callee.Register(fmt.Sprint("own.", service, at, "."), prefix, answer))
-		callee.StartCall("wamp.service.lease", service+".run")
-		leaveTestament(callee, service+".status", map[string]any{}, "offline")
-		must(callee.Publish(service+".status", nil, "online"))
+		_, _ = callee.Register(name+".run", nil, answer) // all but the first are refused with single
+		must(callee.Register(fmt.Sprint("own.", name, at, "."), prefix, answer))
+		callee.StartCall("wamp.service.lease", name+".run")
+		leaveTestament(callee, name+".status", map[string]any{}, "offline")
+		must(callee.Publish(name+".status", nil, "online"))
 	}
-	must(caller.Call(service + ".run"))
-	must(caller.Call("own." + service + "0.x"))
-	_, _ = caller.Call("plain." + service)
+	must(caller.Call(name + ".run"))
+	must(caller.Call("own." + name + "0.x"))
+	caller.StartCall("plain." + name)
+	return clients
 }
 
-// rest lets the time pass for which names are remembered, and returns the heap and the number of series.
-func (c *churn) rest() (heap int64, series int) {
-	time.Sleep(rememberedFor)
-	for i := range c.Size() {
-		series += strings.Count(c.Admin(i, "/metrics"), `realm="`)
+// rest lets time pass, and returns the census of the two lasting routers, with the numbers of their series and goroutines.
+// Each number is the least of several, which leaves out what is under way. The first router is stopped meanwhile, which
+// halves the cost of the time.
+func (c *churn) rest(d time.Duration) map[string]int {
+	c.Kill(0)
+	time.Sleep(d)
+	least := c.count()
+	for range 4 {
+		counts := c.count()
+		for what := range least {
+			least[what] = min(least[what], counts[what])
+		}
 	}
-	return liveHeap(), series
+	c.Start(0)
+	c.Settle()
+	return least
 }
 
-const (
-	// rememberedFor is longer than two periods of realms.ForgetEvery.
-	rememberedFor = 130 * time.Second
-	// warmUpRounds let the lists of the history of changes reach their full capacity.
-	warmUpRounds = 10
-	// boundedGrowth is what the heap of three routers may gain in a pass, in tables that have a fixed bound and are not
-	// full yet: the history of changes, its logged lines, and the recent crashes. These gain up to 200 KiB.
-	boundedGrowth = 320 << 10
-)
+func (c *churn) count() map[string]int {
+	series := strings.Count(c.Admin(1, "/metrics")+c.Admin(2, "/metrics"), "\nwamp_router_")
+	time.Sleep(1111 * time.Millisecond) // out of step with the routers' timers
+	synctest.Wait()
+	counts := takeCensus([]any{c.Router(1), c.Router(2)}, notCounted...)
+	counts["series"] = series
+	counts["goroutines"] = goroutinesOfBubble()
+	return counts
+}
 
-// The test measures the heap of the process, so it is not parallel.
+// goroutinesOfBubble returns the number of goroutines in the caller's bubble of synctest.
+func goroutinesOfBubble() int {
+	stacks := make([]byte, 16<<20)
+	stacks = stacks[:runtime.Stack(stacks, true)]
+	own := regexp.MustCompile(`synctest bubble \d+\]`).Find(stacks) // the caller comes first
+	return bytes.Count(stacks, own)
+}
+
 func TestNamesAreForgotten(t *testing.T) {
+	t.Parallel()
 	for _, policy := range policies {
 		t.Run(policy, func(t *testing.T) {
-			routertest.Run(t, threeRouters(policy, routertest.OpenRealm), func(t *testing.T, cluster *routertest.Cluster) {
-				c := &churn{Cluster: cluster, clients: scope{TB: t}, policy: policy}
-				number := 0
-				pass := func() (int64, int) {
-					for range 4 {
-						number++
-						c.round(number)
-						c.Kill(0)
-						c.Start(0)
-						c.Settle()
+			t.Parallel()
+			cfg := threeRouters(policy, routertest.OpenRealm)
+			starts := 0
+			cfg.Configure = func(_ int, c *v1alpha1.RouterConfiguration) {
+				c.Cluster.Replica = fmt.Sprint("router-", starts)
+				starts++
+			}
+			routertest.Run(t, cfg, func(t *testing.T, cluster *routertest.Cluster) {
+				c := &churn{Cluster: cluster, t: t, policy: policy}
+				c.round(0) // creates what the lasting realm and services need
+				before := c.rest(rememberedFor)
+				for number := range rounds {
+					c.round(1 + number)
+				}
+				after := c.rest(reportedFor)
+				for _, what := range slices.Sorted(maps.Keys(after)) {
+					switch grown := after[what] - before[what]; {
+					case grown >= rounds:
+						t.Errorf("%s: %d after %d rounds of new names, %d before", what, after[what], rounds, before[what])
+					case grown > 0:
+						t.Logf("%s: %d, %d before", what, after[what], before[what])
 					}
-					return c.rest()
-				}
-				for range warmUpRounds {
-					number++
-					c.round(number)
-				}
-				heap, series := pass()
-				heapAfter, seriesAfter := pass()
-				t.Logf("the heap has grown by %d bytes", heapAfter-heap)
-				if heapAfter > heap+boundedGrowth || seriesAfter != series {
-					t.Errorf("heap from %d to %d bytes, series from %d to %d", heap, heapAfter, series, seriesAfter)
 				}
 			})
 		})

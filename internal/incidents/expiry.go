@@ -1,0 +1,39 @@
+package incidents
+
+import (
+	"slices"
+	"time"
+)
+
+// KeptFor is how long a Log keeps a change after its end, unless newer ones displace it.
+const KeptFor = 30 * 24 * time.Hour
+
+// Expire drops what ended more than KeptFor ago, and reports whether there was any. An inherited history goes with its
+// newest entry.
+func (l *Log) Expire(now time.Time) bool {
+	oldest := now.Add(-KeptFor)
+	oldChange := func(c Change) bool { return c.At.Before(oldest) && c.Until.Before(oldest) }
+	oldImpact := func(i Impact) bool { return i.At.Before(oldest) }
+	dropped := drop(&l.impacts, oldImpact) + drop(&l.unexplained, oldImpact)
+	for _, list := range []*[]Change{&l.routers, &l.subjects, &l.instances, &l.problems, &l.manifests, &l.endings} {
+		dropped += drop(list, oldChange)
+	}
+	dropped += drop(&l.inherited, func(h *History) bool {
+		return h.Since.Before(oldest) && every(h.Changes, oldChange) && every(h.Findings, oldChange) && every(h.Impacts, oldImpact)
+	})
+	if dropped > 0 {
+		l.version++
+	}
+	return dropped > 0
+}
+
+// drop removes the selected entries of a list, and returns their number.
+func drop[T any](list *[]T, selected func(T) bool) int {
+	before := len(*list)
+	*list = slices.DeleteFunc(*list, selected)
+	return before - len(*list)
+}
+
+func every[T any](list []T, holds func(T) bool) bool {
+	return !slices.ContainsFunc(list, func(entry T) bool { return !holds(entry) })
+}

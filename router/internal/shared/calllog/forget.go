@@ -1,0 +1,30 @@
+package calllog
+
+import (
+	"maps"
+	"time"
+)
+
+// Forget drops the groups that are too old to be listed. l may be nil.
+func (l *Log) Forget() {
+	if l == nil {
+		return
+	}
+	now := time.Now()
+	for cause := range l.sets {
+		l.sets[cause].forget(now)
+	}
+	l.deliveries.mu.Lock()
+	defer l.deliveries.mu.Unlock()
+	maps.DeleteFunc(l.deliveries.groups, func(_ deliveryKind, g *deliveryGroup) bool { return now.Sub(g.last) >= keptFor })
+}
+
+func (s *groupSet) forget(now time.Time) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, g := range s.groups {
+		if now.Sub(g.newest(0).at) >= keptFor {
+			s.remove(g)
+		}
+	}
+}

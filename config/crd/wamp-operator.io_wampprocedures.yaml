@@ -158,9 +158,10 @@ spec:
                   finishWithin:
                     default: 20s
                     description: |-
-                      finishWithin is the time that a planned change gives each open call of the active callee, and its job. A stream
-                      that needs longer is ended. Anything else that needs longer fails a switchover and postpones a failback; other
-                      planned changes, such as a drain, proceed. A duration from 100ms to 5m.
+                      finishWithin is the time that a planned change gives each open call of the active callee, and its job. A failback
+                      waits for whatever needs longer. Otherwise such a stream is ended with all streams of its procedure, unless the callee is
+                      stopping. Anything else that needs longer fails a switchover; other planned changes, such as a drain,
+                      proceed. A duration from 100ms to 5m.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:

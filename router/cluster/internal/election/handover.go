@@ -394,7 +394,8 @@ func (s *seat) finishWithin() time.Duration {
 // workOf returns what a candidate has to finish. That is nothing if all its open calls are given up.
 func (m *Machine) workOf(c *candidate) contract.Work {
 	work := m.openWorkOf(c)
-	awaited := func(call contract.LongCall) bool { return !c.isGivenUp(m.now, call) }
+	endless := c.endlessProcedures(m.now, work.Long)
+	awaited := func(call contract.LongCall) bool { return !c.isGivenUp(m.now, call, endless) }
 	if len(work.Long) > 0 && !work.HasShort && !slices.ContainsFunc(work.Long, awaited) {
 		return contract.Work{}
 	}

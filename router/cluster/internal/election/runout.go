@@ -19,9 +19,10 @@ import (
 // less and less often. An instance that is stopping gets killed after a grace period, so it makes the last pause as soon as
 // its long calls are seen to leave no gap.
 //
-// A call outlasts a handover when it has been open for finishWithin since the handover was due. The handover does not wait
-// for a stream that does, and ends it. It waits for another such call only if it is a failback or a switchover without
-// force.
+// A call outlasts a handover when it has been open for finishWithin since the handover was due. A failback waits
+// for such a call, a switchover without force fails, and any other handover goes on. A stream that does so is taken to be
+// endless, like the other streams of its procedure, and the handover ends them. A failback ends no stream, and an instance that is
+// leaving ends its streams itself.
 //
 // The elections of a session run out together, since their calls may depend on each other.
 
@@ -32,7 +33,7 @@ const (
 	// gone to the successor without the run-out, so it is no reason to fail after finishWithin.
 	maxLateCall = 5 * time.Minute
 
-	streamEndedReason = "the stream was ended because it outlasted failover.finishWithin in a planned handover: open it again"
+	streamEndedReason = "the stream was ended because streams of this procedure outlasted failover.finishWithin in a planned handover: open it again"
 	ejectedReason     = "the stream was ended because its callee was ejected: open it again"
 )
 
@@ -43,6 +44,8 @@ type runOutSeat struct {
 	// limit is the time after which a call outlasts the handover. insists reports that the handover then goes on.
 	limit   time.Duration
 	insists bool
+	// endsStreams reports that the handover ends endless streams.
+	endsStreams bool
 	// stuck reports that a switchover has waited long enough for a call.
 	stuck bool
 }
@@ -52,14 +55,31 @@ func (s *runOutSeat) outlasts(now time.Time, call contract.LongCall, limit time.
 	return !s.since.IsZero() && min(call.Age, now.Sub(s.since)) >= limit
 }
 
-// isGivenUp reports whether a handover no longer waits for a call.
-func (s *seat) isGivenUp(now time.Time, call contract.LongCall) bool {
-	return (s.runOut.insists && s.runOut.outlasts(now, call, s.runOut.limit)) || s.isEnded(now, call)
+// endlessProcedures returns the procedures whose streams a handover ends, given the long calls of a session.
+func (s *seat) endlessProcedures(now time.Time, calls []contract.LongCall) procedureSet {
+	if !s.runOut.endsStreams {
+		return nil
+	}
+	endless := procedureSet{}
+	for _, call := range calls {
+		if call.Stream && s.runOut.outlasts(now, call, max(s.runOut.limit, s.finishWithin())) {
+			endless[Key{Match: call.Match, URI: call.URI}] = true
+		}
+	}
+	return endless
 }
 
-// isEnded reports whether a handover ends a call.
-func (s *seat) isEnded(now time.Time, call contract.LongCall) bool {
-	return call.Stream && s.runOut.outlasts(now, call, max(s.runOut.limit, s.finishWithin()))
+// procedureSet is a set of procedures of one realm. Its keys have no realm.
+type procedureSet map[Key]bool
+
+// hasStream reports whether a call is a stream of one of the procedures.
+func (p procedureSet) hasStream(call contract.LongCall) bool {
+	return call.Stream && p[Key{Match: call.Match, URI: call.URI}]
+}
+
+// isGivenUp reports whether a handover no longer waits for a call.
+func (s *seat) isGivenUp(now time.Time, call contract.LongCall, endless procedureSet) bool {
+	return (s.runOut.insists && s.runOut.outlasts(now, call, s.runOut.limit)) || endless.hasStream(call)
 }
 
 // runsOut reports whether a holder that is to be replaced is fit to serve on meanwhile.
@@ -85,6 +105,7 @@ func (m *Machine) joinRunOut(c *candidate, next change) {
 	}
 	c.runOut.limit = c.finishWithin()
 	c.runOut.insists = next.cause != standing.Failback
+	c.runOut.endsStreams = c.runOut.insists && !m.isLeaving(session)
 	if !r.necessary && next.cause != standing.Failback {
 		r.necessary = true
 		r.estimateAt = time.Time{}
@@ -94,6 +115,7 @@ func (m *Machine) joinRunOut(c *candidate, next change) {
 	if o := c.switchover; o != nil {
 		c.runOut.limit = o.limit
 		c.runOut.insists = o.force
+		c.runOut.endsStreams = true
 		r.hurried = r.hurried || o.force
 	}
 }
@@ -187,14 +209,22 @@ func (m *Machine) advanceRunOuts() {
 func (m *Machine) oldestAwaited(r *runOut, session wamp.ID) (oldest openCalls) {
 	holders := map[Key]*candidate{}
 	calls := map[Key]openCalls{}
-	for _, call := range longCallsOf(r.handle, m.now.Add(-r.finishWithin)) {
+	endless := map[Key]procedureSet{} // by election
+	long := longCallsOf(r.handle, m.now.Add(-r.finishWithin))
+	for _, call := range long {
 		procedure := Key{Realm: r.realm, Match: call.Match, URI: call.URI}
 		c, known := holders[procedure]
 		if !known {
 			c = m.pausingHolder(procedure, session)
 			holders[procedure] = c
 		}
-		if c == nil || c.isGivenUp(m.now, call) {
+		if c == nil {
+			continue
+		}
+		if _, known := endless[c.key]; !known {
+			endless[c.key] = c.endlessProcedures(m.now, long)
+		}
+		if c.isGivenUp(m.now, call, endless[c.key]) {
 			continue
 		}
 		m.noteAwaited(r, c, call)
@@ -247,8 +277,10 @@ func (m *Machine) endStreams(c *candidate) {
 		return
 	}
 	var streams []wamp.ID
-	for _, call := range m.openWorkOf(c).Long {
-		if c.isEnded(m.now, call) {
+	long := m.openWorkOf(c).Long
+	endless := c.endlessProcedures(m.now, long)
+	for _, call := range long {
+		if endless.hasStream(call) {
 			streams = append(streams, call.ID)
 		}
 	}

@@ -2,6 +2,8 @@ package failover_test
 
 import (
 	"fmt"
+	"path"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -69,9 +71,12 @@ var plannedHandovers = map[string]plannedHandover{
 
 // eachPlannedHandover runs a test with the active instance a, its job, and the standby b. handOver returns a function that
 // checks the end of the handover.
-func eachPlannedHandover(t *testing.T, test func(t *testing.T, f *fenced, old *job, handOver func() (isOver func()))) {
+func eachPlannedHandover(t *testing.T, test func(t *testing.T, f *fenced, old *job, handOver func() (isOver func())), except ...string) {
 	t.Parallel()
 	for name, handover := range plannedHandovers {
+		if slices.Contains(except, name) {
+			continue
+		}
 		t.Run(name, func(t *testing.T) {
 			cluster := majorityOfThree
 			withFenced(t, "first", cluster+serviceOf("svc", belowSvc), func(t *testing.T, f *fenced) {
@@ -112,7 +117,8 @@ func waitedAtMost(t *testing.T, longest, limit time.Duration) {
 
 func TestStreamAndLongCallStopNoShortCall(t *testing.T) {
 	eachPlannedHandover(t, func(t *testing.T, f *fenced, old *job, handOver func() func()) {
-		stream := f.openStream(2, "svc.watch")
+		viewer := f.c.Join(2)
+		_, stream := viewer.StartOptions("svc.watch", map[string]any{"receive_progress": true}, func(*wamptest.Message) {})
 		time.Sleep(time.Second)
 		stop := f.load()
 		isOver := handOver()
@@ -125,13 +131,55 @@ func TestStreamAndLongCallStopNoShortCall(t *testing.T) {
 		}
 		long.answeredBy("a")
 		time.Sleep(2 * time.Second)
+		switch path.Base(t.Name()) {
+		case "failback":
+			f.servedBy("a", "svc.a")
+			isOpen(t, stream)
+			viewer.Kill()
+			time.Sleep(time.Second)
+		case "leave":
+			isOpen(t, stream)
+		default:
+			wasEndedByHandover(t, stream)
+		}
 		waitedAtMost(t, stop(), 500*time.Millisecond)
 		isOver()
-		end := wamptest.Receive(t, stream)
-		if end.URI != wamp.ErrCanceled || !strings.Contains(fmt.Sprint(end.Args), "finishWithin") {
-			t.Errorf("the stream ended with %s %v", end.URI, end.Args)
-		}
 	})
+}
+
+func isOpen(t *testing.T, stream <-chan *wamptest.Message) {
+	t.Helper()
+	if len(stream) > 0 {
+		t.Errorf("the stream ended with %s", (<-stream).URI)
+	}
+}
+
+func wasEndedByHandover(t *testing.T, stream <-chan *wamptest.Message) {
+	t.Helper()
+	end := wamptest.Receive(t, stream)
+	if end.URI != wamp.ErrCanceled || !strings.Contains(fmt.Sprint(end.Args), "finishWithin") {
+		t.Errorf("the stream ended with %s %v", end.URI, end.Args)
+	}
+}
+
+// Each visitor of a web page opens the same endless stream, so one of them is always within finishWithin.
+func TestNewViewersOfAnEndlessStreamDelayNoHandover(t *testing.T) {
+	eachPlannedHandover(t, func(t *testing.T, f *fenced, _ *job, handOver func() func()) {
+		stop := f.load()
+		streams := []<-chan *wamptest.Message{f.openStream(2, "svc.watch")}
+		time.Sleep(time.Second)
+		isOver := handOver()
+		for range 3 {
+			time.Sleep(6 * time.Second)
+			streams = append(streams, f.openStream(2, "svc.watch"))
+		}
+		time.Sleep(4 * time.Second)
+		waitedAtMost(t, stop(), 500*time.Millisecond)
+		isOver()
+		for _, stream := range streams {
+			wasEndedByHandover(t, stream)
+		}
+	}, "failback", "leave") // these end no stream
 }
 
 // Each pattern keeps a long call open at all times. The fence fails the test if a term changes under one of them.

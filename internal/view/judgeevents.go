@@ -14,7 +14,7 @@ const (
 	// RecentFor is how long denied calls and refusals of a full router remain a problem.
 	RecentFor = time.Minute
 	// JobAbsentAfter is how long a requested lease must have had no holder before the job is reported as not running.
-	JobAbsentAfter = 10 * time.Second
+	JobAbsentAfter = 8 * time.Second
 	// MaxJobPause and MaxCrashPause are the longest pauses within one series. Packages restart a failed job after at
 	// most 30 s, and Kubernetes a crashed container after at most five minutes.
 	MaxJobPause   = time.Minute

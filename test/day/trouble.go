@@ -5,7 +5,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -103,8 +102,8 @@ func allEjected(d *day) {
 		for _, i := range broken {
 			d.tell(i, "hang")
 		}
-		d.await("all instances to be ejected", func() bool {
-			return !slices.ContainsFunc(broken, func(i *instance) bool { return d.routers.lookUp(i.name).EjectedUntil == 0 })
+		d.await("the standby to get a call", func() bool {
+			return d.journal.has(func(o *operation) bool { return o.Kind == kindHandler && o.by == broken[0].name && o.life.From > f.during.From })
 		})
 		d.expectProblem(orders, "no usable callee", "ejected")
 		f.kill = true

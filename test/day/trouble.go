@@ -103,7 +103,9 @@ func allEjected(d *day) {
 			d.tell(i, "hang")
 		}
 		d.await("the standby to get a call", func() bool {
-			return d.journal.has(func(o *operation) bool { return o.Kind == kindHandler && o.by == broken[0].name && o.life.From > f.during.From })
+			return d.journal.has(func(o *operation) bool {
+				return o.Kind == kindHandler && o.by == broken[0].name && o.life.From > f.during.From
+			})
 		})
 		d.expectProblem(orders, "no usable callee", "ejected")
 		f.kill = true

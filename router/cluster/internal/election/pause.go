@@ -116,10 +116,27 @@ func (r *runOut) plan(now time.Time, open openCalls) {
 	case now.Before(r.estimateAt):
 		r.pause = 0
 	default:
-		r.pause = max(pauseFor(oldest.Age, r.took), pauseFor(oldest.Age, r.longest))
-		if r.pause > 0 && !r.isLast() && oldest.Age-open.newestAge >= maxPause {
+		r.planEnd(now, open)
+	}
+}
+
+// planEnd sets pause if the oldest call is about to end, judging by what earlier calls took.
+func (r *runOut) planEnd(now time.Time, open openCalls) {
+	lead := pauseLead
+	if r.hurried { // each call that is accepted meanwhile delays the end
+		lead = maxPause - pauseLead
+	}
+	r.pause = 0
+	for _, took := range []time.Duration{r.longest, r.took} {
+		remaining := took - open.first.Age
+		if took == 0 || remaining > lead || remaining < -pauseLead {
+			continue
+		}
+		r.pause = min(max(2*took, minPause), maxPause)
+		if !r.isLast() && took-open.newestAge > maxPause {
 			r.skipPause(now)
 		}
+		return
 	}
 }
 
@@ -136,13 +153,4 @@ func (r *runOut) skipPause(now time.Time) {
 		r.pause = 0
 		r.estimateAt = now.Add(maxPause)
 	}
-}
-
-// pauseFor returns the limit of a pause if a call of some age is about to end, given what another one took. Otherwise it
-// returns 0.
-func pauseFor(age, took time.Duration) time.Duration {
-	if took == 0 || (took-age).Abs() > pauseLead {
-		return 0
-	}
-	return min(max(2*took, minPause), maxPause)
 }

@@ -131,6 +131,7 @@ func TestStreamAndLongCallStopNoShortCall(t *testing.T) {
 		}
 		long.answeredBy("a")
 		time.Sleep(2 * time.Second)
+		limit := 500 * time.Millisecond
 		switch path.Base(t.Name()) {
 		case "failback":
 			f.servedBy("a", "svc.a")
@@ -138,11 +139,12 @@ func TestStreamAndLongCallStopNoShortCall(t *testing.T) {
 			viewer.Kill()
 			time.Sleep(time.Second)
 		case "leave":
+			limit = 1500 * time.Millisecond // a stopping instance pauses ahead of the expected end of its last call
 			isOpen(t, stream)
 		default:
 			wasEndedByHandover(t, stream)
 		}
-		waitedAtMost(t, stop(), 500*time.Millisecond)
+		waitedAtMost(t, stop(), limit)
 		isOver()
 	})
 }
@@ -262,7 +264,8 @@ func TestLeavingInstanceEndsWithinTheGracePeriod(t *testing.T) {
 	}{
 		"calls of 15 s without a gap":   {5 * time.Second, 15 * time.Second, 12, 15 * time.Second},
 		"calls of 9.5 s without a gap":  {500 * time.Millisecond, 9500 * time.Millisecond, 100, 10 * time.Second},
-		"two calls that happen to meet": {21 * time.Second / 2, 15 * time.Second, 3, time.Second},
+		"two calls that happen to meet": {21 * time.Second / 2, 15 * time.Second, 3, 8 * time.Second},
+		"calls that overlap briefly":    {13 * time.Second, 15 * time.Second, 5, 8 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withFenced(t, "first", serviceOf("svc", belowSvc), func(t *testing.T, f *fenced) {
@@ -273,7 +276,7 @@ func TestLeavingInstanceEndsWithinTheGracePeriod(t *testing.T) {
 				waitForLong := f.stream(c.every, time.Duration(c.calls)*c.every, "svc.b", c.takes.Milliseconds())
 				time.Sleep(16 * time.Second)
 				leave := a.StartCall(leaveURI)
-				time.Sleep(25 * time.Second)
+				time.Sleep(27 * time.Second)
 				f.succeeded("the leave", leave)
 				waitedAtMost(t, wait(), c.wait)
 				waitForLong()

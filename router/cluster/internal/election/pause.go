@@ -16,6 +16,9 @@ const (
 	pauseLead = time.Second
 	// pauseRest is the least time between two pauses, in which the calls that have waited are served.
 	pauseRest = time.Second
+	// minGap is how long no long call must have been open before a failback. A call that follows another at once needs a
+	// moment to count as long.
+	minGap = 2 * contract.LongCallAge
 	// minFailbackRest and maxFailbackRest bound the time after a failed pause in which a failback relies on no estimate.
 	minFailbackRest = 3 * maxPause
 	maxFailbackRest = 10 * time.Minute
@@ -26,6 +29,17 @@ const (
 	gaplessCalls = 3
 )
 
+// urgency is how much a handover may cost the callers.
+type urgency uint8
+
+const (
+	// optional is a failback.
+	optional urgency = iota
+	necessary
+	// hurried is the handover of a session that is leaving, or a switchover with force.
+	hurried
+)
+
 // runOut decides when the handovers away from a session may pause its calls.
 type runOut struct {
 	elections map[Key]struct{}
@@ -33,11 +47,9 @@ type runOut struct {
 	// handle and realm are those of the session.
 	handle registry.CalleeHandle
 	realm  string
-	// finishWithin is the largest of the elections. hurried reports that the session is leaving or a switchover is forced.
+	// finishWithin and urgency are the largest of the elections.
 	finishWithin time.Duration
-	hurried      bool
-	// necessary reports that one of the handovers is no failback.
-	necessary bool
+	urgency      urgency
 
 	// pause is the limit of the next or the present pause. It is 0 while long calls are in the way.
 	pause time.Duration
@@ -52,18 +64,31 @@ type runOut struct {
 	// longest the largest such age. Both are 0 until a call has ended.
 	oldest        contract.LongCall
 	took, longest time.Duration
-	logged        bool
+	// busyAt is the last tick at which a call was awaited.
+	busyAt time.Time
+	logged bool
+}
+
+// setUrgency sets the urgency. The pauses of a failback do not count for other handovers, nor theirs for a failback.
+func (r *runOut) setUrgency(u urgency) {
+	if (u == optional) != (r.urgency == optional) {
+		r.failures = 0
+		r.estimateAt = time.Time{}
+	}
+	r.urgency = u
 }
 
 // isLast reports whether the next pause lasts until the open calls have ended.
-func (r *runOut) isLast() bool { return r.failures >= maxFailedPauses || (r.hurried && r.failures > 0) }
+func (r *runOut) isLast() bool {
+	return r.failures >= maxFailedPauses || (r.urgency == hurried && r.failures > 0)
+}
 
 // giveUp notes that a pause has taken too long.
 func (r *runOut) giveUp(now time.Time) {
 	r.pause = 0
 	r.begun = false
 	r.retryAt = now.Add(pauseRest)
-	if r.necessary {
+	if r.urgency != optional {
 		r.failures++
 		return
 	}
@@ -102,12 +127,17 @@ func (r *runOut) plan(now time.Time, open openCalls) {
 		r.longest = max(r.longest, r.took)
 	}
 	r.oldest = oldest
+	if oldest.ID != 0 {
+		r.busyAt = now
+	}
 	switch {
-	case r.hurried && open.lasting >= gaplessCalls && open.renewed:
+	case r.urgency == hurried && open.lasting >= gaplessCalls && open.renewed:
 		r.failures = maxFailedPauses
 		r.pause = maxPause
 	case r.begun:
 	case now.Before(r.retryAt):
+		r.pause = 0
+	case oldest.ID == 0 && r.urgency == optional && now.Sub(r.busyAt) < minGap:
 		r.pause = 0
 	case oldest.ID == 0:
 		r.pause = minPause
@@ -123,7 +153,7 @@ func (r *runOut) plan(now time.Time, open openCalls) {
 // planEnd sets pause if the oldest call is about to end, judging by what earlier calls took.
 func (r *runOut) planEnd(now time.Time, open openCalls) {
 	lead := pauseLead
-	if r.hurried { // each call that is accepted meanwhile delays the end
+	if r.urgency == hurried { // each call that is accepted meanwhile delays the end
 		lead = maxPause - pauseLead
 	}
 	r.pause = 0
@@ -143,12 +173,12 @@ func (r *runOut) planEnd(now time.Time, open openCalls) {
 // skipPause gives up a pause that has not begun. The time that the pause would have taken is left for a gap to appear.
 // In a hurry, the pause begins as the last one instead.
 func (r *runOut) skipPause(now time.Time) {
-	switch {
-	case !r.necessary:
+	switch r.urgency {
+	case optional:
 		r.pause = 0
-	case r.hurried:
+	case hurried:
 		r.failures++
-	default:
+	case necessary:
 		r.failures++
 		r.pause = 0
 		r.estimateAt = now.Add(maxPause)

@@ -46,6 +46,7 @@ type runOutSeat struct {
 	insists bool
 	// endsStreams reports that the handover ends endless streams.
 	endsStreams bool
+	urgency     urgency
 	// stuck reports that a switchover has waited long enough for a call.
 	stuck bool
 }
@@ -106,18 +107,24 @@ func (m *Machine) joinRunOut(c *candidate, next change) {
 	c.runOut.limit = c.finishWithin()
 	c.runOut.insists = next.cause != standing.Failback
 	c.runOut.endsStreams = c.runOut.insists && !m.isLeaving(session)
-	if !r.necessary && next.cause != standing.Failback {
-		r.necessary = true
-		r.estimateAt = time.Time{}
-	}
 	r.finishWithin = max(r.finishWithin, c.finishWithin())
-	r.hurried = r.hurried || m.isLeaving(session)
 	if o := c.switchover; o != nil {
 		c.runOut.limit = o.limit
 		c.runOut.insists = o.force
 		c.runOut.endsStreams = true
-		r.hurried = r.hurried || o.force
 	}
+	c.runOut.urgency = m.urgencyOf(c, next)
+	r.setUrgency(max(r.urgency, c.runOut.urgency))
+}
+
+func (m *Machine) urgencyOf(c *candidate, next change) urgency {
+	switch {
+	case m.isLeaving(c.entry.Session), c.switchover != nil && c.switchover.force:
+		return hurried
+	case next.cause == standing.Failback:
+		return optional
+	}
+	return necessary
 }
 
 // leaveRunOut removes an election from the run-out of a session, if it is in it.
@@ -197,6 +204,11 @@ func (m *Machine) wakeRunOut(r *runOut, session wamp.ID) {
 func (m *Machine) advanceRunOuts() {
 	for _, session := range slices.Sorted(maps.Keys(m.runOuts)) {
 		r := m.runOuts[session]
+		highest := optional
+		for key := range r.elections {
+			highest = max(highest, m.elections[key].seats[session].runOut.urgency)
+		}
+		r.setUrgency(highest)
 		before := r.pause
 		r.plan(m.now, m.oldestAwaited(r, session))
 		if (before == 0) != (r.pause == 0) {
@@ -254,7 +266,7 @@ func (m *Machine) noteAwaited(r *runOut, c *candidate, call contract.LongCall) {
 	switch {
 	case c.switchover != nil && c.runOut.outlasts(m.now, call, c.runOut.limit):
 		c.runOut.stuck = c.runOut.stuck || call.Age >= min(waited, maxLateCall)
-	case !r.necessary && !r.logged && waited >= c.runOut.limit:
+	case r.urgency == optional && !r.logged && waited >= c.runOut.limit:
 		r.logged = true
 		m.logger.Warn("a failback has waited for long calls for more than failover.finishWithin", "session", c.entry.Session)
 	}

@@ -254,6 +254,41 @@ func TestFailbackWaitsForAGapBetweenLongCalls(t *testing.T) {
 	}
 }
 
+func TestFailbackBetweenCallsThatFollowEachOther(t *testing.T) {
+	withFenced(t, "first", serviceWith("svc", belowSvc, "failover: {prefer: [b], failbackAfter: 1s}"), func(t *testing.T, f *fenced) {
+		f.start(0, "a")
+		time.Sleep(2 * time.Second)
+		wait := f.stream(500*time.Millisecond, 20*time.Second, "svc.a", 10)
+		for i := range 4 {
+			long := f.startCall("svc.b", 5*time.Second)
+			if i == 0 {
+				f.start(1, "b")
+			}
+			f.must(long.await().err)
+		}
+		f.servedBy("b", "svc.a")
+		waitedAtMost(t, wait(), 1500*time.Millisecond)
+	})
+}
+
+// The handover stays due when the drain is withdrawn, and must lose the right to a last pause.
+func TestWithdrawnDrainLeavesAnOrdinaryFailback(t *testing.T) {
+	const failback = "failover: {prefer: [b], failbackAfter: 1s}"
+	withFenced(t, "first", serviceWith("svc", belowSvc, failback), func(t *testing.T, f *fenced) {
+		f.start(0, "a")
+		time.Sleep(2 * time.Second)
+		waitForLong := f.stream(5*time.Second, 2*time.Minute, "svc.b", 25000)
+		time.Sleep(time.Second)
+		f.start(1, "b")
+		time.Sleep(3 * time.Second)
+		f.declareInTurn(serviceWith("svc", belowSvc, failback+", "+drainOf("a")), 0, 1, 2)
+		time.Sleep(3 * time.Second)
+		f.declareInTurn(serviceWith("svc", belowSvc, failback), 0, 1, 2)
+		waitedAtMost(t, f.stream(time.Second, 100*time.Second, "svc.a", 10)(), 500*time.Millisecond)
+		waitForLong()
+	})
+}
+
 // Kubernetes kills an instance 30 s after SIGTERM, with the calls that it has accepted since.
 func TestLeavingInstanceEndsWithinTheGracePeriod(t *testing.T) {
 	t.Parallel()

@@ -10,15 +10,16 @@ FIRST ?= 1
 NIGHTLY_SEED ?= $(shell date -u +%y%m%d)00000
 
 # The parts of make nightly, as steps of .ci/run. The workflow runs each part on a machine of its own.
-PARTS ?= seeds long pods
+PARTS ?= seeds days long pods
 NIGHTLY_seeds = 'sim FIRST=$(NIGHTLY_SEED)' 'oracle FIRST=$(NIGHTLY_SEED)' 'starts FIRST=$(NIGHTLY_SEED)' \
 	'test-mixed FIRST=$(NIGHTLY_SEED) MIXED_SEEDS=156' 'properties TEST_SEED=$(NIGHTLY_SEED)' fuzz
+NIGHTLY_days = 'day SEEDS=10 FIRST=$(NIGHTLY_SEED) DAY_FLAGS=-parallel=4' 'day FIRST=$(NIGHTLY_SEED) PREVIOUS=compare DAY_FLAGS=-parallel=4'
 NIGHTLY_long = search mutate test-long test-race-long test-growth test-growth-crds 'flood FLOODSEED=$(NIGHTLY_SEED)' test-chaos chaos interop-long test-behavior-long test-clients-long release-check
 NIGHTLY_pods = e2e-long e2e-ipv6 e2e-founding e2e-keda
 
 .PHONY: nightly
-nightly: ## Run fresh seeds, long runs and the aims in wall time; takes hours, as root (PARTS='seeds long pods')
-	@.ci/run $(or $(foreach part,$(PARTS),$(or $(NIGHTLY_$(part)),$(error PARTS has "$(part)"; the parts are seeds, long and pods))),$(error PARTS is empty))
+nightly: ## Run fresh seeds, long runs and the aims in wall time; takes hours, as root (PARTS='seeds days long pods')
+	@.ci/run $(or $(foreach part,$(PARTS),$(or $(NIGHTLY_$(part)),$(error PARTS has "$(part)"; the parts are seeds, days, long and pods))),$(error PARTS is empty))
 
 .PHONY: sim
 sim: ## Run the simulation of the cluster protocol over more seeds (SEEDS=2000 FIRST=1)

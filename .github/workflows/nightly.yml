@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [seeds, long, pods]
+        part: [seeds, days, long, pods]
     runs-on: ubuntu-24.04
     timeout-minutes: 350
     steps:

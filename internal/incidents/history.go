@@ -39,7 +39,8 @@ const (
 	OutageBegan Kind = "OutageBegan"
 	// OutageEnded is a subject that has an instance again.
 	OutageEnded Kind = "OutageEnded"
-	// ProblemFound is a problem whose ID is the reason, followed by the router for that of a router. It lasts until Change.Until.
+	// ProblemFound is a problem whose ID is the reason, followed by the router for that of a router, and by how the calls
+	// fail for CallsFail. It lasts until Change.Until.
 	ProblemFound Kind = "Problem"
 	// ManifestsChanged is a new version of the documents, whose hash is the ID.
 	ManifestsChanged Kind = "ManifestsChanged"

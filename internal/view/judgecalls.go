@@ -161,17 +161,21 @@ func (p *Problem) Gist() string {
 	case p.Reason == CallsUnserved:
 		return "calls" + ofURIs(c.Missing) + " find no callee"
 	}
+	return "calls" + ofURIs(c.Failing) + " " + c.MainFailure()
+}
+
+// MainFailure returns how most of the failed calls ended, as the predicate of a sentence about them.
+func (c *CallCounts) MainFailure() string {
 	raised := c.Errors - c.ApplicationErrors
-	how := "are refused"
 	switch max(raised, c.Timeouts, c.Lost, c.Refused) {
 	case raised:
-		how = "fail with wamp.error.runtime_error"
+		return "fail with wamp.error.runtime_error"
 	case c.Timeouts:
-		how = "get no answer in time"
+		return "get no answer in time"
 	case c.Lost:
-		how = "are lost with their callee"
+		return "are lost with their callee"
 	}
-	return "calls" + ofURIs(c.Failing) + " " + how
+	return "are refused"
 }
 
 func ofURIs(uris []string) string {

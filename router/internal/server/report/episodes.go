@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/incidents"
@@ -30,6 +31,8 @@ type episode struct {
 	settled bool
 	// recovered reports a step with calls and without a failure since the last failure.
 	recovered bool
+	// recorded has the IDs of its entries. Calls that begin to fail in another way get a further entry.
+	recorded []string
 }
 
 func episodeOf(p *view.Problem) episodeKey {
@@ -97,11 +100,15 @@ func (r *Recorder) recordFailures(key episodeKey, e *episode, p *view.Problem, s
 			return
 		}
 		began = series.firstFailure(last)
+		p = r.withinStep(key, p, step)
 	}
-	ended := e.recovered && last.Sub(e.change.Until) > episodePause
+	if e.recovered && last.Sub(e.change.Until) > episodePause {
+		e.recorded = nil
+	}
 	e.recovered = false
 	switch {
-	case e.change.Kind == "" || ended:
+	case !slices.Contains(e.recorded, idOf(p)):
+		e.recorded = append(e.recorded, idOf(p))
 		r.beginEpisode(key, e, p, began, last)
 	case last.After(e.change.Until):
 		e.change.Until = last
@@ -122,14 +129,34 @@ func (r *Recorder) isNews(key episodeKey, step *stepCalls) bool {
 	return others > step.lost || step.lost > 0 && time.Since(state.disturbed) > aftermath
 }
 
+// withinStep returns a problem of failing calls with the counts of one step, because those of the last minute may
+// mostly have an earlier cause. It leaves out the calls that were lost with a recorded change.
+func (r *Recorder) withinStep(key episodeKey, p *view.Problem, step *stepCalls) *view.Problem {
+	if p.Reason != view.CallsFail {
+		return p
+	}
+	current := *p
+	current.Calls = &view.CallCounts{Errors: step.raised, Timeouts: step.timeouts, Refused: step.refused, Failing: p.Calls.Failing}
+	if state := r.subjects[key.subject]; state == nil || time.Since(state.disturbed) > aftermath {
+		current.Calls.Lost = step.lost
+	}
+	return &current
+}
+
+// idOf returns the ID of a problem's entry in the history.
+func idOf(p *view.Problem) string {
+	switch {
+	case p.Router != "":
+		return string(p.Reason) + " " + p.Router
+	case p.Reason == view.CallsFail:
+		return string(p.Reason) + " " + p.Calls.MainFailure()
+	}
+	return string(p.Reason)
+}
+
 func (r *Recorder) beginEpisode(key episodeKey, e *episode, p *view.Problem, at, until time.Time) {
 	r.newEpisodes++
-	e.change = incidents.Change{
-		At: at, Until: until, Kind: incidents.ProblemFound, Subject: key.subject, Router: p.Router, ID: string(key.reason), Detail: p.Gist(),
-	}
-	if p.Router != "" {
-		e.change.ID += " " + p.Router
-	}
+	e.change = incidents.Change{At: at, Until: until, Kind: incidents.ProblemFound, Subject: key.subject, Router: p.Router, ID: idOf(p), Detail: p.Gist()}
 	if r.newEpisodes <= maxNewEpisodes {
 		r.add(e.change)
 	}

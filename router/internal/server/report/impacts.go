@@ -31,10 +31,10 @@ type batch struct {
 // addBatches adds the calls of a step. lastRejection may be zero.
 func (s *subjectSeries) addBatches(subject view.Subject, step *stepCalls, lastRejection, now time.Time) {
 	rest := step.effect
-	if step.rejected > 0 {
-		rest.Calls -= step.rejected
-		rest.Failed -= step.rejected
-		rejected := incidents.Impact{At: cmp.Or(lastRejection, now), Subject: subject, Effect: incidents.Effect{Calls: step.rejected, Failed: step.rejected}}
+	if n := step.raised + step.refused + step.denied; n > 0 {
+		rest.Calls -= n
+		rest.Failed -= n
+		rejected := incidents.Impact{At: cmp.Or(lastRejection, now), Subject: subject, Effect: incidents.Effect{Calls: n, Failed: n}}
 		s.unattributed = append(s.unattributed, batch{Impact: rejected, rejected: true})
 	}
 	s.unattributed = append(s.unattributed, batch{Impact: incidents.Impact{At: now, Subject: subject, Effect: rest}, lost: step.lost > 0})

@@ -35,10 +35,10 @@ type routerTotals struct {
 // stepCalls are the calls of one subject that ended in one step.
 type stepCalls struct {
 	errors uint64
-	// denied, unserved and lost are parts of effect.Failed. So is rejected, which includes denied; see batch.
-	denied, unserved, lost, rejected uint64
-	answered                         v1alpha1.RouterTimes
-	effect                           incidents.Effect
+	// These are the parts of effect.Failed. timeouts includes the calls that were given up.
+	raised, timeouts, lost, refused, unserved, denied uint64
+	answered                                          v1alpha1.RouterTimes
+	effect                                            incidents.Effect
 }
 
 // subjectSeries is the past of one subject.
@@ -155,7 +155,9 @@ func (s *stepCalls) add(before, now *countedCalls) {
 	s.denied += calls.denied
 	s.unserved += calls.unserved
 	s.lost += calls.lost
-	s.rejected += calls.raised + calls.refused + calls.denied
+	s.raised += calls.raised
+	s.timeouts += calls.timeouts + calls.givenUp
+	s.refused += calls.refused
 	s.answered = durations.Sum(s.answered, durations.Since(now.answered, before.answered))
 	effect := incidents.Effect{Calls: calls.all, Failed: calls.failed()}
 	for bucket := range durations.Since(now.waited, before.waited).Buckets {

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -140,6 +141,23 @@ func TestBrokenReleaseIsOneFailure(t *testing.T) {
 		if strings.Contains(s.Admin(1, "/v1/ended")+s.log.String(), "secret argument") {
 			s.t.Error("an argument is shown")
 		}
+	})
+}
+
+func TestIncidentNamesEachWayInWhichCallsFail(t *testing.T) {
+	runShop(t, routertest.Config{}, "standbys: 0, timeout: 1s", func(s *shop) {
+		var raising atomic.Bool
+		s.instance(0, "one", func(c *wamptest.Client, m *wamptest.Message) {
+			if raising.Load() {
+				raises(c, m)
+			}
+		})
+		began := settled()
+		callFor(s.caller, "orders.get", 30*time.Second)
+		raising.Store(true)
+		callFor(s.caller, "orders.get", 10*time.Second)
+		settled()
+		s.expectIncidents(began, `failure: orders: calls of orders.get get no answer in time; orders: calls .* wamp.error.runtime_error; 400 calls failed`)
 	})
 }
 

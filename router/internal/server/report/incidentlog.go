@@ -20,7 +20,8 @@ const (
 )
 
 // incidentLog writes the incidents of a router's own history to its log. Each gets a line when it begins. One that has
-// become a failure gets another at once, and one whose summary has changed gets another when it is over.
+// become a failure, or a failure with a further take-over, gets another at once. One whose summary has changed gets another
+// when it is over.
 type incidentLog struct {
 	logger *slog.Logger
 	limit  loglimit.Limit
@@ -44,6 +45,19 @@ type incidentKey struct {
 type loggedLine struct {
 	severity incidents.Severity
 	summary  string
+	// takeOver is the time of the latest take-over of a failure, in Unix nanoseconds, or 0.
+	takeOver int64
+}
+
+func lineFor(incident *incidents.Incident) loggedLine {
+	line := loggedLine{severity: incident.Severity, summary: incident.LocalSummary()}
+	for i := range incident.Events {
+		e := &incident.Events[i]
+		if incident.Severity == incidents.Failure && (e.Kind == incidents.Moved || e.Kind == incidents.LeaseMoved) {
+			line.takeOver = e.At.UnixNano()
+		}
+	}
+	return line
 }
 
 // logIncidents logs the incidents that are new or over. With final, all are over.
@@ -69,8 +83,8 @@ func (r *Recorder) logIncidents(final bool) {
 			continue
 		}
 		over := final || now.Sub(incident.Ended) >= overAfter
-		current := loggedLine{incident.Severity, incident.LocalSummary()}
-		if !known || current.severity != line.severity || over && current != line {
+		current := lineFor(incident)
+		if !known || current.severity != line.severity || current.takeOver != line.takeOver || over && current != line {
 			line = current
 			l.write(incident, now)
 		}

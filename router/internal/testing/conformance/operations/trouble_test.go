@@ -431,6 +431,20 @@ func TestCleanRolloutIsRoutine(t *testing.T) {
 	})
 }
 
+func TestEachTakeOverOfAnIncidentIsLoggedAtOnce(t *testing.T) {
+	runShop(t, routertest.Config{Replicas: 2}, "standbys: 0", func(s *shop) {
+		first := s.instance(0, "first", answers)
+		second := s.instance(1, "second", answers)
+		s.instance(0, "third", answers)
+		settled()
+		first.Kill()
+		time.Sleep(5 * time.Second)
+		second.Kill()
+		time.Sleep(3 * time.Second)
+		s.expect("the log", s.log.String(), `(?s).*msg=incident[^\n]*from first to second.*msg=incident[^\n]*from second to third.*`)
+	})
+}
+
 func TestInstanceThatKeepsCrashing(t *testing.T) {
 	runShop(t, routertest.Config{Replicas: 3}, "standbys: 0", func(s *shop) {
 		s.instance(0, "stable", answers)

@@ -281,6 +281,9 @@ func Append(dst []byte, m Message) ([]byte, error) {
 		}
 		return m.append(append(dst, byte(kindWholeList))), nil
 	}
+	if b, ok := appendFrequent(dst, m); ok {
+		return b, nil
+	}
 	body, err := cbor.Marshal(m)
 	if err != nil {
 		return dst, fmt.Errorf("encoding %T: %w", m, err)
@@ -293,7 +296,10 @@ func Parse(b []byte) (Message, error) {
 	if len(b) == 0 {
 		return nil, fmt.Errorf("empty control message")
 	}
-	var m Message
+	m := parseFrequent(MessageKind(b[0]), b[1:])
+	if m != nil {
+		return m, nil
+	}
 	switch MessageKind(b[0]) {
 	case kindGreet:
 		m = &Greet{}

@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -38,8 +39,11 @@ type Topic struct {
 	// all contains the topic. It is nil for a topic that is in no table.
 	all *topics
 
-	mu          sync.Mutex
+	mu sync.Mutex
+	// subscribers is sorted. One that has left keeps its place without a Member until half of them have, since thousands
+	// can leave at once. left is their number.
 	subscribers []Subscriber
+	left        int
 }
 
 // Subscriber is a session that subscribed to a topic.
@@ -141,7 +145,7 @@ func (t *Topic) Add(s Subscriber, remote bool) (first bool) {
 }
 
 func compareSubscribers(a, b Subscriber) int {
-	return compareEntries(Entry{Stamp: a.Stamp, Session: a.Session}, Entry{Stamp: b.Stamp, Session: b.Session})
+	return cmp.Or(cmp.Compare(a.Stamp, b.Stamp), cmp.Compare(a.Session, b.Session))
 }
 
 // Remove removes a subscriber and reports whether it was the last one. The topic is removed with
@@ -154,15 +158,26 @@ func (s *topics) Remove(t *Topic, who *Member, session wamp.ID) (last bool) {
 func (s *topics) RemoveSubscriber(t *Topic, subscriber Subscriber) (last bool) {
 	who := subscriber.Member
 	t.mu.Lock()
-	before := len(t.subscribers)
+	removed := 0
 	at, found := slices.BinarySearchFunc(t.subscribers, subscriber, compareSubscribers)
 	if found && t.subscribers[at] == subscriber {
-		t.subscribers = slices.Delete(t.subscribers, at, at+1)
+		t.subscribers[at].Member = nil
+		removed++
 	} else {
-		t.subscribers = slices.DeleteFunc(t.subscribers, func(o Subscriber) bool { return o.Member == who && o.Session == subscriber.Session })
+		for i, o := range t.subscribers {
+			if o.Member == who && o.Session == subscriber.Session {
+				t.subscribers[i].Member = nil
+				removed++
+			}
+		}
+	}
+	t.left += removed
+	if 2*t.left >= len(t.subscribers) {
+		t.subscribers = slices.DeleteFunc(t.subscribers, func(o Subscriber) bool { return o.Member == nil })
+		t.left = 0
 	}
 	if slices.ContainsFunc(t.receivers(), func(r Receiver) bool { return r.Member == who }) {
-		t.countRemote(who, len(t.subscribers)-before)
+		t.countRemote(who, -removed)
 	}
 	last = len(t.subscribers) == 0
 	t.mu.Unlock()
@@ -248,10 +263,13 @@ func (t *Topic) Info() SubscriptionInfo {
 	defer t.mu.Unlock()
 	info := SubscriptionInfo{Topic: t.URI, Match: t.Match, ID: t.ID}
 	for _, s := range t.subscribers {
+		if s.Member == nil {
+			continue
+		}
+		if info.Sessions == nil {
+			info.Created = StampTime(s.Stamp)
+		}
 		info.Sessions = append(info.Sessions, s.Session)
-	}
-	if len(t.subscribers) > 0 {
-		info.Created = StampTime(t.subscribers[0].Stamp)
 	}
 	return info
 }

@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"math/rand/v2"
 	"slices"
 	"testing"
 
@@ -37,5 +38,38 @@ func TestAudienceFollowsSubscribers(t *testing.T) {
 	expect("without subscribers")
 	if remote, patterns := all.remoteSubscribers.Load(), all.patternCount.Load(); remote != 0 || patterns != 0 {
 		t.Errorf("%d remote subscribers and %d patterns are still counted", remote, patterns)
+	}
+}
+
+// Subscribers that have left stay in the list for a while, and may return with the same stamp.
+func TestTopicListsOnlyPresentSubscribers(t *testing.T) {
+	all := &New().Topics
+	there := NewMember("b.1", "b")
+	random := rand.New(rand.NewPCG(1, 2))
+	var present []wamp.ID
+	for range 2000 {
+		session := wamp.ID(1 + random.IntN(8))
+		subscriber := Subscriber{Stamp: uint64(session), Session: session, Member: there}
+		topic := all.FindOrAdd(RecordKey{Kind: SubscriptionRecord, Realm: "realm1", URI: "news"})
+		var endsRight bool
+		at, listed := slices.BinarySearch(present, session)
+		switch {
+		case !listed:
+			endsRight = topic.Add(subscriber, true) == (len(present) == 0)
+			present = slices.Insert(present, at, session)
+		case session%2 == 0:
+			endsRight = all.RemoveSubscriber(topic, subscriber) == (len(present) == 1)
+			present = slices.Delete(present, at, at+1)
+		default:
+			endsRight = all.Remove(topic, there, session) == (len(present) == 1)
+			present = slices.Delete(present, at, at+1)
+		}
+		info := topic.Info()
+		if !slices.Equal(info.Sessions, present) || all.remoteSubscribers.Load() != int64(len(present)) || !endsRight {
+			t.Fatalf("sessions %v, %d counted, first or last is right: %v; want %v", info.Sessions, all.remoteSubscribers.Load(), endsRight, present)
+		}
+		if len(present) > 0 && !info.Created.Equal(StampTime(uint64(present[0]))) || len(topic.subscribers) > 2*len(present) {
+			t.Fatalf("created at %v with %d places for %v", info.Created, len(topic.subscribers), present)
+		}
 	}
 }

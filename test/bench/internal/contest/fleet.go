@@ -74,7 +74,7 @@ func (cfg Config) fleet(ctx context.Context) (fleetResults, error) {
 	for _, f := range fleetFigures {
 		fmt.Fprintf(t, "\t%s\tof NATS's", f.name)
 	}
-	fmt.Fprintln(t, "\t")
+	fmt.Fprintln(t, "\tpeak of one server\t")
 	for _, server := range servers {
 		if len(results[server]) == 0 {
 			continue
@@ -84,7 +84,8 @@ func (cfg Config) fleet(ctx context.Context) (fleetResults, error) {
 			value, share := results.medians(server, f)
 			fmt.Fprintf(t, "\t%.0f %s\t%.2f", value/float64(cfg.Devices), f.unit, share)
 		}
-		fmt.Fprintln(t, "\t")
+		peak, _ := results.medians(server, fleetFigure{of: func(r *load.FleetReport) float64 { return float64(r.Peak) }})
+		fmt.Fprintf(t, "\t%.0f MiB\t\n", peak/(1<<20))
 	}
 	return results, t.Flush()
 }

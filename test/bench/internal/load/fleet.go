@@ -30,6 +30,8 @@ type FleetReport struct {
 	Memory  int64
 	// Lost is the CPU time of the remaining servers, until the devices of the killed one are back.
 	Lost time.Duration
+	// Peak is the most memory that one of the remaining servers has had.
+	Peak int64
 }
 
 const (
@@ -70,6 +72,11 @@ func Fleet(spec FleetSpec) (*FleetReport, error) {
 	time.Sleep(afterKill)
 	f.connect(last, len(f.Servers), f.Addresses[:last])
 	r.Lost = process.CPU(f.Servers[:last]...) - cpu
+	for _, pid := range f.Servers[:last] {
+		peak, err := process.Peak(pid)
+		f.err = errors.Join(f.err, err)
+		r.Peak = max(r.Peak, peak)
+	}
 	return r, f.err
 }
 

@@ -140,6 +140,9 @@ func Start(c Config) (*Node, error) {
 	if observer, ok := c.Host.(reunionObserver); ok {
 		n.m.OnReunion = observer.Reunited
 	}
+	if filter, ok := c.Host.(metaFilter); ok {
+		n.m.WantsEvent = filter.WantsMeta
+	}
 	n.logger = c.Logger
 	n.throttled = c.Throttled
 	n.ctx, n.stop = context.WithCancel(context.Background())

@@ -23,6 +23,11 @@ var topics = map[cluster.MetaKind]string{
 	cluster.SubscriptionDeleted:      "wamp.subscription.on_delete",
 }
 
+// Wants reports whether Event needs the changes of a kind. Most changes of a fleet have no subscriber.
+func (m *Meta) Wants(kind cluster.MetaKind) bool {
+	return kind == cluster.TestamentDue || kind == control.RegistrationActive || m.broker.HasSubscribers(topics[kind])
+}
+
 // Event publishes a change in the cluster to the subscribers on this replica, or delivers a
 // testament to them. It is called in order, from one goroutine.
 func (m *Meta) Event(e *cluster.MetaEvent) {

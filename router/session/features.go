@@ -123,6 +123,15 @@ var routerFeatures = map[string]any{
 	)},
 }
 
+// encodedFeatures are routerFeatures in each format. They are most of a WELCOME.
+var encodedFeatures = func() map[wamp.Format]wamp.Value {
+	encoded := map[wamp.Format]wamp.Value{}
+	for _, format := range []wamp.Format{wamp.JSON, wamp.MessagePack, wamp.CBOR} {
+		encoded[format] = wamp.Value{Format: format, Raw: wamp.MustDict(format, routerFeatures).Raw}
+	}
+	return encoded
+}()
+
 // specifiedFeatures are routerFeatures without those that only this router has.
 var specifiedFeatures = func() map[string]any {
 	dealer := maps.Clone(routerFeatures["dealer"].(map[string]any)["features"].(map[string]any))

@@ -157,7 +157,7 @@ func (s *Session) welcome() map[string]any {
 		"authid":     s.Identity.AuthID,
 		"authrole":   s.Identity.Role.Name,
 		"authmethod": s.Identity.Method,
-		"roles":      routerFeatures,
+		"roles":      encodedFeatures[s.format],
 	}
 	abilities.Abilities{
 		Heartbeats:         s.conn.Info().Protocol != transport.LongPoll,

@@ -36,7 +36,7 @@ func (d *RecordsChange) encode() {
 	if d.encoded != nil {
 		return
 	}
-	b := make([]byte, 0, 24+96*len(d.Add)+64*len(d.Remove))
+	b := make([]byte, 0, 24+64*len(d.Add)+64*len(d.Remove))
 	b = binary.AppendUvarint(binary.AppendUvarint(b, d.From), d.To)
 	var w recordWriter
 	b = w.records(b, d.Add)

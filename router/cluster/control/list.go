@@ -153,17 +153,23 @@ func (m *Machine) FlushOwn() {
 	if l.Flushed == l.Version {
 		return
 	}
-	d := &RecordsChange{From: l.Flushed, To: l.Version, Add: l.add, Remove: l.remove}
-	// A record that was added and removed since the last flush must not stay.
-	if len(l.add) > 0 && len(l.remove) > 0 {
-		d.Add = nil
+	d := &RecordsChange{From: l.Flushed, To: l.Version, Remove: l.remove}
+	if len(l.remove) == 0 {
+		d.Add = append(d.Add, l.add...)
+	} else { // a record that was added and removed since the last flush must not stay
 		for _, e := range l.add {
 			if now, ok := m.OwnRecord(e.Key); ok && now == e {
 				d.Add = append(d.Add, e)
 			}
 		}
 	}
-	l.Flushed, l.add, l.remove = l.Version, nil, nil
+	l.Flushed = l.Version
+	l.remove = nil
+	clear(l.add)
+	l.add = l.add[:0]
+	if cap(l.add) > 2*m.MaxStepSize {
+		l.add = nil
+	}
 	d.encode() // once for all receivers
 	for _, p := range m.Peers {
 		if p.greeted {

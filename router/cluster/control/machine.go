@@ -50,6 +50,8 @@ type Machine struct {
 	CountMemory func(realm string, bytes int)
 	// OnReunion is called as a callback, if it is not nil. It must not block.
 	OnReunion func(contract.Reunion)
+	// WantsEvent reports whether meta events of a kind have a receiver in a realm. If it is nil, all have. It must not block.
+	WantsEvent func(realm string, kind MetaKind) bool
 
 	Self   *registry.Member
 	Table  *registry.Table
@@ -190,6 +192,14 @@ func (m *Machine) ReuseOutput(out *Output) {
 	if m.Out.MetaEvents == nil && cap(out.MetaEvents) <= 8*m.MaxStepSize {
 		clear(out.MetaEvents)
 		m.Out.MetaEvents = out.MetaEvents[:0]
+	}
+	if m.Out.ChangedProcedures == nil && cap(out.ChangedProcedures) <= 2*m.MaxStepSize {
+		clear(out.ChangedProcedures)
+		m.Out.ChangedProcedures = out.ChangedProcedures[:0]
+	}
+	if m.Out.Messages == nil && cap(out.Messages) <= 2*m.MaxStepSize {
+		clear(out.Messages)
+		m.Out.Messages = out.Messages[:0]
 	}
 }
 

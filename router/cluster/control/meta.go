@@ -57,7 +57,7 @@ type MetaEvent struct {
 // emit reports a change to the router. While a member is joining it learns the existing state,
 // which is not a change.
 func (m *Machine) emit(e MetaEvent) {
-	if m.State != Joining {
+	if m.State != Joining && (m.WantsEvent == nil || m.WantsEvent(e.Realm, e.Kind)) {
 		m.Out.MetaEvents = append(m.Out.MetaEvents, e)
 	}
 }

@@ -5,6 +5,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
+// removeCallee is removeCallees for one registration, which needs no allocation.
+func (m *Machine) removeCallee(who *registry.Member, k registry.RecordKey) {
+	if e, ok := m.registrationOf(who, k); ok {
+		m.removeRecord(who, &e, true)
+	}
+}
+
 // removeCallees removes registrations of a member, which are all for one procedure. It replaces the list of
 // callees once, so that the loss of a router with a large pool does not copy the list for each of them.
 func (m *Machine) removeCallees(who *registry.Member, keys []registry.RecordKey) {

@@ -75,8 +75,8 @@ type comparison struct {
 func (f *WholeList) Compare(t *registry.Table, who *registry.Member) {
 	f.comparison = &comparison{others: map[registry.RecordKey]struct{}{}}
 	old := map[registry.RecordKey]struct{}{}
-	for _, e := range t.Registrations(who) {
-		old[e.Key] = struct{}{}
+	for _, k := range t.RegistrationKeys(who) {
+		old[k] = struct{}{}
 	}
 	for i := range f.Records {
 		k := &f.Records[i].Key
@@ -165,9 +165,7 @@ func (m *Machine) removeList(p *Peer) {
 
 // FindKeys finds the registrations to remove. It may be called without the lock of the machine.
 func (d *Removal) FindKeys(t *registry.Table) {
-	for _, e := range t.Registrations(d.of) {
-		d.keys = append(d.keys, e.Key)
-	}
+	d.keys = t.RegistrationKeys(d.of)
 	slices.SortFunc(d.keys, registry.CompareKeys)
 }
 
@@ -189,7 +187,11 @@ func (m *Machine) removeBatch(d *Removal) {
 		for same < len(batch) && batch[same].Procedure() == batch[0].Procedure() {
 			same++
 		}
-		m.removeCallees(d.of, batch[:same])
+		if same == 1 {
+			m.removeCallee(d.of, batch[0])
+		} else {
+			m.removeCallees(d.of, batch[:same])
+		}
 		batch = batch[same:]
 	}
 	d.keys = d.keys[n:]

@@ -62,10 +62,16 @@ func (k RecordKey) Registration() wamp.ID { return RegistrationID(k.Realm, k.Mat
 // CompareKeys orders records so that those that belong to a session come before it: registrations,
 // subscriptions, testaments, then sessions.
 func CompareKeys(a, b RecordKey) int {
-	return cmp.Or(
-		cmp.Compare(a.Kind.order(), b.Kind.order()), strings.Compare(a.Realm, b.Realm), strings.Compare(a.URI, b.URI),
-		cmp.Compare(a.Match, b.Match), cmp.Compare(a.Session, b.Session),
-	)
+	switch {
+	case a.Kind != b.Kind:
+		return cmp.Compare(a.Kind.order(), b.Kind.order())
+	case a.Realm != b.Realm:
+		return strings.Compare(a.Realm, b.Realm)
+	}
+	if order := strings.Compare(a.URI, b.URI); order != 0 {
+		return order
+	}
+	return cmp.Or(cmp.Compare(a.Match, b.Match), cmp.Compare(a.Session, b.Session))
 }
 
 func (k RecordKind) order() int {
@@ -96,18 +102,33 @@ func (p *Procedure) Record(e *Entry) Record {
 // Registrations returns the registrations of a member, in no order. It may be called while package
 // control changes the table.
 func (t *Table) Registrations(who *Member) []Record {
-	var all []Record
-	has := func(e Entry) bool { return e.Member == who }
-	t.Procedures.eachWhere(
-		func(_ wamp.ID, p *Procedure) bool { return slices.ContainsFunc(p.Callees().Entries, has) },
-		func(p *Procedure) {
-			for _, e := range p.Callees().Entries {
-				if has(e) {
-					all = append(all, p.Record(&e))
-				}
+	return collect(t, who, (*Procedure).Record)
+}
+
+// RegistrationKeys returns the keys of Registrations.
+func (t *Table) RegistrationKeys(who *Member) []RecordKey {
+	return collect(t, who, func(p *Procedure, e *Entry) RecordKey { return p.Record(e).Key })
+}
+
+// collect returns a value for each callee of a member. It allocates the result once, since that can have megabytes.
+func collect[T any](t *Table, who *Member, describe func(*Procedure, *Entry) T) []T {
+	type callee struct {
+		of    *Procedure
+		entry *Entry
+	}
+	var found []callee
+	t.Procedures.Each(func(_ wamp.ID, p *Procedure) {
+		entries := p.Callees().Entries
+		for i := range entries {
+			if entries[i].Member == who {
+				found = append(found, callee{p, &entries[i]})
 			}
-		},
-	)
+		}
+	})
+	all := slices.Grow([]T(nil), len(found))
+	for _, one := range found {
+		all = append(all, describe(one.of, one.entry))
+	}
 	return all
 }
 

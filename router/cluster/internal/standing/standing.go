@@ -155,7 +155,7 @@ func (s *Standing) Encode() cbor.ByteString {
 	if *s == (Standing{}) {
 		return ""
 	}
-	b, err := cbor.Marshal(s)
+	b, err := cbor.Marshal(*s) // a copy, so that the usual empty standing stays on the stack
 	if err != nil {
 		panic(err) // numbers and strings can always be encoded
 	}

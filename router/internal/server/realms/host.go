@@ -31,6 +31,13 @@ func (h host) Event(name string, e *cluster.Event) cluster.Waiter {
 // Meta implements cluster.Host.
 func (h host) Meta(e *cluster.MetaEvent) { h.in(e.Realm, func(r *Realm) { r.meta.Event(e) }) }
 
+// WantsMeta reports whether Meta needs the events of a kind. It gets all of a realm that is not served here, because
+// calls may wait for some.
+func (h host) WantsMeta(name string, kind cluster.MetaKind) bool {
+	realm := h.Get(name)
+	return realm == nil || realm.meta.Wants(kind)
+}
+
 // Message implements cluster.Host.
 func (h host) Message(name string, session wamp.ID, message []byte) {
 	h.in(name, func(r *Realm) { r.meta.Message(session, message) })

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -8,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// withUncounted plays a cluster of a configured size in Majority mode, to which one more replica has been added.
-func withUncounted(t *testing.T, size int, play func(t *testing.T, k *bubbleKube)) {
+// withSize plays a cluster of a configured size in Majority mode.
+func withSize(t *testing.T, size int, play func(t *testing.T, k *bubbleKube)) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newBubbleKube(t, 1, registry.FlawNone)
 		defer k.stop()
@@ -21,6 +22,13 @@ func withUncounted(t *testing.T, size int, play func(t *testing.T, k *bubbleKube
 			k.pods[number].SetQuorum(size)
 		}
 		k.settled(time.Minute)
+		play(t, k)
+	})
+}
+
+// withUncounted plays such a cluster, to which one more replica has been added.
+func withUncounted(t *testing.T, size int, play func(t *testing.T, k *bubbleKube)) {
+	withSize(t, size, func(t *testing.T, k *bubbleKube) {
 		k.create(size)
 		k.pods[size].SetQuorum(size)
 		keepsMandate(t, k.pods[0], 20*time.Second)
@@ -76,4 +84,59 @@ func TestUncountedReplicaMayVanish(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The cluster grows from three to five while demo-2 is lost. Then demo-2 returns with the size three, and reaches only
+// demo-0. These two must not decide beside the three others.
+func TestReplicaWithAnOldSizeMakesNoSecondMajority(t *testing.T) {
+	t.Parallel()
+	withSize(t, 3, func(t *testing.T, k *bubbleKube) {
+		split := func(apart ...int) {
+			sides := make([][]string, 2)
+			for number, pod := range k.pods {
+				side := 0
+				if slices.Contains(apart, number) {
+					side = 1
+				}
+				sides[side] = append(sides[side], pod.ip)
+			}
+			k.net.Heal()
+			k.net.Split(sides...)
+		}
+		split(2)
+		time.Sleep(5 * time.Second)
+		for added := 3; added < 5; added++ {
+			k.create(added)
+			k.pods[added].SetQuorum(added)
+			split(2)
+			keepsMandate(t, k.pods[0], 20*time.Second)
+			for number, pod := range k.pods {
+				if number != 2 {
+					pod.SetQuorum(added + 1)
+				}
+			}
+		}
+		keepsMandate(t, k.pods[0], time.Second)
+
+		split(0, 2)
+		for range 3000 {
+			time.Sleep(10 * time.Millisecond)
+			if k.pods[2].table.HasLease(time.Now()) {
+				t.Fatal("demo-2 has a mandate from two of five replicas")
+			}
+		}
+		if members := k.pods[2].Members(); len(members) != 2 {
+			t.Fatalf("demo-2 reaches %v, want itself and demo-0", members)
+		}
+		keepsMandate(t, k.pods[1], time.Second)
+	})
+}
+
+// A replica that has missed the shrinking of the cluster takes the majority from no other.
+func TestLargerSizeOfAMinorityIsIgnored(t *testing.T) {
+	t.Parallel()
+	withSize(t, 3, func(t *testing.T, k *bubbleKube) {
+		k.pods[2].SetQuorum(9)
+		keepsMandate(t, k.pods[0], 5*time.Second)
+	})
 }

@@ -345,6 +345,7 @@ func (m *Machine) handle(p *Peer, msg Message) {
 	case *calleeAlive:
 		m.onCalleeAlive(msg.Session)
 	case *electionNews:
+		m.onSize(p, msg.Replicas)
 		m.election.Receive(p.Member, (*election.News)(msg))
 	case *leaseAck:
 		m.election.Receive(p.Member, (*election.LeaseAck)(msg))

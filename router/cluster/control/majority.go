@@ -18,7 +18,12 @@ const (
 // SetQuorum sets the number of replicas of which more than half are needed in Majority mode. 0
 // means Available mode.
 func (m *Machine) SetQuorum(replicas int) {
-	m.size.configured = replicas
+	if m.size.configured != replicas {
+		m.size.configured = replicas
+		for _, p := range m.Peers {
+			m.announceSize(p)
+		}
+	}
 	m.updateQuorum()
 	m.checkMajority()
 	m.EndStep()

@@ -17,6 +17,8 @@ type Peer struct {
 	linkCount uint64 // how often links to it came up
 	greeted   bool   // its greeting arrived on the current links
 	state     State
+	// size is the number of replicas that it has announced, or 0. See quorum.go.
+	size int
 	// DownSince is since when no member has had links to it, as far as this member knows. It is
 	// zero while this member has links to it.
 	DownSince time.Time
@@ -141,6 +143,7 @@ func (m *Machine) LinkUp(id member.ID, replica string) {
 		}
 	}
 	m.Send(p, greet)
+	m.announceSize(p)
 	for _, message := range m.election.Greeting() {
 		m.Send(p, electionMessage(message))
 	}

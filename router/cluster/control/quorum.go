@@ -1,7 +1,6 @@
 package control
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -12,7 +11,13 @@ import (
 //
 // Four replicas that all take the size for three could split into two majorities. So a replica takes the size for one
 // more while it is uncounted itself, or has an uncounted peer. A majority of n replicas and a majority of the same n and
-// one more always share a replica. Number 0 of a cluster of one is in both, so it need not wait for the other.
+// one more always share a replica. So counted replicas that are a majority of n keep their mandate and their terms while
+// the other one starts.
+//
+// The cluster also grows while a replica is cut off from its configuration. So replicas announce their configured sizes.
+// A replica keeps to its own size n only if more than half of n replicas have announced no larger one. Otherwise it takes
+// the largest. Either way, a majority of n takes more than half of n replicas whose size is at most n. The operator
+// adds replica n+2 only when there are fewer of these (controllers/internal/scaling).
 
 // clusterSize is what Table.Quorum is derived from.
 type clusterSize struct {
@@ -22,11 +27,11 @@ type clusterSize struct {
 	namePrefix string
 }
 
-// isUncounted reports whether the configured size leaves out a replica.
-func (s clusterSize) isUncounted(replica string) bool {
+// leavesOut reports whether a size leaves out a replica.
+func (s clusterSize) leavesOut(size int, replica string) bool {
 	digits, hasPrefix := strings.CutPrefix(replica, s.namePrefix)
 	number, err := strconv.Atoi(digits)
-	return s.namePrefix != "" && hasPrefix && err == nil && number >= s.configured
+	return s.namePrefix != "" && hasPrefix && err == nil && number >= size
 }
 
 // SetNamePrefix sets what precedes the number in the names of the replicas, which count from 0.
@@ -35,13 +40,61 @@ func (m *Machine) SetNamePrefix(prefix string) {
 	m.updateQuorum()
 }
 
-// updateQuorum derives Table.Quorum from the configured size and the members. A peer stays live for longer than its
-// confirmations count.
-func (m *Machine) updateQuorum() {
-	quorum := m.size.configured
-	uncounted := func(p *Peer) bool { return p.Live() && m.size.isUncounted(p.Replica) }
-	if quorum > 0 && m.size.isUncounted(m.Self.Replica) || quorum > 1 && slices.ContainsFunc(m.Peers, uncounted) {
-		quorum++
+// announceSize sends the configured size to a peer, ahead of all votes that are given with that size.
+func (m *Machine) announceSize(p *Peer) {
+	if m.size.configured != 0 {
+		m.Send(p, &electionNews{Replicas: m.size.configured})
 	}
-	m.Table.Quorum.Store(int64(quorum))
+}
+
+// onSize notes the size that a peer has announced. It ignores 0.
+func (m *Machine) onSize(p *Peer, size int) {
+	if size > 0 {
+		p.size = size
+		m.updateQuorum()
+	}
+}
+
+// effectiveSize returns the configured size, or the larger one of a peer.
+func (m *Machine) effectiveSize() int {
+	own := m.size.configured
+	largest := own
+	notLarger := 1
+	for _, p := range m.Peers {
+		switch {
+		case !p.Live() || p.size == 0:
+		case p.size > own:
+			largest = max(largest, p.size)
+		case p.Linked:
+			notLarger++
+		}
+	}
+	if 2*notLarger > own {
+		return own
+	}
+	return largest
+}
+
+// updateQuorum derives Table.Quorum from the sizes and the members. A peer stays live for longer than its confirmations
+// count.
+func (m *Machine) updateQuorum() {
+	size := m.effectiveSize()
+	if m.Table.Counted.Load() != int64(size) {
+		m.Table.Counted.Store(0) // calls read it after the flags, which change now
+	}
+	hasUncounted := false
+	for _, p := range m.Peers {
+		uncounted := m.size.leavesOut(size, p.Replica)
+		p.Uncounted.Store(uncounted)
+		hasUncounted = hasUncounted || uncounted && p.Live()
+	}
+	switch {
+	case size > 0 && m.size.leavesOut(size, m.Self.Replica):
+		m.Table.Quorum.Store(int64(size + 1))
+	case size > 1 && hasUncounted:
+		m.Table.Counted.Store(int64(size))
+		m.Table.Quorum.Store(int64(size + 1))
+	default:
+		m.Table.Quorum.Store(int64(size))
+	}
 }

@@ -281,14 +281,14 @@ type Vote struct {
 // Backed reports whether this replica and the voters that have answered a recent heartbeat or link check are a majority.
 // A voter keeps the callee's record for longer than that, and votes for no other callee while it does.
 func (t *Table) Backed(votes []Vote, now time.Time) bool {
-	backers, since := int64(1), MonotonicNanos(now)-int64(LeaseDuration)
+	backers, since := tally{all: 1}, MonotonicNanos(now)-int64(LeaseDuration)
 	for _, v := range votes {
 		answered := v.Member.LastConfirmed.Load() > since || v.Member.LastLinkCheck.Load() > since
 		if answered && v.Member.LinkCount.Load() == v.Links || t.Flaw.Is(FlawEndlessTerm) {
-			backers++
+			backers.add(v.Member)
 		}
 	}
-	return 2*backers > t.Quorum.Load() || (t.Flaw.Is(flaw.HalfIsMajority) && 2*backers == t.Quorum.Load())
+	return 2*backers.all > t.Quorum.Load() || t.isMajorityOfCounted(backers) || (t.Flaw.Is(flaw.HalfIsMajority) && 2*backers.all == t.Quorum.Load())
 }
 
 // Admits reports whether the callee here with this stamp may get a call now. term is not 0 if the procedure

@@ -33,14 +33,30 @@ func (t *Table) HasLease(now time.Time) bool {
 		return true
 	}
 	since := MonotonicNanos(now) - int64(LeaseDuration)
-	heard := int64(1) // itself
+	heard := tally{all: 1} // itself
 	t.Members.Range(func(_, v any) bool {
-		if v.(*Member).LastConfirmed.Load() > since {
-			heard++
+		if m := v.(*Member); m.LastConfirmed.Load() > since {
+			heard.add(m)
 		}
-		return 2*heard <= quorum
+		return 2*heard.all <= quorum
 	})
-	return 2*heard > quorum
+	return 2*heard.all > quorum || t.isMajorityOfCounted(heard)
+}
+
+// tally counts the replicas that support this one.
+type tally struct{ all, uncounted int64 }
+
+func (y *tally) add(m *Member) {
+	y.all++
+	if m.Uncounted.Load() {
+		y.uncounted++
+	}
+}
+
+// isMajorityOfCounted reports whether some replicas are a majority without the one that is being added or removed.
+func (t *Table) isMajorityOfCounted(y tally) bool {
+	counted := t.Counted.Load()
+	return counted != 0 && 2*(y.all-y.uncounted) > counted
 }
 
 // ActingEpoch returns the epoch in which this replica decides on a slot, or 0 if it must not

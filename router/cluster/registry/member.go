@@ -46,6 +46,8 @@ type Member struct {
 	LastLostCallVia sync.Map
 	// LastLinkCheck is when this replica sent the last link check that the member has answered, by MonotonicNanos.
 	LastLinkCheck atomic.Int64
+	// Uncounted reports that Table.Counted leaves the member out, because it is being added or removed.
+	Uncounted atomic.Bool
 }
 
 // NewMember returns a member that has no links yet.

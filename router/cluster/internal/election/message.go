@@ -31,6 +31,9 @@ type News struct {
 	// LargestTerm and Places are sent on new links only.
 	LargestTerm uint64
 	Places      []RememberedPlace `cbor:",omitempty"`
+	// Replicas is the sender's size of the cluster, for control/quorum.go. It is sent here because routers before 0.6.0
+	// ignore an unknown field, but no unknown message.
+	Replicas int `cbor:",omitempty"`
 	// The remaining fields carry a tenure.LeaseNews. Serial is 0 if the message has no lease.
 	Session      wamp.ID
 	Term, Serial uint64

@@ -78,7 +78,7 @@ func progressing(o observation) conditions.State {
 	case o.uncertified != nil:
 		return conditions.True(o.uncertified.Reason, o.uncertified.Message)
 	case o.lost != nil:
-		return conditions.True(o.lost.Reason, o.lost.Message)
+		return conditions.True(o.lost.Reason, strings.TrimSpace(o.scaling.message+" "+o.lost.Message))
 	case o.scaling.action == actionWait && o.outdated == 0:
 		return conditions.True(o.scaling.reason, o.scalingProgress())
 	case o.outdated > 0 || o.unobserved:

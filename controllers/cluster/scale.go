@@ -7,15 +7,18 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/lostrouters"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/scaling"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 )
 
 // scale is what is remembered of the steps of package scaling. The cache may not show the last one yet.
@@ -26,7 +29,16 @@ type scale struct {
 	size int32
 	// announcing is set from a change of the count until the routers have it.
 	announcing bool
+	// informed are the pods whose routers have reported a snapshot with the count informedOf. They keep that count when
+	// they are lost.
+	informed   map[types.UID]bool
+	informedOf int32
+	// lastJoined lasts while the last router has joined and does not count.
+	lastJoined spell
 }
+
+// votesAfter is how long after its start a router has voted for all active callees. It gives no vote in its first second.
+const votesAfter = 2 * time.Second
 
 // planScaling decides the size of the StatefulSet, and the count of routers in the snapshot.
 func (r *Reconciler) planScaling(ctx context.Context, s *scope) error {
@@ -44,14 +56,16 @@ func (r *Reconciler) planScaling(ctx context.Context, s *scope) error {
 		return nil
 	}
 	m := &s.memory.scale
+	noteInformed(s)
 	state := scaling.State{
 		Desired:    desired,
 		Size:       int(m.size),
 		Count:      int(s.memory.routers),
 		Announcing: m.announcing,
-		Split:      isSplit(s.view),
 		Pods:       scalingPods(s),
 	}
+	isNew := func(p scaling.Pod) bool { return p.Number >= state.Count && p.Joined }
+	state.LastVotes = s.hasLasted(&m.lastJoined, slices.ContainsFunc(state.Pods, isNew), votesAfter)
 	if set != nil && (unobserved(set) || sizeOf(set) != m.size) {
 		state.Unsettled = int(max(sizeOf(set), set.Status.Replicas))
 	}
@@ -59,6 +73,20 @@ func (r *Reconciler) planScaling(ctx context.Context, s *scope) error {
 	changed := s.step.Count != state.Count && state.Count != 0
 	m.announcing = changed || m.announcing && s.step.Wait != scaling.Done
 	return nil
+}
+
+// noteInformed records which routers have the count.
+func noteInformed(s *scope) {
+	m := &s.memory.scale
+	informed := map[types.UID]bool{}
+	for i := range s.pods {
+		pod := &s.pods[i]
+		replica := s.view.Replicas[pod.Name]
+		current := heard(replica) && s.memory.compiled != nil && replica.State.Documents.Hash == s.memory.compiled.Hash
+		informed[pod.UID] = current || m.informed[pod.UID] && m.informedOf == s.memory.routers
+	}
+	m.informed = informed
+	m.informedOf = s.memory.routers
 }
 
 // restoreScale reads where an earlier operator has stopped.
@@ -116,7 +144,7 @@ func ordinal(s *scope, pod *corev1.Pod) (int, bool) {
 }
 
 func scalingPods(s *scope) (pods []scaling.Pod) {
-	reporting := routersWith(s.view, heard)
+	serving := routersWith(s.view, func(r routerstate.Replica) bool { return heard(r) && r.State.Ready })
 	for i := range s.pods {
 		pod := &s.pods[i]
 		number, own := ordinal(s, pod)
@@ -128,6 +156,7 @@ func scalingPods(s *scope) (pods []scaling.Pod) {
 			Name:     pod.Name,
 			Number:   number,
 			Runs:     routerRuns(pod) || heard(replica), // the kubelet reports a start late
+			Current:  s.memory.scale.informed[pod.UID],
 			Stopping: !pod.DeletionTimestamp.IsZero() || s.memory.rollout.stopped[pod.UID],
 			Lost:     lostrouters.Lost(pod) || isOverdue(pod, s.now),
 		}
@@ -135,8 +164,7 @@ func scalingPods(s *scope) (pods []scaling.Pod) {
 		if heard(replica) {
 			apart := func(other string) bool { return misses(s.view, pod.Name, other) || misses(s.view, other, pod.Name) }
 			p.Serves = !p.Stopping && replica.State.Ready
-			p.Joined = (replica.State.Ready && isReady(pod) || replica.State.Minority) && !slices.ContainsFunc(reporting, apart)
-			p.Current = s.memory.compiled != nil && replica.State.Documents.Hash == s.memory.compiled.Hash
+			p.Joined = (replica.State.Ready && isReady(pod) || replica.State.Minority) && !slices.ContainsFunc(serving, apart)
 		}
 		pods = append(pods, p)
 	}
@@ -157,13 +185,33 @@ func scalingWait(s *scope) decision {
 	case scaling.Majority:
 		reason = ReasonMajorityAtRisk
 		why = fmt.Sprintf("Stopping %s would lose the majority, because other routers are not ready.", s.step.Pod)
-	case scaling.Healing:
-		why = "Some routers do not reach each other: see the condition Consistent."
+	case scaling.Quorum:
+		reason, why = quorumWait(s)
+	case scaling.LastLost:
+		reason = ReasonMajorityAtRisk
+		why = fmt.Sprintf("Router %s is lost before it counts, and the others would lose the majority if it did.", s.step.Pod)
 	case scaling.Snapshot:
 		reason, why = snapshotWait(s.step.Pod, s)
 	}
 	progress := fmt.Sprintf("Scaling to %d routers, one at a time: the majority is counted among %d. ", resource.Replicas(s.cluster), s.step.Count)
 	return decision{action: actionWait, reason: reason, message: progress + why}
+}
+
+// quorumWait returns why too many routers may lack the count. It is ordinary while they only lag behind.
+func quorumWait(s *scope) (reason, why string) {
+	reason = ReasonRollingOut
+	var names []string
+	for _, p := range scalingPods(s) {
+		if !p.MayLackCount() {
+			continue
+		}
+		names = append(names, p.Name)
+		if p.Lost {
+			reason = ReasonMajorityAtRisk
+		}
+	}
+	return reason, fmt.Sprintf("No router is added until more routers report that number, because %s could form a second majority with an older one.",
+		strings.Join(names, ", "))
 }
 
 // snapshotWait returns why a router does not have the count of routers. name may be empty.

@@ -7,7 +7,8 @@
 //     joined, and a router stops only if the others are a majority without it.
 //   - At most one router is left out of the count. The routers that know this one add it themselves
 //     (router/cluster/control/quorum.go), so that a split cannot leave two majorities.
-//   - No pod is added before each running router has the count, since an older count would leave out two.
+//   - No pod is added while half of the routers may lack the count, since an older count would leave out two. Fewer
+//     are no majority of any older count, and take the count of the routers that they reach.
 package scaling
 
 import "slices"
@@ -19,9 +20,9 @@ type Pod struct {
 	Number int
 	// Runs reports that its router runs, as far as Kubernetes knows. Serves reports that it also takes clients.
 	Runs, Serves bool
-	// Joined reports that its router has started up, and is connected to all routers that report.
+	// Joined reports that its router has started up, and is connected to all routers that serve.
 	Joined bool
-	// Current reports that its router has the latest snapshot, and so the count.
+	// Current reports that its router has had a snapshot with the count.
 	Current bool
 	// Stopping reports that it is being deleted. Lost reports that its node does not respond.
 	Stopping, Lost bool
@@ -35,8 +36,8 @@ type State struct {
 	Unsettled int
 	// Announcing reports that some routers may still have an earlier count.
 	Announcing bool
-	// Split reports that some running routers do not reach each other.
-	Split bool
+	// LastVotes reports that the router of the last pod has joined so long ago that active callees have its vote.
+	LastVotes bool
 	// Pods are in the order of their numbers.
 	Pods []Pod
 }
@@ -51,7 +52,8 @@ const (
 	Join          // the last pod has yet to join
 	Stop          // Step.Pod has yet to stop
 	Majority      // too few routers serve to spare one
-	Healing       // the routers are split
+	Quorum        // too many routers that do not serve may lack the count
+	LastLost      // Step.Pod is lost before it counts, and the others would be no majority with it
 )
 
 // Step is the size and the count to apply now. The count must be published first.
@@ -125,23 +127,35 @@ func (s State) routersAtMost() int {
 	return max(s.Unsettled, s.Size+s.number(func(p Pod) bool { return p.Number >= s.Size }))
 }
 
+// grow adds a pod. It waits for the routers that serve, which get the count within seconds, but not for a lost one.
 func (s State) grow() Step {
-	if s.Split {
-		return s.wait(Healing, nil)
-	}
-	behind := s.find(func(p Pod) bool { return p.Runs && !p.Current })
-	if behind != nil {
+	behind := s.find(func(p Pod) bool { return p.Serves && !p.Current })
+	switch {
+	case behind != nil:
 		return s.wait(Snapshot, behind)
+	case 2*s.number(Pod.MayLackCount) >= s.Count:
+		return s.wait(Quorum, nil)
 	}
 	return Step{Size: s.Size + 1, Count: s.Count, Wait: Join}
 }
 
-// countLast raises the count when the last pod has joined.
+// MayLackCount reports whether a router may run in the pod with an older count.
+func (p Pod) MayLackCount() bool { return p.Runs && !p.Current }
+
+// countLast raises the count when the last pod has joined. If the majority then depends on that router, it must also
+// vote. A lost one is counted only to make way for further pods.
 func (s State) countLast() Step {
-	if s.find(func(p Pod) bool { return p.Number == s.Size-1 && p.Joined && !p.Stopping }) == nil {
-		return s.wait(Join, nil)
+	last := s.find(func(p Pod) bool { return p.Number == s.Size-1 })
+	needed := 2*s.number(func(p Pod) bool { return p.Serves && p.Number < s.Size-1 }) <= s.Size
+	lost := last != nil && last.Lost
+	joined := last != nil && last.Joined && !last.Stopping
+	switch {
+	case lost && needed:
+		return s.wait(LastLost, last)
+	case lost && s.Size < s.Desired, !lost && joined && (!needed || s.LastVotes):
+		return Step{Size: s.Size, Count: s.Size, Wait: Snapshot}
 	}
-	return Step{Size: s.Size, Count: s.Size, Wait: Snapshot}
+	return s.wait(Join, nil)
 }
 
 // shrink stops the last router. That router stays in the count until it is gone, unless the others would be no majority

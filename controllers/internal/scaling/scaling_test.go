@@ -12,6 +12,8 @@ import (
 // router is a pod of the model.
 type router struct {
 	runs, stopping bool
+	// lost reports that it reads no snapshot and does not stop. Other routers may still reach it.
+	lost bool
 	// count is that of the snapshot that it has read.
 	count int
 }
@@ -23,6 +25,8 @@ type model struct {
 	room, broken int
 	routers      map[int]*router
 	steps        []string
+	// forgetful reports that the operator does not know the counts of lost routers, as after a restart.
+	forgetful bool
 }
 
 func newModel(size int) *model {
@@ -38,9 +42,27 @@ func (m *model) running() []int {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(m.routers)), func(number int) bool { return !m.routers[number].runs })
 }
 
+// reachable returns those of them that are not lost.
+func (m *model) reachable() []int {
+	return slices.DeleteFunc(m.running(), func(number int) bool { return m.routers[number].lost })
+}
+
 // decides reports whether a router takes a side for the majority, by the rule of router/cluster/control/quorum.go.
 func (m *model) decides(number int, side []int) bool {
 	count := m.routers[number].count
+	largest, notLarger := count, 0
+	for _, other := range side {
+		largest = max(largest, m.routers[other].count)
+		if m.routers[other].count <= count {
+			notLarger++
+		}
+	}
+	if 2*notLarger <= count {
+		count = largest
+	}
+	if counted := len(slices.DeleteFunc(slices.Clone(side), func(other int) bool { return other >= count })); number < count && 2*counted > count {
+		return true
+	}
 	if number >= count || count > 1 && slices.Max(side) >= count {
 		count++
 	}
@@ -48,12 +70,13 @@ func (m *model) decides(number int, side []int) bool {
 }
 
 func (m *model) operate() Wait {
-	state := State{Desired: m.desired, Size: m.size, Count: m.count, Announcing: true}
+	state := State{Desired: m.desired, Size: m.size, Count: m.count, Announcing: true, LastVotes: true}
 	for _, number := range slices.Sorted(maps.Keys(m.routers)) {
 		r := m.routers[number]
 		state.Pods = append(state.Pods, Pod{
-			Name: fmt.Sprint(number), Number: number, Runs: r.runs, Joined: r.runs, Stopping: r.stopping,
-			Serves: r.runs && !r.stopping && m.decides(number, m.running()), Current: r.runs && r.count == m.count,
+			Name: fmt.Sprint(number), Number: number, Runs: r.runs, Joined: r.runs && !r.lost, Stopping: r.stopping, Lost: r.lost,
+			Serves:  r.runs && !r.stopping && !r.lost && m.decides(number, m.reachable()),
+			Current: r.runs && r.count == m.count && (!r.lost || !m.forgetful),
 		})
 	}
 	step := Next(state)
@@ -70,7 +93,7 @@ func (m *model) advance(number int) {
 	switch r := m.routers[number]; {
 	case r == nil && number < m.size:
 		m.routers[number] = &router{}
-	case r == nil:
+	case r == nil || r.lost:
 	case r.stopping:
 		delete(m.routers, number)
 	case number >= m.size:
@@ -91,14 +114,20 @@ func (m *model) settle() (wait Wait) {
 	return wait
 }
 
-// violation returns how the routers have lost their majority, or how a split could leave two.
-func (m *model) violation() string {
-	running := m.running()
-	for _, number := range running {
-		if !m.routers[number].stopping && !m.decides(number, running) {
-			return fmt.Sprintf("router %d has no majority among %v", number, running)
+// minority returns which router has no majority, or "".
+func (m *model) minority() string {
+	reachable := m.reachable()
+	for _, number := range reachable {
+		if !m.routers[number].stopping && !m.decides(number, reachable) {
+			return fmt.Sprintf("router %d has no majority among %v", number, reachable)
 		}
 	}
+	return ""
+}
+
+// twoMajorities returns a split that would leave two majorities, or "".
+func (m *model) twoMajorities() string {
+	running := m.running()
 	for split := 1; split < 1<<(len(running)-1); split++ {
 		var sides [2][]int
 		for i, number := range running {
@@ -112,6 +141,14 @@ func (m *model) violation() string {
 		}
 	}
 	return ""
+}
+
+func lose(numbers ...int) func(*model) {
+	return func(m *model) {
+		for _, number := range numbers {
+			m.routers[number].lost = true
+		}
+	}
 }
 
 func TestSteps(t *testing.T) {
@@ -136,6 +173,21 @@ func TestSteps(t *testing.T) {
 		{name: "the router that would remain is down", from: 3, to: 1, wait: Majority, change: func(m *model) {
 			m.broken = 0
 			m.routers[0].runs = false
+		}},
+		{name: "growing with a lost router", from: 3, to: 6, change: lose(1), want: "4/3 4/4 5/4 5/5 6/5 6/6"},
+		{name: "half are lost with the count", from: 4, to: 5, change: lose(0, 1), want: "5/4 5/5"},
+		{name: "half are lost, perhaps without the count", from: 4, to: 5, wait: Quorum, change: func(m *model) {
+			lose(0, 1)(m)
+			m.forgetful = true
+		}},
+		{name: "the lost ones are a majority", from: 3, to: 7, change: lose(0, 1), want: "4/3 4/4", wait: Quorum},
+		{name: "the new router is lost", from: 4, to: 5, want: "4/4 5/4 5/5", change: func(m *model) {
+			lose(3)(m)
+			m.count = 3
+		}},
+		{name: "the new router and another are lost", from: 4, to: 5, wait: LastLost, change: func(m *model) {
+			lose(2, 3)(m)
+			m.count = 3
 		}},
 		{name: "from the policy Available", from: 3, to: 4, change: func(m *model) { m.count = 0 }, want: "3/3 4/3 4/4"},
 	} {
@@ -166,7 +218,7 @@ func TestOneMajorityAtEachMoment(t *testing.T) {
 			default:
 				m.advance(rng.IntN(8))
 			}
-			if violation := m.violation(); violation != "" {
+			if violation := m.minority() + m.twoMajorities(); violation != "" {
 				t.Fatalf("seed %d, after %v: %s", seed, m.steps, violation)
 			}
 		}
@@ -174,5 +226,46 @@ func TestOneMajorityAtEachMoment(t *testing.T) {
 		if len(m.running()) != min(m.desired, m.room) || (wait == Done) != (m.desired <= m.room) {
 			t.Fatalf("seed %d: %v run, %d are desired and %d have room; wait %d", seed, m.running(), m.desired, m.room, wait)
 		}
+	}
+}
+
+// Routers are lost and return while spec.replicas changes.
+func TestOneMajorityWithLostRouters(t *testing.T) {
+	for seed := range uint64(200) {
+		rng := rand.New(rand.NewPCG(seed, 1))
+		m := newModel(1 + rng.IntN(5))
+		m.forgetful = seed%2 == 0
+		for range 600 {
+			switch n := rng.IntN(100); {
+			case n == 0:
+				m.desired = 1 + rng.IntN(7)
+			case n == 1:
+				if r := m.routers[rng.IntN(7)]; r != nil && r.runs {
+					r.lost = !r.lost
+				}
+			case n < 25:
+				m.operate()
+			default:
+				m.advance(rng.IntN(8))
+			}
+			if violation := m.twoMajorities(); violation != "" {
+				t.Fatalf("seed %d, after %v: %s", seed, m.steps, violation)
+			}
+		}
+	}
+}
+
+// The majority of two needs the second router, whose votes count only after a while.
+func TestNeededRouterCountsWhenItVotes(t *testing.T) {
+	state := State{Desired: 2, Size: 2, Count: 1}
+	for number := range 2 {
+		state.Pods = append(state.Pods, Pod{Number: number, Runs: true, Serves: true, Joined: true, Current: true})
+	}
+	if step := Next(state); step.Count != 1 {
+		t.Errorf("before the new router votes, the step is %+v", step)
+	}
+	state.LastVotes = true
+	if step := Next(state); step.Count != 2 {
+		t.Errorf("when the new router votes, the step is %+v", step)
 	}
 }

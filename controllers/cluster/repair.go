@@ -20,10 +20,10 @@ import (
 // reasonMovingRouter is the reason of the event about a repair of the placement.
 const reasonMovingRouter = "MovingRouter"
 
-// roomSearch is the last search for room on the targets of a repair. No watch reports that room has become free.
+// roomSearch is a search for room. No watch reports that room has become free.
 type roomSearch struct {
-	// targets is the fingerprint of the risk.
-	targets  string
+	// subject identifies what was searched for.
+	subject  string
 	at       time.Time
 	obstacle string
 }
@@ -52,7 +52,7 @@ func (r *Reconciler) planRepair(ctx context.Context, s *scope) {
 func (r *Reconciler) findRoom(ctx context.Context, s *scope, maxAge time.Duration) string {
 	last := &s.memory.room
 	targets := s.risk.Fingerprint()
-	if last.targets == targets && s.now.Sub(last.at) < maxAge {
+	if last.subject == targets && s.now.Sub(last.at) < maxAge {
 		return last.obstacle
 	}
 	bounded, cancel := context.WithTimeout(ctx, gracePeriod)
@@ -61,7 +61,7 @@ func (r *Reconciler) findRoom(ctx context.Context, s *scope, maxAge time.Duratio
 	if err != nil {
 		obstacle = "The operator moves no router until it knows which nodes have room: " + sentence(err.Error())
 	}
-	*last = roomSearch{targets: targets, at: s.now, obstacle: obstacle}
+	*last = roomSearch{subject: targets, at: s.now, obstacle: obstacle}
 	return obstacle
 }
 

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/placement"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
@@ -28,6 +29,8 @@ const (
 	evictionTimeout = 5 * time.Second
 	// budgetWait is the pause before an eviction that the PodDisruptionBudget refused is tried again.
 	budgetWait = 2 * time.Second
+	// roomWait is the pause between two searches for the room of a router's successor.
+	roomWait = 15 * time.Second
 )
 
 // rollout is what is remembered of the replacement of pods between passes; an operator that has
@@ -41,6 +44,8 @@ type rollout struct {
 	// refused is since when the PodDisruptionBudget refuses an eviction: it learns of a router that is
 	// ready a moment after the operator.
 	refused time.Time
+	// room is the last search of updateObstacle.
+	room roomSearch
 }
 
 // disableRollingUpdate makes an existing StatefulSet leave the replacement of pods to the operator. Server-side
@@ -83,6 +88,11 @@ func (r *Reconciler) replacePods(ctx context.Context, s *scope) error {
 	if s.decision = decide(r.rolloutView(s, set)); s.decision.action == actionNone || s.decision.action == actionWait {
 		return nil
 	}
+	if obstacle := r.updateObstacle(ctx, s, set); obstacle != "" {
+		s.decision = decision{action: actionWait, pod: s.decision.pod, reason: reasonNoRoom, message: obstacle}
+		s.requeueAfter(roomWait)
+		return nil
+	}
 	// The cache may show a template of a moment ago, and a pod would be replaced for nothing.
 	live := &appsv1.StatefulSet{}
 	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(set), live); err != nil {
@@ -94,6 +104,32 @@ func (r *Reconciler) replacePods(ctx context.Context, s *scope) error {
 	}
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: s.name.Namespace, Name: s.decision.pod, UID: s.decision.uid}}
 	return r.act(ctx, s, pod)
+}
+
+// updateObstacle returns why the router that is to be replaced would lose its place, or "". If that cannot be found out,
+// the update goes on.
+func (r *Reconciler) updateObstacle(ctx context.Context, s *scope, set *appsv1.StatefulSet) string {
+	at := slices.IndexFunc(s.pods, func(pod corev1.Pod) bool { return pod.UID == s.decision.uid && isReady(&pod) })
+	if at < 0 {
+		return ""
+	}
+	last := &s.memory.rollout.room
+	subject := string(s.decision.uid) + " " + set.Status.UpdateRevision
+	if last.subject == subject && s.now.Sub(last.at) < roomWait {
+		return last.obstacle
+	}
+	bounded, cancel := context.WithTimeout(ctx, gracePeriod)
+	defer cancel()
+	obstacle := ""
+	nodes, err := r.nodes.ByName(bounded)
+	if err == nil {
+		obstacle, err = placement.UpdateObstacle(bounded, r.Live, &s.pods[at], &set.Spec.Template.Spec, nodes)
+	}
+	if err != nil && !apierrors.IsForbidden(err) {
+		ctrl.LoggerFrom(ctx).Error(err, "checking the room for a router's successor", "pod", s.decision.pod)
+	}
+	*last = roomSearch{subject: subject, at: s.now, obstacle: obstacle}
+	return obstacle
 }
 
 // act does what was decided about a pod.

@@ -28,6 +28,9 @@ const (
 	ReasonRemoving = "RemovingPod"
 )
 
+// reasonNoRoom is the reason of the condition Progressing while the next router would lose its place.
+const reasonNoRoom = "NoRoom"
+
 // action is what is to be done about the pods of an older template.
 type action string
 
@@ -55,7 +58,7 @@ type decision struct {
 func (d decision) ordinary() bool {
 	switch d.reason {
 	case ReasonRouterBroken, ReasonRouterNotHeard, ReasonSnapshotRefused, ReasonListsDiffer, ReasonReplacingKey,
-		ReasonMajorityAtRisk, ReasonDisruptionBudget, ReasonCertificateMissing, ReasonCertificateInvalid:
+		ReasonMajorityAtRisk, ReasonDisruptionBudget, reasonNoRoom, ReasonCertificateMissing, ReasonCertificateInvalid:
 		return false
 	}
 	return true

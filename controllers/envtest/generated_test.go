@@ -159,7 +159,7 @@ func (c *census) count() (running, seen int) {
 }
 
 // testGeneratedCluster starts routers on too few nodes, surrounds them with further nodes, pods and a quota, and lets the
-// operator repair and scale. It returns how many routers were moved.
+// operator repair, update and scale. It returns how many routers were moved.
 func testGeneratedCluster(t *testing.T, seed uint64) (moved int) {
 	t.Parallel()
 	rng := rand.New(rand.NewPCG(seed, 64))
@@ -198,7 +198,16 @@ func testGeneratedCluster(t *testing.T, seed uint64) (moved int) {
 	w.Expect(moved).To(BeNumerically("<=", min(1, room)), "a router was moved without room")
 	w.Expect(redundant().Message).NotTo(ContainSubstring("did not choose"))
 
-	w.patch(cluster, `{"spec":{"placementRepair":"None"}}`)
+	w.patch(cluster, `{"spec":{"placementRepair":"None","image":"example.com/wamp-router:next"}}`)
+	progressing := w.condition(cluster, v1alpha1.ConditionProgressing)
+	w.Eventually(progressing).Should(And(HaveField("ObservedGeneration", cluster.Generation), HaveField("Reason", BeElementOf("Settled", "NoRoom"))))
+	w.Eventually(running).Should(Equal(replicas), "an update has cost a router")
+	if progressing().Reason == "NoRoom" {
+		t.Log(progressing().Message)
+		w.Expect(room).To(BeZero(), "an update waits although there is room")
+		w.patch(cluster, `{"spec":{"image":null}}`)
+	}
+
 	for range 2 {
 		desired := 1 + rng.IntN(7)
 		least := min(desired, running())
@@ -206,7 +215,7 @@ func testGeneratedCluster(t *testing.T, seed uint64) (moved int) {
 		done := HaveField("Reason", "Settled")
 		// A new pod that finds no place ends the progress. So does a quota, which is reported only after some seconds.
 		blocked := HaveField("Message", MatchRegexp(`cannot be scheduled|exceeded quota`))
-		w.Eventually(w.condition(cluster, v1alpha1.ConditionProgressing)).Should(And(HaveField("ObservedGeneration", cluster.Generation), Or(done, blocked)))
+		w.Eventually(progressing).Should(And(HaveField("ObservedGeneration", cluster.Generation), Or(done, blocked)))
 		w.Eventually(running).Should(And(BeNumerically(">=", least), BeNumerically("<=", desired)), "scaling to %d", desired)
 	}
 	routers.mu.Lock()

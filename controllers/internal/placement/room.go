@@ -37,10 +37,19 @@ func FindRoom(ctx context.Context, live client.Reader, risk *Risk) (obstacle str
 // quotaObstacle names a quota that has no room for one more router. The share that the eviction frees is not enough,
 // because the next pod of any workload can take it.
 func quotaObstacle(ctx context.Context, live client.Reader, router *corev1.Pod) (string, error) {
+	quota, name, err := exceededQuota(ctx, live, router, true)
+	if quota == "" {
+		return "", err
+	}
+	return fmt.Sprintf("ResourceQuota %s has no room for another router (%s), so the operator moves none: raise the quota.", quota, name), nil
+}
+
+// exceededQuota returns a quota that a router counts for and that is exceeded, and the resource. oneMore adds another router.
+func exceededQuota(ctx context.Context, live client.Reader, router *corev1.Pod, oneMore bool) (string, corev1.ResourceName, error) {
 	var quotas corev1.ResourceQuotaList
 	err := live.List(ctx, &quotas, client.InNamespace(router.Namespace))
 	if err != nil {
-		return "", fmt.Errorf("listing ResourceQuotas: %w", err)
+		return "", "", fmt.Errorf("listing ResourceQuotas: %w", err)
 	}
 	usage := quotaUsage(router)
 	for i := range quotas.Items {
@@ -48,14 +57,17 @@ func quotaObstacle(ctx context.Context, live client.Reader, router *corev1.Pod) 
 		for _, name := range slices.Sorted(maps.Keys(quota.Spec.Hard)) {
 			needed := usage[name]
 			used := quota.Status.Used[name]
-			outOfScope := (len(quota.Spec.Scopes) > 0 || quota.Spec.ScopeSelector != nil) && used.Cmp(needed) < 0
-			used.Add(needed)
+			// Whether a scope includes the router is not known. It is assumed for a repair, and not for an update.
+			outOfScope := (len(quota.Spec.Scopes) > 0 || quota.Spec.ScopeSelector != nil) && (!oneMore || used.Cmp(needed) < 0)
+			if oneMore {
+				used.Add(needed)
+			}
 			if !needed.IsZero() && !outOfScope && used.Cmp(quota.Spec.Hard[name]) > 0 {
-				return fmt.Sprintf("ResourceQuota %s has no room for another router (%s), so the operator moves none: raise the quota.", quota.Name, name), nil
+				return quota.Name, name, nil
 			}
 		}
 	}
-	return "", nil
+	return "", "", nil
 }
 
 // quotaUsage returns what a pod counts for, by the names that quotas use.

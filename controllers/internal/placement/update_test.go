@@ -1,0 +1,57 @@
+package placement
+
+import (
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+)
+
+// The router takes one of the two CPUs of node a, and another pod the other one. Node b has two CPUs too.
+func TestUpdateObstacle(t *testing.T) {
+	pod := func(node, cpu string) corev1.Pod {
+		requests := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse(cpu)}
+		return corev1.Pod{Spec: corev1.PodSpec{NodeName: node, Containers: []corev1.Container{{Resources: corev1.ResourceRequirements{Requests: requests}}}}}
+	}
+	quota := func(used, hard string) []corev1.ResourceQuota {
+		return []corev1.ResourceQuota{{
+			ObjectMeta: metav1.ObjectMeta{Name: "team"},
+			Spec:       corev1.ResourceQuotaSpec{Hard: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse(hard)}},
+			Status:     corev1.ResourceQuotaStatus{Used: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse(used)}},
+		}}
+	}
+	nodes := nodesOf("a b")
+	for _, node := range nodes {
+		node.Status.Allocatable = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("2"), corev1.ResourcePods: resource.MustParse("9")}
+	}
+	router := pod("a", "1")
+	router.UID = types.UID("router")
+	minor := pod("", "1")
+	minor.Spec.Priority = new(int32(-1))
+	full := pod("b", "2")
+	for name, test := range map[string]struct {
+		pods   []corev1.Pod
+		quotas []corev1.ResourceQuota
+		next   string
+		want   string
+	}{
+		"full nodes":                 {pods: []corev1.Pod{full}, next: "1"},
+		"full nodes, a larger pod":   {pods: []corev1.Pod{full}, next: "2"},
+		"a waiting pod":              {pods: []corev1.Pod{full, pod("", "500m")}, next: "1", want: "would take the place"},
+		"a waiting pod, another fit": {pods: []corev1.Pod{pod("b", "1"), pod("", "1")}, next: "1"},
+		"a waiting pod is too large": {pods: []corev1.Pod{full, pod("", "2")}, next: "1"},
+		"a waiting pod must yield":   {pods: []corev1.Pod{full, minor}, next: "1"},
+		"a full quota":               {quotas: quota("3", "3"), next: "1"},
+		"an exceeded quota":          {quotas: quota("3", "2"), next: "1", want: "raise the quota"},
+		"the update makes room":      {quotas: quota("3", "2"), next: "100m"},
+	} {
+		api := lists{pods: append(test.pods, router, pod("a", "1")), quotas: test.quotas}
+		got, err := UpdateObstacle(t.Context(), api, &router, new(pod("", test.next).Spec), nodes)
+		if err != nil || !strings.Contains(got, test.want) || (got == "") != (test.want == "") {
+			t.Errorf("%s: got %q, %v; want %q", name, got, err, test.want)
+		}
+	}
+}

@@ -1,0 +1,36 @@
+package attachment
+
+import (
+	"context"
+	"regexp"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/wamp-operator/wamp-operator/controllers/ssa"
+)
+
+// undeclaredField matches the API server's refusal of a field of a status.
+var undeclaredField = regexp.MustCompile(`\.status\.(\w+): field not declared in schema`)
+
+// applyStatus applies a status without the fields that the CRD lacks. An operator that was installed with
+// crds.install=false can be newer than the CRDs, and server-side apply refuses the whole status for one unknown field.
+func applyStatus(ctx context.Context, c client.Client, desired runtime.ApplyConfiguration) error {
+	for {
+		err := c.Status().Apply(ctx, desired, client.FieldOwner(ssa.StatusFieldOwner), client.ForceOwnership)
+		if err == nil {
+			return nil
+		}
+		match := undeclaredField.FindStringSubmatch(err.Error())
+		if match == nil {
+			return err
+		}
+		object := ssa.Convert[unstructured.Unstructured](desired)
+		if _, found, _ := unstructured.NestedFieldNoCopy(object.Object, "status", match[1]); !found {
+			return err
+		}
+		unstructured.RemoveNestedField(object.Object, "status", match[1])
+		desired = client.ApplyConfigurationFromUnstructured(object)
+	}
+}

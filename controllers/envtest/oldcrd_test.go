@@ -1,0 +1,57 @@
+package envtest
+
+import (
+	"bytes"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+
+	. "github.com/onsi/gomega"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// withoutField makes the API server refuse a field of the status, as with an older CRD. All tests share the CRDs, so the
+// field is renamed on its way.
+func withoutField(name string) func(http.RoundTripper) http.RoundTripper {
+	unknown := strings.ToUpper(name)
+	replace := func(body io.ReadCloser, from, to string) io.ReadCloser {
+		defer body.Close()
+		content, _ := io.ReadAll(body) // a body that is cut short fails its request
+		return io.NopCloser(bytes.NewReader(bytes.ReplaceAll(content, []byte(from), []byte(to))))
+	}
+	return func(next http.RoundTripper) http.RoundTripper {
+		return roundTrip(func(request *http.Request) (*http.Response, error) {
+			if request.Method != http.MethodPatch {
+				return next.RoundTrip(request)
+			}
+			request = request.Clone(request.Context())
+			request.Body = replace(request.Body, name, unknown)
+			response, err := next.RoundTrip(request)
+			if err == nil {
+				response.Body = replace(response.Body, unknown, name)
+			}
+			return response, err
+		})
+	}
+}
+
+func TestStatusIsWrittenWithAnOlderCRD(t *testing.T) {
+	t.Parallel()
+	w := newQuietWorld(t)
+	w.transport = func(next http.RoundTripper) http.RoundTripper {
+		return withoutField("activeName")(withoutField("activeInstance")(next))
+	}
+	w.startOperator()
+	w.startDemo()
+	add := w.procedure("add", "com.example.add", "demo", v1alpha1.InvokeFirst)
+	w.create(add)
+	state := callees("com.example.add", v1alpha1.InvokeFirst, "demo-0")
+	w.routers.of("demo-0").register(state)
+	w.routers.of("demo-1").register(state)
+	w.Eventually(func() v1alpha1.WampProcedureStatus {
+		w.Expect(admin.Get(w.ctx, w.key("add"), add)).To(Succeed())
+		return add.Status
+	}).Should(And(HaveField("ActiveCallee", HavePrefix("demo-0/")), HaveField("ActiveName", BeEmpty())))
+}

@@ -211,8 +211,10 @@ type WampProcedureStatus struct {
 	// cases as activeCallee.
 	// +optional
 	ActiveInstance string `json:"activeInstance,omitempty"`
+	// activeName is activeInstance, with activePod in place of authid@address if that pod is known.
+	// +optional
+	ActiveName string `json:"activeName,omitempty"`
 	// activePod is the pod from which the active callee connects, if that pod is in the namespace of the WampProcedure.
-	// Otherwise it is the callee's instance, else its address. It is "all" or "none" in the same cases as activeCallee.
 	// +optional
 	ActivePod string `json:"activePod,omitempty"`
 	// term is a number that grows each time a callee becomes active, if the procedure has failover. A callee can use
@@ -246,13 +248,13 @@ type WampProcedureStatus struct {
 // +kubebuilder:printcolumn:name="URI",type=string,JSONPath=".spec.uri"
 // +kubebuilder:printcolumn:name="Policy",type=string,JSONPath=".spec.invoke"
 // +kubebuilder:printcolumn:name="Callees",type=integer,JSONPath=".status.callees"
-// +kubebuilder:printcolumn:name="Pod",type=string,JSONPath=".status.activePod"
-// +kubebuilder:printcolumn:name="Active",type=string,priority=1,JSONPath=".status.activeCallee"
+// +kubebuilder:printcolumn:name="Active",type=string,JSONPath=".status.activeCallee"
 // +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=".status.conditions[?(@.type==\"Ready\")].status"
-// +kubebuilder:printcolumn:name="Instance",type=string,priority=1,JSONPath=".status.activeInstance"
+// +kubebuilder:printcolumn:name="Instance",type=string,JSONPath=".status.activeName"
 // +kubebuilder:printcolumn:name="Redundant",type=string,priority=1,JSONPath=".status.conditions[?(@.type==\"Redundant\")].status"
 // +kubebuilder:printcolumn:name="Match",type=string,priority=1,JSONPath=".spec.match"
 // +kubebuilder:printcolumn:name="Cluster",type=string,priority=1,JSONPath=".spec.clusterRef.name"
+// +kubebuilder:printcolumn:name="Pod",type=string,priority=1,JSONPath=".status.activePod"
 // +kubebuilder:printcolumn:name="Reason",type=string,priority=1,JSONPath=".status.conditions[?(@.type==\"Ready\")].message"
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=".metadata.creationTimestamp"
 type WampProcedure struct {

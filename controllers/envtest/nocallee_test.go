@@ -42,14 +42,15 @@ func TestStatusNamesTheActivePod(t *testing.T) {
 	state.Callees[0].Address = "10.1.0.1:40000"
 	w.routers.of("demo-0").register(state)
 	w.routers.of("demo-1").register(state)
-	activePod := func() string {
+	activeName := func() string {
 		w.Expect(admin.Get(w.ctx, w.key("add"), add)).To(Succeed())
-		return add.Status.ActivePod
+		return add.Status.ActiveName
 	}
-	w.Eventually(activePod).Should(Equal("10.1.0.1:40000"))
+	w.Eventually(activeName).Should(Equal("anonymous-1@10.1.0.1:40000"))
 	pod := w.calleePod("adder-x2k4q", "node-1")
 	pod.Spec.ReadinessGates = nil
 	w.runPod(pod, "10.1.0.1")
-	w.Eventually(activePod).Should(Equal("adder-x2k4q"))
+	w.Eventually(activeName).Should(Equal("adder-x2k4q"))
+	w.Expect(add.Status.ActivePod).To(Equal("adder-x2k4q"))
 	w.Expect(add.Status.ActiveInstance).To(Equal("anonymous-1@10.1.0.1:40000"))
 }

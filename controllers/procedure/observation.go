@@ -1,7 +1,6 @@
 package procedure
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -54,17 +53,13 @@ func (o observation) active() *v1alpha1.RouterCalleeState {
 	return o.live.Active()
 }
 
-// activePod returns the shortest name by which users find the active callee, or "" if there is none.
+// activePod returns the name of the active callee's pod, or "" if that is not known.
 func (o observation) activePod() string {
 	active := o.active()
-	if active == nil {
+	if active == nil || o.podOf == nil {
 		return ""
 	}
-	pod := ""
-	if o.podOf != nil {
-		pod = o.podOf(active)
-	}
-	return cmp.Or(pod, active.Instance, active.Address, active.AuthID)
+	return o.podOf(active)
 }
 
 // roster divides the callees by what they can do.

@@ -33,12 +33,12 @@ func status(o observation, now time.Time) v1alpha1.WampProcedureStatus {
 	} else {
 		listCallees(&out, o)
 		out.ActiveInstance = cmp.Or(out.ActiveInstance, out.ActiveCallee)
-		out.ActivePod = cmp.Or(o.activePod(), out.ActiveCallee)
 		out.LastActiveChange = p.Status.LastActiveChange.DeepCopy()
 		if changes := newChanges(&p.Status, o.live.ActiveChanges); len(changes) > 0 {
 			out.LastActiveChange = activeChange(changes[len(changes)-1])
 		}
 	}
+	out.ActiveName = cmp.Or(out.ActiveName, out.ActiveInstance)
 	out.Service = o.Service
 	resolved := resolvedRefs(o)
 	out.Conditions = conditions.Merge(p.Status.Conditions, p.Generation, now,
@@ -88,6 +88,8 @@ func listCallees(out *v1alpha1.WampProcedureStatus, o observation) {
 	if active := o.active(); active != nil {
 		out.ActiveCallee = fmt.Sprintf("%s/%d", active.Replica, active.Session)
 		out.ActiveInstance, out.Term = active.Name(), int64(live.Term)
+		out.ActivePod = o.activePod()
+		out.ActiveName = cmp.Or(active.Instance, out.ActivePod)
 	}
 }
 

@@ -72,6 +72,7 @@ func TestBreaksOfDocuments(t *testing.T) {
 		"a version is not served":             {file: "crds/wampclusters.yaml", path: "spec.versions.0.served", value: "false"},
 		"a short name is gone":                {file: "crds/wampclusters.yaml", path: "spec.names.shortNames"},
 		"a printer column is gone":            {file: "crds/wampclusters.yaml", path: "spec.versions.0.additionalPrinterColumns.0.name", value: "Other"},
+		"a printer column is only wide":       {file: "crds/wampclusters.yaml", path: "spec.versions.0.additionalPrinterColumns.0.priority", value: "1"},
 		"a field is gone":                     {file: "crds/wampclusters.yaml", path: replicas},
 		"a field has another type":            {file: "crds/wampclusters.yaml", path: replicas + ".type", value: "string"},
 		"a field has another default":         {file: "crds/wampclusters.yaml", path: replicas + ".default", value: "7"},

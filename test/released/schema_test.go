@@ -25,6 +25,10 @@ func compareCRDs(released, now any) (problems []string) {
 		for _, key := range []string{"served", "subresources"} {
 			problems = append(problems, same(name+"."+key, old[key], current[key])...)
 		}
+		before, after := defaultColumns(old), defaultColumns(current)
+		if len(after) < len(before) || !slices.Equal(before, after[:len(before)]) {
+			problems = append(problems, "the columns of kubectl get have changed from "+strings.Join(before, ", ")+" to "+strings.Join(after, ", "))
+		}
 		for _, column := range list(old["additionalPrinterColumns"]) {
 			if !containsColumn(list(current["additionalPrinterColumns"]), column.(map[string]any)) {
 				problems = append(problems, "the printer column "+text(column)+" is changed or gone")
@@ -35,11 +39,26 @@ func compareCRDs(released, now any) (problems []string) {
 	return problems
 }
 
+// defaultColumns returns the names of the columns that kubectl prints without -o wide, and that scripts pick by their
+// position. Age stays the last one.
+func defaultColumns(version map[string]any) (names []string) {
+	for _, c := range list(version["additionalPrinterColumns"]) {
+		column := c.(map[string]any)
+		if column["priority"] == nil && column["name"] != "Age" {
+			names = append(names, text(column["name"]))
+		}
+	}
+	return names
+}
+
+// refinedPaths maps the field of a released column to one that names the same thing, and may know a better name.
+var refinedPaths = map[any]any{".status.activeInstance": ".status.activeName"}
+
 func containsColumn(columns []any, released map[string]any) bool {
 	return slices.ContainsFunc(columns, func(c any) bool {
 		now := c.(map[string]any)
-		return text(now["name"]) == text(released["name"]) && text(now["jsonPath"]) == text(released["jsonPath"]) &&
-			text(now["type"]) == text(released["type"])
+		samePath := now["jsonPath"] == released["jsonPath"] || now["jsonPath"] == refinedPaths[released["jsonPath"]]
+		return text(now["name"]) == text(released["name"]) && samePath && text(now["type"]) == text(released["type"])
 	})
 }
 

@@ -1315,6 +1315,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: activeInstance
       type:
         scalar: string
+    - name: activeName
+      type:
+        scalar: string
     - name: activePod
       type:
         scalar: string

@@ -31,19 +31,14 @@ spec:
     - jsonPath: .status.callees
       name: Callees
       type: integer
-    - jsonPath: .status.activePod
-      name: Pod
-      type: string
     - jsonPath: .status.activeCallee
       name: Active
-      priority: 1
       type: string
     - jsonPath: .status.conditions[?(@.type=="Ready")].status
       name: Ready
       type: string
-    - jsonPath: .status.activeInstance
+    - jsonPath: .status.activeName
       name: Instance
-      priority: 1
       type: string
     - jsonPath: .status.conditions[?(@.type=="Redundant")].status
       name: Redundant
@@ -55,6 +50,10 @@ spec:
       type: string
     - jsonPath: .spec.clusterRef.name
       name: Cluster
+      priority: 1
+      type: string
+    - jsonPath: .status.activePod
+      name: Pod
       priority: 1
       type: string
     - jsonPath: .status.conditions[?(@.type=="Ready")].message
@@ -702,10 +701,13 @@ spec:
                   activeInstance names the active callee: its instance, else authid@address. It is "all" or "none" in the same
                   cases as activeCallee.
                 type: string
+              activeName:
+                description: activeName is activeInstance, with activePod in place
+                  of authid@address if that pod is known.
+                type: string
               activePod:
-                description: |-
-                  activePod is the pod from which the active callee connects, if that pod is in the namespace of the WampProcedure.
-                  Otherwise it is the callee's instance, else its address. It is "all" or "none" in the same cases as activeCallee.
+                description: activePod is the pod from which the active callee connects,
+                  if that pod is in the namespace of the WampProcedure.
                 type: string
               calleeList:
                 description: calleeList lists the first 20 callees, in policy order.

@@ -29,8 +29,9 @@ type WampProcedureStatusApplyConfiguration struct {
 	// activeInstance names the active callee: its instance, else authid@address. It is "all" or "none" in the same
 	// cases as activeCallee.
 	ActiveInstance *string `json:"activeInstance,omitempty"`
+	// activeName is activeInstance, with activePod in place of authid@address if that pod is known.
+	ActiveName *string `json:"activeName,omitempty"`
 	// activePod is the pod from which the active callee connects, if that pod is in the namespace of the WampProcedure.
-	// Otherwise it is the callee's instance, else its address. It is "all" or "none" in the same cases as activeCallee.
 	ActivePod *string `json:"activePod,omitempty"`
 	// term is a number that grows each time a callee becomes active, if the procedure has failover. A callee can use
 	// it as a fencing token.
@@ -111,6 +112,14 @@ func (b *WampProcedureStatusApplyConfiguration) WithActiveCallee(value string) *
 // If called multiple times, the ActiveInstance field is set to the value of the last call.
 func (b *WampProcedureStatusApplyConfiguration) WithActiveInstance(value string) *WampProcedureStatusApplyConfiguration {
 	b.ActiveInstance = &value
+	return b
+}
+
+// WithActiveName sets the ActiveName field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the ActiveName field is set to the value of the last call.
+func (b *WampProcedureStatusApplyConfiguration) WithActiveName(value string) *WampProcedureStatusApplyConfiguration {
+	b.ActiveName = &value
 	return b
 }
 

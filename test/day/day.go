@@ -111,10 +111,10 @@ func Run(ctx context.Context, o Options) error {
 	d := &day{Options: o, routers: &routers{program: o.Programs.Router, dir: o.Dir, secure: o.Settings == Production}}
 	d.platform = processes{d}
 	defer d.routers.killAll()
-	return d.run(ctx)
+	return d.run(ctx, d.plan())
 }
 
-func (d *day) run(ctx context.Context) error {
+func (d *day) run(ctx context.Context, plan []scenario) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -137,7 +137,7 @@ func (d *day) run(ctx context.Context) error {
 	}()
 	return attempt(func() {
 		d.open()
-		for _, s := range d.plan() {
+		for _, s := range plan {
 			d.runScenario(s)
 		}
 	})

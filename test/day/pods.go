@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
 // Kubernetes is an empty namespace in a cluster that has the operator, and whose nodes share this machine's files.
@@ -26,20 +28,67 @@ type Kubernetes struct {
 // RunOnPods runs the releases of a day with Deployments, the operator and its readiness gate. The fronts run on this
 // machine, and connect through the routers' Service. It ignores o.Settings and o.Scenarios, and deletes nothing.
 func RunOnPods(ctx context.Context, o Options, k Kubernetes) error {
-	o.Settings = Default
 	o.Scenarios = []string{"add", "drop", "rename", "unready", "slow", "pool"}
+	p := newPods(o, k)
+	return p.runPlan(ctx, p.plan())
+}
+
+// ScaleOnPods is like RunOnPods, but scales routers with partitionPolicy Majority from 1 to 3, 9 and 3.
+func ScaleOnPods(ctx context.Context, o Options, k Kubernetes) error {
+	p := newPods(o, k)
+	p.startsAlone = true
+	return p.runPlan(ctx, []scenario{{"scale", p.scaleRouters}})
+}
+
+func newPods(o Options, k Kubernetes) *pods {
+	o.Settings = Default
 	p := &pods{day: &day{Options: o}, Kubernetes: k, followed: map[string]bool{}, releases: map[string]Release{}}
 	p.platform = p
+	return p
+}
+
+func (p *pods) runPlan(ctx context.Context, plan []scenario) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer p.readers.Wait()
 	defer cancel()
-	return p.run(ctx)
+	return p.run(ctx, plan)
+}
+
+// scaleRouters allows no job to stop while routers are added. The instances then move, so that some of them are at the
+// routers that stop.
+func (p *pods) scaleRouters(d *day) {
+	scale := func(routers int) {
+		d.stir()
+		p.scale(routers)
+	}
+	d.step("scale from 1 to 3 routers", func() { scale(3) })
+	d.step("scale from 3 to 9 routers", func() { scale(9) })
+	for _, service := range services {
+		d.step("move "+service+" to the new routers", func() { d.rollOut(service, Release{Name: "moved"}) })
+	}
+	d.step("scale from 9 to 3 routers", func() {
+		for _, service := range services {
+			d.expectHandover(service, drainTimeout)
+		}
+		scale(3)
+	})
+}
+
+// scale returns when the WampCluster has that many routers, and is Ready. kubectl waits for the latest generation.
+func (p *pods) scale(routers int) {
+	p.kubectl("scale", "wampcluster/"+clusterName, fmt.Sprint("--replicas=", routers))
+	p.kubectl("wait", "--for=condition=Ready", "wampcluster/"+clusterName, scaleTimeout)
+	if ready := p.kubectl("get", "wampcluster", clusterName, "-o", "jsonpath={.status.readyReplicas}"); ready != fmt.Sprint(routers) {
+		must(fmt.Errorf("the WampCluster is Ready with %s of %d routers", ready, routers))
+	}
 }
 
 // pods is the platform of `make e2e-long`. Each pod appends its records to a file in the day's folder.
 type pods struct {
 	*day
 	Kubernetes
+	// startsAlone makes the day begin with one router, and with partitionPolicy Majority.
+	startsAlone bool
 	// address is the host and port of the routers' Service.
 	address string
 	// releases has the last complete rollout of each service.
@@ -52,6 +101,7 @@ type pods struct {
 const (
 	recordsSuffix  = ".records"
 	rolloutTimeout = "--timeout=3m"
+	scaleTimeout   = "--timeout=6m"
 )
 
 func (p *pods) kubectl(args ...string) string {
@@ -68,8 +118,13 @@ func (p *pods) apply(content []byte, err error) {
 }
 
 func (p *pods) startRouters() {
+	routers := routerCount
+	if p.startsAlone {
+		routers = 1
+		p.original.Cluster.PartitionPolicy = v1alpha1.PartitionMajority
+	}
 	p.apply(p.original.documents())
-	p.kubectl("wait", "--for=condition=Ready", "wampcluster/"+clusterName, rolloutTimeout)
+	p.scale(routers)
 	p.address = p.kubectl("get", "service", clusterName, "-o", "jsonpath={.spec.clusterIP}") + ":8080"
 	p.readers.Go(p.followRecords)
 }

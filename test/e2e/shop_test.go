@@ -9,10 +9,20 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/day"
 )
 
-// shopReleases runs the releases of `make day` with real Deployments, and judges them in the same way.
+// shopReleases runs the releases of `make day` with real Deployments.
 func shopReleases(t *testing.T, ctx context.Context, b *bench) {
+	runShop(t, ctx, b, "The releases of examples/shop", day.RunOnPods)
+}
+
+// shopScales changes the number of routers under the traffic of the shop.
+func shopScales(t *testing.T, ctx context.Context, b *bench) {
+	runShop(t, ctx, b, "1, 3, 9 and 3 routers with partitionPolicy Majority, under the traffic of examples/shop", day.ScaleOnPods)
+}
+
+// runShop runs the shop in its own namespace, and judges each step as `make day` does.
+func runShop(t *testing.T, ctx context.Context, b *bench, title string, run func(context.Context, day.Options, day.Kubernetes) error) {
 	b.exampleSite(t, ctx) // loads the image
-	b.Step("The releases of examples/shop")
+	b.Step(title)
 	s := &site{bench: b, namespace: "wamp-shop", cluster: "shop"}
 	s.fresh(t, ctx)
 
@@ -31,7 +41,7 @@ func shopReleases(t *testing.T, ctx context.Context, b *bench) {
 			t.Errorf("%s: %q; %s has the journal", row.Step, row.Violations, dir)
 		}
 	}}
-	err = day.RunOnPods(ctx, options, day.Kubernetes{
+	err = run(ctx, options, day.Kubernetes{
 		Image: "greeter-go:dev",
 		Kubectl: func(ctx context.Context, args ...string) (string, error) {
 			return b.Cluster.Kubectl(ctx, append(args, "-n", s.namespace)...)

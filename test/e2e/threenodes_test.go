@@ -37,6 +37,8 @@ func onThreeNodes(t *testing.T, b *bench) {
 			must(t, err)
 		}
 	})
+	b.local(t, "Three nodes scale under the shop", func(t *testing.T, ctx context.Context) { shopScales(t, ctx, start(t, ctx).bench) })
+	b.local(t, "Three nodes grow while one is lost", func(t *testing.T, ctx context.Context) { growWhileLost(t, ctx, start(t, ctx)) })
 	b.local(t, "Three nodes are drained and one dies", func(t *testing.T, ctx context.Context) { drainAllThenKill(t, ctx, start(t, ctx)) })
 	b.local(t, "Three nodes roll under many declarations", func(t *testing.T, ctx context.Context) { rollManyDeclarations(t, ctx, start(t, ctx)) })
 }
@@ -88,6 +90,47 @@ func drainAllThenKill(t *testing.T, ctx context.Context, s *site) {
 
 	_, err = s.Cluster.Kube(ctx, "start-node", doomed)
 	must(t, err)
+	s.whole(t, ctx, 3, 2*time.Minute)
+}
+
+// growWhileLost adds two routers to a cluster with partitionPolicy Majority, one of whose three routers is lost.
+func growWhileLost(t *testing.T, ctx context.Context, s *site) {
+	s.Step("3 to 5 routers while a node is lost")
+	s.do(t, ctx, "wait", "--for=condition=Redundant", "--timeout=150s", "wampcluster/"+s.cluster)
+	s.whole(t, ctx, 3, time.Minute)
+	doomed := threeNodes[2]
+	s.do(t, ctx, "cordon", doomed) // Kubernetes does that after 50 s
+	s.Command("go run ./hack/kube kill-node " + doomed)
+	_, err := s.Cluster.Kube(ctx, "kill-node", doomed)
+	must(t, err)
+	s.endpoints(t, ctx, 2)
+	s.startExample(t, ctx, "go", "service", "active")
+	s.exampleCallees(t, ctx, 1)
+	caller := s.startCaller(t, ctx, "go", "caller")
+	term := func() string {
+		return s.kubectl(t, ctx, "get", "wampservices", "-o", "jsonpath={.items[*].status.term}")
+	}
+	var before string
+	s.eventually(t, ctx, time.Minute, "a term in the status", func() (bool, string) {
+		before = term()
+		return before != "", before
+	})
+
+	s.do(t, ctx, "scale", "wampcluster/"+s.cluster, "--replicas=5")
+	s.eventually(t, ctx, 2*time.Minute, "four ready routers that count five", func() (bool, string) {
+		seen := s.kubectl(t, ctx, "get", "wampcluster", s.cluster, "-o", `jsonpath={.status.readyReplicas} {.status.conditions[?(@.type=="Progressing")].message}`)
+		return strings.HasPrefix(seen, "4 Unreachable"), seen
+	})
+	s.answered(t, ctx, time.Now(), caller)
+	if after := term(); after != before {
+		t.Errorf("the active instance has lost its majority: its term was %s, and is %s", before, after)
+	}
+
+	_, err = s.Cluster.Kube(ctx, "start-node", doomed)
+	must(t, err)
+	s.do(t, ctx, "uncordon", doomed)
+	s.whole(t, ctx, 5, 2*time.Minute)
+	s.do(t, ctx, "scale", "wampcluster/"+s.cluster, "--replicas=3")
 	s.whole(t, ctx, 3, 2*time.Minute)
 }
 

@@ -153,12 +153,13 @@ func scalingPods(s *scope) (pods []scaling.Pod) {
 		}
 		replica := s.view.Replicas[pod.Name]
 		p := scaling.Pod{
-			Name:     pod.Name,
-			Number:   number,
-			Runs:     routerRuns(pod) || heard(replica), // the kubelet reports a start late
-			Current:  s.memory.scale.informed[pod.UID],
-			Stopping: !pod.DeletionTimestamp.IsZero() || s.memory.rollout.stopped[pod.UID],
-			Lost:     lostrouters.Lost(pod) || isOverdue(pod, s.now),
+			Name:      pod.Name,
+			Number:    number,
+			Scheduled: pod.Spec.NodeName != "",
+			Runs:      routerRuns(pod) || heard(replica), // the kubelet reports a start late
+			Current:   s.memory.scale.informed[pod.UID],
+			Stopping:  !pod.DeletionTimestamp.IsZero() || s.memory.rollout.stopped[pod.UID],
+			Lost:      lostrouters.Lost(pod) || isOverdue(pod, s.now),
 		}
 		p.Serves = !p.Stopping && isReady(pod) && !isCutOff(s.view, pod.Name)
 		if heard(replica) {

@@ -18,6 +18,8 @@ type Pod struct {
 	Name string
 	// Number is its ordinal in the StatefulSet.
 	Number int
+	// Scheduled reports that it has a node. A kubelet that is cut off can start its router without reporting that.
+	Scheduled bool
 	// Runs reports that its router runs, as far as Kubernetes knows. Serves reports that it also takes clients.
 	Runs, Serves bool
 	// Joined reports that its router has started up, and is connected to all routers that serve.
@@ -140,7 +142,7 @@ func (s State) grow() Step {
 }
 
 // MayLackCount reports whether a router may run in the pod with an older count.
-func (p Pod) MayLackCount() bool { return p.Runs && !p.Current }
+func (p Pod) MayLackCount() bool { return (p.Scheduled || p.Runs) && !p.Current }
 
 // countLast raises the count when the last pod has joined. If the majority then depends on that router, it must also
 // vote. A lost one is counted only to make way for further pods.

@@ -269,3 +269,16 @@ func TestNeededRouterCountsWhenItVotes(t *testing.T) {
 		t.Errorf("when the new router votes, the step is %+v", step)
 	}
 }
+
+// Routers 0 and 1 are cut off while the container of 1 restarts. They may be a majority of three.
+func TestRouterThatWasLastSeenWaitingMayLackTheCount(t *testing.T) {
+	state := State{Desired: 5, Size: 4, Count: 4, Pods: []Pod{
+		{Number: 0, Scheduled: true, Runs: true, Lost: true},
+		{Number: 1, Scheduled: true},
+		{Number: 2, Scheduled: true, Runs: true, Joined: true, Current: true},
+		{Number: 3, Scheduled: true, Runs: true, Joined: true, Current: true},
+	}}
+	if step := Next(state); step.Size != 4 || step.Wait != Quorum {
+		t.Errorf("the step is %+v", step)
+	}
+}

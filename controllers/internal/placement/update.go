@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -17,7 +18,7 @@ import (
 // Unlike a repair, an update was asked for. So it waits only if the loss is known: a quota is overdrawn, or a waiting pod
 // would take the only place. An update that needs a new node goes on, since only a pending pod makes an autoscaler add one.
 func UpdateObstacle(ctx context.Context, live client.Reader, router *corev1.Pod, next *corev1.PodSpec, nodes map[string]*corev1.Node) (string, error) {
-	if needsLess(next, router) {
+	if mayMakeRoom(next, router) {
 		return "", nil
 	}
 	quota, resource, err := exceededQuota(ctx, live, router, false)
@@ -43,11 +44,15 @@ func UpdateObstacle(ctx context.Context, live client.Reader, router *corev1.Pod,
 	return fmt.Sprintf("A pod that waits for a node would take the place of %[1]s, and no other node has room: add a node, or delete pod %[1]s.", router.Name), nil
 }
 
-// needsLess reports whether a spec lowers a request or limit of a pod. Such an update may be what makes room.
-func needsLess(next *corev1.PodSpec, pod *corev1.Pod) bool {
+// mayMakeRoom reports whether a spec needs less than a pod, or changes its priority or the pods that it avoids.
+func mayMakeRoom(next *corev1.PodSpec, pod *corev1.Pod) bool {
+	sameRules := equality.Semantic.DeepEqual(requiredAntiAffinity(pod), requiredAntiAffinity(&corev1.Pod{Spec: *next}))
+	if !sameRules || next.PriorityClassName != pod.Spec.PriorityClassName {
+		return true
+	}
 	lowers := func(from, to corev1.ResourceList) bool {
-		for name, amount := range to {
-			if amount.Cmp(from[name]) < 0 {
+		for name, amount := range from {
+			if amount.Cmp(to[name]) > 0 {
 				return true
 			}
 		}
@@ -55,9 +60,27 @@ func needsLess(next *corev1.PodSpec, pod *corev1.Pod) bool {
 	}
 	return slices.ContainsFunc(pod.Spec.Containers, func(old corev1.Container) bool {
 		return slices.ContainsFunc(next.Containers, func(c corev1.Container) bool {
-			return c.Name == old.Name && (lowers(old.Resources.Requests, c.Resources.Requests) || lowers(old.Resources.Limits, c.Resources.Limits))
+			requested := corev1.ResourceList{}
+			maps.Copy(requested, c.Resources.Limits) // a request defaults to its limit
+			maps.Copy(requested, c.Resources.Requests)
+			return c.Name == old.Name && (lowers(old.Resources.Requests, requested) || lowers(old.Resources.Limits, c.Resources.Limits))
 		})
 	})
+}
+
+// needsOnlyRoom reports whether the scheduler has found no node for a pod, and no volume, port or other pod can be why.
+func needsOnlyRoom(pod *corev1.Pod) bool {
+	tried := slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
+		return c.Type == corev1.PodScheduled && c.Reason == corev1.PodReasonUnschedulable
+	})
+	hasClaim := slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.PersistentVolumeClaim != nil || v.Ephemeral != nil })
+	hasHostPort := slices.ContainsFunc(pod.Spec.Containers, func(c corev1.Container) bool {
+		return slices.ContainsFunc(c.Ports, func(port corev1.ContainerPort) bool { return port.HostPort != 0 })
+	})
+	mustSpread := slices.ContainsFunc(pod.Spec.TopologySpreadConstraints, func(c corev1.TopologySpreadConstraint) bool {
+		return c.WhenUnsatisfiable == corev1.DoNotSchedule
+	})
+	return tried && !hasClaim && !hasHostPort && !mustSpread && len(pod.Spec.ResourceClaims) == 0 && !dependsOnOtherPods(pod)
 }
 
 // isContested reports whether pods wait for just the room that a router has on its node. The scheduler gives them that
@@ -69,7 +92,7 @@ func isContested(ctx context.Context, live client.Reader, router *corev1.Pod, no
 	}
 	waiting = slices.DeleteFunc(waiting, func(pod corev1.Pod) bool {
 		yields := ptr.Deref(pod.Spec.Priority, 0) < ptr.Deref(router.Spec.Priority, 0)
-		return yields || pod.DeletionTimestamp != nil || len(pod.Spec.SchedulingGates) > 0 || !selectedBy(&pod)(node)
+		return yields || pod.DeletionTimestamp != nil || !needsOnlyRoom(&pod) || !selectedBy(&pod)(node)
 	})
 	if len(waiting) == 0 || !isOpen(node) {
 		return false, nil

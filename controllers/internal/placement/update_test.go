@@ -14,7 +14,11 @@ import (
 func TestUpdateObstacle(t *testing.T) {
 	pod := func(node, cpu string) corev1.Pod {
 		requests := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse(cpu)}
-		return corev1.Pod{Spec: corev1.PodSpec{NodeName: node, Containers: []corev1.Container{{Resources: corev1.ResourceRequirements{Requests: requests}}}}}
+		p := corev1.Pod{Spec: corev1.PodSpec{NodeName: node, Containers: []corev1.Container{{Resources: corev1.ResourceRequirements{Requests: requests}}}}}
+		if node == "" {
+			p.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodScheduled, Reason: corev1.PodReasonUnschedulable}}
+		}
+		return p
 	}
 	quota := func(used, hard string) []corev1.ResourceQuota {
 		return []corev1.ResourceQuota{{
@@ -31,12 +35,17 @@ func TestUpdateObstacle(t *testing.T) {
 	router.UID = types.UID("router")
 	minor := pod("", "1")
 	minor.Spec.Priority = new(int32(-1))
+	untried := pod("", "1")
+	untried.Status.Conditions = nil
+	claiming := pod("", "1")
+	claiming.Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{}}}}
 	full := pod("b", "2")
 	for name, test := range map[string]struct {
 		pods   []corev1.Pod
 		quotas []corev1.ResourceQuota
-		next   string
-		want   string
+		// next and class are the CPU and the priority class of the successor.
+		next, class string
+		want        string
 	}{
 		"full nodes":                 {pods: []corev1.Pod{full}, next: "1"},
 		"full nodes, a larger pod":   {pods: []corev1.Pod{full}, next: "2"},
@@ -44,12 +53,17 @@ func TestUpdateObstacle(t *testing.T) {
 		"a waiting pod, another fit": {pods: []corev1.Pod{pod("b", "1"), pod("", "1")}, next: "1"},
 		"a waiting pod is too large": {pods: []corev1.Pod{full, pod("", "2")}, next: "1"},
 		"a waiting pod must yield":   {pods: []corev1.Pod{full, minor}, next: "1"},
+		"a pod without a scheduler":  {pods: []corev1.Pod{full, untried}, next: "1"},
+		"a pod may lack its volume":  {pods: []corev1.Pod{full, claiming}, next: "1"},
+		"the update has priority":    {pods: []corev1.Pod{full, pod("", "1")}, next: "1", class: "high"},
 		"a full quota":               {quotas: quota("3", "3"), next: "1"},
 		"an exceeded quota":          {quotas: quota("3", "2"), next: "1", want: "raise the quota"},
 		"the update makes room":      {quotas: quota("3", "2"), next: "100m"},
 	} {
 		api := lists{pods: append(test.pods, router, pod("a", "1")), quotas: test.quotas}
-		got, err := UpdateObstacle(t.Context(), api, &router, new(pod("", test.next).Spec), nodes)
+		next := pod("", test.next).Spec
+		next.PriorityClassName = test.class
+		got, err := UpdateObstacle(t.Context(), api, &router, &next, nodes)
 		if err != nil || !strings.Contains(got, test.want) || (got == "") != (test.want == "") {
 			t.Errorf("%s: got %q, %v; want %q", name, got, err, test.want)
 		}

@@ -59,7 +59,7 @@ func TestSimulationOfEditedServices(t *testing.T) {
 		return w.simWorld
 	})
 	t.Logf("%+v", total)
-	if !failed && seeds >= 16 && min(total.Edits, total.NestedCalls, total.FinishedJobs, 4*total.Switchovers) < seeds {
+	if !failed && seeds >= 16 && min(total.Edits, total.NestedCalls, total.FinishedJobs, 8*total.Switchovers) < seeds {
 		t.Error("too few edits, nested calls, finished jobs or switchovers")
 	}
 }

@@ -105,8 +105,8 @@ func growWhileLost(t *testing.T, ctx context.Context, s *site) {
 	must(t, err)
 	s.endpoints(t, ctx, 2)
 	s.startExample(t, ctx, "go", "service", "active")
-	s.exampleCallees(t, ctx, 1)
 	caller := s.startCaller(t, ctx, "go", "caller")
+	s.answered(t, ctx, time.Now(), caller)
 	term := func() string {
 		return s.kubectl(t, ctx, "get", "wampservices", "-o", "jsonpath={.items[*].status.term}")
 	}

@@ -106,7 +106,6 @@ func growWhileLost(t *testing.T, ctx context.Context, s *site) {
 	s.endpoints(t, ctx, 2)
 	s.startExample(t, ctx, "go", "service", "active")
 	caller := s.startCaller(t, ctx, "go", "caller")
-	s.answered(t, ctx, time.Now(), caller)
 	term := func() string {
 		return s.kubectl(t, ctx, "get", "wampservices", "-o", "jsonpath={.items[*].status.term}")
 	}

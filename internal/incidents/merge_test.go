@@ -134,3 +134,13 @@ func TestCrashingInstanceDoesNotDisplaceALostRouter(t *testing.T) {
 		t.Errorf("got %q", summaries([]*History{{Changes: changes}}))
 	}
 }
+
+func TestSummaryOfManyProblemsHasTheFirstAndTheLatest(t *testing.T) {
+	var events []*Event
+	for _, name := range []string{"a", "b", "c", "d"} {
+		events = append(events, &Event{Change: Change{Kind: ProblemFound, ID: name, Detail: name}})
+	}
+	if got := strings.Join(problemClauses(events), "; "); got != "a; c; d; 1 more problem" {
+		t.Errorf("got %q", got)
+	}
+}

@@ -301,7 +301,7 @@ func manifestClauses(events []*Event) []string {
 	return out
 }
 
-// problemClauses states each problem once.
+// problemClauses states each problem once. Of too many it states the first, which may have caused the others, and the latest.
 func problemClauses(events []*Event) []string {
 	type problem struct {
 		subject view.Subject
@@ -316,10 +316,15 @@ func problemClauses(events []*Event) []string {
 			out = append(out, e.statement())
 		}
 	}
-	if len(out) > maxClauses {
-		return append(out[:maxClauses], fmt.Sprintf("%d more problems", len(out)-maxClauses))
+	omitted := len(out) - maxClauses
+	if omitted <= 0 {
+		return out
 	}
-	return out
+	out = slices.Delete(out, 1, 1+omitted)
+	if omitted == 1 {
+		return append(out, "1 more problem")
+	}
+	return append(out, fmt.Sprintf("%d more problems", omitted))
 }
 
 // callerClauses states what callers noticed. Without a counted call it only states a count that was lost later.

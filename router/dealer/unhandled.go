@@ -37,3 +37,27 @@ func (cl *Client) RefuseCall(m *wamp.Message, uri, text string) {
 	}
 	c.finishAs(uri, a)
 }
+
+// RefuseWaitingCalls ends the calls that still wait for a callee, and have reached none, with wamp.error.unavailable. The
+// error says that they were not executed.
+func (cl *Client) RefuseWaitingCalls(text string) {
+	var open []*call
+	cl.mu.Lock()
+	for _, c := range cl.calls.Ascending() {
+		if c.Open() {
+			open = append(open, c)
+		}
+	}
+	cl.mu.Unlock()
+	for _, c := range open {
+		if !cl.dealer.realm.Withdraw(c.sentNumber.Load()) || !c.endSilently() {
+			continue
+		}
+		refused := call{client: cl, request: c.request, extras: c.extras, figures: c.figures, since: c.since}
+		if !cl.session.RepeatsCalls() { // a repeated call has not failed
+			refused.uri = c.uri
+		}
+		refused.finish(notExecuted(wamp.ErrUnavailable, text))
+		cl.callEnded()
+	}
+}

@@ -32,6 +32,8 @@ const lastRequestsWait = 500 * time.Millisecond
 // for the control step, and thousands of sessions may wait at once.
 const maxLeasePoll = 200 * time.Millisecond
 
+const droppedText = "the call was not executed because the router ends this session: repeat it in the next one"
+
 // retire prepares the end of a session whose client is to connect again. It returns when the session
 // has no registration and no open call, or when ctx ends.
 func (h *handler) retire(ctx context.Context) {
@@ -52,6 +54,7 @@ func (h *handler) retire(ctx context.Context) {
 		h.session.DrainTimedOut.Store(true)
 	}
 	h.newCalls.Store(callsDropped)
+	h.dealer.RefuseWaitingCalls(droppedText) // before the calls behind them, which keeps their order in the next session
 	h.session.Wake()
 	h.withdraw()
 	refusing, stop := context.WithTimeout(context.WithoutCancel(ctx), refusalsWait)
@@ -90,7 +93,7 @@ func (h *handler) withdraw() {
 // open instead, like those that cross GOODBYE on the connection, and the client repeats them.
 func (h *handler) dropCall(m *wamp.Message) {
 	if !h.goClient && !h.session.Continues() && h.session.Open() {
-		h.dealer.RefuseCall(m, wamp.ErrUnavailable, "the call was not executed because the router ends this session: repeat it in the next one")
+		h.dealer.RefuseCall(m, wamp.ErrUnavailable, droppedText)
 	}
 }
 

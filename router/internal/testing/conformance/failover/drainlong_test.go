@@ -1,11 +1,14 @@
 package failover_test
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // A stream keeps the only callee at a stopping router until the deadline. A long call that would be cut waits
@@ -48,6 +51,33 @@ func TestLongCallAtACalleeThatAStreamKeeps(t *testing.T) {
 		serve(c.Join(1))
 		if _, err := caller.Await(report); err != nil {
 			t.Errorf("the long call: %v", err)
+		}
+	})
+}
+
+func TestCallThatStillWaitsAtTheDeadlineWasNotExecuted(t *testing.T) {
+	t.Parallel()
+	documents := routertest.OpenRealm + routertest.Service("shop", "invoke: first, hold: 1m")
+	routertest.Run(t, routertest.Config{Replicas: 2, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+		if _, err := c.Join(1).Register("slow", nil, func(*wamptest.Message) {}); err != nil {
+			t.Fatal(err)
+		}
+		caller := c.Join(0)
+		running := caller.StartCall("slow")
+		waiting := caller.StartCall("shop.place")
+		time.Sleep(time.Second)
+		<-c.Drain(0)
+
+		answer := wamptest.Receive(t, waiting)
+		if answer.URI != wamp.ErrUnavailable || !strings.Contains(fmt.Sprint(answer.Args), "not executed") {
+			t.Errorf("the waiting call ended with %s %v", answer.URI, answer.Args)
+		}
+		select {
+		case answer := <-running:
+			if answer != nil && answer.URI == wamp.ErrUnavailable {
+				t.Errorf("the running call ended with %s %v", answer.URI, answer.Args)
+			}
+		default:
 		}
 	})
 }

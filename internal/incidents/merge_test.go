@@ -80,6 +80,10 @@ func TestMerge(t *testing.T) {
 			seenBy("r1", instance(0, OutageBegan, orders, ""), instance(45, OutageEnded, orders, ""), instance(300, OutageBegan, orders, "")),
 			[]string{"failure: orders had no instance for 45 s", "failure: orders lost all instances"},
 		},
+		"a take-over soon after an outage": {
+			seenBy("r1", instance(0, OutageBegan, orders, ""), instance(12, OutageEnded, orders, ""), move(20, orders, "o1", "o2", v1alpha1.CauseCalleeLeft)),
+			[]string{"failure: orders had no instance for 12 s, then moved from o1 to o2"},
+		},
 		"flapping is one incident": {
 			seenBy("r1 r2",
 				move(0, orders, "o1", "o2", v1alpha1.CauseEjected), move(4, orders, "o2", "o1", v1alpha1.CauseEjected), move(8, orders, "o1", "o2", v1alpha1.CauseEjected)),

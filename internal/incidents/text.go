@@ -222,10 +222,15 @@ func outagePredicate(events []*Event) string {
 		return "stopped all instances"
 	case !began.IsZero():
 		return "lost all instances"
-	case len(outages) > 1:
-		return fmt.Sprintf("had no instance %d times, for %s in all", len(outages), duration(total))
 	}
-	return "had no instance for " + duration(total)
+	text := "had no instance for " + duration(total)
+	if len(outages) > 1 {
+		text = fmt.Sprintf("had no instance %d times, for %s in all", len(outages), duration(total))
+	}
+	if move := movePredicate(events[slices.Index(events, outages[len(outages)-1]):], true); move != "" {
+		text += ", then " + move
+	}
+	return text
 }
 
 // movePredicate names the cause of a move, unless the summary begins with a lost router.

@@ -113,8 +113,12 @@ func JudgeDenials(subject Subject, groups []CallGroup) []Problem {
 
 // FullRouter returns the problem of a router that refuses clients because it has reached a limit of its own.
 func FullRouter(router, limit string, refused uint64, since, last time.Time) Problem {
+	what := "request"
+	if limit == "limits.connections" {
+		what = "connection"
+	}
 	return Problem{
 		Reason: RouterFull, Router: router, Summary: router + " is full", Cause: limit, Since: since, Last: last,
-		Text: fmt.Sprintf("The router has refused %s because of %s. Raise that limit, or reduce the load.", count(refused, "request"), limit),
+		Text: fmt.Sprintf("The router has refused %s because of %s. Raise that limit, or reduce the load.", count(refused, what), limit),
 	}
 }

@@ -89,6 +89,8 @@ type Problem struct {
 // Title returns the subject and the summary.
 func (p *Problem) Title() string {
 	switch {
+	case p.Service != "" && p.Match == v1alpha1.MatchPrefix:
+		return fmt.Sprintf("Service %s in %s (%s*): %s", p.Service, p.Realm, p.URI, p.Summary)
 	case p.IsProcedure():
 		return fmt.Sprintf("%s in %s: %s", cmp.Or(p.URI, "(all URIs)"), p.Realm, p.Summary)
 	case p.Service != "":

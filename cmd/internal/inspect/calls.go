@@ -32,7 +32,8 @@ func (c *Calls) Describe(cmd *cobra.Command) {
   INSTANCE  the instance of the callee, else its authid; AT is its router
 
 --failed and --slow list the calls of the last hour, the newest first. Calls with the same cause, URI
-and error are one line, which describes the latest of them; -o json has the latest three.
+and error are one line, which describes the latest of them; -o json has the latest three. Beyond five
+lines with one cause and declaration, the others come last.
 
   CAUSE     RuntimeError, TimedOut, GivenUp (by the caller, after 2 s or more), Lost, NoCallee,
             Refused, Denied, PermissionRemoved or UnknownURI. An ApplicationError is an answer of the

@@ -538,7 +538,7 @@ func TestFullRouter(t *testing.T) {
 			_ = response.Body.Close()
 		}
 		time.Sleep(6 * time.Second)
-		s.expectProblems(`RouterFull: \S+ is full\. The router has refused 1 request because of limits.connections\..*`)
+		s.expectProblems(`RouterFull: \S+ is full\. The router has refused 1 connection because of limits.connections\..*`)
 		s.expectIncidents(began, `failure: \S+ is full \(limits.connections\)`)
 		time.Sleep(2 * view.RecentFor)
 		s.expectProblems("")

@@ -67,12 +67,18 @@ func Now() Moment { return Moment(time.Since(processStart)) + 1 }
 // Now returns when the goroutine read the messages that it is handling. They share one reading of
 // the clock. For other goroutines, which have no Via, it returns the present time.
 func (v *Via) Now() Moment {
+	if v != nil && v.now != 0 {
+		return v.now
+	}
+	return v.readClock()
+}
+
+// readClock is the rare part of Now, which keeps Now small enough to be inlined.
+func (v *Via) readClock() Moment {
 	if v == nil {
 		return Now()
 	}
-	if v.now == 0 {
-		v.now = Now()
-	}
+	v.now = Now()
 	return v.now
 }
 

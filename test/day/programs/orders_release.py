@@ -1,7 +1,7 @@
 """Runs the shop's orders, changed into one of the day's releases, and prints the records of journal.go.
 
-ADD names further procedures and DROP omitted ones, or the job. With SLOW, the start and the first answers take some seconds.
-Each line of standard input turns a fault on: hang, fail-calls or fail-job.
+ADD names further procedures and DROP omitted ones, or the job. With SLOW, the start and the first answers take some
+seconds. Each line of standard input turns a fault on: hang, fail-calls or fail-job.
 """
 
 import asyncio

@@ -55,8 +55,8 @@ test-operator: kube-tool ## Run all tests of the operator
 	@$(WITH_KUBERNETES) $(GO_TEST) ./api/... ./controllers/... ./cmd/wamp-operator/...
 
 .PHONY: test-placement
+test-placement: MORE_PROGRAMS := kube-scheduler kube-controller-manager
 test-placement: kube-tool ## Repair and scale generated clusters with Kubernetes' scheduler and controllers (PLACEMENT_SEEDS=11)
-	@$(KUBE) binaries kube-scheduler kube-controller-manager >/dev/null
 	@$(WITH_KUBERNETES) WAMP_SCHEDULER=1 $(GO_TEST) ./controllers/envtest -run TestWithScheduler -args -placement.seeds=$(or $(PLACEMENT_SEEDS),11)
 
 ##@ Tests on pods

@@ -31,7 +31,8 @@ IMAGE_DIR := $(WAMP_CACHE)/images
 KUBE := $(WAMP_CACHE)/kube-tool
 
 # Put before a command whose tests need an API server or helm. It gets them the first time.
-WITH_KUBERNETES = bin="$$($(KUBE) binaries etcd kube-apiserver kubectl helm)" && \
+# A target can name further programs in MORE_PROGRAMS.
+WITH_KUBERNETES = bin="$$($(KUBE) binaries etcd kube-apiserver kubectl helm $(MORE_PROGRAMS))" && \
 	export KUBEBUILDER_ASSETS="$$bin" HELM="$$bin/helm" WAMP_REQUIRE_ENVTEST=1 WAMP_REQUIRE_HELM=1 \
 		KUBEBUILDER_CONTROLPLANE_START_TIMEOUT=2m KUBEBUILDER_CONTROLPLANE_STOP_TIMEOUT=2m &&
 

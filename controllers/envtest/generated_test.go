@@ -200,6 +200,11 @@ func testGeneratedCluster(t *testing.T, seed uint64) (moved int) {
 
 	w.patch(cluster, `{"spec":{"placementRepair":"None","image":"example.com/wamp-router:next"}}`)
 	progressing := w.condition(cluster, v1alpha1.ConditionProgressing)
+	// An update that is still going on would replace the only router after a step to one.
+	w.Eventually(func() bool {
+		_, total := routers.count()
+		return total >= seen+replicas || progressing().Reason == "NoRoom"
+	}).Should(BeTrue(), "the update neither ends nor waits for room")
 	w.Eventually(progressing).Should(And(HaveField("ObservedGeneration", cluster.Generation), HaveField("Reason", BeElementOf("Settled", "NoRoom"))))
 	w.Eventually(running).Should(Equal(replicas), "an update has cost a router")
 	if progressing().Reason == "NoRoom" {

@@ -38,8 +38,8 @@ func (cl *Client) RefuseCall(m *wamp.Message, uri, text string) {
 	c.finishAs(uri, a)
 }
 
-// RefuseWaitingCalls ends the calls that still wait for a callee, and have reached none, with wamp.error.unavailable. The
-// error says that they were not executed.
+// RefuseWaitingCalls answers each queued call that has reached no callee with wamp.error.unavailable, and marks the call as
+// not executed.
 func (cl *Client) RefuseWaitingCalls(text string) {
 	var open []*call
 	cl.mu.Lock()

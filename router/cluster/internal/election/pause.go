@@ -170,8 +170,8 @@ func (r *runOut) planEnd(now time.Time, open openCalls) {
 	}
 }
 
-// skipPause gives up a pause that has not begun. The time that the pause would have taken is left for a gap to appear.
-// In a hurry, the pause begins as the last one instead.
+// skipPause handles a planned pause that the open calls would outlast. A failback drops the pause. A necessary handover
+// counts the pause as failed, and waits maxPause for a gap. A hurried handover makes the pause its last one.
 func (r *runOut) skipPause(now time.Time) {
 	switch r.urgency {
 	case optional:

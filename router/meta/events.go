@@ -23,8 +23,8 @@ var topics = map[cluster.MetaKind]string{
 	cluster.SubscriptionDeleted:      "wamp.subscription.on_delete",
 }
 
-// Wants reports whether Event needs the changes of a kind. Most changes of a fleet have no subscriber.
-func (m *Meta) Wants(kind cluster.MetaKind) bool {
+// NeedsMetaEvents reports whether Event must be called for the changes of a kind. Most changes of a fleet have no subscriber.
+func (m *Meta) NeedsMetaEvents(kind cluster.MetaKind) bool {
 	return kind == cluster.TestamentDue || kind == control.RegistrationActive || m.broker.HasSubscribers(topics[kind])
 }
 

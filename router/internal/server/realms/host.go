@@ -35,7 +35,7 @@ func (h host) Meta(e *cluster.MetaEvent) { h.in(e.Realm, func(r *Realm) { r.meta
 // calls may wait for some.
 func (h host) WantsMeta(name string, kind cluster.MetaKind) bool {
 	realm := h.Get(name)
-	return realm == nil || realm.meta.Wants(kind)
+	return realm == nil || realm.meta.NeedsMetaEvents(kind)
 }
 
 // Message implements cluster.Host.

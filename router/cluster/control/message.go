@@ -281,9 +281,6 @@ func Append(dst []byte, m Message) ([]byte, error) {
 		}
 		return m.append(append(dst, byte(kindWholeList))), nil
 	}
-	if b, ok := appendFrequent(dst, m); ok {
-		return b, nil
-	}
 	body, err := cbor.Marshal(m)
 	if err != nil {
 		return dst, fmt.Errorf("encoding %T: %w", m, err)
@@ -296,10 +293,7 @@ func Parse(b []byte) (Message, error) {
 	if len(b) == 0 {
 		return nil, fmt.Errorf("empty control message")
 	}
-	m := parseFrequent(MessageKind(b[0]), b[1:])
-	if m != nil {
-		return m, nil
-	}
+	var m Message
 	switch MessageKind(b[0]) {
 	case kindGreet:
 		m = &Greet{}

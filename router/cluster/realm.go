@@ -24,8 +24,9 @@ func (n *Node) Realm(name string) *Realm {
 }
 
 // Register adds a session to the callee list of a procedure. done is called once, without locks:
-// with the registration id when every live replica has the new list, else with an *Error. Register
-// blocks while there are more registrations than the cluster can handle at a time.
+// with the registration id when every live replica has the new list, else with an *Error. It is not
+// called if the session ends first. Register blocks while there are more registrations than the
+// cluster can handle at a time.
 func (r *Realm) Register(reg Registration, done func(registration wamp.ID, err error)) {
 	k := registry.RecordKey{Realm: r.name, URI: reg.URI, Match: reg.Match, Session: reg.Session}
 	r.node.core.Submit(r.node.ctx, r.name, reg.Session, func(m *control.Machine) { m.Register(k, reg.Invoke, reg.Flags, reg.Callee, done) })

@@ -216,6 +216,13 @@ func (cl *Client) Quiesce() {
 	cl.quiescing = true
 }
 
+// Quiescing reports whether the session accepts no further registration. It may be called from any goroutine.
+func (cl *Client) Quiescing() bool {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	return cl.quiescing
+}
+
 // endInvocation removes an invocation, and writes queued calls that waited for it. Called with mu
 // held.
 func (cl *Client) endInvocation(id wamp.ID) (inv invocation, failed []failedDelivery) {

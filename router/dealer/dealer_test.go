@@ -266,6 +266,16 @@ func TestFullCalleeIsBusy(t *testing.T) {
 	}
 }
 
+func TestRegisterOfAQuiescingSessionStaysOpen(t *testing.T) {
+	p := join(t, &realm{register: func(cluster.Registration, func(wamp.ID, error)) { t.Error("the cluster got the REGISTER") }})
+	p.conn.Sent()
+	p.Quiesce()
+	p.Register(registerMessage)
+	if got := types(p.conn.Sent()); got != "" {
+		t.Errorf("the client was sent %q", got)
+	}
+}
+
 // waiter is room that comes, or does not.
 type waiter chan struct{}
 

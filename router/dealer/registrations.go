@@ -57,6 +57,8 @@ type registration struct {
 // registrationSize is what a registration takes in the dealer and in the index of its session, besides its URI.
 const registrationSize = 372
 
+var errQuiescing = errors.New("the session is about to end")
+
 // Register handles REGISTER.
 func (cl *Client) Register(m *wamp.Message) {
 	s := cl.session
@@ -99,6 +101,11 @@ func (cl *Client) Register(m *wamp.Message) {
 		URI: strings.Clone(m.URI), Match: options.match, Invoke: options.invoke, Flags: options.flags(), Session: s.ID, Callee: cl,
 	}
 	id, err := cl.beginRegister(reg.URI, &options)
+	if errors.Is(err, errQuiescing) {
+		// The request stays open, like one that crosses GOODBYE on the connection. After a refusal the client could register
+		// at another router before its earlier registrations have ended here.
+		return
+	}
 	if err != nil {
 		refuse(wamp.ErrUnavailable, err.Error())
 		return
@@ -124,7 +131,7 @@ func (cl *Client) addRegistration(id wamp.ID, uri string, options *registerOptio
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	if cl.quiescing || cl.gone {
-		return errors.New("this router is stopping: register at another one")
+		return errQuiescing
 	}
 	reg := cl.registrations[id]
 	if reg == nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -30,8 +31,13 @@ type pendingAsk struct {
 }
 
 // Register asks the owner of the procedure's slot for a stamp in the callee list. done is called
-// with the registration id when the other replicas have the new list, or with an error.
+// with the registration id when the other replicas have the new list, or with an error. It is not
+// called if the session ends first.
 func (m *Machine) Register(k registry.RecordKey, invoke registry.Policy, flags registry.RegistrationFlags, c registry.CalleeHandle, done func(wamp.ID, error)) {
+	callee, ok := c.(contract.QuiescingCallee)
+	if ok && callee.Quiescing() { // the registration would keep out the client's next session
+		return
+	}
 	service, single := m.singleServiceOf(k, invoke)
 	if single {
 		m.noteIfTaken(service, k)

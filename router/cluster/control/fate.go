@@ -9,7 +9,7 @@ import (
 
 // A client notices the crash of its router sooner than the members agree that the router is gone. If it registers
 // again at once, its own earlier registration is in the way. So an owner refuses nothing because of a callee whose
-// member is out of reach. The ask waits until that member is gone or back.
+// member is out of reach, or too busy to report which sessions have left. The ask waits until that member is gone or back.
 
 // doubtedAsk is an ask that waits for the fate of a member.
 type doubtedAsk struct {
@@ -36,10 +36,10 @@ func (m *Machine) awaitFate(from *Peer, a *ask) bool {
 	return false
 }
 
-// inDoubt reports whether a member is out of reach and not gone. In Majority mode that can last for as long as others
+// inDoubt reports whether a member is out of reach or late, and not gone. In Majority mode that can last for as long as others
 // reach the member, so the doubt ends when Available mode would give the member up.
 func (m *Machine) inDoubt(p *Peer) bool {
-	if p.Up.Load() || p.Dropped.Load() {
+	if (p.Up.Load() && p.overdueProbe == 0) || p.Dropped.Load() {
 		return false
 	}
 	return p.Linked || m.Now.Sub(p.DownSince) < goneUnrelayed+time.Second

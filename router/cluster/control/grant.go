@@ -59,7 +59,7 @@ func (m *Machine) decideAsk(from *Peer, a *ask, sure bool) {
 		m.removeDropped(p)
 	}
 	g := m.decideGrant(from, a)
-	if g.Error != "" && !sure && m.mayHaveEnded(id, from) {
+	if g.Error != "" && !sure && m.mayHaveEnded(a.Key.Procedure(), from) {
 		m.Refresh(func() { m.decideAsk(from, a, true) })
 		return
 	}

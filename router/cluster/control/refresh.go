@@ -1,9 +1,10 @@
 package control
 
 import (
+	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/wamp"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
 // What a client was answered is in the list of its replica, but may still be on its way to the
@@ -34,6 +35,9 @@ func (m *Machine) advanceRefresh() {
 			if len(r.missing) > 0 && m.Now.Sub(r.since) < AckTimeout {
 				return
 			}
+			for p := range r.missing {
+				p.overdueProbe = r.probe
+			}
 			m.refreshing = nil
 			for _, then := range r.then {
 				then()
@@ -59,12 +63,18 @@ func (m *Machine) onRefreshProbed(p *Peer, probe uint64) {
 	if r := m.refreshing; r != nil && probe >= r.probe {
 		delete(r.missing, p)
 	}
+	if probe >= p.overdueProbe {
+		p.overdueProbe = 0
+	}
 }
 
-// mayHaveEnded reports whether a procedure has callees that may have left without the owner having
+// mayHaveEnded reports whether a procedure has callees or grants whose sessions may have left without the owner having
 // received that. It has for callees of its own replica, and of the one that asks.
-func (m *Machine) mayHaveEnded(id wamp.ID, asking *Peer) bool {
-	p, ok := m.Table.Procedures.Get(id)
+func (m *Machine) mayHaveEnded(key registry.ProcedureKey, asking *Peer) bool {
+	if slices.ContainsFunc(m.pendingGrants[key], func(g pendingGrant) bool { return g.to != m.Self.ID }) {
+		return true
+	}
+	p, ok := m.Table.Find(key)
 	if !ok {
 		return false
 	}

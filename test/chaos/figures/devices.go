@@ -197,7 +197,7 @@ func (f *deviceFleet) setUp(p *client.Plain, i int) bool {
 			return false
 		}
 		if m.Type == wamp.Error {
-			if !strings.Contains(string(m.Payload.Args), "router is stopping") && !strings.Contains(string(m.Payload.Args), "ends this session") {
+			if !strings.Contains(string(m.Payload.Args), "ends this session") {
 				f.noteRefusal(m.URI)
 			}
 			return false

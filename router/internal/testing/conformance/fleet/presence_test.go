@@ -263,3 +263,26 @@ func TestRegistrationWaitsForTheFateOfARouter(t *testing.T) {
 		})
 	}
 }
+
+func TestGrantsOfAnEndedSessionDoNotKeepOutTheNextOne(t *testing.T) {
+	t.Parallel()
+	procedures := []string{"d.a", "d.b", "d.c", "d.d", "d.e", "d.f", "d.g", "d.h"} // enough for each owner
+	underEachPolicy(t, func(t *testing.T, c *routertest.Cluster) {
+		old, next := c.Join(0), c.Join(1)
+		c.Net.Cut(c.IP(1), c.IP(0)) // delays the grants
+		c.Net.Cut(c.IP(2), c.IP(0))
+		for _, uri := range procedures {
+			old.StartRegister(uri, nil, ignore)
+		}
+		time.Sleep(20 * time.Millisecond)
+		old.Kill()
+		time.Sleep(20 * time.Millisecond)
+		time.AfterFunc(50*time.Millisecond, c.Heal)
+		together(len(procedures), func(i int) error {
+			if _, err := next.Register(procedures[i], nil, ignore); err != nil {
+				t.Errorf("%s: %v", procedures[i], err)
+			}
+			return nil
+		})
+	})
+}

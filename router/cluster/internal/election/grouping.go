@@ -10,6 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -421,6 +422,24 @@ func (m *Machine) awaitsPartnerCalls(c *candidate) bool {
 		return false
 	}
 	return slices.ContainsFunc(m.partners(c), func(t *tenure.Territory) bool { return t.Has(works) })
+}
+
+// isBlockedByPartner reports whether a handler of a holder waits for a procedure that a partner has in its scope, but has
+// not registered. Another callee can answer that call only when the partner's tenure has ended.
+func (m *Machine) isBlockedByPartner(c *candidate) bool {
+	callee, ok := c.entry.Handle.(contract.ServiceCallee)
+	if !ok || !m.isOutdated(c) || !m.workOf(c).Calling {
+		return false
+	}
+	partners := m.partners(c)
+	work := callee.UnfinishedOf(func(wamp.Match, string) bool { return true }, noTime)
+	return slices.ContainsFunc(work.Waiting, func(uri string) bool {
+		procedure := Key{Realm: c.key.Realm, Match: registry.Exact, URI: uri}
+		list := m.list(procedure)
+		lacks := func(r tenure.Record) bool { return r.Phase.Holds() && list.FindSession(r.Member, r.Session) == nil }
+		blocks := func(t *tenure.Territory) bool { return t.Scope().Contains(procedure) && t.Has(lacks) }
+		return len(list.Entries) > 0 && slices.ContainsFunc(partners, blocks)
+	})
 }
 
 // ElectionOf returns the election that decides for the registration of a session of this router.

@@ -72,7 +72,7 @@ func (m *Machine) hold(c *candidate) {
 		}
 	case !m.mayComplete(c, next):
 		m.setCallbacks(c, m.needsCallbacks(c) || (next.regroups && m.awaitsPartnerCalls(c)))
-		c.next.Idle = next.regroups && m.workOf(c).Done()
+		c.next.Idle = next.regroups && (m.workOf(c).Done() || m.isBlockedByPartner(c))
 		m.limitPause(c)
 		if next.cause == standing.Ejected {
 			m.endStreamsOfEjected(c)

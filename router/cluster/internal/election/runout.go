@@ -162,7 +162,7 @@ func (m *Machine) hasRunOut(c *candidate, next change) bool {
 		return true
 	case r.pause == 0:
 		m.pollAfter(c, recheck)
-		if !m.waitsFor(c, next.to) {
+		if !m.waitsFor(c, next.to) && !m.isBlockedByPartner(c) {
 			return false
 		}
 		r.pause = minPause

@@ -125,8 +125,8 @@ type Tenure struct {
 	CutOff bool `cbor:"21,keyasint,omitempty"`
 	// Callbacks reports, in phase Finishing, that calls of other services are still delivered.
 	Callbacks bool `cbor:"22,keyasint,omitempty"`
-	// Idle reports, in phase Finishing, that a regrouping has no open calls and waits for other tenures. Replicas of link
-	// protocol 6 do not set it.
+	// Idle reports, in phase Finishing, that a regrouping waits for other tenures to end: it has no open calls, or one of these
+	// tenures blocks them. Replicas of link protocol 6 do not set it.
 	Idle bool `cbor:"28,keyasint,omitempty"`
 	// RunsOut reports, in phase Active, that a regrouping waits for long calls, so that the tenures to be merged with this
 	// one should serve on too. Routers of 0.5.0 do not set it.

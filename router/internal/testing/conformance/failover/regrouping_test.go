@@ -170,6 +170,31 @@ func TestMergeWithAServiceThatLosesItsActiveInstance(t *testing.T) {
 	})
 }
 
+// A handler of svc.a calls svc.b during a merge. The active instance of the other service lacks svc.b, and keeps b from serving it.
+func TestMergeWithAServiceWhoseActiveInstanceLacksACalledProcedure(t *testing.T) {
+	services := serviceOf("one", "{uri: svc.a}") + serviceOf("two", "{uri: svc.b}, {uri: svc.c}")
+	withStandbys(t, "first", "", majorityOfThree+services, func(t *testing.T, s *standbyService) {
+		s.must(s.register(s.join(1, "incomplete"), "incomplete", "svc.c"))
+		active := s.join(0, "a")
+		s.must(s.register(active, "a", "svc.a"))
+		keepLease(active, 500*time.Millisecond)
+		time.Sleep(2 * time.Second)
+
+		caller := s.c.Join(2)
+		open := caller.StartCall("svc.a", 100, "svc.b")
+		time.Sleep(time.Second)
+		s.c.Declare(routertest.OpenRealm + majorityOfThree + serviceOf("merged", belowSvc))
+		time.Sleep(100 * time.Millisecond)
+		began := time.Now()
+		s.must(s.register(active, "a", "svc.b", "svc.c"))
+		_, err := caller.Await(open)
+		s.must(err)
+		if took := time.Since(began); took > 2*time.Second {
+			t.Errorf("the call waited %v after svc.b was registered", took)
+		}
+	})
+}
+
 // A new service drains the standby, and reaches its router first. The active callee has a call from before the service.
 func TestDrainedStandbyOfANewServiceWaitsForTheActiveCallee(t *testing.T) {
 	withFenced(t, "first", majorityOfThree, func(t *testing.T, f *fenced) {

@@ -24,7 +24,7 @@ func (n *Node) Realm(name string) *Realm {
 }
 
 // Register adds a session to the callee list of a procedure. done is called once, without locks:
-// with the registration id when every live replica has the new list, else with an *Error. It is not
+// with the registration id when every live replica has the new list, else with an error. It may not be
 // called if the session ends first. Register blocks while there are more registrations than the
 // cluster can handle at a time.
 func (r *Realm) Register(reg Registration, done func(registration wamp.ID, err error)) {

@@ -12,6 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/departure"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -57,8 +58,6 @@ type registration struct {
 // registrationSize is what a registration takes in the dealer and in the index of its session, besides its URI.
 const registrationSize = 372
 
-var errQuiescing = errors.New("the session is about to end")
-
 // Register handles REGISTER.
 func (cl *Client) Register(m *wamp.Message) {
 	s := cl.session
@@ -101,9 +100,7 @@ func (cl *Client) Register(m *wamp.Message) {
 		URI: strings.Clone(m.URI), Match: options.match, Invoke: options.invoke, Flags: options.flags(), Session: s.ID, Callee: cl,
 	}
 	id, err := cl.beginRegister(reg.URI, &options)
-	if errors.Is(err, errQuiescing) {
-		// The request stays open, like one that crosses GOODBYE on the connection. After a refusal the client could register
-		// at another router before its earlier registrations have ended here.
+	if errors.Is(err, contract.ErrQuiescing) {
 		return
 	}
 	if err != nil {
@@ -131,7 +128,7 @@ func (cl *Client) addRegistration(id wamp.ID, uri string, options *registerOptio
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	if cl.quiescing || cl.gone {
-		return errQuiescing
+		return contract.ErrQuiescing
 	}
 	reg := cl.registrations[id]
 	if reg == nil {
@@ -174,11 +171,12 @@ func (cl *Client) applyOptions(r *registration, o *registerOptions) {
 func (cl *Client) finishRegister(id, request wamp.ID, reg *cluster.Registration, options *registerOptions, err error) {
 	defer cl.session.EndChange()
 	cl.registered(id, request, options, err)
-	if err != nil {
+	switch {
+	case err == nil:
+		cl.Recheck(id, reg.Match, reg.URI)
+	case !errors.Is(err, contract.ErrQuiescing):
 		cl.noteRefusedRegistration(reg.Match, reg.URI, err.Error())
-		return
 	}
-	cl.Recheck(id, reg.Match, reg.URI)
 }
 
 // registered answers a REGISTER, and then writes the calls that were queued for it.
@@ -260,6 +258,9 @@ func (cl *Client) unregistered(id, request wamp.ID, err error) {
 
 // refuseRequest forwards an error of the cluster to the client.
 func (cl *Client) refuseRequest(of wamp.MessageType, request wamp.ID, err error) {
+	if errors.Is(err, contract.ErrQuiescing) {
+		return
+	}
 	var refusal *cluster.Error
 	if !errors.As(err, &refusal) {
 		refusal = &cluster.Error{URI: wamp.ErrUnavailable, Message: err.Error()}

@@ -31,11 +31,9 @@ type pendingAsk struct {
 }
 
 // Register asks the owner of the procedure's slot for a stamp in the callee list. done is called
-// with the registration id when the other replicas have the new list, or with an error. It is not
-// called if the session ends first.
+// with the registration id when the other replicas have the new list, or with an error.
 func (m *Machine) Register(k registry.RecordKey, invoke registry.Policy, flags registry.RegistrationFlags, c registry.CalleeHandle, done func(wamp.ID, error)) {
-	callee, ok := c.(contract.QuiescingCallee)
-	if ok && callee.Quiescing() { // the registration would keep out the client's next session
+	if m.dropIfQuiescing(c, done) {
 		return
 	}
 	service, single := m.singleServiceOf(k, invoke)
@@ -49,6 +47,17 @@ func (m *Machine) Register(k registry.RecordKey, invoke registry.Policy, flags r
 		return
 	}
 	m.registerProcedure(k, invoke, flags, c, done)
+}
+
+// dropIfQuiescing ends a REGISTER whose session is about to end, and reports whether it did. The registration would keep
+// out the client's next session.
+func (m *Machine) dropIfQuiescing(c registry.CalleeHandle, done func(wamp.ID, error)) bool {
+	callee, ok := c.(contract.QuiescingCallee)
+	if !ok || !callee.Quiescing() {
+		return false
+	}
+	m.Out.Callbacks = append(m.Out.Callbacks, func() { done(0, contract.ErrQuiescing) })
+	return true
 }
 
 // registerProcedure is Register without regard to the service of the procedure.
@@ -151,14 +160,25 @@ func (m *Machine) removeSessionRecords(session wamp.ID, all, away bool) (more bo
 		m.RemoveOwn(registry.RecordKey{Kind: registry.SessionRecord, Realm: info.Realm, Session: session})
 	}
 	m.failover.deferred = slices.DeleteFunc(m.failover.deferred, func(r *serviceRegistration) bool { return r.key.Session == session })
-	for _, a := range m.asks {
-		if a.key.Session == session {
-			m.followers -= len(a.followers)
-			a.closed, a.followers = true, nil
-		}
-	}
+	m.closeAsks(session)
 	m.EndStep()
 	return false
+}
+
+// closeAsks marks the asks of a session as closed, in the order in which they were made.
+func (m *Machine) closeAsks(session wamp.ID) {
+	var open []*pendingAsk
+	for _, a := range m.asks {
+		if a.key.Session == session && !a.closed {
+			open = append(open, a)
+		}
+	}
+	slices.SortFunc(open, func(a, b *pendingAsk) int { return cmp.Compare(a.number, b.number) })
+	for _, a := range open {
+		m.followers -= len(a.followers)
+		a.closed, a.followers = true, nil
+		m.dropIfQuiescing(a.callee, a.done)
+	}
 }
 
 // sendDueAsks sends the queued asks that are due. Those that went to a member that is no longer the owner

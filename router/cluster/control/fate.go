@@ -15,13 +15,15 @@ import (
 type doubtedAsk struct {
 	queuedAsk
 	member *Peer
+	// probe is the one that the member has yet to answer, or 0 if the member is out of reach.
+	probe uint64
 }
 
 // awaitFate keeps an ask that is about to be refused, if the reason may be a member that is lost. It reports whether it did.
-func (m *Machine) awaitFate(from *Peer, a *ask) bool {
+func (m *Machine) awaitFate(from *Peer, a *ask, probe uint64) bool {
 	key := a.Key.Procedure()
 	for _, p := range m.Peers {
-		if !m.inDoubt(p) {
+		if !m.inDoubt(p, probe) {
 			continue
 		}
 		inTheWay := slices.ContainsFunc(m.pendingGrants[key], func(g pendingGrant) bool { return g.to == p.ID })
@@ -29,17 +31,20 @@ func (m *Machine) awaitFate(from *Peer, a *ask) bool {
 			inTheWay = procedure.Callees().Find(func(e *registry.Entry) bool { return e.Member == p.Member }) != nil
 		}
 		if inTheWay {
-			m.doubtedAsks = append(m.doubtedAsks, doubtedAsk{queuedAsk{from, a}, p})
+			if !p.Up.Load() {
+				probe = 0
+			}
+			m.doubtedAsks = append(m.doubtedAsks, doubtedAsk{queuedAsk{from, a}, p, probe})
 			return true
 		}
 	}
 	return false
 }
 
-// inDoubt reports whether a member is out of reach or late, and not gone. In Majority mode that can last for as long as others
-// reach the member, so the doubt ends when Available mode would give the member up.
-func (m *Machine) inDoubt(p *Peer) bool {
-	if (p.Up.Load() && p.overdueProbe == 0) || p.Dropped.Load() {
+// inDoubt reports whether a member that is not gone is out of reach, or has yet to answer a probe. In Majority mode that can
+// last for as long as others reach the member, so the doubt ends when Available mode would give the member up.
+func (m *Machine) inDoubt(p *Peer, probe uint64) bool {
+	if (p.Up.Load() && p.answeredProbe >= probe) || p.Dropped.Load() {
 		return false
 	}
 	return p.Linked || m.Now.Sub(p.DownSince) < goneUnrelayed+time.Second
@@ -49,7 +54,7 @@ func (m *Machine) inDoubt(p *Peer) bool {
 func (m *Machine) decideDoubted() {
 	var due []doubtedAsk
 	m.doubtedAsks = slices.DeleteFunc(m.doubtedAsks, func(d doubtedAsk) bool {
-		if len(due) == 4*m.MaxStepSize || m.inDoubt(d.member) {
+		if len(due) == 4*m.MaxStepSize || m.inDoubt(d.member, d.probe) {
 			return false
 		}
 		due = append(due, d)
@@ -57,7 +62,7 @@ func (m *Machine) decideDoubted() {
 	})
 	for _, d := range due {
 		if d.from == nil || d.from.Linked { // otherwise it asks again
-			m.onAsk(d.from, d.ask)
+			m.decideAsk(d.from, d.ask, d.probe)
 		}
 	}
 }

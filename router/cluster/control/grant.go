@@ -39,11 +39,11 @@ func alreadyExists(uri string) *registry.Error {
 }
 
 // onAsk answers an ask if this member is the owner of the slot. from is nil for its own asks.
-func (m *Machine) onAsk(from *Peer, a *ask) { m.decideAsk(from, a, false) }
+func (m *Machine) onAsk(from *Peer, a *ask) { m.decideAsk(from, a, 0) }
 
-// decideAsk implements onAsk. sure means that the list is as new as the ask, so that a callee that
-// has left causes no refusal.
-func (m *Machine) decideAsk(from *Peer, a *ask, sure bool) {
+// decideAsk implements onAsk. probe is one that was sent after the ask arrived, or 0. The lists of the
+// members that have answered it are as new as the ask, so that a callee that has left causes no refusal.
+func (m *Machine) decideAsk(from *Peer, a *ask, probe uint64) {
 	id := m.Table.IDOf(a.Key.Procedure())
 	slot := &m.Table.Slots[registry.SlotOf(id)]
 	epoch := m.Table.ActingEpoch(slot, m.Now)
@@ -59,11 +59,11 @@ func (m *Machine) decideAsk(from *Peer, a *ask, sure bool) {
 		m.removeDropped(p)
 	}
 	g := m.decideGrant(from, a)
-	if g.Error != "" && !sure && m.mayHaveEnded(a.Key.Procedure(), from) {
-		m.Refresh(func() { m.decideAsk(from, a, true) })
+	if g.Error != "" && probe == 0 && m.mayHaveEnded(a.Key.Procedure(), from) {
+		m.Refresh(func() { m.decideAsk(from, a, m.refreshedProbe) })
 		return
 	}
-	if g.Error != "" && m.awaitFate(from, a) {
+	if g.Error != "" && m.awaitFate(from, a, probe) {
 		return
 	}
 	g.Ask, g.Epoch, g.Key = a.Ask, epoch, a.Key

@@ -115,6 +115,8 @@ type Machine struct {
 	savedRotations     map[procedureRef]savedRotation
 	nextRotationExpiry time.Time
 	lastProbe          uint64
+	// refreshedProbe is the probe of the last refresh that has ended. Some members may not have answered it.
+	refreshedProbe uint64
 	// unrefreshed are the callbacks that wait for the next refresh.
 	refreshing  *pendingRefresh
 	unrefreshed []func()

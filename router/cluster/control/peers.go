@@ -52,8 +52,8 @@ type Peer struct {
 	// confirmed one.
 	ackedVersion uint64
 	lastAck      time.Time
-	// overdueProbe is the last probe that it has not answered in time on the current links, or 0.
-	overdueProbe uint64
+	// answeredProbe is the last probe that it has answered, or that was sent before the current links came up.
+	answeredProbe uint64
 	// ackDue reports that this step changed the copy of its list.
 	ackDue bool
 }
@@ -123,7 +123,7 @@ func (m *Machine) LinkUp(id member.ID, replica string) {
 	p := m.AddPeer(id, replica)
 	p.Linked, p.greeted, p.Synced, p.Gone, p.ackedVersion = true, false, false, false, 0
 	p.versionProbe, p.pullSent, p.transfer = 0, false, nil
-	p.overdueProbe = 0
+	p.answeredProbe = m.lastProbe
 	p.Dropped.Store(false)
 	p.DownSince = time.Time{}
 	p.Connected.Store(true)

@@ -35,10 +35,8 @@ func (m *Machine) advanceRefresh() {
 			if len(r.missing) > 0 && m.Now.Sub(r.since) < AckTimeout {
 				return
 			}
-			for p := range r.missing {
-				p.overdueProbe = r.probe
-			}
 			m.refreshing = nil
+			m.refreshedProbe = r.probe
 			for _, then := range r.then {
 				then()
 			}
@@ -63,9 +61,7 @@ func (m *Machine) onRefreshProbed(p *Peer, probe uint64) {
 	if r := m.refreshing; r != nil && probe >= r.probe {
 		delete(r.missing, p)
 	}
-	if probe >= p.overdueProbe {
-		p.overdueProbe = 0
-	}
+	p.answeredProbe = max(p.answeredProbe, probe)
 }
 
 // mayHaveEnded reports whether a procedure has callees or grants whose sessions may have left without the owner having

@@ -31,11 +31,11 @@ func TestRegisterThatWaitedUntilItsSessionWasSentAwayIsDropped(t *testing.T) {
 func TestRefusalWaitsOnceForAMemberThatAnswersLate(t *testing.T) {
 	t.Parallel()
 	m := aloneWith(nil)
-	m.EndStep()
 	m.LinkUp("r1.1", "r1")
 	busy := m.Peer("r1.1")
 	busy.Up.Store(true)
 	busy.Synced = true
+	m.checkComplete()
 	key := registry.RecordKey{Realm: "r", URI: "a.b", Session: 1}
 	m.onAsk(busy, &ask{Ask: 1, Key: key, Invoke: registry.Single})
 

@@ -55,9 +55,10 @@ type day struct {
 	original, manifest *manifest
 	exceptions         exceptions
 
-	// random belongs to the current scenario, and row to the current step.
-	random *rand.Rand
-	row    *Row
+	// scenario is the name of the current scenario, to which random belongs. row belongs to the current step.
+	scenario string
+	random   *rand.Rand
+	row      *Row
 	// judged is the time until which the records have been judged.
 	judged time.Duration
 	tally  tally
@@ -166,6 +167,7 @@ func (d *day) open() {
 }
 
 func (d *day) runScenario(s scenario) {
+	d.scenario = s.name
 	name := fnv.New64a()
 	_, _ = name.Write([]byte(s.name)) // a hash never fails
 	d.random = rand.New(rand.NewPCG(d.Seed, name.Sum64()))
@@ -182,7 +184,7 @@ func (d *day) runScenario(s scenario) {
 // step performs an action, waits for its consequences, and reports its row. If the action aborts, so does step.
 func (d *day) step(name string, action func()) {
 	d.journal.notef("step %s", name)
-	d.row = &Row{Step: name}
+	d.row = &Row{Scenario: d.scenario, Step: name}
 	d.exceptions.beginStep()
 	v := &verdict{row: d.row, step: judge.Since(d.judged), exceptions: &d.exceptions, timed: d.Timed}
 	err := attempt(func() {

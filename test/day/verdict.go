@@ -12,8 +12,9 @@ import (
 
 // Row is what the clients have seen in one step.
 type Row struct {
-	Step string
-	Took time.Duration
+	// Scenario is one of [Scenarios], and Step is the name of one of its steps.
+	Scenario, Step string
+	Took           time.Duration
 	// Calls counts calls, streams and publications, nested ones too. Failed counts those that ended in an error,
 	// and Excused the part of these that an exception allows.
 	Calls, Failed, Excused int

@@ -179,6 +179,7 @@ func TestRegressions(t *testing.T) {
 		want        int
 	}{
 		{"the first failed call", Row{}, Row{Failed: 1}, 1},
+		{"the same call fails with another error", Row{Failed: 1, Excused: 1}, Row{Failed: 1}, 0},
 		{"an outage meets another call", Row{Failed: 40}, Row{Failed: 41}, 0},
 		{"an outage is twice as long", Row{Failed: 40, Excused: 40}, Row{Failed: 80, Excused: 80}, 1},
 		{"a step is missing", Row{Step: "a"}, Row{Step: "b"}, 1},

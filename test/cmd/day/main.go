@@ -79,6 +79,9 @@ func runAll(ctx context.Context) error {
 	}
 	fmt.Printf("Running %d days, with logs in %s\n", len(runs), dir)
 	perform(ctx, runs)
+	if *old == compare {
+		findRegressions(ctx, runs)
+	}
 	return conclude(runs)
 }
 

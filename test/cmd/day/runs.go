@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 
@@ -18,6 +17,8 @@ type run struct {
 	options day.Options
 	rows    []day.Row
 	err     error
+	// regressions are set only with -previous compare.
+	regressions []day.Regression
 }
 
 func (r *run) String() string {
@@ -64,16 +65,16 @@ func (r *run) perform(ctx context.Context, live bool) {
 }
 
 // failures returns why a day has failed.
-func (r *run) failures(runs []*run) []string {
+func (r *run) failures() []string {
 	var found []string
 	if r.err != nil {
 		found = append(found, r.err.Error())
 	}
 	if *old == compare {
-		i := slices.IndexFunc(runs, func(other *run) bool {
-			return other.mixture == previousRelease && other.options.Seed == r.options.Seed && other.options.Settings == r.options.Settings
-		})
-		return append(found, day.Regressions(runs[i].rows, r.rows)...)
+		for _, regression := range r.regressions {
+			found = append(found, regression.String())
+		}
+		return found
 	}
 	for _, row := range r.rows {
 		if len(row.Violations) > 0 {
@@ -88,7 +89,7 @@ func conclude(runs []*run) error {
 	fmt.Println()
 	failed := 0
 	for _, r := range runs {
-		failures := r.failures(runs)
+		failures := r.failures()
 		if len(failures) > 0 {
 			failed++
 			fmt.Printf("FAILED: %v; logs in %s\n    %s\n", r, r.options.Dir, strings.Join(failures, "\n    "))

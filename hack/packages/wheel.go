@@ -71,7 +71,7 @@ func metadata(source fs.FS, version string) ([]byte, error) {
 	for _, extra := range extras(project) {
 		out = fmt.Appendf(out, "Provides-Extra: %s\n", extra[1])
 		for _, item := range quoted.FindAllSubmatch(extra[2], -1) {
-			out = fmt.Appendf(out, "Requires-Dist: %s; extra == %q\n", item[1], extra[1])
+			out = fmt.Appendf(out, "Requires-Dist: %s; extra == '%s'\n", item[1], extra[1])
 		}
 	}
 	return fmt.Appendf(out, "\n%s", readme), nil

@@ -365,7 +365,10 @@ func (m *Machine) hasFinished(c *candidate, next change) bool {
 // because the holder has no registration of that procedure.
 func (m *Machine) needsSuccessor(c *candidate, next change, work contract.Work) bool {
 	if c.next.Left {
-		return !c.next.Away
+		return !c.next.Away && slices.ContainsFunc(work.Waiting, func(uri string) bool {
+			list := m.list(Key{Realm: c.key.Realm, Match: registry.Exact, URI: uri})
+			return len(list.Entries) == 0 || !list.Open() // the callees of a pool answer without a holder
+		})
 	}
 	if next.to == nil {
 		return false

@@ -215,6 +215,8 @@ func (i *instance) restart() {
 	}
 	if i.stopping {
 		w.stoppedAt = w.driver.Now()
+	} else {
+		w.failedAt = w.driver.Now()
 	}
 	w.driver.After(between(w.random, 0, 800*time.Millisecond), func() { w.startInstance(i.program) })
 }

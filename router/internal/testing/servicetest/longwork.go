@@ -35,9 +35,17 @@ func (s *Scenario) addOrdinaryDay(random *rand.Rand) {
 	switch {
 	case random.IntN(2) == 0 && s.Kind != Edits: // it takes over, which edits alone must not cause
 		s.programs = append(s.programs, extended)
-	case s.Kind < Crashes: // routers that all start anew do not know which of two releases has served
+	case s.showsServedRelease():
 		s.programs = append(s.programs, renamed)
 	}
+}
+
+// showsServedRelease reports whether routers always know that the service has had all procedures. Otherwise a release that
+// has renamed one is as good as the others. They do not know it if they all start anew, if the first active instance is
+// incomplete, or if a pool is deleted and declared again.
+func (s *Scenario) showsServedRelease() bool {
+	startsComplete := slices.Equal(s.programs[0].uris, procedures)
+	return s.Kind < Crashes && startsComplete && (s.hasStandbys() || !s.mayDelete)
 }
 
 // keepStreaming opens a stream, and another one when that has ended.

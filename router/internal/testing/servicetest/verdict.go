@@ -10,6 +10,9 @@ import (
 // ProbeTime is the longest time from World.Probe until all calls have their answers. It is more than their hold.
 const ProbeTime = 12 * time.Second
 
+// failedReleaseWait is the documented time for which a release waits after it has taken over and failed.
+const failedReleaseWait = 20 * time.Second
+
 // judgeSameInstance checks that edits alone move no procedure to another instance.
 func (w *World) judgeSameInstance(uri string, i *instance) {
 	first := cmp.Or(w.servedBy[uri], i)
@@ -23,12 +26,17 @@ func (w *World) judgeSameInstance(uri string, i *instance) {
 }
 
 // Restarting reports whether an instance has not ended after SIGTERM, or has ended too recently to have its place again. That
-// can outlast Quiet, because its handlers wait for held calls. The driver then lets Quiet pass once more before Probe.
+// can outlast Quiet, because its handlers wait for held calls, or because it has failed and has to wait before it replaces an
+// incomplete instance again. The driver then lets Quiet pass once more before Probe.
 func (w *World) Restarting() bool {
 	for _, i := range w.instances {
 		if i.stopping {
 			return true
 		}
+	}
+	hasIncomplete := slices.ContainsFunc(w.scenario.programs, func(p program) bool { return len(p.uris) < len(procedures) })
+	if hasIncomplete && w.failedAt > 0 && w.driver.Now()-w.failedAt < failedReleaseWait {
+		return true
 	}
 	return w.driver.Now()-w.stoppedAt < Quiet/2
 }

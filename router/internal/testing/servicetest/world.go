@@ -70,8 +70,8 @@ type World struct {
 	severalActive bool
 	// probes are the last calls, by procedure.
 	probes map[string]*call
-	// stoppedAt is when an instance last ended after SIGTERM.
-	stoppedAt time.Duration
+	// stoppedAt is when an instance last ended after SIGTERM, and failedAt when one last ended without it, or 0.
+	stoppedAt, failedAt time.Duration
 }
 
 // Stats counts what a world went through.

@@ -130,11 +130,11 @@ func readResults(t *testing.T, events []byte) (failed map[string]string, passed 
 		}
 	}
 	for test := range failed {
-		failed[test] = tail(output[test])
+		failed[test] = excerpt(output[test])
 	}
 	// A crash keeps other tests from running.
 	if crashed || suiteFailed && len(failed) == 0 {
-		failed[wholeSuite] = tail(output[""]) + panicIn(output)
+		failed[wholeSuite] = excerpt(output[""]) + panicIn(output)
 	}
 	return failed, passed
 }
@@ -142,7 +142,13 @@ func readResults(t *testing.T, events []byte) (failed map[string]string, passed 
 // maxOutput is how many bytes are shown of a test's output.
 const maxOutput = 3000
 
-func tail(text string) string { return text[max(0, len(text)-maxOutput):] }
+// excerpt returns the start and the end of a long output. The failure may be at either.
+func excerpt(text string) string {
+	if len(text) <= maxOutput {
+		return text
+	}
+	return text[:maxOutput/2] + "\n...\n" + text[len(text)-maxOutput/2:]
+}
 
 func panicIn(output map[string]string) string {
 	for test, text := range output {

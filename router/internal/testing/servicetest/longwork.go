@@ -42,10 +42,13 @@ func (s *Scenario) addOrdinaryDay(random *rand.Rand) {
 
 // showsServedRelease reports whether routers always know that the service has had all procedures. Otherwise a release that
 // has renamed one is as good as the others. They do not know it if they all start anew, if the first active instance is
-// incomplete, or if a pool is deleted and declared again.
+// incomplete, or if a pool loses its election for a while.
 func (s *Scenario) showsServedRelease() bool {
 	startsComplete := slices.Equal(s.programs[0].uris, procedures)
-	return s.Kind < Crashes && startsComplete && (s.hasStandbys() || !s.mayDelete)
+	endsElection := func(next step) bool {
+		return slices.ContainsFunc(next.edited.homes, func(home string) bool { return !next.edited.elects(home) })
+	}
+	return s.Kind < Crashes && startsComplete && (s.hasStandbys() || !slices.ContainsFunc(s.steps, endsElection))
 }
 
 // keepStreaming opens a stream, and another one when that has ended.

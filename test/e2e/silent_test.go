@@ -57,7 +57,8 @@ func calleeNodeLost(t *testing.T, ctx context.Context, s *site) {
 		s.kubectl(t, ctx, "wait", "--for="+what, "--timeout=60s", "wampprocedure/silent")
 	}
 	must(t, s.Cluster.Apply(ctx, s.namespace, fmt.Sprintf(silentProcedure, s.cluster)))
-	await("condition=Programmed")
+	// A kubelet that was cut off in the previous step may need its full sync period to update the snapshot.
+	s.kubectl(t, ctx, "wait", "--for=condition=Programmed", "--timeout=2m", "wampprocedure/silent")
 	must(t, s.Cluster.Apply(ctx, s.namespace, fmt.Sprintf(silentPod, further, s.Images.Demo(), routers.URL(here[0]))))
 	await("jsonpath={.status.activeInstance}=silent")
 	s.stay(t, ctx, routers, []app.Callee{{

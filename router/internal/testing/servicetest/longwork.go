@@ -35,20 +35,19 @@ func (s *Scenario) addOrdinaryDay(random *rand.Rand) {
 	switch {
 	case random.IntN(2) == 0 && s.Kind != Edits: // it takes over, which edits alone must not cause
 		s.programs = append(s.programs, extended)
-	case s.showsServedRelease():
+	case s.excludesRenamedRelease():
 		s.programs = append(s.programs, renamed)
 	}
 }
 
-// showsServedRelease reports whether routers always know that the service has had all procedures. Otherwise a release that
-// has renamed one is as good as the others. They do not know it if they all start anew, if the first active instance is
-// incomplete, or if a pool loses its election for a while.
-func (s *Scenario) showsServedRelease() bool {
-	startsComplete := slices.Equal(s.programs[0].uris, procedures)
+// excludesRenamedRelease reports whether the rules keep a release that has renamed a procedure from becoming active. Such a
+// release is as good as the others where routers do not know what the service has served: if they all start anew, or if a
+// pool loses its election for a while. With the policy last, it also wins each tie, such as in a merge with the added procedure.
+func (s *Scenario) excludesRenamedRelease() bool {
 	endsElection := func(next step) bool {
 		return slices.ContainsFunc(next.edited.homes, func(home string) bool { return !next.edited.elects(home) })
 	}
-	return s.Kind < Crashes && startsComplete && (s.hasStandbys() || !slices.ContainsFunc(s.steps, endsElection))
+	return s.Kind < Crashes && s.invoke != "last" && (s.hasStandbys() || !slices.ContainsFunc(s.steps, endsElection))
 }
 
 // keepStreaming opens a stream, and another one when that has ended.

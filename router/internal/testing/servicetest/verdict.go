@@ -88,6 +88,7 @@ func (w *World) judgeAtRest(uris []string) {
 			fit = append(fit, p.name)
 		}
 	}
+	stable := w.stableJobRunner(uris, fit)
 	first := w.probes[uris[0]]
 	for _, uri := range uris {
 		probe := w.probes[uri]
@@ -103,10 +104,32 @@ func (w *World) judgeAtRest(uris []string) {
 			w.driver.Failf("(at rest) %s serves %s in term %d, and %s serves %s in term %d",
 				probe.instance, uri, probe.term, first.instance, first.uri, first.term)
 		}
-		if slices.Contains(w.scenario.jobs, uri) {
+		switch {
+		case !slices.Contains(w.scenario.jobs, uri):
+		case stable == nil:
 			w.judgeJobAtRest(probe, fit)
+		case stable.has([]string{uri}):
+			w.judgeJobAtRest(probe, []string{stable.name})
+		case len(w.jobsOf(uri)) > 0:
+			w.driver.Failf("(at rest) the job of %s runs, although %v has the lease and lacks that procedure", uri, stable)
 		}
 	}
+}
+
+// stableJobRunner returns the instance that runs a job of a pool although only the canary has all its procedures, or nil.
+// A canary does not get the job for having more procedures.
+func (w *World) stableJobRunner(uris, fit []string) *instance {
+	if !w.declared.pool() || !slices.Equal(fit, []string{w.declared.canary}) {
+		return nil
+	}
+	for _, uri := range uris {
+		for _, j := range w.jobsOf(uri) {
+			if j.instance.name != w.declared.canary && j.instance.name != w.declared.drained {
+				return j.instance
+			}
+		}
+	}
+	return nil
 }
 
 // judgeJobAtRest checks that one fit instance runs the job of a procedure. Unless all instances serve calls, it is

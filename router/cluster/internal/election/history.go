@@ -144,36 +144,50 @@ func (m *Machine) noteNewHolder(el *election, list *registry.CalleeList, holder 
 	}
 }
 
-// regroupHistories copies what is known about procedures to the services in which an edit has declared them.
+// regroupHistories moves what is known about procedures to the services in which an edit has declared them.
 func (m *Machine) regroupHistories() {
 	for _, key := range sortedKeys(m.elections) {
 		from := &m.elections[key].history
 		for procedure := range from.served {
-			if to := m.newHistoryOf(procedure, key); to != nil {
-				add(&to.served, procedure)
-				to.servedVersion++
-			}
-		}
-		for procedure, at := range from.earlier {
-			to := m.newHistoryOf(procedure, key)
+			to, held := m.newHistoryOf(procedure, key)
 			if to == nil {
 				continue
 			}
-			if to.earlier == nil {
-				to.earlier = map[Key]time.Time{}
+			if held {
+				to.addEarlier(procedure, m.now)
+			} else {
+				add(&to.served, procedure)
+				to.servedVersion++
 			}
-			to.earlier[procedure] = at
+			delete(from.served, procedure)
+			from.servedVersion++
+		}
+		for procedure, at := range from.earlier {
+			if to, _ := m.newHistoryOf(procedure, key); to != nil {
+				to.addEarlier(procedure, at)
+				delete(from.earlier, procedure)
+			}
 		}
 	}
 }
 
-// newHistoryOf returns the history of the service of a procedure, or nil unless that is another service without a holder.
-func (m *Machine) newHistoryOf(procedure, former Key) *serviceHistory {
+// newHistoryOf returns the history of the service of a procedure, or nil unless that is another service. It reports whether
+// that service has a holder.
+func (m *Machine) newHistoryOf(procedure, former Key) (history *serviceHistory, held bool) {
 	key, s := m.declaredIn(procedure)
-	if s == nil || key == former || m.list(key).Holder() != nil {
-		return nil
+	if s == nil || key == former {
+		return nil, false
 	}
-	return &m.election(key).history
+	return &m.election(key).history, m.list(key).Holder() != nil
+}
+
+// addEarlier notes a procedure that the holder of another service has had until a time.
+func (h *serviceHistory) addEarlier(procedure Key, at time.Time) {
+	if h.earlier == nil {
+		h.earlier = map[Key]time.Time{}
+	}
+	h.earlier[procedure] = at
+	h.complete = false
 }
 
 // rememberServed adds the procedures of the latest holder to those of the earlier ones.

@@ -195,6 +195,20 @@ func TestMergeWithAServiceWhoseActiveInstanceLacksACalledProcedure(t *testing.T)
 	})
 }
 
+// The service of svc.b takes in svc.a. Its active instance lacks svc.a, and has a procedure that the other one lacks.
+func TestMergeRemembersTheProceduresOfBothServices(t *testing.T) {
+	withFenced(t, "first", majorityOfThree+separateServices, func(_ *testing.T, f *fenced) {
+		f.start(0, "renamed", "svc.b", "svc.x")
+		time.Sleep(time.Second)
+		f.start(1, "complete", "svc.a", "svc.b")
+		time.Sleep(2 * time.Second)
+		f.servedBy("complete", "svc.a")
+		f.declareInTurn(majorityOfThree+serviceOf("two", belowSvc), 0, 1, 2)
+		time.Sleep(3 * time.Second)
+		f.servedBy("complete", "svc.a", "svc.b")
+	})
+}
+
 // A new service drains the standby, and reaches its router first. The active callee has a call from before the service.
 func TestDrainedStandbyOfANewServiceWaitsForTheActiveCallee(t *testing.T) {
 	withFenced(t, "first", majorityOfThree, func(t *testing.T, f *fenced) {

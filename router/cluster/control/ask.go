@@ -20,7 +20,7 @@ type pendingAsk struct {
 	flags     registry.RegistrationFlags
 	callee    registry.CalleeHandle
 	done      func(wamp.ID, error)
-	followers []func() // further requests of the session for the same procedure
+	followers []follower // further requests of the session for the same procedure
 	deadline  time.Time
 	// notBefore is the earliest time to send it (again).
 	notBefore time.Time
@@ -28,6 +28,12 @@ type pendingAsk struct {
 	queued    bool             // it is in unsentAsks
 	closed    bool             // the session is closed, so a grant must be declined
 	refusal   *registry.Error  // why it has failed, for its followers
+}
+
+// follower is a REGISTER that waits for the answer to an ask of its session.
+type follower struct {
+	done   func(wamp.ID, error)
+	resume func()
 }
 
 // Register asks the owner of the procedure's slot for a stamp in the callee list. done is called
@@ -75,8 +81,7 @@ func (m *Machine) registerProcedure(k registry.RecordKey, invoke registry.Policy
 		return
 	}
 	if a := m.askOf[k]; a != nil {
-		a.followers = append(a.followers, func() { m.Register(k, invoke, flags, c, done) })
-		m.followers++
+		m.follow(a, done, func() { m.Register(k, invoke, flags, c, done) })
 		return
 	}
 	m.lastAsk++
@@ -159,7 +164,7 @@ func (m *Machine) removeSessionRecords(session wamp.ID, all, away bool) (more bo
 	if info, ok := m.Table.Sessions.Get(session); ok && all {
 		m.RemoveOwn(registry.RecordKey{Kind: registry.SessionRecord, Realm: info.Realm, Session: session})
 	}
-	m.failover.deferred = slices.DeleteFunc(m.failover.deferred, func(r *serviceRegistration) bool { return r.key.Session == session })
+	m.dropDeferred(session)
 	m.closeAsks(session)
 	m.EndStep()
 	return false
@@ -175,9 +180,11 @@ func (m *Machine) closeAsks(session wamp.ID) {
 	}
 	slices.SortFunc(open, func(a, b *pendingAsk) int { return cmp.Compare(a.number, b.number) })
 	for _, a := range open {
-		m.followers -= len(a.followers)
-		a.closed, a.followers = true, nil
+		a.closed = true
 		m.dropIfQuiescing(a.callee, a.done)
+		for _, f := range m.takeFollowers(a) {
+			m.dropIfQuiescing(a.callee, f.done)
+		}
 	}
 }
 
@@ -288,13 +295,24 @@ func (m *Machine) failAsk(a *pendingAsk, err *registry.Error) {
 	m.startFollowers(a)
 }
 
+// follow makes a REGISTER wait for an ask. resume is called when the ask is answered.
+func (m *Machine) follow(a *pendingAsk, done func(wamp.ID, error), resume func()) {
+	a.followers = append(a.followers, follower{done: done, resume: resume})
+	m.followers++
+}
+
+// takeFollowers removes and returns the requests that wait for an ask.
+func (m *Machine) takeFollowers(a *pendingAsk) []follower {
+	followers := a.followers
+	a.followers = nil
+	m.followers -= len(followers)
+	return followers
+}
+
 // startFollowers starts the requests that waited for this one.
 func (m *Machine) startFollowers(a *pendingAsk) {
-	then := a.followers
-	a.followers = nil
-	m.followers -= len(then)
-	for _, request := range then {
-		request()
+	for _, f := range m.takeFollowers(a) {
+		f.resume()
 	}
 }
 

@@ -2,6 +2,7 @@ package control
 
 import (
 	"errors"
+	"slices"
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
@@ -9,22 +10,75 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-type quiescingCallee struct{ idleCallee }
+type quiescingCallee struct {
+	idleCallee
+	quiescing bool
+}
 
-func (quiescingCallee) Quiescing() bool { return true }
+func (c *quiescingCallee) Quiescing() bool { return c.quiescing }
+
+func runCallbacks(m *Machine) {
+	for _, callback := range m.TakeOutput().Callbacks {
+		callback()
+	}
+}
 
 func TestRegisterThatWaitedUntilItsSessionWasSentAwayIsDropped(t *testing.T) {
 	t.Parallel()
 	m := aloneWith(nil)
 	key := registry.RecordKey{Realm: "r", URI: "a.b", Session: 1}
 	var answer error
-	m.Register(key, registry.Single, 0, quiescingCallee{}, func(_ wamp.ID, err error) { answer = err })
+	m.Register(key, registry.Single, 0, &quiescingCallee{quiescing: true}, func(_ wamp.ID, err error) { answer = err })
 	m.EndStep()
-	for _, callback := range m.Out.Callbacks {
-		callback()
-	}
+	runCallbacks(m)
 	if _, registered := m.OwnRecord(key); registered || !errors.Is(answer, contract.ErrQuiescing) {
 		t.Errorf("registered: %v, with the answer %v; want %v", registered, answer, contract.ErrQuiescing)
+	}
+}
+
+func TestEachWaitingRegisterEndsWhenItsSessionIsSentAway(t *testing.T) {
+	t.Parallel()
+	service := registry.Declaration{Invoke: registry.Single, Service: "s", Failover: &registry.Failover{}}
+	declared := map[registry.ProcedureKey]registry.Declaration{
+		registry.ServiceKey("r", "s"): service, {Realm: "r", URI: "s.one"}: service, {Realm: "r", URI: "s.two"}: service,
+	}
+	for _, test := range []struct {
+		name  string
+		rival string // the procedure that another session has just registered
+		uris  []string
+	}{
+		{name: "for its grant", uris: []string{"a.b"}},
+		{name: "behind a REGISTER of the same procedure", uris: []string{"a.b", "a.b"}},
+		{name: "for the candidacy in a service", uris: []string{"s.one", "s.two"}},
+		{name: "for a rival to stop registering", rival: "s.one", uris: []string{"s.two"}},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			t.Parallel()
+			m := aloneWith(declared)
+			addCallee(m, 1)
+			addCallee(m, 2)
+			if test.rival != "" {
+				m.Register(registry.RecordKey{Realm: "r", URI: test.rival, Session: 2}, registry.Single, 0, idleCallee{}, func(wamp.ID, error) {})
+				m.EndStep()
+			}
+			callee := &quiescingCallee{}
+			var answers []error
+			for _, uri := range test.uris {
+				key := registry.RecordKey{Realm: "r", URI: uri, Session: 1}
+				m.Register(key, registry.Single, 0, callee, func(_ wamp.ID, err error) { answers = append(answers, err) })
+			}
+			if test.rival != "" {
+				m.EndStep()
+			}
+
+			callee.quiescing = true
+			m.UnregisterAll(1)
+			runCallbacks(m)
+			want := slices.Repeat([]error{contract.ErrQuiescing}, len(test.uris))
+			if !slices.Equal(answers, want) || m.Pending() != 0 {
+				t.Errorf("the answers are %v, and %d requests wait; want %v and none", answers, m.Pending(), want)
+			}
+		})
 	}
 }
 

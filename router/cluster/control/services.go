@@ -110,8 +110,7 @@ func (m *Machine) registerInSingleService(r *serviceRegistration) {
 		m.registerBesideRival(r)
 		return
 	}
-	m.followers++
-	a.followers = append(a.followers, func() {
+	m.follow(a, r.done, func() {
 		refusal := a.refusal
 		if refusal != nil && refusal.URI != wamp.ErrProcedureAlreadyExists && refusal.URI != wamp.ErrInvocationPolicyMismatch {
 			m.Out.Callbacks = append(m.Out.Callbacks, func() { r.done(0, refusal) })
@@ -153,6 +152,19 @@ func (m *Machine) retryDeferred() {
 			m.registerInSingleService(r)
 		}
 	}
+}
+
+// dropDeferred removes the REGISTERs of a session that wait for a rival.
+func (m *Machine) dropDeferred(session wamp.ID) {
+	var others []*serviceRegistration
+	for _, r := range m.failover.deferred {
+		if r.key.Session == session {
+			m.dropIfQuiescing(r.callee, r.done)
+		} else {
+			others = append(others, r)
+		}
+	}
+	m.failover.deferred = others
 }
 
 // ElectsServices reports true.

@@ -21,13 +21,16 @@ type bench struct {
 	tokens  tokenSteps
 	// examplesApplied is set while the WampCluster of exampleSite exists.
 	examplesApplied bool
+	// short is set in the gate, which runs only shortSteps and does not judge times.
+	short bool
 }
 
 // stepPatience bounds a step in which something waits forever; what is measured has bounds of its own.
 // With cold caches a step also compiles programs.
 const stepPatience = 15 * time.Minute
 
-// shortSteps are the steps of the gate, which has about five minutes for them. All others need -long, or -run with their names.
+// shortSteps are the steps of the gate, which has about five minutes for them. The other steps of TestOneDealer need
+// -long, or -run with their names.
 var shortSteps = []string{
 	"Set up",
 	"Every column is filled",
@@ -49,7 +52,7 @@ func stepsSelected() bool { return strings.Contains(flag.Lookup("test.run").Valu
 func (b *bench) step(t *testing.T, name string, run func(t *testing.T, ctx context.Context)) {
 	t.Helper()
 	ok := t.Run(name, func(t *testing.T) {
-		if !*long && !stepsSelected() && !slices.Contains(shortSteps, name) {
+		if b.short && !stepsSelected() && !slices.Contains(shortSteps, name) {
 			t.Skip("`make e2e-long` runs this step")
 		}
 		ctx, cancel := context.WithTimeoutCause(t.Context(), stepPatience, fmt.Errorf("%q was not over after %s", name, stepPatience))
@@ -107,7 +110,7 @@ func (b *bench) diagnose(ctx context.Context) {
 }
 
 // figure notes what was measured. One that is beyond its budget fails the test at the end, when all figures
-// are there: the steps that follow do not need it. Times are judged only with -long, since a busy machine can miss them.
+// are there: the steps that follow do not need it. The gate does not judge times, since a busy machine can miss them.
 func (b *bench) figure(t *testing.T, name string, value float64) {
 	t.Helper()
 	bound, ok := budget(name)
@@ -115,7 +118,7 @@ func (b *bench) figure(t *testing.T, name string, value float64) {
 		t.Fatalf("there is no budget %q", name)
 	}
 	b.figures[name] = max(b.figures[name], value)
-	if value > bound.Bound && bound.Unit == "s" && !*long {
+	if value > bound.Bound && bound.Unit == "s" && b.short {
 		b.Say("%s: %s (`make e2e-long` allows %s): %s", name, bound.with(value), bound.most(), bound.Sentence)
 		return
 	}

@@ -29,7 +29,7 @@ func TestOneDealer(t *testing.T) {
 	if os.Getenv("WAMP_E2E") == "" {
 		t.Skip("this test needs a Kubernetes: run `make e2e`, which starts one and sets WAMP_E2E=1")
 	}
-	b := &bench{figures: map[string]float64{}, Demo: &demo.Demo{
+	b := &bench{short: !*long, figures: map[string]float64{}, Demo: &demo.Demo{
 		Screen:  demo.NewScreen(os.Stdout),
 		Cluster: &demo.Cluster{Repo: *repo, Tool: *tool, Kubeconfig: *kubeconfig, Nodes: 2, DNS: "cached"},
 		Images:  &demo.Images{Dir: *images, Repository: *registry},

@@ -14,7 +14,7 @@ PARTS ?= seeds days long pods
 NIGHTLY_seeds = 'sim FIRST=$(NIGHTLY_SEED)' 'oracle FIRST=$(NIGHTLY_SEED)' 'starts FIRST=$(NIGHTLY_SEED)' \
 	'test-mixed FIRST=$(NIGHTLY_SEED) MIXED_SEEDS=156' 'properties TEST_SEED=$(NIGHTLY_SEED)' fuzz
 NIGHTLY_days = 'day SEEDS=10 FIRST=$(NIGHTLY_SEED) DAY_FLAGS=-parallel=4' 'day FIRST=$(NIGHTLY_SEED) PREVIOUS=compare DAY_FLAGS=-parallel=4'
-NIGHTLY_long = search mutate test-long test-race-long test-growth test-growth-crds 'flood FLOODSEED=$(NIGHTLY_SEED)' test-chaos chaos interop-long test-behavior-long test-clients-long release-check
+NIGHTLY_long = 'search FIRST=$(NIGHTLY_SEED)' mutate test-long test-race-long test-growth test-growth-crds 'flood FLOODSEED=$(NIGHTLY_SEED)' test-chaos chaos interop-long test-behavior-long test-clients-long release-check
 NIGHTLY_pods = e2e-long e2e-ipv6 e2e-founding e2e-keda
 
 .PHONY: nightly
@@ -44,7 +44,7 @@ starts: ## Start, replace and scale whole nodes under bad DNS, over more seeds (
 
 .PHONY: properties
 properties: ## Run the packages that have property tests, with 5,000 cases each (TEST_SEED=1)
-	RAPID_CHECKS=5000 $(GO_TEST) -count=1 $(call packages_that_mention,rapid\.Check|testrun\.Seed)
+	RAPID_CHECKS=5000 $(GO_TEST) -count=1 $(call packages_that_mention,rapid\.Check|testrun\.Seed|servicestates\.Each)
 
 FUZZTIME ?= 30s
 

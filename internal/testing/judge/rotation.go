@@ -181,9 +181,11 @@ func (r *Rotation) troubled(op history.Op) {
 		r.trouble = map[string][]span{}
 	}
 	spans := r.trouble[op.Replica]
-	if n := len(spans); n > 0 && spans[n-1].start == op.Start {
-		spans[n-1].end = op.End
-		return
+	for i := range spans {
+		if spans[i].start == op.Start {
+			spans[i].end = op.End
+			return
+		}
 	}
 	r.trouble[op.Replica] = append(spans, span{op.Start, op.End})
 }

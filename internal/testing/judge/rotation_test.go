@@ -272,3 +272,23 @@ func judgeRotation(t testing.TB, calls int64) {
 		t.Errorf("%+v", f)
 	}
 }
+
+func TestTroublesThatOverlappedExcuseNothingAfterTheirEnd(t *testing.T) {
+	h := &tape{}
+	h.registers(1, 2, 3)
+	h.calls(1, 2, 3)
+	for _, end := range []int64{history.Never, h.now} {
+		for _, start := range []int64{1, 2} {
+			h.ops = append(h.ops, history.Op{Kind: history.Trouble, Replica: replicaOf(2), Start: start, End: end})
+		}
+	}
+	h.calls(1, 2, 3, 1, 3, 1, 2, 3)
+	var r Rotation
+	for _, op := range h.ops {
+		r.Add(op)
+	}
+	r.Finish()
+	if faults := r.Faults(); faults.PassedOver != 1 {
+		t.Errorf("got %+v, want one callee that was passed over", faults)
+	}
+}

@@ -28,6 +28,8 @@ type lane struct {
 	caller     *caller
 	idempotent bool
 	pace       time.Duration // from one call to the next
+	// replica is where the caller was at the last answer. Only the goroutine that ends a call uses it.
+	replica string
 
 	mu       sync.Mutex
 	judge    judge.Rotation
@@ -107,6 +109,10 @@ func (l *lane) answered(result *client.Result, err error) {
 	callee := int64(0)
 	if err == nil {
 		err = result.Decode(&callee)
+	}
+	if replica := l.caller.replica(); replica != l.replica {
+		l.replica = replica
+		l.w.noteMove(l, replica)
 	}
 	l.end(callee, err)
 	var refused *client.Error

@@ -47,6 +47,14 @@ type trouble struct {
 	lanes []*lane // that are told
 }
 
+// tell reports the trouble to a lane whose caller is at a replica, unless that replica is not affected.
+func (t *trouble) tell(l *lane, replica string) {
+	if !slices.Contains(t.about.Except, replica) && !slices.Contains(t.lanes, l) {
+		l.add(t.op)
+		t.lanes = append(t.lanes, l)
+	}
+}
+
 // NewWorld starts the clock.
 func NewWorld(routers []Router, dial func(ctx context.Context, network, address string) (net.Conn, error), seed uint64) *World {
 	w := &World{Routers: routers, Dial: dial, Seed: seed, began: time.Now(), troubled: map[string]*atomic.Int64{}}
@@ -105,15 +113,22 @@ func (w *World) Begin(all ...Trouble) {
 	for _, one := range all {
 		t := trouble{about: one, op: history.Op{Kind: history.Trouble, Replica: one.Replica, Start: w.now(), End: history.Never}}
 		for _, l := range w.lanes {
-			if !slices.Contains(one.Except, l.caller.replica()) {
-				l.add(t.op)
-				t.lanes = append(t.lanes, l)
-			}
+			t.tell(l, l.caller.replica())
 		}
 		if !one.Well {
 			w.troubled[one.Replica].Store(history.Never)
 		}
 		w.troubles = append(w.troubles, t)
+	}
+}
+
+// noteMove reports the troubles of another replica to a lane whose caller has moved there. A minority sends its callers to
+// the other side of a split.
+func (w *World) noteMove(l *lane, replica string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for i := range w.troubles {
+		w.troubles[i].tell(l, replica)
 	}
 }
 

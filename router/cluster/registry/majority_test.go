@@ -1,0 +1,66 @@
+package registry
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/member"
+)
+
+// The proof of P8 relies on this count. It is outside of package tenure, since each call makes it without a lock.
+func TestBackedNeedsAMajorityOfAllOrOfTheCountedReplicas(t *testing.T) {
+	now := time.Now()
+	recent := MonotonicNanos(now.Add(-LeaseDuration)) + 1
+	type voter func(*Member)
+	var (
+		confirms  voter = func(m *Member) { m.LastConfirmed.Store(recent) }
+		checked   voter = func(m *Member) { m.LastLinkCheck.Store(recent) }
+		uncounted voter = func(m *Member) {
+			confirms(m)
+			m.Uncounted.Store(true)
+		}
+		relinked voter = func(m *Member) {
+			confirms(m)
+			m.LinkCount.Add(1)
+		}
+		silent voter = func(m *Member) {
+			m.LastConfirmed.Store(recent - 1)
+			m.LastLinkCheck.Store(recent - 1)
+		}
+	)
+	for _, test := range []struct {
+		name            string
+		quorum, counted int64
+		voters          []voter
+		want            bool
+	}{
+		{name: "one of one", quorum: 1, want: true},
+		{name: "one of two", quorum: 2},
+		{name: "two of three, by a heartbeat", quorum: 3, voters: []voter{confirms}, want: true},
+		{name: "two of three, by a link check", quorum: 3, voters: []voter{checked}, want: true},
+		{name: "a voter whose answers are too old", quorum: 3, voters: []voter{silent}},
+		{name: "a vote from an earlier link", quorum: 3, voters: []voter{relinked}},
+		{name: "two of four", quorum: 4, voters: []voter{confirms}},
+		{name: "two of three, while a fourth is added", quorum: 4, counted: 3, voters: []voter{confirms}, want: true},
+		{name: "one of three, and the fourth", quorum: 4, counted: 3, voters: []voter{uncounted}},
+		{name: "two of four, while a fifth is added", quorum: 5, counted: 4, voters: []voter{confirms}},
+		{name: "two of four, and the fifth", quorum: 5, counted: 4, voters: []voter{confirms, uncounted}, want: true},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			table := New()
+			table.Quorum.Store(test.quorum)
+			table.Counted.Store(test.counted)
+			var votes []Vote
+			for i, prepare := range test.voters {
+				replica := fmt.Sprint("r", i+1)
+				m := NewMember(member.ID(replica+".1"), replica)
+				prepare(m)
+				votes = append(votes, Vote{Member: m})
+			}
+			if got := table.Backed(votes, now); got != test.want {
+				t.Errorf("Backed returned %v, want %v", got, test.want)
+			}
+		})
+	}
+}

@@ -1,44 +1,45 @@
 // Package tenure decides who may hold a procedure: it has the votes, terms and leases. Package election decides who should.
-// Whatever that package claims and publishes, no two sessions get overlapping leases.
+// Whatever that package claims, no two sessions get overlapping leases.
 //
 // # Words
 //
-// Each router has one [Ledger], which observes the records that routers publish for their sessions. Each link delivers
-// records and messages in order, or breaks.
+// Each router's [Ledger] observes the records that routers publish for their sessions. Each link delivers in order, or breaks.
 //
 //   - A tenure is a record in any phase but Standby. It has a number, its term, and a set of procedures, its scope. It begins
-//     as a claim. In the phases Active and Finishing, its session is the holder.
-//   - A lease is the right to run the job. It has its tenure's term and scope, and lasts until it runs out or is released,
-//     even if the tenure ends first.
+//     as a claim. In the phases Active and Finishing, its session is the holder. The proof omits holders without a term,
+//     which served before their election was declared.
+//   - A lease is the right to run the job. It has its tenure's term and scope, and lasts until it runs out or is released.
 //   - Tenures and leases overlap if they share an election or a procedure.
-//   - A router backs a tenure if it gave a binding vote on the present link, and has answered a heartbeat sent within 0.8 s.
-//   - A strict election needs a majority of all routers. Any other ignores routers that are out of reach.
+//   - A router backs a tenure if it gave a binding vote on the present link, and has answered a heartbeat or link check sent
+//     within 0.8 s.
+//   - A strict election needs a majority of all routers.
 //
 // # Rules
 //
 //  1. Claim. A claim gets a term above the clock and all terms that its router has seen. It waits while its router knows an
 //     overlapping holder or lease.
 //  2. Vote. A router votes for a tenure unless an overlapping one of another session holds or has its vote. It sends along
-//     the overlapping leases, and the largest term that has ended. A claim whose term is not larger starts again. A router
-//     keeps a record, and so its vote, for 1 s after the link broke.
+//     the overlapping leases, and the largest ended term. A claim whose term is not larger starts again. A router keeps a
+//     record, and so its vote, for 1 s after the link broke.
 //  3. Win. A strict claim wins when a majority backs it, with votes of the last second. Each call checks the backing again.
 //     New votes do not restore a lost majority. A record that departs from its claim loses all votes.
 //  4. Lease. Only a winner that holds gets the lease. Its callee is told when a majority has acknowledged the lease. A router
 //     acknowledges only if it would vote for the holder.
 //  5. Restart. A restarted router knows nothing. Its vote binds only after 1 s. For a claim, it must also have the leases of
-//     all others, or have waited a lease's duration. Each new link tells it the largest ended term.
+//     all others, or have waited the declared lease duration. The proof assumes that no forgotten lease is longer. Each new
+//     link tells it the largest ended term.
 //
 // # Why P8 holds
 //
 // Take one procedure with strict elections. All tenures and leases with it in their scope overlap, whichever declarations
-// each router has. While routers are added or removed, control/quorum.go makes any two majorities intersect.
+// each router has. During scaling, control/quorum.go makes any two majorities intersect.
 //
 // One holder: by rule 3, two sessions that get calls at once are both backed by a majority, so some router backs both. By
 // rules 2 and 5, it voted for the later tenure only after the earlier one had ended, or its link had been broken for 1 s.
 // Backing lasts 0.8 s, so it cannot back both.
 //
 // Growing terms: the majorities of two tenures share a router. It saw the earlier term end before it voted again, so by rule 2
-// the claim got a larger one. If it restarted meanwhile, rules 5 and 1 ensure that.
+// the claim got a larger one. If it restarted meanwhile, rules 5 and 1 ensure that, given synchronized clocks.
 //
 // One lease: by rule 4, a majority has acknowledged any lease that a callee was told of. One of these routers is in the
 // majority of the next claim. It acknowledged before it voted, since it would have refused afterwards. So by rules 2 and 5 the

@@ -46,21 +46,24 @@ func (m *Machine) checkMajority() {
 	}
 	if m.Now.Sub(m.minoritySince) >= MinorityAfter && !m.linkedToMajority() && !m.Table.InMinority.Swap(true) {
 		m.logger.Warn("this router is in the minority: it refuses registrations and rotations",
-			"replicas", m.Table.Quorum.Load(), "reached", len(m.membersIn(Ready)))
+			"replicas", m.Table.Quorum.Load(), "reached", m.linkedReplicas())
 		m.Out.MembersChanged = true
 	}
 }
 
 // linkedToMajority reports whether there are links to more than half of the replicas. If there are,
 // heartbeats are only late because of much work, and nothing is refused for that.
-func (m *Machine) linkedToMajority() bool {
+func (m *Machine) linkedToMajority() bool { return m.isMajority(m.linkedReplicas()) }
+
+// linkedReplicas returns the number of replicas that this one has links to, and counts this one too.
+func (m *Machine) linkedReplicas() int {
 	linked := 1
 	for _, p := range m.Peers {
 		if p.Linked {
 			linked++
 		}
 	}
-	return m.isMajority(linked)
+	return linked
 }
 
 // releaseSlots makes this member stop acting as an owner until it has claimed its slots again.

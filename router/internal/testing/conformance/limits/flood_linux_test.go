@@ -121,8 +121,13 @@ func TestFlood(t *testing.T) {
 	}
 	t.Logf("%d MiB sent; the longest call took %v; memory: %d MiB before, %d MiB at most", sent>>20, longest, before>>20, peak(t, r)>>20)
 	// A connection that takes nothing is dropped after its time for that.
-	suite.Eventually(t, "the memory is back", func() bool { return resident(t, r) < before+floodLeft+retained(t, r) })
-	t.Logf("%d MiB after, with %d MiB of retained events", resident(t, r)>>20, retained(t, r)>>20)
+	var after, stored int
+	defer func() { t.Logf("%d MiB after, with %d MiB of stored events", after>>20, stored>>20) }()
+	suite.Eventually(t, "the memory is back", func() bool {
+		after = resident(t, r)
+		stored = storedEvents(t, r)
+		return after < before+floodLeft+stored
+	})
 }
 
 // plansOf returns what the clients do in a round.
@@ -316,8 +321,8 @@ func resident(t *testing.T, r *suite.Process) int {
 	return procStatus(t, r, "VmRSS")
 }
 
-// retained returns how much of it is retained events, which stay when their publishers go.
-func retained(t *testing.T, r *suite.Process) int {
+// storedEvents returns the size of the retained events and histories of all realms, which stay when their publishers go.
+func storedEvents(t *testing.T, r *suite.Process) (sum int) {
 	t.Helper()
 	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	response, err := client.Get(r.Metrics)
@@ -330,13 +335,16 @@ func retained(t *testing.T, r *suite.Process) int {
 		t.Fatal(err)
 	}
 	for line := range strings.Lines(string(body)) {
-		if text, ok := strings.CutPrefix(line, `wamp_router_retained_bytes{realm="realm1"} `); ok {
-			bytes, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
-			if err != nil {
-				t.Fatal(err)
-			}
-			return int(bytes)
+		name, rest, _ := strings.Cut(line, "{")
+		if name != "wamp_router_retained_bytes" && name != "wamp_router_history_bytes" {
+			continue
 		}
+		_, text, _ := strings.Cut(rest, "} ")
+		bytes, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
+		if err != nil {
+			t.Fatal(err)
+		}
+		sum += int(bytes)
 	}
-	return 0
+	return sum
 }

@@ -23,9 +23,8 @@ type situation struct {
 // The smaller sizes. A session takes longer to set up than a call or a registration.
 const (
 	sessions = 30
-	entries  = 150
-	// patterns is large enough that the depth of a heap of 10 n queues is well below twice that of n.
-	patterns = 60
+	// entries is well above the 64 groups of failed calls that a router keeps, so that both sizes displace groups.
+	entries = 150
 )
 
 const (
@@ -133,7 +132,7 @@ var situations = []situation{
 	{"held calls of a pattern", entries, held(load{fields: roundRobin + oneAtATime, match: "prefix", uris: true}), endedHold},
 	{"callers with waiting calls", sessions, waitingCallers, nil},
 	{"procedures with waiting calls", entries, beside(waitingRegistrations("many.p%d", "", "many.p%d")), nil},
-	{"patterns with waiting calls", patterns, beside(waitingRegistrations("many..p%d", "wildcard", "many.x.p%d")), nil},
+	{"patterns with waiting calls", entries, beside(waitingRegistrations("many..p%d", "wildcard", "many.x.p%d")), nil},
 
 	{"procedures", entries, beside(registrations("many.p%d", "")), nil},
 	{"declared procedures", entries, declaredProcedures, nil},

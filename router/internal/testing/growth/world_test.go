@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
@@ -137,6 +138,9 @@ func (w *world) owner() int {
 
 // measure returns the work of an operation, with all that follows from it at once.
 func (w *world) measure(op operation) work {
+	if op.once { // no second attempt can avoid the routers' periodic look at all procedures, so both sizes begin just after one
+		time.Sleep(time.Until(time.Now().Truncate(view.SeriesStep).Add(view.SeriesStep)))
+	}
 	w.restore()
 	event := op.prepare(w)
 	w.settle()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/instances"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/latency"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -66,6 +67,16 @@ func (c *countsByEntry) keep(entries []string) int {
 	defer c.mu.Unlock()
 	maps.DeleteFunc(c.counts, func(entry string, _ *ServedCounts) bool { return !slices.Contains(entries, entry) })
 	return len(c.counts)
+}
+
+func (c *countsByEntry) hasCalls() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var took latency.Counts
+	for _, counts := range c.counts {
+		counts.Times.AddTo(&took)
+	}
+	return took.Count > 0
 }
 
 // noCounts stands for the counts of an entry that has had no callee. It is never modified.
@@ -147,6 +158,13 @@ func (d *Dealer) TrafficCounts(id wamp.ID) iter.Seq2[string, *ServedCounts] {
 			figures.own.each(figures.group.entries, yield)
 		}
 	}
+}
+
+// HasTrafficCalls reports whether TrafficCounts has a call. It looks only at the entries that have had a callee, since it is
+// called for each procedure of a service.
+func (d *Dealer) HasTrafficCalls(id wamp.ID) bool {
+	figures := d.trafficOf(id)
+	return figures != nil && figures.own.hasCalls()
 }
 
 // TrafficRemainder is TrafficCounts for the calls that the service of a procedure could not count by procedure.

@@ -10,7 +10,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/latency"
-	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
 )
 
 var ofEntry = []string{"realm", "wamp_service", "procedure", "match", "instances"}
@@ -111,7 +110,7 @@ func (r *Collector) collectTraffic(out *sink, declared []declaredProcedure) (fin
 			}
 			services[d.Service] = service
 		}
-		if service != nil && realms.HasCalls(counts) {
+		if service != nil && p.realm.Dealer.HasTrafficCalls(id) {
 			called = append(called, calledProcedure{key: p.key, figures: p.figures, counts: counts, service: service})
 		}
 	}

@@ -1,13 +1,9 @@
 package realms
 
 import (
-	"iter"
-
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/dealer"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/latency"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -20,18 +16,6 @@ const maxSmallService = 10
 func (r *Set) IsLargeService(service string) bool {
 	large := r.largeServices.Load()
 	return large != nil && (*large)[service]
-}
-
-// HasCalls reports whether any entry of spec.traffic has counted a call.
-func HasCalls(entries iter.Seq2[string, *dealer.ServedCounts]) bool {
-	var took latency.Counts
-	for _, counts := range entries {
-		counts.Times.AddTo(&took)
-		if took.Count > 0 {
-			return true
-		}
-	}
-	return false
 }
 
 // countTraffic makes the dealers count calls by the entries of spec.traffic.

@@ -31,7 +31,7 @@ func (r *Reporter) Figures(of *admin.ProcedureKey) v1alpha1.RouterFigures {
 			if f := realm.Dealer.FiguresOf(id); f != nil {
 				c := f.Counts()
 				figures.Outcomes, figures.Times = outcomes(&c), times(&c.Answered)
-				if of != nil || !r.realms.IsLargeService(p.Service) || realms.HasCalls(realm.Dealer.TrafficCounts(id)) {
+				if of != nil || !r.realms.IsLargeService(p.Service) || realm.Dealer.HasTrafficCalls(id) {
 					figures.Traffic = trafficFigures(realm.Dealer, id)
 				}
 			}

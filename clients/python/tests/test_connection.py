@@ -1,12 +1,18 @@
 import asyncio
 from unittest import mock
 
+from wamp_service._session import Session
 from wamp_service._transport import Protocol
 
 from .router import RouterTest, soon
 
 
 class ConnectionTest(RouterTest):
+    async def test_connection_that_closes_before_on_connect_raises_nothing(self) -> None:
+        session = Session(mock.Mock(realm="realm1"))
+        session.onConnect()  # Autobahn has taken the transport away again
+        self.assertFalse(session.connected.is_set())
+
     async def test_short_silence_ends_only_a_session_with_heartbeats(self) -> None:
         timeouts: asyncio.Queue[float] = asyncio.Queue()
 

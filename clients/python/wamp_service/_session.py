@@ -70,6 +70,8 @@ class Session(ApplicationSession):
         return self.abilities["roles"].get("dealer", {}).get("features", {}).get(feature) is True
 
     def onConnect(self) -> None:
+        if self.transport is None:
+            return  # Autobahn calls onConnect some time after the handshake, even if the connection has closed meanwhile
         self.protocol = self.transport
         self.protocol.intercept = self._intercept
         self.connected.set()

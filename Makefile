@@ -143,11 +143,11 @@ RACE_WHOLE = $(filter-out $(RACE_SAMPLED) $(ORACLE) $(SIMULATION) $(ELECTION) $(
 test-race: kube-tool ## Test router, controllers and commands with the race detector; of the slowest packages, a sample
 	@$(WITH_KUBERNETES) $(GO_TEST_RACE) -p 3 $(RACE_SAMPLED) -run '^Test($(shell echo $(RACE_SAMPLE) | tr ' ' '|'))$$'
 	@$(GO_TEST_RACE) $(ORACLE) -args -oracle.seeds=4
-	@$(WITH_KUBERNETES) RAPID_CHECKS=10 $(GO_TEST_RACE) -p 3 $(RACE_WHOLE) -skip NamesAreForgotten
+	@$(WITH_KUBERNETES) RAPID_CHECKS=10 $(GO_TEST_RACE) -p 3 $(RACE_WHOLE)
 
 .PHONY: test-race-long
 test-race-long: kube-tool ## Run all tests of router, controllers and commands with the race detector
-	@$(WITH_KUBERNETES) $(GO_TEST_RACE) -p 2 -skip 'TestSimulation|ManyMembers' \
+	@$(WITH_KUBERNETES) $(GO_TEST_RACE) -p 2 -timeout 1h -skip 'TestSimulation|ManyMembers' \
 		./controllers/envtest ./router/... ./controllers/... ./cmd/...
 
 .PHONY: test-flaws

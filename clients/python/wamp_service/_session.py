@@ -71,7 +71,7 @@ class Session(ApplicationSession):
 
     def onConnect(self) -> None:
         if self.transport is None:
-            return  # Autobahn calls onConnect some time after the handshake, even if the connection has closed meanwhile
+            return  # Autobahn calls onConnect after the handshake, even if the connection has closed meanwhile
         self.protocol = self.transport
         self.protocol.intercept = self._intercept
         self.connected.set()

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"encoding/json"
@@ -52,6 +53,32 @@ func (p *polled) want(status int, verb, body string) string {
 		p.t.Fatalf("%s is answered %d %q, want %d", verb, got, answer, status)
 	}
 	return answer
+}
+
+// sendUnread sends a message that the server refuses before it has read all of it. A pipe has no buffer, so that write fails,
+// and an http.Client may return this failure in place of the answer.
+func (p *polled) sendUnread(address, body string) (status int, answer string) {
+	p.t.Helper()
+	request, err := http.NewRequest(http.MethodPost, p.url+"/send", strings.NewReader(body))
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	conn, err := dialAny(p.t.Context(), "tcp", address)
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	defer conn.Close()
+	go func() { _ = request.Write(conn) }()
+	r, err := http.ReadResponse(bufio.NewReader(conn), request)
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	defer r.Body.Close()
+	text, err := io.ReadAll(r.Body)
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	return r.StatusCode, string(text)
 }
 
 func openPolled(t testing.TB, address, protocol string) *polled {
@@ -423,8 +450,9 @@ func TestLongPollSizes(t *testing.T) {
 			}
 		}
 		memory.Force(6 << 20)
-		if answer := p.want(http.StatusServiceUnavailable, "send", strings.Repeat("x", 100_000)); !strings.Contains(answer, "no memory left") {
-			t.Error(answer)
+		status, answer := p.sendUnread(address, strings.Repeat("x", 100_000))
+		if status != http.StatusServiceUnavailable || !strings.Contains(answer, "no memory left") {
+			t.Error(status, answer)
 		}
 		p.want(http.StatusNoContent, "send", "small")
 		p.want(http.StatusOK, "receive", "")

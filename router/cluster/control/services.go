@@ -2,6 +2,7 @@ package control
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
@@ -156,15 +157,13 @@ func (m *Machine) retryDeferred() {
 
 // dropDeferred removes the REGISTERs of a session that wait for a rival.
 func (m *Machine) dropDeferred(session wamp.ID) {
-	var others []*serviceRegistration
+	ofSession := func(r *serviceRegistration) bool { return r.key.Session == session }
 	for _, r := range m.failover.deferred {
-		if r.key.Session == session {
+		if ofSession(r) {
 			m.dropIfQuiescing(r.callee, r.done)
-		} else {
-			others = append(others, r)
 		}
 	}
-	m.failover.deferred = others
+	m.failover.deferred = slices.DeleteFunc(m.failover.deferred, ofSession)
 }
 
 // ElectsServices reports true.

@@ -16,9 +16,9 @@ import (
 
 const (
 	// Commit is what upgrades are tested from.
-	Commit = "7e3660bfb54469075da71a9449b70c29f89a0a7d"
+	Commit = "59266c52a40a83c8c1936e94052adca7d2678a4a"
 	// Tag is the tag of its images: the appVersion of its chart.
-	Tag = "0.5.0"
+	Tag = "0.6.0"
 )
 
 // Image is an image of that version, and the file that has it.

@@ -23,6 +23,9 @@ func (r *release) runMake(target string, variables ...string) {
 
 // The release of make deploy accepts the CRDs of make install, and a further make install leaves them to that release.
 func TestMakeInstallUndeployAndUninstall(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	r := installer(t)
 	chart := lightChart(t)
 	folder := filepath.Join(chart, "files", "crds")

@@ -19,6 +19,9 @@ var (
 
 // The manifests that the pages show are accepted by an API server, and helm accepts the commands.
 func TestPagesWorkAsPrinted(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	if _, err := helm(t, "version"); err != nil {
 		t.Fatal(err)
 	}

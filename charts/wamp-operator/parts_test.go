@@ -105,6 +105,9 @@ func TestReusedValuesOfAnEarlierChart(t *testing.T) {
 
 // The notes say what to do when the routers would have another tag than the operator.
 func TestNotesAboutTags(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	r := &release{serve(t), t}
 	r.namespace(t, releaseNamespace)
 	const advice = "add --set router.image.tag=dev"

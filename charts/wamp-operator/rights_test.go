@@ -10,6 +10,9 @@ import (
 
 // An account without a right to nodes cannot grant it, so an upgrade does not add it unasked.
 func TestUpgradeKeepsTheRightToNodesAsItIs(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	const namespace = "node-rights"
 	r := &release{serve(t), t}
 	r.namespace(t, namespace)

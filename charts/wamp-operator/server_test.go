@@ -140,6 +140,9 @@ spec:
 // What the chart renders, and config/default, is taken by an API server that is asked to be strict, and
 // no pod would violate the Restricted Pod Security Standard.
 func TestServerTakesIt(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	s := serve(t)
 	for _, namespace := range []string{"wamp-operator-system", "one", "two"} {
 		s.namespace(t, namespace)

@@ -77,6 +77,9 @@ const digest = "sha256:012345678901234567890123456789012345678901234567890123456
 
 // Every value has an effect, and one that is tested.
 func TestEveryValue(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	data, err := os.ReadFile("values.yaml")
 	if err != nil {
 		t.Fatal(err)

@@ -25,6 +25,9 @@ func installer(t *testing.T) *release {
 
 // What Argo CD and `helm template | kubectl apply` get is what helm install makes, hooks included.
 func TestTemplateHasWhatInstallMakes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	r := installer(t)
 	values := []string{"--set", "crds.install=false,cluster.enabled=true,replicas=2"}
 	r.must(slices.Concat([]string{"install", "ways", ".", "--no-hooks"}, values)...)
@@ -63,6 +66,9 @@ func TestTemplateHasWhatInstallMakes(t *testing.T) {
 // helm upgrade --reuse-values goes on from the chart of the previous version. From one that lacks values it names the flag
 // that does.
 func TestUpgradeWithReusedValues(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	r := installer(t)
 	r.must("install", "previous", "../../test/e2e/testdata/wamp-operator-0.1.0.tgz", "--no-hooks", "--set", "crds.install=false,logLevel=debug")
 	r.must("upgrade", "previous", ".", "--no-hooks", "--reuse-values")
@@ -96,6 +102,9 @@ func TestUpgradeWithReusedValues(t *testing.T) {
 // After the operator of `make demo` was uninstalled the definitions are still its own. Another one is installed with the
 // flag that the demonstration, the notes and docs/install.md name.
 func TestInstallAfterAnotherRelease(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	r := installer(t)
 	r.namespace(t, "shown")
 	chart := lightChart(t)

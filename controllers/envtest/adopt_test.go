@@ -59,6 +59,9 @@ func (w *world) grantAdoption() {
 // After a restore the operator owns its objects again, with the same keys, and later changes arrive: also the removal
 // of a field that the backup tool has written.
 func TestRestoredObjectsAreAdopted(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 1)

@@ -60,6 +60,9 @@ func (l *latencies) since() (out []string) {
 // number of events is written, one tells of the rest, and a metric counts it. The same event about the same
 // object, once more, is no other event. Times are printed and not judged.
 func TestManyTransitionsAtOnce(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	n := *burstProcedures
 	w := newQuietWorld(t)

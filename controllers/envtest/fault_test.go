@@ -38,6 +38,9 @@ var (
 //
 //	OPERATOR_LOG=1 go test ./controllers/envtest -run TestFaults/last -args -fault.seed=SEED
 func TestFaults(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	first, seeds := *faultFirst, uint64(*faultSeeds)
 	if *faultSeed != 0 {

@@ -90,6 +90,9 @@ func (f roundTripper) RoundTrip(request *http.Request) (*http.Response, error) {
 // many changes at once are few snapshots. With the 5000 of `make test-long` the snapshot is larger than a
 // ConfigMap. Times are printed and not judged.
 func TestThousandsOfProcedures(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	n := *largeProcedures
 	w := newQuietWorld(t)

@@ -44,6 +44,9 @@ func (w *world) routerImage(cluster string) string {
 // The second operator on a namespace writes nothing there and names the owner. It takes the namespace over when the
 // first one is gone for good, and keeps it when the first one is back.
 func TestTwoOperatorsOnOneNamespace(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newQuietWorld(t)
 	w.name, w.image, w.ownership = "first", "example.com/wamp-router:first", 4*time.Second

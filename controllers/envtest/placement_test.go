@@ -80,6 +80,9 @@ func TestPlacementIsRepaired(t *testing.T) {
 
 // If the scheduler puts the router back, the next repair waits, also for an operator that has restarted.
 func TestRepairsBackOff(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.crowded(&atomic.Bool{})

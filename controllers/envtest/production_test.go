@@ -22,6 +22,9 @@ import (
 // The manifest of docs/production.md works as that page describes. The API server accepts it, real routers run with
 // the files that the operator writes for it, and the operator reads their state.
 func TestManifestForProduction(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	certificate := w.tlsSecret("example-tls", "example")

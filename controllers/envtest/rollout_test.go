@@ -58,6 +58,9 @@ func (w *world) ready(cluster *v1alpha1.WampCluster) {
 // agree; an operator that is started in the middle goes on; and an image that cannot be had costs one
 // pod, which a corrected image replaces at once.
 func TestRollout(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	const second, third = "example.com/wamp-router:2", "example.com/wamp-router:3"
 	w := newWorld(t)
@@ -148,6 +151,9 @@ func TestStatefulSetIsTakenOver(t *testing.T) {
 // Another version of the operator with the same router image touches nothing; with another router image
 // of its own the routers are replaced, of clusters that name none.
 func TestUpgradeOfTheOperator(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	w.startKubernetes()

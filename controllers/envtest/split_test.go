@@ -19,6 +19,9 @@ import (
 // others put beside a part is removed; an operator that starts anew finds all as it left it; and when the
 // snapshot fits into one ConfigMap again, the second is empty and the first as it was before.
 func TestSplitSnapshot(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 1)

@@ -13,6 +13,9 @@ import (
 
 // A restore creates the losers of conflicts first. They stay refused, and the realm is never served for another team.
 func TestRestoreKeepsTheWinners(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	otherTeam := newNamespace(t, nil)
 	w := newWorld(t, otherTeam)

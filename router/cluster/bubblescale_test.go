@@ -10,6 +10,9 @@ var bubbleMembers = flag.Int("bubble.members", 22, "how many whole nodes the tes
 
 // Many members find one another, settle, and are rid of ten that die at once.
 func TestBubbleManyMembers(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	inBubble(t, 5, func(b *bubble) {
 		for len(b.nodes) < *bubbleMembers {

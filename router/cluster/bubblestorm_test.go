@@ -12,6 +12,9 @@ var bubbleStorm = flag.Duration("bubble.storm", 16*time.Second, "how long the st
 
 // One misfortune after another, at random.
 func TestBubbleStorm(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	for n, lasts := range map[int]time.Duration{5: *bubbleStorm, 9: *bubbleStorm / 2} {
 		inBubble(t, n, func(b *bubble) {

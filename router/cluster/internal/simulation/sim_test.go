@@ -87,6 +87,9 @@ func traced(w *simWorld) { w.net.tracing = true }
 
 // A seed that fails is of use only if it fails again.
 func TestSimulationRepeatsItself(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	for seed := uint64(1); seed <= *simRepeats; seed++ {
 		a := newSimWorld(seed, traced)

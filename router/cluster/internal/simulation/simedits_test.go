@@ -65,6 +65,9 @@ func TestSimulationOfEditedServices(t *testing.T) {
 }
 
 func TestSimulationOfEditedServicesRepeatsItself(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	for seed := range *simRepeats {
 		first := playEdits(t, seed, traced).net.trace

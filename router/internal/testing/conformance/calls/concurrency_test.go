@@ -149,6 +149,9 @@ func TestDeclaredConcurrencyChanges(t *testing.T) {
 
 // Calls that come faster than their callee may have them are all answered, whatever replica they come from.
 func TestDeclaredConcurrencyRefusesNothing(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	suite.Declared(t, suite.Declaration("concurrency: 1"), func(t *testing.T, dev *router.Dev, _ func(string)) {
 		callee := suite.Join(t, dev, 0)

@@ -157,6 +157,9 @@ func goroutinesOfBubble() int {
 }
 
 func TestNamesAreForgotten(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	if info, _ := debug.ReadBuildInfo(); slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
 		t.Skip("the census reads the memory of idle routers without their locks")
 	}

@@ -88,6 +88,9 @@ spec: {clusterRef: {name: dev}, realm: realm1, uri: ` + floodDeaf + `, invoke: r
 // and answers others; and when they are gone, so is what it kept for them. A round that fails is repeated with
 // go test ./router/internal/testing/conformance/limits -run 'TestFlood$' -args -flood.seed=SEED -flood.from=ROUND -flood.time=1s
 func TestFlood(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	if info, _ := debug.ReadBuildInfo(); slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
 		t.Skip("the race detector takes memory of its own")
 	}

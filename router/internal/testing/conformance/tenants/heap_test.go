@@ -26,6 +26,9 @@ func liveHeap() float64 {
 
 // The test measures the heap of the process, so it is not parallel.
 func TestCountedMemoryIsTheLiveHeap(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	const (
 		sessions = 4
 		factor   = 1.5

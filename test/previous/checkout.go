@@ -6,16 +6,21 @@ import (
 	"os"
 )
 
-// Checkout returns a directory with all files of the release. Callers must not write there.
+// Checkout returns a directory with all files of the previous release. Callers must not write there.
 func Checkout(ctx context.Context, repo string) (string, error) {
-	dir, err := made(ctx, repo, "checkout", func(src, out string) error {
+	return latest.Checkout(ctx, repo)
+}
+
+// Checkout returns a directory with all files of the release. Callers must not write there.
+func (r Release) Checkout(ctx context.Context, repo string) (string, error) {
+	dir, err := r.made(ctx, repo, "checkout", func(src, out string) error {
 		if err := os.Remove(out); err != nil {
 			return err
 		}
 		return os.Rename(src, out)
 	})
 	if err != nil {
-		return "", fmt.Errorf("unpacking the previous version: %w", err)
+		return "", fmt.Errorf("unpacking release %s: %w", r.Tag, err)
 	}
 	return dir, nil
 }

@@ -28,7 +28,7 @@ type Image struct{ Ref, Archive string }
 // repository, with history as far back as Commit.
 func Images(ctx context.Context, repo string) (operator, router Image, err error) {
 	const repository = "ghcr.io/wamp-operator"
-	dir, err := made(ctx, repo, "images", func(src, out string) error {
+	dir, err := latest.made(ctx, repo, "images", func(src, out string) error {
 		return run(ctx, src, "go", "run", "./hack/images", "-out", out, "-repo", repository, "-tag", Tag, "-version", "v"+Tag,
 			"wamp-operator=./cmd/wamp-operator", "wamp-router=./cmd/wamp-router")
 	})
@@ -43,18 +43,12 @@ func Images(ctx context.Context, repo string) (operator, router Image, err error
 
 // Router builds the router alone, and gives the path of the program.
 func Router(ctx context.Context, repo string) (string, error) {
-	dir, err := made(ctx, repo, "router", func(src, out string) error {
-		return run(ctx, src, "go", "build", "-trimpath", "-o", filepath.Join(out, "wamp-router"), "./cmd/wamp-router")
-	})
-	if err != nil {
-		return "", fmt.Errorf("building the router of the previous version: %w", err)
-	}
-	return filepath.Join(dir, "wamp-router"), nil
+	return latest.Program(ctx, repo, "wamp-router")
 }
 
 // Chart returns the directory of the release's chart.
 func Chart(ctx context.Context, repo string) (string, error) {
-	dir, err := made(ctx, repo, "chart", func(src, out string) error {
+	dir, err := latest.made(ctx, repo, "chart", func(src, out string) error {
 		return os.CopyFS(out, os.DirFS(filepath.Join(src, "charts", "wamp-operator")))
 	})
 	if err != nil {
@@ -64,8 +58,8 @@ func Chart(ctx context.Context, repo string) (string, error) {
 }
 
 // made is a directory in the cache, filled by build from the sources when it is not there.
-func made(ctx context.Context, repo, what string, build func(src, out string) error) (string, error) {
-	cache, err := cache()
+func (r Release) made(ctx context.Context, repo, what string, build func(src, out string) error) (string, error) {
+	cache, err := r.cache()
 	if err != nil {
 		return "", err
 	}
@@ -87,7 +81,7 @@ func made(ctx context.Context, repo, what string, build func(src, out string) er
 	}
 	defer func() { _ = os.RemoveAll(tmp) }()
 	src, out := filepath.Join(tmp, "src"), filepath.Join(tmp, "out")
-	if err := Unpack(ctx, repo, Commit, src); err != nil {
+	if err := Unpack(ctx, repo, r.Commit, src); err != nil {
 		return "", err
 	}
 	if err := os.Mkdir(out, 0o755); err != nil {
@@ -100,7 +94,7 @@ func made(ctx context.Context, repo, what string, build func(src, out string) er
 }
 
 // cache is where the cache of hack/kube is, in a directory of the commit.
-func cache() (string, error) {
+func (r Release) cache() (string, error) {
 	dir := os.Getenv("WAMP_CACHE")
 	if dir == "" {
 		user, err := os.UserCacheDir()
@@ -109,7 +103,7 @@ func cache() (string, error) {
 		}
 		dir = filepath.Join(user, "wamp-operator")
 	}
-	return filepath.Join(dir, "previous", Commit[:7]), nil
+	return filepath.Join(dir, "previous", r.Commit[:7]), nil
 }
 
 func lock(path string) (unlock func(), err error) {

@@ -1,0 +1,43 @@
+package previous
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"strings"
+)
+
+// Release is a released version.
+type Release struct{ Tag, Commit string }
+
+var latest = Release{Tag: Tag, Commit: Commit}
+
+// Releases are the releases that tests run beside this source, the oldest first. The last one is the previous release.
+var Releases = []Release{
+	{Tag: "0.4.0", Commit: "06eabda155fd0b57900603b86972d54f5fb45e92"},
+	{Tag: "0.5.0", Commit: "7e3660bfb54469075da71a9449b70c29f89a0a7d"},
+	latest,
+}
+
+// Find returns the release with a tag, such as 0.5.0.
+func Find(tag string) (Release, error) {
+	var tags []string
+	for _, r := range Releases {
+		if r.Tag == tag {
+			return r, nil
+		}
+		tags = append(tags, r.Tag)
+	}
+	return Release{}, fmt.Errorf("%q is not one of the releases %s", tag, strings.Join(tags, ", "))
+}
+
+// Program builds a program of the release's folder cmd, once for each cache, and returns its path.
+func (r Release) Program(ctx context.Context, repo, name string) (string, error) {
+	dir, err := r.made(ctx, repo, name, func(src, out string) error {
+		return run(ctx, src, "go", "build", "-trimpath", "-o", filepath.Join(out, name), "./cmd/"+name)
+	})
+	if err != nil {
+		return "", fmt.Errorf("building %s of release %s: %w", name, r.Tag, err)
+	}
+	return filepath.Join(dir, name), nil
+}

@@ -42,6 +42,7 @@ SIMULATION := ./router/cluster/internal/simulation
 ELECTION := ./router/cluster/internal/election
 TENURE := $(ELECTION)/tenure
 ORACLE := ./router/internal/testing/oracle
+GROWTH := ./router/internal/testing/growth
 
 # packages returns the packages of this module that match some patterns, as relative paths.
 packages = $(shell go list $(1) | sed "s|^$$(go list -m)|.|")
@@ -62,7 +63,7 @@ include examples/shop/shop.mk
 ##@ Build and check
 
 .PHONY: help
-help: ## List the targets
+help: ## List the targets for daily use; test/README.md has those of the gate and the night
 	@awk -v first='demo dev build test lint generate-all e2e deploy' -f hack/help.awk $(MAKEFILE_LIST)
 
 .PHONY: build
@@ -87,18 +88,10 @@ SLOWEST := $(SIMULATION) ./router/cluster $(CONFORMANCE)/... ./router/...
 API_SERVER_PACKAGES = $(call packages_that_mention,KUBEBUILDER_ASSETS|"HELM")
 OTHER_PACKAGES = $(filter-out $(API_SERVER_PACKAGES),$(call packages,$(SLOWEST) ./...))
 
-# The slowest tests are left to make test-slow: installations of the chart, long histories of the operator, floods and storms.
-SLOW_TESTS := Lifecycle UpgradeWithoutNamespace MakeInstallUndeployAndUninstall TemplateHasWhatInstallMakes UpgradeWithReusedValues \
-	InstallAfterAnotherRelease NotesAboutTags PagesWorkAsPrinted ServerTakesIt EveryValue UpgradeKeepsTheRightToNodesAsItIs \
-	Faults Rollout SplitSnapshot TwoOperatorsOnOneNamespace ManyTransitionsAtOnce ThousandsOfProcedures ManifestForProduction \
-	RestoredObjectsAreAdopted RestoreKeepsTheWinners UpgradeOfTheOperator RepairsBackOff \
-	Flood BubbleStorm BubbleManyMembers CountedMemoryIsTheLiveHeap NamesAreForgotten DeclaredConcurrencyRefusesNothing \
-	SimulationRepeatsItself SimulationOfEditedServicesRepeatsItself
-SLOW := Test($(shell echo $(SLOW_TESTS) | tr ' ' '|'))
-
-# report is go test with a line for each package as it ends. It keeps the results for the summary of make test.
+# report is go test -short with a line for each package as it ends. It keeps the results for the summary of make test.
+# Under -short, rapid plays a fifth of its cases and half of its steps, so these are raised to give its defaults.
 RESULTS := $(CURDIR)/bin/test-results
-report = $(LESS_GC) $(GOTESTSUM) --format pkgname --format-hide-empty-pkg --hide-summary skipped --jsonfile $(RESULTS)/$@.json -- -vet=off -timeout 20m -skip '^$(SLOW)$$'
+report = RAPID_CHECKS=500 RAPID_STEPS=60 $(LESS_GC) $(GOTESTSUM) --format pkgname --format-hide-empty-pkg --hide-summary skipped --jsonfile $(RESULTS)/$@.json -- -vet=off -timeout 20m -short
 
 # kube-tool is built first. Otherwise test-interfaces would start before test-api-server, and would compile the same packages
 # as test-packages at the same time.
@@ -122,31 +115,36 @@ test-interfaces: $(GOTESTSUM)
 	@cd test && $(report) -count=1 ./released/... ./docs/...
 
 .PHONY: test-slow
-test-slow: kube-tool ## Run the slowest tests of chart, controllers and router, which make test leaves out
-	@$(WITH_KUBERNETES) $(LESS_GC) $(GO_TEST) -p 3 $(call packages_that_mention,^func $(SLOW)[^A-Za-z0-9]) -run '^$(SLOW)$$'
+test-slow: kube-tool ## Run the tests that make test leaves out, which call testing.Short
+	@slow=$$(hack/slow-tests api charts cmd controllers examples hack internal router) && \
+		$(WITH_KUBERNETES) $(LESS_GC) $(GO_TEST) -p 3 $$slow
 
+# Run the part of make test that needs no API server.
 .PHONY: test-unit
-test-unit: test-packages test-interfaces ## Run the part of make test that needs no API server
+test-unit: test-packages test-interfaces
 
-.PHONY: test-all
-test-all: test test-slow test-manifests test-no-loop test-growth test-growth-crds test-chaos test-ui interop test-mixed test-seeds test-race-long test-long ## Run all tests but e2e; needs Linux, root, a C compiler and npm, and installs Debian packages
+.PHONY: gate
+gate: ## Run .ci/run, which each change has to pass; as root on Linux (GATE='code clients operations pods')
+	@.ci/run $(GATE)
 
 # The race detector makes a test five to ten times as slow. So of the slowest packages the gate runs the tests in RACE_SAMPLE,
-# which have routers, clients and the operator at work at the same time. Simulation, search, conversion and codecs use one goroutine.
-RACE_SAMPLED = ./controllers/envtest ./router/cluster $(addprefix $(CONFORMANCE)/,calls events failover limits operations tenants)
-RACE_SAMPLE := FromClusterToCallees StandbyTakesOver ThreeReplicasActAsOne ReplicaLost Relay LinkReplaced BubbleDeath \
+# which have routers and clients at work at the same time. Simulation, search, conversion and codecs use one goroutine.
+# The operator and kubectl-wamp are left to test-race-long: for them, Kubernetes' libraries would be compiled a second time.
+RACE_SAMPLED = ./router/cluster $(addprefix $(CONFORMANCE)/,calls events failover limits operations tenants)
+RACE_SAMPLE := StandbyTakesOver ThreeReplicasActAsOne ReplicaLost Relay LinkReplaced BubbleDeath \
 	EveryTransportReachesEveryOther CallOfALostCalleeIsSentAgain RegroupingWaitsForOpenCalls CallsHaveTheTermOfTheLease \
 	DeclaredConcurrency SubscriberThatStopsReading
-RACE_WHOLE = $(filter-out $(RACE_SAMPLED) $(ORACLE) $(SIMULATION) $(ELECTION) $(TENURE) ./router/config/convert ./router/wamp,$(call packages,./router/... ./controllers/... ./cmd/...))
+RACE_WHOLE = $(filter-out $(RACE_SAMPLED) $(ORACLE) $(SIMULATION) $(ELECTION) $(TENURE) $(GROWTH) ./router/config/convert ./router/wamp,$(call packages,./router/... ./cmd/wamp-router/... ./cmd/wamp/...))
 
 .PHONY: test-race
-test-race: kube-tool ## Test router, controllers and commands with the race detector; of the slowest packages, a sample
-	@$(WITH_KUBERNETES) $(GO_TEST_RACE) -p 3 $(RACE_SAMPLED) -run '^Test($(shell echo $(RACE_SAMPLE) | tr ' ' '|'))$$'
-	@$(GO_TEST_RACE) $(ORACLE) -args -oracle.seeds=4
-	@$(WITH_KUBERNETES) RAPID_CHECKS=10 $(GO_TEST_RACE) -p 3 $(RACE_WHOLE)
+test-race: ## Test router and commands with the race detector; of the slowest packages, a sample
+	@$(GO_TEST_RACE) -p 3 $(RACE_SAMPLED) -run '^Test($(shell echo $(RACE_SAMPLE) | tr ' ' '|'))$$'
+	@$(GO_TEST_RACE) $(ORACLE) -args -oracle.seeds=2
+	@RAPID_CHECKS=50 $(GO_TEST_RACE) -short -p 3 $(RACE_WHOLE)
 
+# Run all tests of router, controllers and commands with the race detector.
 .PHONY: test-race-long
-test-race-long: kube-tool ## Run all tests of router, controllers and commands with the race detector
+test-race-long: kube-tool
 	@$(WITH_KUBERNETES) $(GO_TEST_RACE) -p 2 -timeout 1h -skip 'TestSimulation|ManyMembers' \
 		./controllers/envtest ./router/... ./controllers/... ./cmd/...
 
@@ -154,18 +152,12 @@ test-race-long: kube-tool ## Run all tests of router, controllers and commands w
 test-flaws: ## Switch off one mechanism of the cluster at a time, and check that the generated tests notice
 	$(GO_TEST) -tags flaws ./router/cluster $(SIMULATION) $(ELECTION) $(TENURE) -run Flaw
 
-.PHONY: test-seeds
-test-seeds: ## Run the seeds of test/seeds.txt, which once found a fault
-	@grep -v '^#' test/seeds.txt | bash -ex
-
-.PHONY: test-large
-test-large: test-flaws ## Test the cluster protocol with 300 seeds, 100 members, 10,000 registrations at once and mutations
-	$(GO_TEST) $(SIMULATION) -run 'TestSimulation$$|ManyMembers' -args -sim.seeds=300 -swarm.members=100
+# Test with 100 members, 10,000 registrations at once, 5,000 procedures, more faults of the API server, and no event loop.
+.PHONY: test-long
+test-long: kube-tool
+	$(GO_TEST) $(SIMULATION) -run ManyMembers -args -swarm.members=100
 	$(GO_TEST) ./router/cluster -run ManyMembers -args -bubble.members=60
 	$(GO_TEST) ./router/cluster -run TestBurstOfRegistrations -args -burst.registrations=10000
-
-.PHONY: test-long
-test-long: test-large kube-tool ## Run the simulations and the tests of size and of faults at their full length
 	@$(WITH_KUBERNETES) $(GO_TEST) ./controllers/envtest -parallel 1 -run 'TestThousands|TestMany|TestFaults' \
 		-args -large.procedures=5000 -burst.procedures=300 -fault.seeds=2 -fault.rounds=7 -fault.steps=40
 	$(MAKE) --no-print-directory test-no-loop ROUTER_RUN=.
@@ -178,21 +170,23 @@ GROWTH_RUN ?= .
 test-growth: ## Test that the work of routers does not grow with callees, calls, procedures, services and subscribers (GROWTH_RUN=Growth/standbys)
 	@mkdir -p bin
 	@counted=$$( (go list -deps ./router | grep "^$$(go list -m)/router"; printf '%s\n' $(GROWTH_ALSO)) | grep . | paste -s -d , -) && \
-		$(GO_TEST) -c -o bin/growth.test -covermode=atomic -coverpkg="$$counted" ./router/internal/testing/growth
+		$(GO_TEST) -c -o bin/growth.test -covermode=atomic -coverpkg="$$counted" $(GROWTH)
 	printf '%s\n' 0 1 | xargs -P 2 -I PART bin/growth.test -test.timeout 20m -test.run '$(GROWTH_RUN)' -test.skip OfDeclarations -growth.parts=2 -growth.part=PART
 
+# Test that no list or map of the CRDs causes more than n log n in check, operator and router.
 .PHONY: test-growth-crds
-test-growth-crds: ## Test that no list or map of the CRDs causes more than n log n in check, operator and router
+test-growth-crds:
 	@mkdir -p bin
 	@counted=$$(go list -deps ./router ./controllers/snapshot | grep "^$$(go list -m)/" | paste -s -d , -) && \
-		$(GO_TEST) -c -o bin/growth-crds.test -covermode=atomic -coverpkg="$$counted" ./router/internal/testing/growth
+		$(GO_TEST) -c -o bin/growth-crds.test -covermode=atomic -coverpkg="$$counted" $(GROWTH)
 	cd router/internal/testing/growth && printf '%s\n' 0 1 | \
 		xargs -P 2 -I PART $(CURDIR)/bin/growth-crds.test -test.timeout 30m -test.run OfDeclarations -growth.parts=2 -growth.part=PART
 
 ROUTER_RUN ?= EveryTransport|Drain|TLS|Behind|InOrder|Goodbye|OneAfter|Pace|Garbage
 
+# Test the router with a goroutine for each connection (ROUTER_RUN=. for all tests).
 .PHONY: test-no-loop
-test-no-loop: ## Test the router with a goroutine for each connection (ROUTER_RUN=. for all tests)
+test-no-loop:
 	ROUTER_TEST_EVENT_LOOP=off $(GO_TEST) ./router/transport
 	ROUTER_TEST_EVENT_LOOP=off $(GO_TEST) -p 4 ./router $(CONFORMANCE)/... -run '$(ROUTER_RUN)'
 

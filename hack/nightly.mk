@@ -7,49 +7,92 @@ SEEDS ?= 2000
 FIRST ?= 1
 
 # The first seed of make nightly. The seeds of two days never overlap.
-NIGHTLY_SEED ?= $(shell date -u +%y%m%d)00000
+NIGHTLY_SEED ?= $(shell date -u +%y%m%d)0000000
+
+# Scales the time limits of make nightly and make seeds, and the batches of seeds.
+PERCENT ?= 100
+scaled = $(shell echo $$(( ($(1) * $(PERCENT) + 99) / 100 )))
 
 # The parts of make nightly, as steps of .ci/run. The workflow runs each part on a machine of its own.
-PARTS ?= seeds days long pods
-NIGHTLY_seeds = 'sim FIRST=$(NIGHTLY_SEED)' 'oracle FIRST=$(NIGHTLY_SEED)' 'starts FIRST=$(NIGHTLY_SEED)' \
-	'test-mixed FIRST=$(NIGHTLY_SEED) MIXED_SEEDS=156' 'properties TEST_SEED=$(NIGHTLY_SEED)' fuzz
-NIGHTLY_days = 'day SEEDS=10 FIRST=$(NIGHTLY_SEED) DAY_FLAGS=-parallel=4' 'day FIRST=$(NIGHTLY_SEED) PREVIOUS=compare DAY_FLAGS=-parallel=4'
-NIGHTLY_long = 'search FIRST=$(NIGHTLY_SEED)' mutate test-long test-race-long test-growth test-growth-crds 'flood FLOODSEED=$(NIGHTLY_SEED)' test-chaos chaos interop-long test-behavior-long test-clients-long release-check
-NIGHTLY_pods = e2e-long e2e-ipv6 e2e-founding e2e-keda
+PARTS ?= seeds days long pods weekly
+fresh = 'seeds OF=$(1) MINUTES=$(2) FIRST=$(NIGHTLY_SEED)$(if $(3), $(3))'
+NIGHTLY_seeds = $(call fresh,sim,30) $(call fresh,oracle,20) $(call fresh,starts,5) $(call fresh,search-claims,5) \
+	$(call fresh,test-mixed,10) $(call fresh,properties,7) 'fuzz FUZZTIME=$(call scaled,30)s'
+NIGHTLY_days = $(call fresh,day,45,DAY_FLAGS=-parallel=2) 'day FIRST=$(NIGHTLY_SEED) PREVIOUS=compare DAY_FLAGS=-parallel=4'
+NIGHTLY_long = test-race-long test-flaws 'search SEARCH_SEEDS=500' test-growth \
+	'flood FLOODTIME=$(call scaled,120)s FLOODSEED=$(NIGHTLY_SEED)' test-chaos chaos interop-previous
+NIGHTLY_pods = e2e-long
+NIGHTLY_weekly = $(foreach day,$(WEEKDAYS),$(or $(WEEKLY_$(day)),$(error WEEKDAYS has "$(day)"; the days are 1 to 7)))
+
+# The rarer steps take turns. Monday is 1.
+WEEKDAYS ?= $(shell date -u +%u)
+WEEKLY_1 = test-long test-growth-crds
+WEEKLY_2 = test-behavior-long
+WEEKLY_3 = interop-long test-clients-long
+WEEKLY_4 = e2e-ipv6 e2e-founding
+WEEKLY_5 = mutate release-check
+WEEKLY_6 = e2e-keda
+WEEKLY_7 = guarantees
 
 .PHONY: nightly
-nightly: ## Run fresh seeds, long runs and the aims in wall time; takes hours, as root (PARTS='seeds days long pods')
-	@.ci/run $(or $(foreach part,$(PARTS),$(or $(NIGHTLY_$(part)),$(error PARTS has "$(part)"; the parts are seeds, days, long and pods))),$(error PARTS is empty))
+nightly: ## Run fresh seeds, long runs and the aims in wall time, as root (PARTS='seeds days long pods weekly' PERCENT=100 WEEKDAYS='1 7')
+	@.ci/run $(or $(foreach part,$(PARTS),$(or $(NIGHTLY_$(part)),$(error PARTS has "$(part)"; the parts are seeds, days, long, pods and weekly))),$(error PARTS is empty))
+
+# How many seeds make seeds plays at a time. From 200 on, the simulation checks that each kind of fault has occurred.
+BATCH_sim := 200
+BATCH_oracle := 100
+BATCH_starts := 100
+BATCH_search-claims := 5000
+BATCH_test-mixed := 26
+BATCH_properties := 1
+BATCH_day := 1
+OF ?= sim
+MINUTES ?= 10
+
+.PHONY: seeds
+seeds: ## Play seeds of a generated test for a time (OF=sim MINUTES=10 FIRST=1; also oracle, starts, search-claims, test-mixed, properties, day)
+	@hack/seeds $(OF) $(call scaled,60 * $(MINUTES)) $(FIRST) $(call scaled,$(or $(BATCH_$(OF)),$(error OF is "$(OF)", which is no generated test)))
 
 .PHONY: sim
 sim: ## Run the simulation of the cluster protocol over more seeds (SEEDS=2000 FIRST=1)
 	$(GO_TEST) $(SIMULATION) -count=1 -v -timeout 0 -run 'TestSimulation(OfFailover|OfEditedServices)?$$' -args -sim.seeds=$(SEEDS) -sim.first=$(FIRST)
 
+SEARCH_SEEDS ?= 100000
+
 .PHONY: search
 search: ## Search the election for violations of P8, within the bounds of docs/guarantees.md
 	$(GO_TEST) $(ELECTION) -count=1 -v -timeout 0 -run 'TestSearch$$' -args -search.large
-	$(GO_TEST) $(TENURE) -count=1 -v -timeout 0 -run TestSearch -args -search.large -search.seeds=100000 -search.first=$(FIRST)
+	$(GO_TEST) $(TENURE) -count=1 -v -timeout 0 -run TestSearch -args -search.large -search.seeds=$(SEARCH_SEEDS) -search.first=$(FIRST)
 
+# Run only the random part of search: votes, terms and leases with arbitrary claims (SEEDS=2000 FIRST=1).
+.PHONY: search-claims
+search-claims:
+	$(GO_TEST) $(TENURE) -count=1 -timeout 0 -run TestSearchWithArbitraryClaims -args -search.seeds=$(SEEDS) -search.first=$(FIRST)
+
+# Change each condition of the votes, terms and leases in turn, and check that their tests notice.
 .PHONY: mutate
-mutate: ## Change each condition of the votes, terms and leases in turn, and check that their tests notice
+mutate:
 	go run ./hack/mutate $(TENURE)
 
 .PHONY: oracle
 oracle: ## Run generated applications on one replica and on three, over more seeds (SEEDS=2000 FIRST=1)
 	$(GO_TEST) $(ORACLE) -count=1 -timeout 0 -args -oracle.seeds=$(SEEDS) -oracle.first=$(FIRST)
 
+# Start, replace and scale whole nodes under bad DNS, over more seeds (SEEDS=2000 FIRST=1).
 .PHONY: starts
-starts: ## Start, replace and scale whole nodes under bad DNS, over more seeds (SEEDS=2000 FIRST=1)
+starts:
 	go test ./router/cluster -count=1 -timeout 0 -run 'TestFounding$$' -args -founding.seeds=$(SEEDS) -founding.first=$(FIRST)
 
+# Run the packages that have property tests, with 5,000 cases each (TEST_SEED=1).
 .PHONY: properties
-properties: ## Run the packages that have property tests, with 5,000 cases each (TEST_SEED=1)
+properties:
 	RAPID_CHECKS=5000 $(GO_TEST) -count=1 $(call packages_that_mention,rapid\.Check|testrun\.Seed|servicestates\.Each)
 
 FUZZTIME ?= 30s
 
+# Run every fuzz target for a while (FUZZTIME=30s each).
 .PHONY: fuzz
-fuzz: ## Run every fuzz target for a while (FUZZTIME=30s each)
+fuzz:
 	@set -e; grep -rlE '^func Fuzz' --include '*_test.go' router | while read -r f; do \
 		for target in $$(sed -nE 's/^func (Fuzz[A-Za-z0-9]*)\(.*/\1/p' $$f); do \
 			echo "$$(dirname $$f) $$target"; \
@@ -61,6 +104,7 @@ FLOODTIME ?= 2m
 # Which messages are sent: the test prints it. make flood FLOODSEED=7 repeats a run.
 FLOODSEED ?= $(shell date +%s)
 
+# Flood a router of 256 MiB with generated messages (FLOODTIME=2m FLOODSEED=7; as root in a real cgroup: FLOODCGROUP=/sys/fs/cgroup).
 .PHONY: flood
-flood: ## Flood a router of 256 MiB with generated messages (FLOODTIME=2m FLOODSEED=7; as root in a real cgroup: FLOODCGROUP=/sys/fs/cgroup)
+flood:
 	go test $(CONFORMANCE)/limits -count=1 -v -timeout 0 -run 'TestFlood$$' -args -flood.time=$(FLOODTIME) -flood.seed=$(FLOODSEED) -flood.cgroup=$(FLOODCGROUP)

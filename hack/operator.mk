@@ -14,13 +14,15 @@ CHART_DIR := charts/wamp-operator
 .PHONY: generate-all
 generate-all: generate manifests api-reference ## Generate code, CRDs, roles and the API reference, after a change in api/ or values.yaml
 
+# Generate deep copies and apply configurations from the api types.
 .PHONY: generate
-generate: $(CONTROLLER_GEN) ## Generate deep copies and apply configurations from the api types
+generate: $(CONTROLLER_GEN)
 	@$(CONTROLLER_GEN) object paths=./api/...
 	@$(CONTROLLER_GEN) applyconfiguration paths=./api/...
 
+# Generate CRDs and roles, for kustomize and for the chart.
 .PHONY: manifests
-manifests: $(CONTROLLER_GEN) $(HELM_DOCS) ## Generate CRDs and roles, for kustomize and for the chart
+manifests: $(CONTROLLER_GEN) $(HELM_DOCS)
 	@$(CONTROLLER_GEN) crd paths=./api/... output:crd:dir=$(CRD_DIR)
 	@$(CONTROLLER_GEN) rbac:roleName=wamp-operator paths=./controllers/... output:rbac:dir=config/rbac
 	@mkdir -p $(CHART_DIR)/files/crds
@@ -35,8 +37,9 @@ manifests: $(CONTROLLER_GEN) $(HELM_DOCS) ## Generate CRDs and roles, for kustom
 
 GENERATED := api $(CRD_DIR) config/rbac config/prometheus config/grafana $(CHART_DIR)/files $(CHART_DIR)/README.md docs/api.md
 
+# Fail when generated files are not what the sources give.
 .PHONY: check-generated
-check-generated: ## Fail when generated files are not what the sources give
+check-generated:
 	@before=$$(find $(GENERATED) -type f | sort | xargs $(SHA256)); \
 	$(MAKE) --no-print-directory -f $(firstword $(MAKEFILE_LIST)) generate-all || exit 1; \
 	after=$$(find $(GENERATED) -type f | sort | xargs $(SHA256)); \
@@ -46,17 +49,19 @@ check-generated: ## Fail when generated files are not what the sources give
 
 ##@ Tests
 
+# Lint the chart, test what it renders, and install it on an API server (envtest).
 .PHONY: chart-lint
-chart-lint: kube-tool ## Lint the chart, test what it renders, and install it on an API server (envtest)
+chart-lint: kube-tool
 	@$(WITH_KUBERNETES) $(GO_TEST) ./charts/...
 
 .PHONY: test-operator
 test-operator: kube-tool ## Run all tests of the operator
 	@$(WITH_KUBERNETES) $(GO_TEST) ./api/... ./controllers/... ./cmd/wamp-operator/...
 
+# Repair and scale generated clusters with Kubernetes' scheduler and controllers (PLACEMENT_SEEDS=11).
 .PHONY: test-placement
 test-placement: MORE_PROGRAMS := kube-scheduler kube-controller-manager
-test-placement: kube-tool ## Repair and scale generated clusters with Kubernetes' scheduler and controllers (PLACEMENT_SEEDS=11)
+test-placement: kube-tool
 	@$(WITH_KUBERNETES) WAMP_SCHEDULER=1 $(GO_TEST) ./controllers/envtest -run TestWithScheduler -args -placement.seeds=$(or $(PLACEMENT_SEEDS),11)
 
 ##@ Tests on pods

@@ -54,8 +54,9 @@ e2e: kube-tool day-libraries $(NPM_CLIENTS:%=%/node_modules/.package-lock.json) 
 e2e-long: ## Run all steps of e2e, also the changes and faults, and judge the times by their budgets
 	@$(MAKE) --no-print-directory e2e E2E_FLAGS=-long
 
+# Start routers 20 times on a real Kubernetes, with cached DNS and without DNS.
 .PHONY: e2e-founding
-e2e-founding: kube-tool ## Start routers 20 times on a real Kubernetes, with cached DNS and without DNS
+e2e-founding: kube-tool
 	@$(if $(GIVEN_KUBECONFIG),,$(KUBE) binaries >/dev/null)
 	@cd $(TEST_SRC) && WAMP_E2E_FOUNDING=1 go test -vet=off ./e2e -count=1 -v -timeout 40m -run TestFounding -args $(DEMO_FLAGS)
 
@@ -76,13 +77,15 @@ keda:
 	@go run ./hack/images -out $(IMAGE_DIR) -repo ghcr.io/kedacore -tag $(KEDA_VERSION) \
 		keda=$(KEDA_BIN)/keda keda-metrics-apiserver=$(KEDA_BIN)/keda-adapter
 
+# Scale callees from none and back with the real KEDA on a real Kubernetes.
 .PHONY: e2e-keda
-e2e-keda: kube-tool keda ## Scale callees from none and back with the real KEDA on a real Kubernetes
+e2e-keda: kube-tool keda
 	@$(KUBE) binaries >/dev/null
 	@cd $(TEST_SRC) && WAMP_E2E_KEDA=$(KEDA_VERSION) go test -vet=off ./e2e -count=1 -v -timeout 20m -run TestKEDA -args $(DEMO_FLAGS)
 
+# Run the steps of e2e that everything depends on where pods and Services have IPv6 first.
 .PHONY: e2e-ipv6
-e2e-ipv6: kube-tool ## Run the steps of e2e that everything depends on where pods and Services have IPv6 first
+e2e-ipv6: kube-tool
 	@$(KUBE) up -nodes 2 -ipv6 -dns cached
 	@$(MAKE) e2e E2E_RUN='TestOneDealer/(Set_up|Rotation|Failover|Another_gossip_key|kubectl|Another_certificate|Traffic|Scale|Another_image|Other_people)'
 
@@ -97,6 +100,9 @@ tested-programs:
 INTEROP_TOOLS := $(NPM_CLIENTS:%=%/node_modules/.package-lock.json) python-client tested-programs
 INTEROP_TEST = cd $(TEST_SRC) && export WAMP_ROUTER="$${WAMP_ROUTER:-$(CURDIR)/bin/wamp-router}" WAMP='$(CURDIR)/bin/wamp' && $(GO_TEST) -count=1
 
+.PHONY: interop-tools
+interop-tools: $(INTEROP_TOOLS)
+
 # ./previous runs alone: it expects an exact rotation, which routers that are starved of CPU can miss.
 .PHONY: interop
 interop: interop-libraries ## Test running routers with Autobahn|JS, wampy.js, Autobahn|Python and nexus's Go client
@@ -109,8 +115,9 @@ interop-libraries: $(INTEROP_TOOLS)
 interop-previous: $(INTEROP_TOOLS)
 	@$(INTEROP_TEST) ./previous
 
+# Run the scenarios of interop in all combinations of transport, serialization and routers.
 .PHONY: interop-long
-interop-long: $(INTEROP_TOOLS) ## Run the scenarios of interop in all combinations of transport, serialization and routers
+interop-long: $(INTEROP_TOOLS)
 	@$(INTEROP_TEST) ./interop -parallel 8 -args -long
 
 # 13 seeds have each kind of load once, and 156 have it on each mixture of releases, with and without faults.
@@ -138,27 +145,33 @@ BEHAVIOR = cd $(TEST_SRC) && $(LESS_GC) $(GO_TEST) -timeout 3h -count=1 -v -para
 test-behavior: ## Run a quick part of the previous release's own tests against this source
 	@$(BEHAVIOR) -behavior=quick
 
+# Run each release's own black-box tests against this source (BEHAVIOR_RUN=v0.4.0/failover BEHAVIOR_TESTS= BEHAVIOR_COMMIT=).
 .PHONY: test-behavior-long
-test-behavior-long: $(NPM_CLIENTS:%=%/node_modules/.package-lock.json) python-client clients-tools ## Run each release's own black-box tests against this source (BEHAVIOR_RUN=v0.4.0/failover BEHAVIOR_TESTS= BEHAVIOR_COMMIT=)
+test-behavior-long: $(NPM_CLIENTS:%=%/node_modules/.package-lock.json) python-client clients-tools
 	@$(BEHAVIOR) -behavior=all
 
+# Check links, manifests and excerpts of the documentation (part of make test).
 .PHONY: test-docs
-test-docs: ## Check links, manifests and excerpts of the documentation (part of make test)
+test-docs:
 	@cd test/docs && $(GO_TEST) -count=1 ./...
 
+# Check manifests with the code of other projects.
 .PHONY: test-manifests
-test-manifests: test-oldest test-monitoring test-gateway ## Check manifests with the code of other projects
+test-manifests: test-oldest test-monitoring test-gateway
 
+# Check with the code of Kubernetes 1.31 that it knows all that is installed.
 .PHONY: test-oldest
-test-oldest: kube-tool ## Check with the code of Kubernetes 1.31 that it knows all that is installed
+test-oldest: kube-tool
 	@$(WITH_KUBERNETES) cd test/oldest && $(GO_TEST) -count=1 ./...
 
+# Check that alerts and dashboard ask for metrics that there are.
 .PHONY: test-monitoring
-test-monitoring: ## Check that alerts and dashboard ask for metrics that there are
+test-monitoring:
 	@cd test/monitoring && $(GO_TEST) -count=1 ./...
 
+# Check the manifests of docs/ingress.md on an API server with the definitions of Gateway API.
 .PHONY: test-gateway
-test-gateway: kube-tool ## Check the manifests of docs/ingress.md on an API server with the definitions of Gateway API
+test-gateway: kube-tool
 	@$(WITH_KUBERNETES) cd test/gateway && $(GO_TEST) -count=1 ./...
 
 .PHONY: test-ui
@@ -166,27 +179,24 @@ test-ui: chromium $(INTEROP)/wampy/node_modules/.package-lock.json $(TEST_SRC)/u
 	@cd $(TEST_SRC)/ui/typecheck && node_modules/.bin/tsc
 	@cd $(TEST_SRC) && export CHROMIUM="$(CHROMIUM)" && $(GO_TEST) -count=1 ./ui
 
-##@ Generated files
-
+# Take the picture of a take-over for the README anew (docs/takeover.png).
 .PHONY: picture
-picture: chromium ## Take the picture of a take-over for the README anew (docs/takeover.png)
+picture: chromium
 	@cd $(TEST_SRC) && export CHROMIUM="$(CHROMIUM)" && go test ./ui -count=1 -run TestTakeoverPicture -args -takeover $(CURDIR)/docs/takeover.png
 
-##@ Measurements
-
+# Measure what the page costs the routers and the browser, with 15,000 procedures and 1000 calls a second.
 .PHONY: ui-cost
-ui-cost: chromium ## Measure what the page costs the routers and the browser, with 15,000 procedures and 1000 calls a second
+ui-cost: chromium
 	@cd $(TEST_SRC) && export CHROMIUM="$(CHROMIUM)" && go test ./ui -count=1 -v -run TestCost -args -cost 20s
-
-##@ Tests
 
 # CHROMIUM names another browser of that family.
 .PHONY: chromium
 chromium:
 	@command -v "$(or $(CHROMIUM),chromium)" >/dev/null || hack/apt-install chromium
 
+# Test the tools of the chaos tests: network, clients, load and judges.
 .PHONY: test-chaos
-test-chaos: ## Test the tools of the chaos tests: network, clients, load and judges
+test-chaos:
 	@cd $(TEST_SRC) && $(GO_TEST_RACE) ./chaos/...
 
 # Autobahn|JS asks for Node.js 22; older ones lack nothing but WebSocket, which its driver gives

@@ -3,17 +3,20 @@ on:
   push:
     branches: [main]
   pull_request:
+  workflow_call: # release.yml
 permissions:
   contents: read
 concurrency:
   group: ci-${{ github.ref }}
   cancel-in-progress: true
-env:
-  GO: "1.26.x" # the newest patch; go.mod names the oldest
 jobs:
   # The gate. nightly.yml has the long runs.
-  run:
-    name: .ci/run
+  gate:
+    name: .ci/run ${{ matrix.part }}
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [code, clients, operations, pods]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
@@ -21,20 +24,25 @@ jobs:
       with:
         fetch-depth: 0 # tests build an earlier commit
         persist-credentials: false
-    - uses: actions/setup-go@d35c59abb061a4a6fb18e82ac0862c26744d6ab5 # v5.5.0
+    - uses: ./.github/actions/setup
       with:
-        go-version: ${{ env.GO }}
-        check-latest: true
-        cache: false # root has caches of its own
-    - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
+        cache: ${{ matrix.part }}
+    # Namespaces and system packages need root. sudo resets PATH and HOME. Ubuntu's Chromium is a snap.
+    - name: .ci/run ${{ matrix.part }}
+      shell: bash # with pipefail
+      run: sudo env "PATH=$PATH" "HOME=$HOME" CHROMIUM=google-chrome .ci/run ${{ matrix.part }} 2>&1 | tee "$RUNNER_TEMP/gate.log"
+    - name: Make the caches and logs readable for the runner
+      if: always()
+      run: sudo chown -R "$USER" ~/.cache . /tmp/day-* || true
+    - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+      if: failure()
       with:
-        node-version: "22"
-    - name: Install micromamba
-      run: |
-        "$CONDA/bin/conda" create --yes --quiet --prefix "$RUNNER_TEMP/micromamba" --override-channels --channel conda-forge micromamba
-        sudo ln -s "$RUNNER_TEMP/micromamba/bin/micromamba" /usr/local/bin
-    # Namespaces and system packages need root. sudo resets PATH. Ubuntu's Chromium is a snap.
-    - run: sudo env "PATH=$PATH" HOME=/root CHROMIUM=google-chrome .ci/run
+        name: gate-${{ matrix.part }}
+        path: |
+          ${{ runner.temp }}/gate.log
+          bin/test-results
+          /tmp/day-*
+        retention-days: 14
   # The two commands of the README, as an ordinary user.
   laptop:
     strategy:
@@ -49,7 +57,7 @@ jobs:
         persist-credentials: false
     - uses: actions/setup-go@d35c59abb061a4a6fb18e82ac0862c26744d6ab5 # v5.5.0
       with:
-        go-version: ${{ env.GO }}
+        go-version: "1.26.x" # the newest patch; go.mod names the oldest
         check-latest: true
         cache-dependency-path: "**/go.sum"
     - run: make demo

@@ -5,15 +5,13 @@ on:
   workflow_dispatch:
 permissions:
   contents: read
-env:
-  GO: "1.26.x" # the newest patch; go.mod names the oldest
 jobs:
   nightly:
     name: make nightly PARTS=${{ matrix.part }}
     strategy:
       fail-fast: false
       matrix:
-        part: [seeds, days, long, pods]
+        part: [seeds, days, long, pods, weekly]
     runs-on: ubuntu-24.04
     timeout-minutes: 350
     steps:
@@ -21,17 +19,23 @@ jobs:
       with:
         fetch-depth: 0 # tests build an earlier commit
         persist-credentials: false
-    - uses: actions/setup-go@d35c59abb061a4a6fb18e82ac0862c26744d6ab5 # v5.5.0
+    - uses: ./.github/actions/setup
       with:
-        go-version: ${{ env.GO }}
-        check-latest: true
-        cache: false # root has caches of its own
-    - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
+        # The caches of the gate, since a repository has room for few.
+        cache: ${{ (matrix.part == 'pods' || matrix.part == 'weekly') && 'pods' || 'code' }}
+    # Namespaces and system packages need root. sudo resets PATH and HOME. Ubuntu's Chromium is a snap.
+    - name: make nightly PARTS=${{ matrix.part }}
+      shell: bash # with pipefail
+      run: sudo env "PATH=$PATH" "HOME=$HOME" CHROMIUM=google-chrome make nightly PARTS=${{ matrix.part }} 2>&1 | tee "$RUNNER_TEMP/nightly.log"
+    - name: Make the caches and logs readable for the runner
+      if: always()
+      run: sudo chown -R "$USER" ~/.cache . /tmp/day-* || true
+    - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+      if: failure()
       with:
-        node-version: "22"
-    - name: Install micromamba
-      run: |
-        "$CONDA/bin/conda" create --yes --quiet --prefix "$RUNNER_TEMP/micromamba" --override-channels --channel conda-forge micromamba
-        sudo ln -s "$RUNNER_TEMP/micromamba/bin/micromamba" /usr/local/bin
-    # Namespaces and system packages need root. sudo resets PATH.
-    - run: sudo env "PATH=$PATH" HOME=/root make nightly PARTS=${{ matrix.part }}
+        name: nightly-${{ matrix.part }}
+        path: |
+          ${{ runner.temp }}/nightly.log
+          bin/test-results
+          /tmp/day-*
+        retention-days: 14

@@ -55,12 +55,14 @@ kube-down: kube-tool ## End the local Kubernetes and remove all that belongs to 
 kube-status: kube-tool ## Show the local Kubernetes and the export lines to use it
 	@$(KUBE) status
 
+# Get Kubernetes' programs, kubectl and helm; print their directory (PROGRAMS_FROM=modules).
 .PHONY: kube-binaries
-kube-binaries: kube-tool ## Get Kubernetes' programs, kubectl and helm; print their directory (PROGRAMS_FROM=modules)
+kube-binaries: kube-tool
 	@$(KUBE) binaries
 
+# Get etcd, kube-apiserver and kubectl; print KUBEBUILDER_ASSETS.
 .PHONY: envtest-assets
-envtest-assets: kube-tool ## Get etcd, kube-apiserver and kubectl; print KUBEBUILDER_ASSETS
+envtest-assets: kube-tool
 	@$(KUBE) envtest-assets
 
 .PHONY: images

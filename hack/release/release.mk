@@ -19,8 +19,9 @@ REHEARSAL := v0.0.0-rehearsal
 # What the tools are built for in release-check. The others take ten minutes on a machine where nothing is built yet.
 SYSTEMS ?= linux
 
+# Make a release of the newest commit twice, in different places: it has to be the same (SYSTEMS=linux,darwin,windows for all).
 .PHONY: release-check
-release-check: kube-tool ## Make a release of the newest commit twice, in different places: it has to be the same (SYSTEMS=linux,darwin,windows for all)
+release-check: kube-tool
 	@set -e; bin="$$($(KUBE) binaries helm kubectl)"; at=$$(mktemp -d); trap 'rm -rf "$$at"' EXIT; \
 	for place in one another/place; do \
 		git clone --quiet --no-local --no-tags . "$$at/$$place"; \

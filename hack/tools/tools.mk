@@ -16,10 +16,9 @@ TOOLS := $(CONTROLLER_GEN) $(GOLANGCI_LINT) $(CRD_REF_DOCS) $(HELM_DOCS)
 GOTESTSUM_VERSION := v1.13.0
 GOTESTSUM := $(WAMP_CACHE)/tools/gotestsum-$(GOTESTSUM_VERSION)/gotestsum
 
-##@ Build and check
-
+# Build the pinned generators, golangci-lint and gotestsum.
 .PHONY: tools
-tools: $(TOOLS) $(GOTESTSUM) ## Build the pinned generators, golangci-lint and gotestsum
+tools: $(TOOLS) $(GOTESTSUM)
 
 $(GOTESTSUM):
 	@echo "building $(@F)"

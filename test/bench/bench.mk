@@ -23,8 +23,9 @@ bench-build: $(BENCH_BIN)/nats-server
 bench: bench-build ## Compare speed with nexus and nats-server, in about 19 minutes (BENCH='-only "1x1" -rounds 5')
 	@$(BENCH_BIN)/bench $(BENCH)
 
+# Compare speed for one work: 8 callers with 16 small calls in flight, in about a minute.
 .PHONY: bench-quick
-bench-quick: bench-build ## The same for one work: 8 callers with 16 small calls in flight, in about a minute
+bench-quick: bench-build
 	@$(BENCH_BIN)/bench -only '8x16 16 B' -duration 3s -warmup 1s $(BENCH)
 
 # nginx comes from its Debian package, which is unpacked and not installed.
@@ -35,6 +36,7 @@ $(BENCH_BIN)/nginx:
 		cd $(BENCH_BIN)/packages && { apt-get download nginx >/dev/null 2>&1 || { apt-get update -qq && apt-get download nginx >/dev/null 2>&1; }; } && \
 		dpkg-deb -x nginx_*.deb . && cp usr/sbin/nginx $@; fi
 
+# Compare HTTP requests to a callee with those that nginx passes to a service.
 .PHONY: bench-http
-bench-http: bench-build $(BENCH_BIN)/nginx ## Compare HTTP requests to a callee with those that nginx passes to a service
+bench-http: bench-build $(BENCH_BIN)/nginx
 	@$(BENCH_BIN)/bench -only '^http$$' $(BENCH)

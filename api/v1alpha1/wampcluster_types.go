@@ -193,6 +193,25 @@ type NetworkPolicyShape struct {
 	Monitoring []networkingv1.NetworkPolicyPeer `json:"monitoring,omitempty"`
 }
 
+// DisruptionBudgetMode controls whether the operator creates a PodDisruptionBudget.
+// +kubebuilder:validation:Enum=Managed;None
+type DisruptionBudgetMode string
+
+const (
+	// DisruptionBudgetManaged creates a PodDisruptionBudget that allows one eviction at a time.
+	DisruptionBudgetManaged DisruptionBudgetMode = "Managed"
+	// DisruptionBudgetNone creates none, and deletes one that the operator created.
+	DisruptionBudgetNone DisruptionBudgetMode = "None"
+)
+
+// DisruptionBudgetShape configures the PodDisruptionBudget of the routers.
+type DisruptionBudgetShape struct {
+	// mode controls whether a PodDisruptionBudget is created. Set it to None if another budget selects the routers,
+	// because Kubernetes evicts no pod that has two. Defaults to Managed.
+	// +optional
+	Mode DisruptionBudgetMode `json:"mode,omitempty"`
+}
+
 // PodMonitorMode controls whether the operator creates a PodMonitor.
 // +kubebuilder:validation:Enum=Auto;None
 type PodMonitorMode string
@@ -266,7 +285,8 @@ type WampClusterSpec struct {
 	// +optional
 	// +kubebuilder:validation:Enum=Always;IfNotPresent;Never
 	ImagePullPolicy corev1.PullPolicy `json:"imagePullPolicy,omitempty"`
-	// imagePullSecrets references the Secrets used to pull the router image.
+	// imagePullSecrets references the Secrets used to pull the router image. Defaults to the Secrets configured in
+	// the operator.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
@@ -318,6 +338,9 @@ type WampClusterSpec struct {
 	// +optional
 	// +kubebuilder:default={mode: Managed}
 	NetworkPolicy NetworkPolicyShape `json:"networkPolicy,omitempty,omitzero"`
+	// podDisruptionBudget configures the PodDisruptionBudget of the routers.
+	// +optional
+	PodDisruptionBudget DisruptionBudgetShape `json:"podDisruptionBudget,omitempty,omitzero"`
 	// monitoring specifies how the routers' metrics are collected.
 	// +optional
 	// +kubebuilder:default={podMonitor: Auto}
@@ -346,6 +369,11 @@ type WampClusterSpec struct {
 // any, is not the one of status.gossipKey.rotated, the key is replaced while the routers go on.
 const AnnotationRotateGossipKey = "wamp-operator.io/rotate-gossip-key"
 
+// AnnotationForceUpdate on a WampCluster orders one rolling update to go on. Its value is status.updateRevision of the
+// StatefulSet, so it has no effect on other updates. The operator then neither checks for room nor waits for the trial
+// of an image, and deletes a pod whose eviction is refused. It still replaces one router at a time.
+const AnnotationForceUpdate = "wamp-operator.io/force-update"
+
 // GossipKeyStatus reports the state of the gossip encryption key.
 type GossipKeyStatus struct {
 	// rotated is the value of the wamp-operator.io/rotate-gossip-key annotation at the last key rotation.
@@ -370,6 +398,9 @@ type WampClusterStatus struct {
 	// updatedReplicas is the number of router pods that match the current spec.
 	// +optional
 	UpdatedReplicas int32 `json:"updatedReplicas"`
+	// version is the version that the routers report. While they differ, it lists all versions, separated by commas.
+	// +optional
+	Version string `json:"version,omitempty"`
 	// snapshotHash is the hash of the realms and procedures published to the routers.
 	// +optional
 	SnapshotHash string `json:"snapshotHash,omitempty"`
@@ -413,6 +444,7 @@ type WampClusterStatus struct {
 // +kubebuilder:printcolumn:name="Consistent",type=string,priority=1,JSONPath=".status.conditions[?(@.type==\"Consistent\")].status"
 // +kubebuilder:printcolumn:name="Reason",type=string,priority=1,JSONPath=".status.conditions[?(@.type==\"Ready\")].message"
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=".metadata.creationTimestamp"
+// +kubebuilder:printcolumn:name="Version",type=string,JSONPath=".status.version"
 type WampCluster struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`

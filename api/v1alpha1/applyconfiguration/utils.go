@@ -52,6 +52,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.CRASaltApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("CryptosignCredential"):
 		return &apiv1alpha1.CryptosignCredentialApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("DisruptionBudgetShape"):
+		return &apiv1alpha1.DisruptionBudgetShapeApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Egress"):
 		return &apiv1alpha1.EgressApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("EgressRule"):

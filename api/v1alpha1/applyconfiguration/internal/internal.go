@@ -269,6 +269,14 @@ var schemaYAML = typed.YAMLObject(`types:
   scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.Disclosure
   scalar: string
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.DisruptionBudgetMode
+  scalar: string
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.DisruptionBudgetShape
+  map:
+    fields:
+    - name: mode
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.DisruptionBudgetMode
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.Egress
   map:
     fields:
@@ -1160,6 +1168,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: pod
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.PodShape
+    - name: podDisruptionBudget
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.DisruptionBudgetShape
     - name: realmLimits
       type:
         list:
@@ -1224,6 +1235,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: updatedReplicas
       type:
         scalar: numeric
+    - name: version
+      type:
+        scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.WampProcedure
   map:
     fields:

@@ -49,6 +49,9 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - jsonPath: .status.version
+      name: Version
+      type: string
     name: v1alpha1
     schema:
       openAPIV3Schema:
@@ -269,8 +272,9 @@ spec:
                 - Never
                 type: string
               imagePullSecrets:
-                description: imagePullSecrets references the Secrets used to pull
-                  the router image.
+                description: |-
+                  imagePullSecrets references the Secrets used to pull the router image. Defaults to the Secrets configured in
+                  the operator.
                 items:
                   description: |-
                     LocalObjectReference contains enough information to let you locate the
@@ -2953,6 +2957,19 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                 type: object
+              podDisruptionBudget:
+                description: podDisruptionBudget configures the PodDisruptionBudget
+                  of the routers.
+                properties:
+                  mode:
+                    description: |-
+                      mode controls whether a PodDisruptionBudget is created. Set it to None if another budget selects the routers,
+                      because Kubernetes evicts no pod that has two. Defaults to Managed.
+                    enum:
+                    - Managed
+                    - None
+                    type: string
+                type: object
               realmLimits:
                 description: |-
                   realmLimits caps the sessions and the memory of realms, at most 1024 entries. A realm without an entry can use
@@ -3268,6 +3285,10 @@ spec:
                   the current spec.
                 format: int32
                 type: integer
+              version:
+                description: version is the version that the routers report. While
+                  they differ, it lists all versions, separated by commas.
+                type: string
             type: object
         type: object
         x-kubernetes-validations:

@@ -29,7 +29,8 @@ type WampClusterSpecApplyConfiguration struct {
 	Image *string `json:"image,omitempty"`
 	// imagePullPolicy is the pull policy of the router image.
 	ImagePullPolicy *v1.PullPolicy `json:"imagePullPolicy,omitempty"`
-	// imagePullSecrets references the Secrets used to pull the router image.
+	// imagePullSecrets references the Secrets used to pull the router image. Defaults to the Secrets configured in
+	// the operator.
 	ImagePullSecrets []v1.LocalObjectReference `json:"imagePullSecrets,omitempty"`
 	// listener configures the client port.
 	Listener *ListenerApplyConfiguration `json:"listener,omitempty"`
@@ -55,6 +56,8 @@ type WampClusterSpecApplyConfiguration struct {
 	Service *ServiceShapeApplyConfiguration `json:"service,omitempty"`
 	// networkPolicy restricts access to the router ports.
 	NetworkPolicy *NetworkPolicyShapeApplyConfiguration `json:"networkPolicy,omitempty"`
+	// podDisruptionBudget configures the PodDisruptionBudget of the routers.
+	PodDisruptionBudget *DisruptionBudgetShapeApplyConfiguration `json:"podDisruptionBudget,omitempty"`
 	// monitoring specifies how the routers' metrics are collected.
 	Monitoring *MonitoringApplyConfiguration `json:"monitoring,omitempty"`
 	// tracing sends spans of calls to an OpenTelemetry collector. A change restarts the routers, one at a time.
@@ -202,6 +205,14 @@ func (b *WampClusterSpecApplyConfiguration) WithService(value *ServiceShapeApply
 // If called multiple times, the NetworkPolicy field is set to the value of the last call.
 func (b *WampClusterSpecApplyConfiguration) WithNetworkPolicy(value *NetworkPolicyShapeApplyConfiguration) *WampClusterSpecApplyConfiguration {
 	b.NetworkPolicy = value
+	return b
+}
+
+// WithPodDisruptionBudget sets the PodDisruptionBudget field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the PodDisruptionBudget field is set to the value of the last call.
+func (b *WampClusterSpecApplyConfiguration) WithPodDisruptionBudget(value *DisruptionBudgetShapeApplyConfiguration) *WampClusterSpecApplyConfiguration {
+	b.PodDisruptionBudget = value
 	return b
 }
 

@@ -21,6 +21,8 @@ type WampClusterStatusApplyConfiguration struct {
 	Selector *string `json:"selector,omitempty"`
 	// updatedReplicas is the number of router pods that match the current spec.
 	UpdatedReplicas *int32 `json:"updatedReplicas,omitempty"`
+	// version is the version that the routers report. While they differ, it lists all versions, separated by commas.
+	Version *string `json:"version,omitempty"`
 	// snapshotHash is the hash of the realms and procedures published to the routers.
 	SnapshotHash *string `json:"snapshotHash,omitempty"`
 	// programmedReplicas is the number of routers that serve that snapshot.
@@ -80,6 +82,14 @@ func (b *WampClusterStatusApplyConfiguration) WithSelector(value string) *WampCl
 // If called multiple times, the UpdatedReplicas field is set to the value of the last call.
 func (b *WampClusterStatusApplyConfiguration) WithUpdatedReplicas(value int32) *WampClusterStatusApplyConfiguration {
 	b.UpdatedReplicas = &value
+	return b
+}
+
+// WithVersion sets the Version field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Version field is set to the value of the last call.
+func (b *WampClusterStatusApplyConfiguration) WithVersion(value string) *WampClusterStatusApplyConfiguration {
+	b.Version = &value
 	return b
 }
 

@@ -68,6 +68,19 @@ const (
 	BusyKeyWait BusyKeyPolicy = "Wait"
 )
 
+// HandoverPolicy is what a planned handover does with an open call.
+// +kubebuilder:validation:Enum=Wait;Overlap;End
+type HandoverPolicy string
+
+const (
+	// HandoverWait waits for the call, up to failover.finishWithin.
+	HandoverWait HandoverPolicy = "Wait"
+	// HandoverOverlap lets the call finish at the old instance, while the successor has the new calls and the job.
+	HandoverOverlap HandoverPolicy = "Overlap"
+	// HandoverEnd ends the call with wamp.error.canceled.
+	HandoverEnd HandoverPolicy = "End"
+)
+
 // PartitionPolicy is the behavior of routers during a network partition.
 // +kubebuilder:validation:Enum=Available;Majority
 type PartitionPolicy string

@@ -16,6 +16,8 @@ const (
 	FeatureTraffic RouterFeature = "traffic"
 	// FeatureOptionalProcedures is optional in an entry of a WampService's procedures.
 	FeatureOptionalProcedures RouterFeature = "optionalProcedures"
+	// FeatureDuringHandover is the field duringHandover.
+	FeatureDuringHandover RouterFeature = "duringHandover"
 )
 
 // MaxMissingProcedures is how many missing procedures a RouterServiceState and the status of a WampService name.

@@ -125,6 +125,9 @@ func (s *WampProcedureSpec) validateSettings(spec *field.Path) (errs field.Error
 	errs = append(errs, s.validateSelection(spec.Child("selection"))...)
 	errs = append(errs, s.OutlierDetection.validate(spec.Child("outlierDetection"))...)
 	errs = append(errs, s.validateFailover(spec.Child("failover"))...)
+	if s.DuringHandover != "" && s.Failover == nil {
+		errs = append(errs, field.Invalid(spec.Child("duringHandover"), s.DuringHandover, "duringHandover may only be set together with failover"))
+	}
 	errs = append(errs, s.validateHTTP(spec.Child("http"))...)
 	errs = append(errs, s.validateTraffic(spec.Child("traffic"))...)
 	errs = append(errs, s.validateLimits(spec)...)
@@ -136,6 +139,9 @@ func (s *WampProcedureSpec) validateSettings(spec *field.Path) (errs field.Error
 
 // validateLimits checks the fields that an entry of a WampService can override.
 func (s *WampProcedureSpec) validateLimits(spec *field.Path) (errs field.ErrorList) {
+	if s.DuringHandover != "" {
+		errs = append(errs, validateEnum(spec.Child("duringHandover"), s.DuringHandover, HandoverWait, HandoverOverlap, HandoverEnd)...)
+	}
 	if h := s.Hold; h != nil && (h.Duration < 0 || h.Duration > maxHold) {
 		errs = append(errs, field.Invalid(spec.Child("hold"), h.Duration.String(), sayHold))
 	}

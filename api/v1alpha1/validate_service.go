@@ -39,10 +39,11 @@ func validateServiceProcedures(path *field.Path, entries []ServiceProcedure) (er
 		}
 		seen[key] = true
 		limits := WampProcedureSpec{
-			Hold:          entry.Hold,
-			Timeout:       entry.Timeout,
-			LatencyTarget: entry.LatencyTarget,
-			Concurrency:   entry.Concurrency,
+			DuringHandover: entry.DuringHandover,
+			Hold:           entry.Hold,
+			Timeout:        entry.Timeout,
+			LatencyTarget:  entry.LatencyTarget,
+			Concurrency:    entry.Concurrency,
 		}
 		errs = append(errs, validateProcedureURI(at, entry.Match, entry.URI)...)
 		errs = append(errs, limits.validateLimits(at)...)

@@ -10,6 +10,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // +kubebuilder:validation:XValidation:rule="!has(self.http) || self.invoke == 'random' || self.invoke == 'roundrobin'",message="http may only be set when invoke is random or roundrobin",fieldPath=".http"
 // +kubebuilder:validation:XValidation:rule="!has(self.failover) || !has(self.failover.prefer) || size(self.failover.prefer) == 0 || self.invoke == 'first' || self.invoke == 'last'",message="prefer may only be set when invoke is first or last",fieldPath=".failover.prefer"
 // +kubebuilder:validation:XValidation:rule="!has(self.failover) || !has(self.failover.exclusive) || !self.failover.exclusive || self.invoke == 'single' || self.invoke == 'first' || self.invoke == 'last'",message="exclusive may only be set when invoke is single, first or last",fieldPath=".failover.exclusive"
+// +kubebuilder:validation:XValidation:rule="!has(self.duringHandover) || has(self.failover)",message="duringHandover may only be set together with failover",fieldPath=".duringHandover"
 // +kubebuilder:validation:XValidation:rule="!has(self.traffic) || self.invoke == 'random' || self.invoke == 'roundrobin' || self.traffic.all(t, t.percent == 0)",message="percent must be 0 when invoke is single, first or last",fieldPath=".traffic"
 // +kubebuilder:validation:XValidation:rule="!has(self.traffic) || !has(self.http)",message="traffic may not be set together with http",fieldPath=".traffic"
 type WampProcedureSpec struct {
@@ -63,6 +64,12 @@ type WampProcedureSpec struct {
 	// failover configures how a standby takes over. An empty object enables it with the defaults.
 	// +optional
 	Failover *Failover `json:"failover,omitempty"`
+	// duringHandover is what a planned handover does with open calls. Wait waits for them, up to failover.finishWithin.
+	// Overlap lets them finish at the old instance with their old term, while the successor has the new calls and the job;
+	// that holds with failover.exclusive too, and does not suit calls with fenced writes. End ends them with
+	// wamp.error.canceled, which suits endless streams. If unset, Wait applies. It needs failover.
+	// +optional
+	DuringHandover HandoverPolicy `json:"duringHandover,omitempty"`
 	// traffic assigns a percentage of the calls to each listed group of instances, for example to a canary. An instance
 	// with 0 percent gets no new calls.
 	// +optional

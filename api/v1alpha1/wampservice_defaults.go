@@ -72,6 +72,7 @@ func (s *WampServiceSpec) ProcedureSpec(policy PartitionPolicy) WampProcedureSpe
 		Rotation:         s.Rotation,
 		Selection:        s.Selection,
 		OutlierDetection: s.OutlierDetection,
+		DuringHandover:   s.DuringHandover,
 		Idempotent:       s.Idempotent,
 		Hold:             s.Hold,
 		Timeout:          s.Timeout,

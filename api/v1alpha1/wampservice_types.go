@@ -56,6 +56,12 @@ type WampServiceSpec struct {
 	// +optional
 	// +kubebuilder:default={}
 	Failover *ServiceFailover `json:"failover,omitempty"`
+	// duringHandover is what a planned handover does with open calls. Wait waits for them, up to failover.finishWithin.
+	// Overlap lets them finish at the old instance with their old term, while the successor has the new calls and the job;
+	// that holds with failover.exclusive too, and does not suit calls with fenced writes. End ends them with
+	// wamp.error.canceled, which suits endless streams. If unset, Wait applies.
+	// +optional
+	DuringHandover HandoverPolicy `json:"duringHandover,omitempty"`
 	// traffic assigns a percentage of the calls to each listed group of instances, for example to a canary. An instance
 	// with 0 percent gets no new calls.
 	// +optional
@@ -122,6 +128,9 @@ type ServiceProcedure struct {
 	// idempotent overrides spec.idempotent.
 	// +optional
 	Idempotent *bool `json:"idempotent,omitempty"`
+	// duringHandover overrides spec.duringHandover.
+	// +optional
+	DuringHandover HandoverPolicy `json:"duringHandover,omitempty"`
 	// hold overrides spec.hold.
 	// +optional
 	// +kubebuilder:validation:Type=string
@@ -198,10 +207,10 @@ type ServiceFailover struct {
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) <= duration('720h')",message="must be a duration between 0s and 720h, for example 30s"
 	FailbackAfter *metav1.Duration `json:"failbackAfter,omitempty"`
-	// finishWithin is the time that a planned change gives each open call of the active instance, and its job. A failback
-	// waits for whatever needs longer. Otherwise such a stream is ended with all streams of its procedure, unless the callee is
-	// stopping. Anything else that needs longer fails a switchover; other planned changes, such as a drain,
-	// proceed. A duration from 100ms to 5m.
+	// finishWithin is the time that a planned handover gives each open call of the active instance, and its job. A failback
+	// waits for whatever needs longer. A plain call or a job that needs longer fails a switchover; other handovers, such as
+	// a drain, proceed. A stream is ended when it is three times as old, or with exclusive at the handover, unless the
+	// callee is stopping. See also duringHandover. A duration from 100ms to 5m.
 	// +optional
 	// +kubebuilder:default="20s"
 	// +kubebuilder:validation:Type=string

@@ -34,7 +34,7 @@ func (w *world) upgradeRouter(names ...string) {
 		w.routers.of(name).report(func(s *v1alpha1.RouterReplicaState) {
 			s.Features = []v1alpha1.RouterFeature{
 				v1alpha1.FeatureServices, v1alpha1.FeatureLeases, v1alpha1.FeaturePreferPatterns, v1alpha1.FeatureTraffic,
-				v1alpha1.FeatureOptionalProcedures,
+				v1alpha1.FeatureOptionalProcedures, v1alpha1.FeatureDuringHandover,
 			}
 		})
 	}

@@ -35,6 +35,8 @@ func outdated(o observation) *conditions.State {
 			"patterns in failover.prefer, so they do not apply to its callees"},
 		{v1alpha1.FeatureOptionalProcedures, "0.5.0", o.hasOptional,
 			"optional in spec.procedures, so a successor needs those procedures too"},
+		{v1alpha1.FeatureDuringHandover, "0.7.0", o.entrySkipsWait || skipsWait(spec.DuringHandover),
+			"duringHandover, so the calls of its instances behave as with Wait"},
 	} {
 		if use.used && o.lacks(use.feature) {
 			return new(conditions.False(ReasonRoutersOutdated, fmt.Sprintf(
@@ -42,4 +44,9 @@ func outdated(o observation) *conditions.State {
 		}
 	}
 	return nil
+}
+
+// skipsWait reports whether a value of duringHandover differs from the default.
+func skipsWait(policy v1alpha1.HandoverPolicy) bool {
+	return policy != "" && policy != v1alpha1.HandoverWait
 }

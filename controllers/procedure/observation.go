@@ -24,6 +24,8 @@ type observation struct {
 	refusal *v1alpha1.RouterRefusedRegistration
 	// hasOptional reports that an entry of a WampService's procedures is optional.
 	hasOptional bool
+	// entrySkipsWait reports that such an entry sets duringHandover to Overlap or End.
+	entrySkipsWait bool
 	// These are set for a declaration with spec.failover: a router does not know that field, and the cluster
 	// has partitionPolicy Majority.
 	failoverIgnored, majority bool

@@ -22,7 +22,19 @@ type Settings struct {
 	// Timeout and MaxAttempts are 0 if they are not declared.
 	Timeout     time.Duration
 	MaxAttempts int
+
+	DuringHandover HandoverPolicy
 }
+
+// HandoverPolicy is what a planned handover does with an open call.
+type HandoverPolicy uint8
+
+// The values of duringHandover, which package v1alpha1 describes.
+const (
+	Wait HandoverPolicy = iota
+	Overlap
+	End
+)
 
 // Name identifies a registration or a declaration in a realm.
 type Name struct {
@@ -42,6 +54,8 @@ type Overrides struct {
 	Hold        Override[time.Duration]
 	Timeout     Override[time.Duration]
 	MaxAttempts Override[int]
+
+	DuringHandover Override[HandoverPolicy]
 }
 
 // Declaration is all that is declared under one name.
@@ -64,6 +78,8 @@ type Realm struct {
 	// listed has the exact URIs of each service, and resends the services in which some call is idempotent.
 	listed  map[string][]string
 	resends map[string]bool
+	// skipsWait reports that some declaration sets duringHandover to Overlap or End.
+	skipsWait bool
 }
 
 // NewRealm returns the lookup for declarations with distinct names, whose services do not overlap.
@@ -72,6 +88,7 @@ func NewRealm(declarations []Declaration) *Realm {
 	for i := range declarations {
 		d := &declarations[i]
 		r.named[d.Name] = d
+		r.skipsWait = r.skipsWait || d.Base.DuringHandover != Wait || d.Entry.DuringHandover.Value != Wait || d.Procedure.DuringHandover.Value != Wait
 		if d.Match != wamp.Exact {
 			r.patterns.Add(d.Match, d.URI, d)
 		}
@@ -111,6 +128,14 @@ func (r *Realm) Lookup(uri string, registration *Name) Settings {
 		settings.Idempotent = sameService || r.resolve(uri, exact.Name, exact, exact).Idempotent
 	}
 	return settings
+}
+
+// DuringHandover returns that setting of a call. It needs no lookup in a realm where all calls have the default.
+func (r *Realm) DuringHandover(uri string, registration Name) HandoverPolicy {
+	if r == nil || !r.skipsWait {
+		return Wait
+	}
+	return r.Lookup(uri, &registration).DuringHandover
 }
 
 func (r *Realm) withoutRegistration(uri string, exact *Declaration) Settings {
@@ -233,6 +258,7 @@ type layers struct {
 	hold        layer[time.Duration]
 	timeout     layer[time.Duration]
 	maxAttempts layer[int]
+	handover    layer[HandoverPolicy]
 }
 
 func (l *layers) add(o *Overrides, rank int) {
@@ -240,6 +266,7 @@ func (l *layers) add(o *Overrides, rank int) {
 	l.hold.add(o.Hold, rank)
 	l.timeout.add(o.Timeout, rank)
 	l.maxAttempts.add(o.MaxAttempts, rank)
+	l.handover.add(o.DuringHandover, rank)
 }
 
 func (l *layers) over(base Settings) Settings {
@@ -248,6 +275,8 @@ func (l *layers) over(base Settings) Settings {
 		Hold:        l.hold.or(base.Hold),
 		Timeout:     l.timeout.or(base.Timeout),
 		MaxAttempts: l.maxAttempts.or(base.MaxAttempts),
+
+		DuringHandover: l.handover.or(base.DuringHandover),
 	}
 }
 

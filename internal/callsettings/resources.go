@@ -58,7 +58,7 @@ func Declarations(all []*v1alpha1.WampService, procedures []*v1alpha1.WampProced
 }
 
 func ofEntry(entry *v1alpha1.ServiceProcedure) Overrides {
-	o := Overrides{Hold: ofDuration(entry.Hold), Timeout: ofDuration(entry.Timeout)}
+	o := Overrides{Hold: ofDuration(entry.Hold), Timeout: ofDuration(entry.Timeout), DuringHandover: ofHandover(entry.DuringHandover)}
 	if entry.Idempotent != nil {
 		o.Idempotent = Override[bool]{Value: *entry.Idempotent, Set: true}
 	}
@@ -71,6 +71,8 @@ func ofProcedure(spec *v1alpha1.WampProcedureSpec) Overrides {
 		Idempotent: Override[bool]{Value: spec.Idempotent, Set: spec.Idempotent},
 		Hold:       ofDuration(spec.Hold),
 		Timeout:    ofDuration(spec.Timeout),
+
+		DuringHandover: ofHandover(spec.DuringHandover),
 	}
 	if spec.Failover != nil && spec.Failover.MaxAttempts != nil {
 		o.MaxAttempts = Override[int]{Value: int(*spec.Failover.MaxAttempts), Set: true}
@@ -83,6 +85,17 @@ func ofDuration(d *metav1.Duration) Override[time.Duration] {
 		return Override[time.Duration]{}
 	}
 	return Override[time.Duration]{Value: d.Duration, Set: true}
+}
+
+func ofHandover(policy v1alpha1.HandoverPolicy) Override[HandoverPolicy] {
+	o := Override[HandoverPolicy]{Set: policy != ""}
+	switch policy {
+	case v1alpha1.HandoverOverlap:
+		o.Value = Overlap
+	case v1alpha1.HandoverEnd:
+		o.Value = End
+	}
+	return o
 }
 
 func (o Overrides) over(base Settings) Settings {
@@ -98,5 +111,7 @@ func OverridesOf(s Settings) Overrides {
 		Hold:        Override[time.Duration]{Value: s.Hold, Set: true},
 		Timeout:     Override[time.Duration]{Value: s.Timeout, Set: true},
 		MaxAttempts: Override[int]{Value: s.MaxAttempts, Set: true},
+
+		DuringHandover: Override[HandoverPolicy]{Value: s.DuringHandover, Set: true},
 	}
 }

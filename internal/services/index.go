@@ -87,6 +87,7 @@ func override(spec *v1alpha1.WampProcedureSpec, entry *v1alpha1.ServiceProcedure
 	if entry.Idempotent != nil {
 		spec.Idempotent = *entry.Idempotent
 	}
+	spec.DuringHandover = cmp.Or(entry.DuringHandover, spec.DuringHandover)
 	spec.Hold = cmp.Or(entry.Hold, spec.Hold)
 	spec.Timeout = cmp.Or(entry.Timeout, spec.Timeout)
 	spec.LatencyTarget = cmp.Or(entry.LatencyTarget, spec.LatencyTarget)
@@ -97,6 +98,7 @@ func override(spec *v1alpha1.WampProcedureSpec, entry *v1alpha1.ServiceProcedure
 // default counts as unset.
 func refine(spec, by *v1alpha1.WampProcedureSpec) {
 	spec.Idempotent = spec.Idempotent || by.Idempotent
+	spec.DuringHandover = cmp.Or(by.DuringHandover, spec.DuringHandover)
 	spec.Hold = cmp.Or(by.Hold, spec.Hold)
 	spec.Timeout = cmp.Or(by.Timeout, spec.Timeout)
 	spec.LatencyTarget = cmp.Or(by.LatencyTarget, spec.LatencyTarget)

@@ -434,6 +434,8 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: urlSecretRef
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.SecretKeyReference
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.HandoverPolicy
+  scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.IDScope
   scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.InstanceStatus
@@ -929,6 +931,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: concurrency
       type:
         scalar: numeric
+    - name: duringHandover
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.HandoverPolicy
     - name: hold
       type:
         namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
@@ -1267,6 +1272,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: concurrency
       type:
         scalar: numeric
+    - name: duringHandover
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.HandoverPolicy
     - name: enforcement
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.EnforcementPolicy
@@ -1509,6 +1517,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: concurrency
       type:
         scalar: numeric
+    - name: duringHandover
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.HandoverPolicy
     - name: enforcement
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.EnforcementPolicy

@@ -120,6 +120,17 @@ spec:
                 x-kubernetes-validations:
                 - message: must be between 1 and 1000000
                   rule: self >= 1 && self <= 1000000
+              duringHandover:
+                description: |-
+                  duringHandover is what a planned handover does with open calls. Wait waits for them, up to failover.finishWithin.
+                  Overlap lets them finish at the old instance with their old term, while the successor has the new calls and the job;
+                  that holds with failover.exclusive too, and does not suit calls with fenced writes. End ends them with
+                  wamp.error.canceled, which suits endless streams. If unset, Wait applies.
+                enum:
+                - Wait
+                - Overlap
+                - End
+                type: string
               enforcement:
                 default: Override
                 description: |-
@@ -155,10 +166,10 @@ spec:
                   finishWithin:
                     default: 20s
                     description: |-
-                      finishWithin is the time that a planned change gives each open call of the active instance, and its job. A failback
-                      waits for whatever needs longer. Otherwise such a stream is ended with all streams of its procedure, unless the callee is
-                      stopping. Anything else that needs longer fails a switchover; other planned changes, such as a drain,
-                      proceed. A duration from 100ms to 5m.
+                      finishWithin is the time that a planned handover gives each open call of the active instance, and its job. A failback
+                      waits for whatever needs longer. A plain call or a job that needs longer fails a switchover; other handovers, such as
+                      a drain, proceed. A stream is ended when it is three times as old, or with exclusive at the handover, unless the
+                      callee is stopping. See also duringHandover. A duration from 100ms to 5m.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -329,6 +340,13 @@ spec:
                       x-kubernetes-validations:
                       - message: must be between 1 and 1000000
                         rule: self >= 1 && self <= 1000000
+                    duringHandover:
+                      description: duringHandover overrides spec.duringHandover.
+                      enum:
+                      - Wait
+                      - Overlap
+                      - End
+                      type: string
                     hold:
                       description: hold overrides spec.hold.
                       maxLength: 32

@@ -23,6 +23,8 @@ type ServiceProcedureApplyConfiguration struct {
 	Optional *bool `json:"optional,omitempty"`
 	// idempotent overrides spec.idempotent.
 	Idempotent *bool `json:"idempotent,omitempty"`
+	// duringHandover overrides spec.duringHandover.
+	DuringHandover *apiv1alpha1.HandoverPolicy `json:"duringHandover,omitempty"`
 	// hold overrides spec.hold.
 	Hold *v1.Duration `json:"hold,omitempty"`
 	// timeout overrides spec.timeout.
@@ -68,6 +70,14 @@ func (b *ServiceProcedureApplyConfiguration) WithOptional(value bool) *ServicePr
 // If called multiple times, the Idempotent field is set to the value of the last call.
 func (b *ServiceProcedureApplyConfiguration) WithIdempotent(value bool) *ServiceProcedureApplyConfiguration {
 	b.Idempotent = &value
+	return b
+}
+
+// WithDuringHandover sets the DuringHandover field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the DuringHandover field is set to the value of the last call.
+func (b *ServiceProcedureApplyConfiguration) WithDuringHandover(value apiv1alpha1.HandoverPolicy) *ServiceProcedureApplyConfiguration {
+	b.DuringHandover = &value
 	return b
 }
 

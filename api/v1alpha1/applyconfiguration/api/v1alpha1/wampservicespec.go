@@ -37,6 +37,11 @@ type WampServiceSpecApplyConfiguration struct {
 	OutlierDetection *OutlierDetectionApplyConfiguration `json:"outlierDetection,omitempty"`
 	// failover configures how a standby takes over. It is always enabled.
 	Failover *ServiceFailoverApplyConfiguration `json:"failover,omitempty"`
+	// duringHandover is what a planned handover does with open calls. Wait waits for them, up to failover.finishWithin.
+	// Overlap lets them finish at the old instance with their old term, while the successor has the new calls and the job;
+	// that holds with failover.exclusive too, and does not suit calls with fenced writes. End ends them with
+	// wamp.error.canceled, which suits endless streams. If unset, Wait applies.
+	DuringHandover *apiv1alpha1.HandoverPolicy `json:"duringHandover,omitempty"`
 	// traffic assigns a percentage of the calls to each listed group of instances, for example to a canary. An instance
 	// with 0 percent gets no new calls.
 	Traffic *apiv1alpha1.Traffic `json:"traffic,omitempty"`
@@ -140,6 +145,14 @@ func (b *WampServiceSpecApplyConfiguration) WithOutlierDetection(value *OutlierD
 // If called multiple times, the Failover field is set to the value of the last call.
 func (b *WampServiceSpecApplyConfiguration) WithFailover(value *ServiceFailoverApplyConfiguration) *WampServiceSpecApplyConfiguration {
 	b.Failover = value
+	return b
+}
+
+// WithDuringHandover sets the DuringHandover field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the DuringHandover field is set to the value of the last call.
+func (b *WampServiceSpecApplyConfiguration) WithDuringHandover(value apiv1alpha1.HandoverPolicy) *WampServiceSpecApplyConfiguration {
+	b.DuringHandover = &value
 	return b
 }
 

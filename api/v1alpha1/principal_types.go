@@ -70,6 +70,9 @@ type Principal struct {
 	// is set, the principal's wampcra secret is not accepted for signed HTTP requests.
 	// +optional
 	HTTP *HTTPCredentials `json:"http,omitempty"`
+	// attributes are facts about the principal, such as its tenant. A change ends the principal's sessions.
+	// +optional
+	Attributes *PrincipalAttributes `json:"attributes,omitempty"`
 }
 
 // TicketCredential is a secret that the client sends.
@@ -216,6 +219,10 @@ type Authenticator struct {
 	// unknown users get an unsalted challenge.
 	// +optional
 	WampCRA *AuthenticatorCRA `json:"wampcra,omitempty"`
+	// attributes selects facts about the client, such as its tenant, from the procedure's answer. A change ends the
+	// sessions that the procedure has admitted.
+	// +optional
+	Attributes *AuthenticatorAttributes `json:"attributes,omitempty"`
 }
 
 // AuthenticatorCRA holds the PBKDF2-SHA256 parameters of the keys that an authenticator returns.

@@ -35,6 +35,16 @@ type TokenIssuer struct {
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:MinLength=1
 	AuthIDClaim string `json:"authidClaim,omitempty"`
+	// authidPrefix is put before the value of authidClaim, for example "staff:". It keeps the users of this issuer apart
+	// from those of other issuers and from principals. At most 63 characters, without white space, '.' and '#'.
+	// +optional
+	// +kubebuilder:validation:MaxLength=63
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[^\\\\s.#]*$')",message="must be text without white space, '.' and '#', for example staff:"
+	AuthIDPrefix string `json:"authidPrefix,omitempty"`
+	// attributes selects facts about the client, such as its tenant, from the token. A change ends the sessions whose
+	// attributes it alters.
+	// +optional
+	Attributes *TokenAttributes `json:"attributes,omitempty"`
 	// roleClaim is the claim with the client's roles: a list or a string. The scopes in scope and scp are separated by
 	// spaces. If the claim lists several roles, the client gets the role that it asks for in HELLO.Details.authrole, or
 	// else the one that comes first in spec.roles. Use dots for a nested claim, for example realm_access.roles.

@@ -72,6 +72,9 @@ func validatePrincipals(spec *field.Path, realm *WampRealmSpec) (errs field.Erro
 			errs = append(errs, field.Invalid(at.Child("role"), p.Role, sayPrincipalRole))
 		}
 		errs = append(errs, validateCredentials(at, p)...)
+		if p.Attributes != nil {
+			errs = append(errs, validateAttributeValues(at.Child("attributes", "values"), p.Attributes.Values)...)
+		}
 	}
 	return errs
 }
@@ -211,6 +214,9 @@ func validateAuthenticators(spec *field.Path, realm *WampRealmSpec) (errs field.
 			if !validURI(a.Realm) {
 				errs = append(errs, field.Invalid(at.Child("realm"), a.Realm, sayRealmURI))
 			}
+		}
+		if a.Attributes != nil {
+			errs = append(errs, validateAttributePaths(at.Child("attributes", "fields"), a.Attributes.Fields)...)
 		}
 		if c := a.WampCRA; c != nil {
 			if c.Iterations < 100 || c.Iterations > maxPBKDF2Rounds {

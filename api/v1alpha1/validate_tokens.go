@@ -16,6 +16,7 @@ const (
 	sayDiscoveryURL = "must be an https URL, for example https://login.example.com/.well-known/openid-configuration"
 	sayAudience     = "must be the audience that the tokens have in aud"
 	sayCookie       = "must be the name of a cookie, for example session"
+	sayAuthIDPrefix = "must be text without white space, '.' and '#', for example staff:"
 	sayAccountNamed = "must be the name of a ServiceAccount"
 )
 
@@ -32,6 +33,7 @@ const (
 var (
 	issuerURL    = regexp.MustCompile(`^https://[^\t\n\f\r ?#@/]+(/[^\t\n\f\r ?#]*)?$`)
 	discoveryURL = regexp.MustCompile(`^https://[^\s?#@/]+/[^\s#]*$`)
+	authIDPrefix = regexp.MustCompile(`^[^\s.#]*$`)
 	cookieName   = regexp.MustCompile(`^[A-Za-z0-9_.-]+$`)
 )
 
@@ -71,6 +73,13 @@ func validateTokenIssuer(at *field.Path, t *TokenIssuer) (errs field.ErrorList) 
 		errs = append(errs, field.Required(at.Child("audience"), sayAudience))
 	}
 	errs = append(errs, validateLength(at.Child("authidClaim"), t.AuthIDClaim, maxClaimLength)...)
+	errs = append(errs, validateLength(at.Child("authidPrefix"), t.AuthIDPrefix, maxNameLength)...)
+	if !authIDPrefix.MatchString(t.AuthIDPrefix) {
+		errs = append(errs, field.Invalid(at.Child("authidPrefix"), t.AuthIDPrefix, sayAuthIDPrefix))
+	}
+	if t.Attributes != nil {
+		errs = append(errs, validateAttributePaths(at.Child("attributes", "claims"), t.Attributes.Claims)...)
+	}
 	errs = append(errs, validateLength(at.Child("roleClaim"), t.RoleClaim, maxClaimLength)...)
 	if t.Role == "" && t.RoleClaim == "" {
 		errs = append(errs, field.Invalid(at, t.Issuer, sayNoTokenRole))

@@ -24,6 +24,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.AnonymousAccessApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Authenticator"):
 		return &apiv1alpha1.AuthenticatorApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("AuthenticatorAttributes"):
+		return &apiv1alpha1.AuthenticatorAttributesApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("AuthenticatorCRA"):
 		return &apiv1alpha1.AuthenticatorCRAApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("AuthGrant"):
@@ -98,6 +100,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.PodShapeApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Principal"):
 		return &apiv1alpha1.PrincipalApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("PrincipalAttributes"):
+		return &apiv1alpha1.PrincipalAttributesApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("ProxyProtocolOptions"):
 		return &apiv1alpha1.ProxyProtocolOptionsApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("RealmLimit"):
@@ -120,6 +124,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.SignatureCredentialApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("TicketCredential"):
 		return &apiv1alpha1.TicketCredentialApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("TokenAttributes"):
+		return &apiv1alpha1.TokenAttributesApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("TokenIssuer"):
 		return &apiv1alpha1.TokenIssuerApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Tracing"):

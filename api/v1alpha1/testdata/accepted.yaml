@@ -22,11 +22,13 @@ spec:
   realm: realm1
   roles: [{name: backend}, {name: member}]
   principals:
-  - {authid: billing, role: backend, serviceAccount: {name: billing}}
+  - {authid: billing, role: backend, serviceAccount: {name: billing}, attributes: {values: {tenant: acme, key: ""}}}
   - {authid: reports, role: backend, serviceAccount: {name: reports, namespace: analytics}}
   tokens:
   - {issuer: "https://login.example.com/realms/shop", audience: wamp, authidClaim: email, roleClaim: realm_access.roles, role: member, cookie: session}
-  - {issuer: "https://accounts.example.org:8443", audience: wamp, role: member, keysRef: {name: keys, key: jwks.json}}
+  - {issuer: "https://accounts.example.org:8443", audience: wamp, role: member, keysRef: {name: keys, key: jwks.json}, authidPrefix: "staff:", attributes: {claims: {tenant: org.id, key: k}}}
+  authenticators:
+  - {methods: [ticket], procedure: com.example.authenticate, attributes: {fields: {tenant: extra.tenant, key: k}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure

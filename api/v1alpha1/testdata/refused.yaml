@@ -44,6 +44,26 @@ spec:
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
+metadata: {name: dotted-prefix, annotations: {says: "spec.tokens[0].authidPrefix|must be text without white space"}}
+spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], tokens: [{issuer: "https://login.example.com", audience: wamp, role: a, authidPrefix: staff.}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: attribute-name, annotations: {says: "spec.tokens[0].attributes.claims|each name must have 1 to 63 letters"}}
+spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], tokens: [{issuer: "https://login.example.com", audience: wamp, role: a, attributes: {claims: {_tenant: org}}}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: attribute-path, annotations: {says: "spec.authenticators[0].attributes.fields|each value must be a path"}}
+spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], authenticators: [{methods: [ticket], procedure: a, attributes: {fields: {tenant: ""}}}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: attributes-length, annotations: {says: "spec.principals[0].attributes.values|at most 1024 characters in all"}}
+spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], principals: [{authid: ann, role: a, serviceAccount: {name: ann}, attributes: {values: {a: &long xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx, b: *long, c: *long, d: *long, e: *long, f: *long, g: *long, h: *long, i: *long, j: *long}}}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
 metadata: {name: token-cookie, annotations: {says: "spec.tokens[0].cookie|must be the name of a cookie"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], tokens: [{issuer: "https://login.example.com", audience: wamp, role: a, cookie: "a b"}]}
 ---

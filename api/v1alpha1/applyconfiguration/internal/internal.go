@@ -75,6 +75,9 @@ var schemaYAML = typed.YAMLObject(`types:
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.Authenticator
   map:
     fields:
+    - name: attributes
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.AuthenticatorAttributes
     - name: methods
       type:
         list:
@@ -90,6 +93,14 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: wampcra
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.AuthenticatorCRA
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.AuthenticatorAttributes
+  map:
+    fields:
+    - name: fields
+      type:
+        map:
+          elementType:
+            scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.AuthenticatorCRA
   map:
     fields:
@@ -770,6 +781,9 @@ var schemaYAML = typed.YAMLObject(`types:
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.Principal
   map:
     fields:
+    - name: attributes
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.PrincipalAttributes
     - name: authid
       type:
         scalar: string
@@ -797,6 +811,14 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: wampcra
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.CRACredential
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.PrincipalAttributes
+  map:
+    fields:
+    - name: values
+      type:
+        map:
+          elementType:
+            scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.ProxyProtocolOptions
   map:
     fields:
@@ -1027,9 +1049,20 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: secretRef
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.SecretKeyReference
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.TokenAttributes
+  map:
+    fields:
+    - name: claims
+      type:
+        map:
+          elementType:
+            scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.TokenIssuer
   map:
     fields:
+    - name: attributes
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.TokenAttributes
     - name: audience
       type:
         scalar: string
@@ -1037,6 +1070,9 @@ var schemaYAML = typed.YAMLObject(`types:
       type:
         scalar: string
     - name: authidClaim
+      type:
+        scalar: string
+    - name: authidPrefix
       type:
         scalar: string
     - name: certificateAuthority

@@ -127,6 +127,29 @@ spec:
                     procedure must check details.ticket. For cryptosign, it must check details.authextra.pubkey, and the router verifies
                     that the client has the private key. An error, or no answer within 5 seconds, refuses the client.
                   properties:
+                    attributes:
+                      description: |-
+                        attributes selects facts about the client, such as its tenant, from the procedure's answer. A change ends the
+                        sessions that the procedure has admitted.
+                      properties:
+                        fields:
+                          additionalProperties:
+                            type: string
+                          description: |-
+                            fields has the field of each attribute, by name. Use dots for a nested field, for example extra.tenant. A missing
+                            field gives no attribute, and one that is no string gives its JSON text. At most 16. A client whose attributes
+                            have more than 1024 characters in all names and values is refused.
+                          maxProperties: 16
+                          type: object
+                          x-kubernetes-validations:
+                          - message: each name must have 1 to 63 letters, digits and
+                              '_', with a letter first, for example tenant
+                            rule: self.all(k, k.matches('^[A-Za-z][A-Za-z0-9_]{0,62}$'))
+                          - message: each value must be a path of 1 to 255 characters,
+                              for example org.id
+                            rule: self.all(k, self[k].size() >= 1 && self[k].size()
+                              <= 255)
+                      type: object
                     methods:
                       description: methods lists the authentication methods that the
                         procedure handles.
@@ -302,6 +325,27 @@ spec:
                     offers and the principal declares is used. A missing Secret or key disables only the credential that references
                     it.
                   properties:
+                    attributes:
+                      description: attributes are facts about the principal, such
+                        as its tenant. A change ends the principal's sessions.
+                      properties:
+                        values:
+                          additionalProperties:
+                            type: string
+                          description: values has the value of each attribute, by
+                            name. At most 16, with 1024 characters in all names and
+                            values.
+                          maxProperties: 16
+                          type: object
+                          x-kubernetes-validations:
+                          - message: each name must have 1 to 63 letters, digits and
+                              '_', with a letter first, for example tenant
+                            rule: self.all(k, k.matches('^[A-Za-z][A-Za-z0-9_]{0,62}$'))
+                          - message: names and values must have at most 1024 characters
+                              in all
+                            rule: self.map(k, k.size() + self[k].size()).sum() <=
+                              1024
+                      type: object
                     authid:
                       description: authid is the name that clients send in HELLO.Details.authid.
                         At most 255 characters.
@@ -869,6 +913,29 @@ spec:
                     issuer, which the operator reads every minute and after a token with an unknown key. Log-ins keep working while
                     the issuer or the operator is down.
                   properties:
+                    attributes:
+                      description: |-
+                        attributes selects facts about the client, such as its tenant, from the token. A change ends the sessions whose
+                        attributes it alters.
+                      properties:
+                        claims:
+                          additionalProperties:
+                            type: string
+                          description: |-
+                            claims has the claim of each attribute, by name. Use dots for a nested claim, and choose claims that users cannot
+                            change. A missing claim gives no attribute, and one that is no string gives its JSON text. At most 16. A client
+                            whose attributes have more than 1024 characters in all names and values is refused.
+                          maxProperties: 16
+                          type: object
+                          x-kubernetes-validations:
+                          - message: each name must have 1 to 63 letters, digits and
+                              '_', with a letter first, for example tenant
+                            rule: self.all(k, k.matches('^[A-Za-z][A-Za-z0-9_]{0,62}$'))
+                          - message: each value must be a path of 1 to 255 characters,
+                              for example org.id
+                            rule: self.all(k, self[k].size() >= 1 && self[k].size()
+                              <= 255)
+                      type: object
                     audience:
                       description: |-
                         audience is the required value of the aud claim. Use a dedicated audience, so that these tokens are not valid
@@ -890,6 +957,16 @@ spec:
                       maxLength: 255
                       minLength: 1
                       type: string
+                    authidPrefix:
+                      description: |-
+                        authidPrefix is put before the value of authidClaim, for example "staff:". It keeps the users of this issuer apart
+                        from those of other issuers and from principals. At most 63 characters, without white space, '.' and '#'.
+                      maxLength: 63
+                      type: string
+                      x-kubernetes-validations:
+                      - message: 'must be text without white space, ''.'' and ''#'',
+                          for example staff:'
+                        rule: self.matches('^[^\\s.#]*$')
                     certificateAuthority:
                       description: |-
                         certificateAuthority holds PEM-encoded CA certificates that the operator trusts when it fetches the keys, in

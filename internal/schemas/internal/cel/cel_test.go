@@ -28,6 +28,8 @@ func TestErrorsAreAbsorbedAsInCEL(t *testing.T) {
 		"self.list.all(e, e.n == 2)":        "false",
 		"self.list.exists_one(e, e.n == 1)": "error",
 		"self.list.map(e, e.n).size() == 2": "error",
+		"self['missing'] == 1":              "error",
+		"self.list[1]['n'] + 2 == 3":        "true",
 		"true || false && false":            "true",
 		`'\'ä\\'.size() == 3`:               "true",
 	} {
@@ -53,7 +55,7 @@ func TestErrorsAreAbsorbedAsInCEL(t *testing.T) {
 func TestCompileNamesWhatIsNotSupported(t *testing.T) {
 	t.Parallel()
 	for source, want := range map[string]string{
-		"self + 1 > 2":        `"+"`,
+		"self * 1 > 2":        `"*"`,
 		"self.endsWith('a')":  `"endsWith"`,
 		"self.all(a, a) && a": `"a"`,
 		"self > 1.5":          `"5"`,

@@ -39,7 +39,8 @@ var (
 		">":          relation(func(order int) bool { return order > 0 }),
 		">=":         relation(func(order int) bool { return order >= 0 }),
 		"in":         binary(func(value any, values []any) any { return slices.Contains(values, value) }),
-		"[]":         binary(index),
+		"[]":         index,
+		"+":          binary(func(a, b int64) any { return a + b }),
 		"compareTo":  binary(func(a, b quantity) any { return int64(cmp.Compare(a, b)) }),
 		"startsWith": binary(func(text, prefix string) any { return strings.HasPrefix(text, prefix) }),
 		"matches":    binary(matches),
@@ -97,7 +98,16 @@ func compare[T cmp.Ordered](a T, other any, holds func(order int) bool) any {
 	return holds(cmp.Compare(a, b))
 }
 
-func index(values []any, i int64) any {
+func index(container, key any) any {
+	if _, isMap := container.(map[string]any); isMap {
+		return binary(entry)(container, key)
+	}
+	return binary(element)(container, key)
+}
+
+func entry(values map[string]any, key string) any { return values[key] }
+
+func element(values []any, i int64) any {
 	if i < 0 || i >= int64(len(values)) {
 		return nil
 	}

@@ -105,10 +105,18 @@ func (p *parser) and() expression {
 }
 
 func (p *parser) relation() expression {
-	left := p.negation()
+	left := p.addition()
 	for slices.Contains([]string{"==", "!=", "<", "<=", ">", ">=", "in"}, p.peek()) {
 		operator := p.next()
-		left = p.call(operator, left, p.negation())
+		left = p.call(operator, left, p.addition())
+	}
+	return left
+}
+
+func (p *parser) addition() expression {
+	left := p.negation()
+	for p.accept("+") {
+		left = p.call("+", left, p.negation())
 	}
 	return left
 }

@@ -17,6 +17,7 @@ const (
 	marksTimeoutsKey      = "x_marks_timeouts"
 	drainsPublicationsKey = "x_drains_publications"
 	maxMessageSizeKey     = "x_max_message_size"
+	tokenExpiresInKey     = "x_token_expires_in"
 
 	seconds      = "s"
 	milliseconds = "ms"
@@ -36,6 +37,8 @@ type Abilities struct {
 	DrainsPublications bool
 	// MaxMessageSize is the size in bytes of the largest message that the router accepts, or 0 if that is not known.
 	MaxMessageSize int
+	// TokenExpiresIn is the time until the session's token expires, or 0 if the session has none that it can renew.
+	TokenExpiresIn time.Duration
 }
 
 // Announce adds the abilities to WELCOME.Details.
@@ -47,6 +50,9 @@ func (a Abilities) Announce(details map[string]any) {
 	if a.MaxMessageSize > 0 {
 		details[maxMessageSizeKey] = a.MaxMessageSize
 	}
+	if a.TokenExpiresIn > 0 {
+		details[tokenExpiresInKey] = max(a.TokenExpiresIn.Milliseconds(), 1)
+	}
 	details[timeoutUnitKey] = milliseconds
 	if a.TimeoutInSeconds {
 		details[timeoutUnitKey] = seconds
@@ -55,7 +61,7 @@ func (a Abilities) Announce(details map[string]any) {
 
 // withdrawalOrder has the keys that Announce adds. A new one goes first, so that a client with a small limit keeps what
 // it got from earlier releases.
-var withdrawalOrder = []string{marksTimeoutsKey, drainsPublicationsKey, maxMessageSizeKey, heartbeatsKey, marksRefusalsKey, timeoutUnitKey}
+var withdrawalOrder = []string{tokenExpiresInKey, marksTimeoutsKey, drainsPublicationsKey, maxMessageSizeKey, heartbeatsKey, marksRefusalsKey, timeoutUnitKey}
 
 // Withdraw removes one ability from WELCOME.Details. It reports false if none is left.
 func Withdraw(details map[string]any) bool {
@@ -76,6 +82,7 @@ func Read(details wamp.Dict) Abilities {
 	marksTimeouts, _ := details.Bool(marksTimeoutsKey)
 	drains, _ := details.Bool(drainsPublicationsKey)
 	size, _ := details.Uint(maxMessageSizeKey)
+	expiresIn, _ := details.Uint(tokenExpiresInKey)
 	return Abilities{
 		Heartbeats:         heartbeats,
 		MarksRefusals:      marks,
@@ -83,6 +90,7 @@ func Read(details wamp.Dict) Abilities {
 		MarksTimeouts:      marksTimeouts,
 		DrainsPublications: drains,
 		MaxMessageSize:     int(min(size, math.MaxInt)),
+		TokenExpiresIn:     time.Duration(min(expiresIn, uint64(math.MaxInt64/time.Millisecond))) * time.Millisecond,
 	}
 }
 

@@ -27,6 +27,9 @@ type AuthenticatorApplyConfiguration struct {
 	// the same parameters, so that it does not reveal which users exist. Salts should be 16 bytes in base64. If unset,
 	// unknown users get an unsalted challenge.
 	WampCRA *AuthenticatorCRAApplyConfiguration `json:"wampcra,omitempty"`
+	// attributes selects facts about the client, such as its tenant, from the procedure's answer. A change ends the
+	// sessions that the procedure has admitted.
+	Attributes *AuthenticatorAttributesApplyConfiguration `json:"attributes,omitempty"`
 }
 
 // AuthenticatorApplyConfiguration constructs a declarative configuration of the Authenticator type for use with
@@ -66,5 +69,13 @@ func (b *AuthenticatorApplyConfiguration) WithRealm(value string) *Authenticator
 // If called multiple times, the WampCRA field is set to the value of the last call.
 func (b *AuthenticatorApplyConfiguration) WithWampCRA(value *AuthenticatorCRAApplyConfiguration) *AuthenticatorApplyConfiguration {
 	b.WampCRA = value
+	return b
+}
+
+// WithAttributes sets the Attributes field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Attributes field is set to the value of the last call.
+func (b *AuthenticatorApplyConfiguration) WithAttributes(value *AuthenticatorAttributesApplyConfiguration) *AuthenticatorApplyConfiguration {
+	b.Attributes = value
 	return b
 }

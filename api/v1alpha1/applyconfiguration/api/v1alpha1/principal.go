@@ -34,6 +34,8 @@ type PrincipalApplyConfiguration struct {
 	// http holds secrets for webhooks and signed HTTP requests. They cannot open a session or an event stream. If http
 	// is set, the principal's wampcra secret is not accepted for signed HTTP requests.
 	HTTP *HTTPCredentialsApplyConfiguration `json:"http,omitempty"`
+	// attributes are facts about the principal, such as its tenant. A change ends the principal's sessions.
+	Attributes *PrincipalAttributesApplyConfiguration `json:"attributes,omitempty"`
 }
 
 // PrincipalApplyConfiguration constructs a declarative configuration of the Principal type for use with
@@ -111,5 +113,13 @@ func (b *PrincipalApplyConfiguration) WithServiceAccount(value *ServiceAccountCr
 // If called multiple times, the HTTP field is set to the value of the last call.
 func (b *PrincipalApplyConfiguration) WithHTTP(value *HTTPCredentialsApplyConfiguration) *PrincipalApplyConfiguration {
 	b.HTTP = value
+	return b
+}
+
+// WithAttributes sets the Attributes field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Attributes field is set to the value of the last call.
+func (b *PrincipalApplyConfiguration) WithAttributes(value *PrincipalAttributesApplyConfiguration) *PrincipalApplyConfiguration {
+	b.Attributes = value
 	return b
 }

@@ -24,6 +24,12 @@ type TokenIssuerApplyConfiguration struct {
 	// authidClaim is the claim whose value becomes the authid of the client. Defaults to sub. Choose one that users
 	// cannot change. With email or phone_number, a token that marks the value as not verified is refused.
 	AuthIDClaim *string `json:"authidClaim,omitempty"`
+	// authidPrefix is put before the value of authidClaim, for example "staff:". It keeps the users of this issuer apart
+	// from those of other issuers and from principals. At most 63 characters, without white space, '.' and '#'.
+	AuthIDPrefix *string `json:"authidPrefix,omitempty"`
+	// attributes selects facts about the client, such as its tenant, from the token. A change ends the sessions whose
+	// attributes it alters.
+	Attributes *TokenAttributesApplyConfiguration `json:"attributes,omitempty"`
 	// roleClaim is the claim with the client's roles: a list or a string. The scopes in scope and scp are separated by
 	// spaces. If the claim lists several roles, the client gets the role that it asks for in HELLO.Details.authrole, or
 	// else the one that comes first in spec.roles. Use dots for a nested claim, for example realm_access.roles.
@@ -84,6 +90,22 @@ func (b *TokenIssuerApplyConfiguration) WithAudienceClaim(value string) *TokenIs
 // If called multiple times, the AuthIDClaim field is set to the value of the last call.
 func (b *TokenIssuerApplyConfiguration) WithAuthIDClaim(value string) *TokenIssuerApplyConfiguration {
 	b.AuthIDClaim = &value
+	return b
+}
+
+// WithAuthIDPrefix sets the AuthIDPrefix field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the AuthIDPrefix field is set to the value of the last call.
+func (b *TokenIssuerApplyConfiguration) WithAuthIDPrefix(value string) *TokenIssuerApplyConfiguration {
+	b.AuthIDPrefix = &value
+	return b
+}
+
+// WithAttributes sets the Attributes field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Attributes field is set to the value of the last call.
+func (b *TokenIssuerApplyConfiguration) WithAttributes(value *TokenAttributesApplyConfiguration) *TokenIssuerApplyConfiguration {
+	b.Attributes = value
 	return b
 }
 

@@ -1,11 +1,10 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync/atomic"
-
-	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // errNotRegistered is why a Service cannot ask for a lease while its procedures are refused or revoked.
@@ -13,51 +12,72 @@ var errNotRegistered = errors.New("no procedure with a lease is registered")
 
 // anchors are the procedures of a Service, one of which its jobs name when they ask for the lease. That is the first
 // one that has a lease, since a release may have procedures that its WampService does not list yet.
+//
+// A procedure is passed over only if the router states that it has no lease. While that is not known, the jobs wait: the
+// next procedure may belong to another WampService, and they would then run in two instances.
 type anchors struct {
-	// latest has the latest registration of each procedure, which is nil before the first.
-	latest []*atomic.Pointer[Registration]
-	// chosen is the entry of latest whose last request the router has accepted, or nil. It stays while that procedure
-	// is revoked, because another one may belong to another WampService, and the job would then run twice.
-	chosen *atomic.Pointer[Registration]
+	all []*anchor
+	// chosen is the one whose last request the router has accepted, or nil. It stays while that procedure is revoked or
+	// refused, even for a lack of permission.
+	chosen *anchor
 }
 
-// add returns where the registration of a further procedure is to be stored.
-func (a *anchors) add() *atomic.Pointer[Registration] {
-	anchor := new(atomic.Pointer[Registration])
-	a.latest = append(a.latest, anchor)
-	return anchor
+// anchor is one procedure of a Service.
+type anchor struct {
+	// latest is its latest registration, and nil before the first.
+	latest atomic.Pointer[Registration]
+	// refusedWithoutLease reports that its latest REGISTER was refused, and that it has no lease.
+	refusedWithoutLease atomic.Bool
+}
+
+// add returns the anchor of a further procedure.
+func (a *anchors) add() *anchor {
+	added := new(anchor)
+	a.all = append(a.all, added)
+	return added
+}
+
+// note records the outcome of a REGISTER.
+func (a *anchor) note(r *Registration, err error) {
+	if err == nil {
+		a.latest.Store(r)
+	}
+	a.refusedWithoutLease.Store(isRefusalWithoutLease(err))
+}
+
+func isRefusalWithoutLease(err error) bool {
+	refusal, ok := errors.AsType[*Error](err)
+	return ok && refusal.noLease
 }
 
 // leaseOnce is Registration.leaseOnce for the procedure that has the lease. If none has one, it returns the first error.
 func (a *anchors) leaseOnce(ctx context.Context, s *session, job func(context.Context, *Lease)) error {
 	if a.chosen != nil {
-		err := leaseOnceFor(ctx, a.chosen.Load(), s, job)
-		if !errors.Is(err, ErrInvalidArgument) && !errors.Is(err, &Error{URI: wamp.ErrNoSuchRegistration}) {
+		err := a.chosen.leaseOnce(ctx, s, job)
+		if !errors.Is(err, ErrInvalidArgument) {
 			return err
 		}
 		a.chosen = nil // the procedure has no lease any more
 	}
 	var firstRefusal error
-	for _, anchor := range a.latest {
-		err := leaseOnceFor(ctx, anchor.Load(), s, job)
-		switch {
-		case err == nil:
-			a.chosen = anchor
-			return nil
-		case errors.Is(err, errNotRegistered):
-		case !isLastingRefusal(err):
-			return err
-		case firstRefusal == nil:
-			firstRefusal = err
+	for _, candidate := range a.all {
+		if candidate.refusedWithoutLease.Load() {
+			continue
 		}
+		err := candidate.leaseOnce(ctx, s, job)
+		if err == nil {
+			a.chosen = candidate
+		}
+		if !errors.Is(err, ErrInvalidArgument) && !isRefusalWithoutLease(err) {
+			return err
+		}
+		firstRefusal = cmp.Or(firstRefusal, err)
 	}
-	if firstRefusal == nil {
-		return errNotRegistered
-	}
-	return firstRefusal
+	return cmp.Or(firstRefusal, errNotRegistered)
 }
 
-func leaseOnceFor(ctx context.Context, r *Registration, s *session, job func(context.Context, *Lease)) error {
+func (a *anchor) leaseOnce(ctx context.Context, s *session, job func(context.Context, *Lease)) error {
+	r := a.latest.Load()
 	if r == nil || r.hasEnded() {
 		return errNotRegistered
 	}

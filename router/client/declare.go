@@ -38,7 +38,7 @@ func (s *Service) declare(add func()) {
 }
 
 // Procedure declares a procedure. An error of the handler fails that call alone, and is logged unless it is an [*Error].
-// The jobs take the lease of the first procedure that belongs to a WampService.
+// The jobs take the lease of the first procedure that belongs to a WampService, and wait while that one is refused.
 func (s *Service) Procedure(uri string, handler Handler, options ...RegisterOptions) {
 	var all Options
 	for _, o := range options {
@@ -49,10 +49,10 @@ func (s *Service) Procedure(uri string, handler Handler, options ...RegisterOpti
 		anchor := s.anchors.add()
 		bind := func(ctx context.Context) (*binding, error) {
 			r, err := s.client.Register(ctx, uri, handler, all)
+			anchor.note(r, err)
 			if err != nil {
 				return nil, err
 			}
-			anchor.Store(r)
 			return &r.binding, nil
 		}
 		s.procedures = append(s.procedures, declaration{"procedure " + uri, bind})

@@ -59,6 +59,8 @@ type Error struct {
 	// blamesCallee is set if a call has ended in this error, and routers count its URI as a failure of the callee.
 	// A handler that returns such an error has not failed in that way itself.
 	blamesCallee bool
+	// noLease is set if a REGISTER has ended in this error, and the session can have no lease of the procedure.
+	noLease bool
 }
 
 // Is reports whether target is an [*Error] with the same URI, or is [ErrNotExecuted] and the call was not executed.
@@ -100,6 +102,9 @@ func newError(m *wamp.Message) error {
 func (s *session) answerError(m *wamp.Message) error {
 	err := newError(m)
 	e, ok := errors.AsType[*Error](err)
+	if ok && m.Of == wamp.Register {
+		e.noLease, _ = m.Dict.Bool(refusals.NoLease)
+	}
 	if !ok || m.Of != wamp.Call {
 		return err
 	}

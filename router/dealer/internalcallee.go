@@ -12,7 +12,9 @@ func (cl *Client) RegisterInternal(match cluster.Match, uri string, invoke clust
 	options := registerOptions{match: match, invoke: invoke, concurrency: concurrency}
 	id, err := cl.beginRegister(uri, &options)
 	if err != nil {
-		cl.refuseRequest(wamp.Register, request, err)
+		if refusal := refusalOf(err); refusal != nil {
+			cl.session.Refuse(wamp.Register, request, refusal.URI, refusal.Message)
+		}
 		return
 	}
 	reg := cluster.Registration{URI: uri, Match: match, Invoke: invoke, Flags: options.flags(), Session: cl.session.ID, Callee: cl}

@@ -72,12 +72,17 @@ func (cl *Client) Register(m *wamp.Message) {
 		refuse(wamp.ErrInvalidURI, err.Error())
 		return
 	}
-	refuse = func(uri, sentence string) {
-		cl.noteRefusedRegistration(options.match, m.URI, sentence)
-		s.Refuse(wamp.Register, request, uri, sentence)
-	}
 	decision, answer := s.Decide(access.Request{Action: auth.Register, Match: options.match, URI: m.URI}, m.Dict)
 	options.answer = answer
+	refuse = func(uri, sentence string) {
+		cl.noteRefusedRegistration(options.match, m.URI, sentence)
+		// A role that may not register the procedure learns nothing about its declaration.
+		mayHaveLease := answer != nil && answer.Err != nil
+		if decision.Allows(auth.Register) {
+			mayHaveLease = cl.dealer.mayHaveLease(options.match, m.URI)
+		}
+		cl.refuseRegister(request, uri, sentence, mayHaveLease)
+	}
 	if !decision.Allows(auth.Register) {
 		refuse(s.Denial(auth.Register, m.URI))
 		return
@@ -189,7 +194,9 @@ func (cl *Client) registered(id, request wamp.ID, options *registerOptions, err 
 	}
 	reg.requests--
 	if err != nil {
-		cl.refuseRequest(wamp.Register, request, err)
+		if refusal := refusalOf(err); refusal != nil {
+			cl.refuseRegister(request, refusal.URI, refusal.Message, cl.dealer.mayHaveLease(reg.match, reg.uri))
+		}
 	} else {
 		reg.confirmed = true
 		cl.giveID(reg)
@@ -246,7 +253,9 @@ func (cl *Client) unregistered(id, request wamp.ID, err error) {
 		return
 	}
 	if err != nil {
-		cl.refuseRequest(wamp.Unregister, request, err)
+		if refusal := refusalOf(err); refusal != nil {
+			cl.session.Refuse(wamp.Unregister, request, refusal.URI, refusal.Message)
+		}
 		cl.mu.Unlock()
 		return
 	}
@@ -256,16 +265,16 @@ func (cl *Client) unregistered(id, request wamp.ID, err error) {
 	cl.returnCalls(back)
 }
 
-// refuseRequest forwards an error of the cluster to the client.
-func (cl *Client) refuseRequest(of wamp.MessageType, request wamp.ID, err error) {
+// refusalOf returns what a client is told of an error of the cluster, or nil if the request gets no answer.
+func refusalOf(err error) *cluster.Error {
 	if errors.Is(err, contract.ErrQuiescing) {
-		return
+		return nil
 	}
 	var refusal *cluster.Error
 	if !errors.As(err, &refusal) {
 		refusal = &cluster.Error{URI: wamp.ErrUnavailable, Message: err.Error()}
 	}
-	cl.session.Refuse(of, request, refusal.URI, refusal.Message)
+	return refusal
 }
 
 // procedureURI checks the URI or the pattern that a client registers.

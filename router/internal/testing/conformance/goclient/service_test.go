@@ -344,3 +344,45 @@ func TestNineRestartsFailNoCall(t *testing.T) {
 		load.Wait()
 	})
 }
+
+const ledgerAndSearch = routertest.OpenRealm + `
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: ledger}
+spec: {clusterRef: {name: test}, realm: realm1, invoke: single, procedures: [{uri: com.ledger., match: prefix}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: search}
+spec: {clusterRef: {name: test}, realm: realm1, invoke: roundrobin, procedures: [{uri: com.search., match: prefix}]}
+`
+
+// The second instance is refused the procedure of the ledger, and could have the lease of the pool.
+func TestJobWaitsForARefusedProcedureWithALease(t *testing.T) {
+	for _, procedures := range [][]string{
+		{"com.ledger.book", "com.search.find"},
+		{"com.new.export", "com.ledger.book", "com.search.find"},
+		{"com.ledger.book", "com.new.export", "com.search.find"},
+	} {
+		routertest.Run(t, routertest.Config{Replicas: 2, Documents: ledgerAndSearch}, func(t *testing.T, c *routertest.Cluster) {
+			events := make(chan string, 10)
+			var stops []context.CancelFunc
+			for i, name := range []string{"one", "two"} {
+				service := newService(c, name, i)
+				for _, uri := range procedures {
+					service.Procedure(uri, echo)
+				}
+				service.Job(reportingJob(name, events))
+				ctx, stop := context.WithCancel(t.Context())
+				stops = append(stops, stop)
+				var running sync.WaitGroup
+				running.Go(func() { _ = service.Run(ctx) }) // it ends with the test
+				t.Cleanup(running.Wait)
+				time.Sleep(10 * time.Second)
+			}
+			stops[0]()
+			expectEvents(t, events, "one begins", "one ends", "two begins")
+		})
+	}
+}

@@ -1,0 +1,33 @@
+package dealer
+
+import (
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// mayHaveLease reports whether a procedure is declared with a lease, or that is not known.
+func (d *Dealer) mayHaveLease(match wamp.Match, uri string) bool {
+	realm, ok := d.realm.(interface {
+		HasLease(match wamp.Match, uri string) bool
+	})
+	return !ok || realm.HasLease(match, uri)
+}
+
+// refuseRegister answers a REGISTER with ERROR. The client packages learn from it whether their job has to wait for the
+// procedure: see refusals.NoLease.
+func (cl *Client) refuseRegister(request wamp.ID, uri, sentence string, mayHaveLease bool) {
+	s := cl.session
+	if !mayHaveLease && s.RepeatsCalls() {
+		err := s.Send(&wamp.Message{
+			Type: wamp.Error, Of: wamp.Register, Request: request, URI: uri,
+			Dict:    wamp.MustDict(s.Format(), map[string]any{refusals.NoLease: true}),
+			Payload: wamp.MustPayload(s.Format(), []any{strings.ToValidUTF8(sentence, "?")}, nil),
+		})
+		if err == nil {
+			return
+		}
+	}
+	s.Refuse(wamp.Register, request, uri, sentence)
+}

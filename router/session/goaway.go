@@ -47,9 +47,13 @@ func (s *Session) sendAway(closing, goodbye string) {
 // ends, and not after GOODBYE or ABORT. These are the JavaScript libraries Autobahn|JS (Connection
 // sets its _retry to false) and Wampy.js (isSayingGoodbye), and Loowy, its port to Lua. Wampy.js and Loowy
 // send their names. Autobahn|JS is recognized by its WebSocket request: browsers send Origin, and
-// Node's ws sends no User-Agent, which the clients of Go and Python do. For a client that is
-// recognized by mistake the connection ends as in any fault.
+// Node's ws sends no User-Agent, which the clients of Go and Python do. Dart's connectanum behaves like them, and has
+// Dart's User-Agent. For a client that is recognized by mistake the connection ends as in any fault. Any other client can
+// ask for this in its URL.
 func stopsAtGoodbye(info *transport.Info, agent string) bool {
+	if info.Request.Get(transport.GoodbyeHeader) == "false" {
+		return true
+	}
 	if strings.HasPrefix(agent, "Wampy.js") || strings.HasPrefix(agent, "Loowy/") {
 		return true
 	}
@@ -60,7 +64,7 @@ func stopsAtGoodbye(info *transport.Info, agent string) bool {
 	if browser == "" || info.Header.Get("Origin") != "" {
 		return true
 	}
-	for _, engine := range []string{"Mozilla/", "node", "undici", "Deno/", "Bun/"} {
+	for _, engine := range []string{"Mozilla/", "node", "undici", "Deno/", "Bun/", "Dart/"} {
 		if strings.HasPrefix(browser, engine) {
 			return true
 		}

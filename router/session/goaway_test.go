@@ -23,6 +23,8 @@ func TestWhoStopsAtGoodbye(t *testing.T) {
 		"Autobahn|JS in Node, its own":         {protocol: transport.WebSocket, userAgent: "node", want: true},
 		"Autobahn|JS in Bun":                   {protocol: transport.WebSocket, userAgent: "Bun/1.1.0", want: true},
 		"Autobahn|JS in something with Origin": {protocol: transport.WebSocket, userAgent: "Other/1.0", origin: "null", want: true},
+		"connectanum":                          {protocol: transport.WebSocket, userAgent: "Dart/3.12 (dart:io)", want: true},
+		"another library in Dart":              {protocol: transport.WebSocket, userAgent: "Dart/3.12 (dart:io)", agent: "own/1.0"},
 		"Loowy":                                {protocol: transport.WebSocket, agent: "Loowy/Lua v0.4.1", want: true},
 		"Wampy.js":                             {protocol: transport.WebSocket, userAgent: chrome, origin: "https://shop.example", agent: "Wampy.js v8.0.2", want: true},
 		"another library in a browser":         {protocol: transport.WebSocket, userAgent: chrome, origin: "https://shop.example", agent: "own/1.0"},

@@ -267,19 +267,28 @@ func chooseSubprotocol(offered []string) (f wamp.Format, k batching, complaint s
 // InstanceHeader is where Info.Request has the parameter instance of the URL.
 const InstanceHeader = "Wamp-Instance"
 
+// GoodbyeHeader is where Info.Request has the parameter goodbye of the URL.
+const GoodbyeHeader = "Wamp-Goodbye"
+
 // wholeHeader returns all headers of a request, including Host, which net/http removes.
 func wholeHeader(r *http.Request) http.Header {
 	r.Header.Set("Host", r.Host)
+	copyParameter(r, "instance=", InstanceHeader)
+	copyParameter(r, "goodbye=", GoodbyeHeader)
+	return r.Header
+}
+
+// copyParameter sets a header to the value of the URL's first parameter with a prefix, if there is one.
+func copyParameter(r *http.Request, prefix, header string) {
 	for parameter := range strings.SplitSeq(r.URL.RawQuery, "&") { // URL.Query would drop a malformed value
-		if name, ok := strings.CutPrefix(parameter, "instance="); ok {
-			if decoded, err := url.QueryUnescape(name); err == nil {
-				name = decoded
+		if value, ok := strings.CutPrefix(parameter, prefix); ok {
+			if decoded, err := url.QueryUnescape(value); err == nil {
+				value = decoded
 			}
-			r.Header.Set(InstanceHeader, name)
-			break
+			r.Header.Set(header, value)
+			return
 		}
 	}
-	return r.Header
 }
 
 // keptHeader is a list of names and values, which takes a tenth of the memory of a map.

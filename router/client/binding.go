@@ -103,7 +103,9 @@ func (b *binding) ensure(ctx context.Context, s *session) error {
 	if b.resumeOptions != nil {
 		options = b.resumeOptions()
 	}
-	w, err := s.ask(ctx, order{what: b.what, uri: b.uri}, &content{options: options}, func(s *session, id wamp.ID) {
+	asking, stop := s.whileCurrent(ctx) // a router answers no REGISTER of a session that is about to move
+	defer stop()
+	w, err := s.ask(asking, order{what: b.what, uri: b.uri}, &content{options: options}, func(s *session, id wamp.ID) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		b.mu.Lock()
@@ -111,6 +113,9 @@ func (b *binding) ensure(ctx context.Context, s *session) error {
 		b.mu.Unlock()
 		b.bound(s, id)
 	})
+	if errors.Is(err, context.Canceled) && ctx.Err() == nil {
+		return errGone
+	}
 	if err != nil {
 		return err
 	}

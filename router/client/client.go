@@ -222,6 +222,15 @@ func (c *Client) joined(ctx context.Context) (*session, error) {
 	}
 }
 
+// use makes requests go to a session.
+func (c *Client) use(s *session) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.live.Store(s)
+	close(c.changed)
+	c.changed = make(chan struct{})
+}
+
 // lose makes requests wait for another session.
 func (c *Client) lose(s *session) { c.live.CompareAndSwap(s, nil) }
 
@@ -232,8 +241,15 @@ func (c *Client) run(s *session) {
 		since := time.Now()
 		c.restore(s)
 		<-s.ctx.Done()
+		next := s.awaitSuccessor()
+		c.lose(s)
 		if c.ctx.Err() != nil {
 			return
+		}
+		if next != nil {
+			s = next
+			c.use(s)
+			continue
 		}
 		c.report(fmt.Errorf("%s: the session ended: %w", s.Address, s.reason()))
 		if time.Since(since) > c.cfg.MaxBackoff {

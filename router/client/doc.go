@@ -37,9 +37,8 @@
 // A router that dies without closing the connection is found within [Config].SilenceTimeout while the client waits for an
 // answer or has a registration.
 //
-// A router that stops says so before it closes the connection. The client is at another router then before the
-// answers to its last calls have come. When the first router has answered every call that it had begun, the others are made
-// again at the other router. Should it end before that, they end with [ErrLost].
+// A router that stops says so before it closes the connection. The client then makes its new calls through another router,
+// in their order, while the first one answers those that are open. Calls that outlast that router end with [ErrLost].
 //
 // All methods may be called by several goroutines at once.
 package client

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/abilities"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -33,6 +34,15 @@ func features(names ...string) map[string]any {
 
 // join connects, first to the address with the index at, and opens a session, which requests go to from then on.
 func (c *Client) join(ctx context.Context, at int) (*session, error) {
+	s, err := c.open(ctx, at, 0)
+	if err == nil {
+		c.use(s)
+	}
+	return s, err
+}
+
+// open is join for a session that gets no requests yet. predecessor is the id of the session that it succeeds, or 0.
+func (c *Client) open(ctx context.Context, at int, predecessor uint64) (*session, error) {
 	d := c.dial(ctx, at)
 	if d.err != nil {
 		return nil, d.err
@@ -40,7 +50,7 @@ func (c *Client) join(ctx context.Context, at int) (*session, error) {
 	conn := d.conn
 	address := c.cfg.Addresses[d.at]
 	stop := context.AfterFunc(ctx, conn.Abort)
-	welcome, err := c.greet(conn)
+	welcome, err := c.greet(conn, predecessor)
 	if !stop() {
 		err = ctx.Err()
 	}
@@ -68,9 +78,6 @@ func (c *Client) join(ctx context.Context, at int) (*session, error) {
 		return nil, ErrClosed
 	}
 	c.sessions[s] = struct{}{}
-	c.live.Store(s)
-	close(c.changed)
-	c.changed = make(chan struct{})
 	c.mu.Unlock()
 	if c.watchesIdle {
 		s.mu.Lock()
@@ -87,7 +94,7 @@ func text(m *wamp.Message, detail string) string {
 }
 
 // greet says HELLO, answers a CHALLENGE, and returns WELCOME, which is valid until the next message is read.
-func (c *Client) greet(conn transport.Conn) (*wamp.Message, error) {
+func (c *Client) greet(conn transport.Conn, predecessor uint64) (*wamp.Message, error) {
 	l := c.cfg.Login
 	if l == nil {
 		l = &Login{method: "anonymous"}
@@ -100,14 +107,13 @@ func (c *Client) greet(conn transport.Conn) (*wamp.Message, error) {
 	if l.begin != nil {
 		proof = l.begin()
 	}
-	authExtra := map[string]any{}
+	authExtra := map[string]any{move.AbleKey: true}
+	setOption(authExtra, move.SucceedsKey, predecessor)
 	maps.Copy(authExtra, proof.extra)
 	if c.cfg.Instance != "" {
 		authExtra["instance"] = c.cfg.Instance
 	}
-	if len(authExtra) > 0 {
-		details["authextra"] = authExtra
-	}
+	details["authextra"] = authExtra
 	hello := wamp.Message{Type: wamp.Hello, URI: c.cfg.Realm}
 	for {
 		var err error

@@ -80,7 +80,7 @@ func (c *Client) repeatLease(ctx context.Context, r *Registration, once func(*se
 			reported = ""
 			continue
 		}
-		if !isLastingRefusal(err) {
+		if !isLastingRefusal(err) || s.isMoving() { // a session that moves loses its registrations
 			pause(ctx, leaseRetry)
 			continue
 		}

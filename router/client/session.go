@@ -10,6 +10,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/abilities"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -39,7 +40,7 @@ type session struct {
 	answers   kind // of functions that take answers
 	m         wamp.Message
 
-	ctx   context.Context // ends when the router said GOODBYE, and with the session
+	ctx   context.Context // ends when the router said GOODBYE, after a move, and with the session
 	leave context.CancelFunc
 	ended chan struct{} // closed when the connection is closed and all requests have ended
 	// restored is closed when each registration and subscription of earlier sessions has been requested and answered.
@@ -61,6 +62,10 @@ type session struct {
 	over         bool
 	why          error
 	idle         chan struct{} // closed when no invocation is served any more
+	// successor is nil before the notice of a move. It gets the next session, or nil, when the move has ended.
+	successor chan *session
+	// moved reports that the session takes no request but the last step of its move.
+	moved bool
 }
 
 // scratch is what encoding a message needs.
@@ -92,7 +97,7 @@ func (s *session) request(b *scratch, r receiver) (wamp.ID, error) {
 }
 
 func (s *session) requestLocked(b *scratch, r receiver) (wamp.ID, error) {
-	if s.left || s.over {
+	if s.left || s.over || s.moved && b.m.URI != move.Procedure {
 		return 0, errGone
 	}
 	s.last++

@@ -41,7 +41,7 @@ func (w *waiter) addPart(s *session, m *wamp.Message) {
 	w.parts = append(w.parts, part)
 	w.mu.Unlock()
 	w.wake()
-	for w.backlog.Load() > pauseBacklog && s.mayPauseFor(m.Request) && pause(s.ctx, pausePoll) {
+	for w.backlog.Load() > pauseBacklog && s.mayPauseFor(m.Request) && pause(s.c.ctx, pausePoll) {
 		s.conn.Flush(false) // senders leave their messages to the goroutine that reads
 	}
 }
@@ -75,7 +75,7 @@ func (s *session) mayPauseFor(stream wamp.ID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	_, open := s.open.get(stream)
-	if !open || len(s.procedures) > 0 || len(s.topics) > 0 || s.serving.n > 0 {
+	if !open || s.left || len(s.procedures) > 0 || len(s.topics) > 0 || s.serving.n > 0 {
 		return false
 	}
 	for r := range s.open.all {

@@ -108,6 +108,10 @@ func (sub *Subscription) Dropped() uint64 {
 }
 
 func (s *session) event(m *wamp.Message) {
+	if isNotice(m) {
+		s.beginMove()
+		return
+	}
 	s.mu.Lock()
 	subs := s.topics[m.ID]
 	s.mu.Unlock()

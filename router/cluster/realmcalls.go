@@ -86,3 +86,9 @@ func (r *Realm) InFlight(call uint64) bool {
 func (r *Realm) Withdraw(call uint64) bool {
 	return r.node.calls.Withdraw(call)
 }
+
+// Waits reports whether a call of a caller here is in a queue of this replica. call is the last number that Caller.Sent
+// received. No lock of the dealer may be held.
+func (r *Realm) Waits(call uint64) bool {
+	return r.node.calls.Waits(call)
+}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -104,6 +105,9 @@ func (s *Session) question(m *wamp.Message) *access.Question {
 		r.Match, err = wamp.ParseMatch(name)
 	}
 	if r.Action == 0 || err != nil || s.CheckURI(r.URI, r.Match) != nil || m.Type == wamp.Call && contract.IsLeaseProcedure(m.URI) {
+		return nil
+	}
+	if m.Type == wamp.Call && move.IsProcedure(m.URI) {
 		return nil
 	}
 	if by := access.Decide(role, r, nil).Ask; by != nil && s.cached(*by, r) == nil {

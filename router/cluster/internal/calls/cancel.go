@@ -117,3 +117,9 @@ func (x *Router) Withdraw(call uint64) (withdrawn bool) {
 	})
 	return withdrawn
 }
+
+// Waits implements cluster.Realm.Waits, which has the contract.
+func (x *Router) Waits(call uint64) (waits bool) {
+	x.withWaiting(call, func(*waitState) { waits = true })
+	return waits
+}

@@ -97,7 +97,7 @@ func (g *Gate) Join(s *session.Session, hello session.Hello) (session.Handler, *
 	if found == nil {
 		return nil, realms.NoSuchRealm(name)
 	}
-	return g.Realms.Join(s, found, identity, wamp.ID(attempt.Session), hello.Agent)
+	return g.Realms.Join(s, found, identity, wamp.ID(attempt.Session), &hello)
 }
 
 // AdmitRequest authenticates an HTTP request. It joins no realm: no list names its session.

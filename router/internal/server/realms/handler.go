@@ -26,6 +26,9 @@ type handler struct {
 	joined   uint32        // in seconds since 1970
 	renewing atomic.Bool   // see restorePresence
 	hasJob   atomic.Bool   // the session has asked for a lease
+	moves    bool          // the client has sent move.AbleKey
+	// move is nil until the session has got the notice of a move.
+	move atomic.Pointer[moveState]
 }
 
 var _ interface {
@@ -39,6 +42,9 @@ var _ interface {
 func (h *handler) Handle(m *wamp.Message) {
 	if m.Type != wamp.Publish {
 		h.broker.AwaitEvents()
+	}
+	if state := h.move.Load(); state != nil && h.handleMove(state, m) {
+		return
 	}
 	switch m.Type {
 	case wamp.Call:

@@ -7,22 +7,24 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/admin"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Join adds a session to a realm, with the given id if it is free. agent is that of the client's HELLO.
-func (r *Set) Join(s *session.Session, in *Realm, identity auth.Identity, id wamp.ID, agent string) (session.Handler, *session.Refusal) {
+// Join adds a session to a realm, with the given id if it is free.
+func (r *Set) Join(s *session.Session, in *Realm, identity auth.Identity, id wamp.ID, hello *session.Hello) (session.Handler, *session.Refusal) {
 	counted := identity.Method != auth.Anonymous
 	most, elsewhere := r.Limits.SessionsPerPrincipal, 0
 	if most > 0 && counted {
-		elsewhere = in.elsewhere(r.Replica, identity.AuthID, most)
+		predecessor, _ := hello.AuthExtra.Uint(move.SucceedsKey)
+		elsewhere = in.elsewhere(r.Replica, identity.AuthID, most, wamp.ID(predecessor))
 	}
-	h, refused := r.enter(s, in, identity, id, elsewhere)
+	h, refused := r.enter(s, in, identity, id, elsewhere, hello)
 	if refused != nil {
 		return nil, refused
 	}
-	h.goClient = agent == session.GoClient
+	h.goClient = hello.Agent == session.GoClient
 	h.list()
 	h.allowPings()
 	h.endAt(identity.Expires)
@@ -32,7 +34,7 @@ func (r *Set) Join(s *session.Session, in *Realm, identity auth.Identity, id wam
 
 // enter admits or refuses a session; elsewhere is how many sessions its principal has on other
 // replicas.
-func (r *Set) enter(s *session.Session, in *Realm, identity auth.Identity, id wamp.ID, elsewhere int) (*handler, *session.Refusal) {
+func (r *Set) enter(s *session.Session, in *Realm, identity auth.Identity, id wamp.ID, elsewhere int, hello *session.Hello) (*handler, *session.Refusal) {
 	most, counted := r.Limits.SessionsPerPrincipal, identity.Method != auth.Anonymous
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -57,6 +59,7 @@ func (r *Set) enter(s *session.Session, in *Realm, identity auth.Identity, id wa
 	s.Realm, s.Identity, s.Access = in.Name, identity, &in.Access
 	s.OwnIDs = in.Access.Load().OwnIDs()
 	h := &handler{set: r, session: s, realm: in, dealer: in.Dealer.Join(s), broker: in.Broker.Join(s), joined: uint32(time.Now().Unix())}
+	h.moves, _ = hello.AuthExtra.Bool(move.AbleKey)
 	r.handlers[s.ID] = h
 	in.sessions++
 	if counted {
@@ -66,10 +69,12 @@ func (r *Set) enter(s *session.Session, in *Realm, identity auth.Identity, id wa
 }
 
 // elsewhere returns how many sessions a principal has on other replicas, up to the maximum.
-// Anonymous sessions do not count, whatever name an authenticator gave them.
-func (r *Realm) elsewhere(here, authID string, most int) (n int) {
+// Anonymous sessions do not count, whatever name an authenticator gave them. Nor does the predecessor of the new
+// session, if its replica stops. A second successor has the first one counted against it.
+func (r *Realm) elsewhere(here, authID string, most int, predecessor wamp.ID) (n int) {
 	r.Cluster.SessionsOf(authID, func(info *cluster.SessionInfo) bool {
-		if info.Replica != here && methodOf(info) != auth.Anonymous {
+		succeeded := info.Session == predecessor && info.Member.Draining.Load()
+		if info.Replica != here && !succeeded && methodOf(info) != auth.Anonymous {
 			n++
 		}
 		return n < most

@@ -47,9 +47,11 @@ func (h *handler) retire(ctx context.Context) {
 		now = time.Now()
 	}
 	s := retiring{h.dealer, h, deadline}
-	if d := departure.New(s, now, deadline, h.session.RepeatsCalls()); !d.Step(now) {
+	mover := h.newMover(s, deadline)
+	if d := departure.New(mover, now, deadline, h.session.RepeatsCalls()); !d.Step(now) {
 		poll(ctx, func() bool { return d.Step(time.Now()) })
 	}
+	mover.complete(ctx, deadline)
 	if ctx.Err() != nil && h.set.Refusing.Load() {
 		h.session.DrainTimedOut.Store(true)
 	}

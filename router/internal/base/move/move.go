@@ -1,0 +1,35 @@
+// Package move has the names of the protocol by which a busy caller leaves a stopping router without losing a call.
+//
+// A move is a reconnect in which the old session stays open for the answers to its calls:
+//
+//  1. The client has sent [AbleKey] in HELLO.
+//  2. The stopping router sends the notice, an EVENT with [NoticeSubscription] and [NoticeTopic].
+//  3. The client opens the successor, a session at another router, with [SucceedsKey]. It does not use that session yet.
+//  4. It calls [PrepareProcedure] in the old session, and goes on working there. The result comes when the session has no
+//     lease, no invocation, and no call that waits for a callee. The session has no registration from then on.
+//  5. It holds its new requests, and calls [Procedure] in the old session. The result comes when the earlier calls and events
+//     have reached the routers of their receivers. For all other clients the session has ended then.
+//  6. It uses the successor like any new session. The router ends the old one when its last call is answered.
+//
+// So only one session at a time has the client's registrations, subscriptions and testaments, and no request overtakes
+// an earlier one. The router may send GOODBYE at any step.
+package move
+
+const (
+	// AbleKey is the entry of HELLO.Details.authextra by which a client asks for the notice. Its value is true.
+	AbleKey = "moves"
+	// SucceedsKey is the entry of HELLO.Details.authextra with the id of the session that has got the notice.
+	SucceedsKey = "succeeds"
+	// NoticeSubscription is the subscription id of the notice: the largest id.
+	NoticeSubscription = 1 << 53
+	// NoticeTopic is the detail topic of the notice.
+	NoticeTopic = "wamp.session.on_stop"
+	// PrepareProcedure states that the client has a successor.
+	PrepareProcedure = "wamp.session.prepare_move"
+	// Procedure is the last request of the old session.
+	Procedure = "wamp.session.move"
+)
+
+// IsProcedure reports whether a URI is that of a step of a move. These need no permission, since they concern only the
+// caller's own session.
+func IsProcedure(uri string) bool { return uri == PrepareProcedure || uri == Procedure }

@@ -15,6 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 	"github.com/wamp-operator/wamp-operator/internal/optional"
+	"github.com/wamp-operator/wamp-operator/internal/ownuris"
 )
 
 // document is one object as routers read it: nothing of its metadata but the names, so that a new
@@ -78,20 +79,29 @@ func newDocument(object client.Object, kind string) document {
 // maxRemarks is how many rules of a realm its status names.
 const maxRemarks = 8
 
-// remarkOn names the rules of a realm that take something away from others.
+// remarkOn names the rules of a realm that take something away from others, and the clients for which {authid} does
+// not work.
 func remarkOn(object client.Object) string {
 	realm, ok := object.(*v1alpha1.WampRealm)
 	if !ok {
 		return ""
 	}
-	narrowed := realm.NarrowedPermissions()
-	if more := len(narrowed) - maxRemarks; more > 0 {
-		narrowed = append(narrowed[:maxRemarks], fmt.Sprintf("and %d more, which wamp-router check names", more))
+	var warnings []string
+	for _, found := range ownuris.Warnings(&realm.Spec) {
+		warnings = append(warnings, found.Field+": "+found.Text)
 	}
-	if len(narrowed) == 0 {
+	return remark("Its permissions", realm.NarrowedPermissions()) + remark("Warning", warnings)
+}
+
+// remark returns a sentence with the first maxRemarks items, or "" without any.
+func remark(title string, items []string) string {
+	if more := len(items) - maxRemarks; more > 0 {
+		items = append(items[:maxRemarks], fmt.Sprintf("and %d more, which wamp-router check names", more))
+	}
+	if len(items) == 0 {
 		return ""
 	}
-	return " Its permissions: " + strings.Join(narrowed, "; ") + "."
+	return " " + title + ": " + strings.Join(items, "; ") + "."
 }
 
 // clusterDocument returns what routers need of the cluster: the allowed hosts, the limits of realms, and its size where

@@ -33,3 +33,12 @@ func TestOlderRoutersGetRolesWithoutAuthID(t *testing.T) {
 		t.Errorf("the annotation has %+v: %v", declared, err)
 	}
 }
+
+func TestAcceptedWarnsOfADottedAuthID(t *testing.T) {
+	r := realm("apps", "r", "realm1", 1)
+	r.Spec.Anonymous = nil
+	r.Spec.Roles = []v1alpha1.Role{{Name: "user", Permissions: []v1alpha1.Permission{{URI: "user.{authid}", Allow: []v1alpha1.Action{}}}}}
+	r.Spec.Principals = []v1alpha1.Principal{{AuthID: "john.doe", Role: "user", Certificate: &v1alpha1.CertificateCredential{Names: []string{"john"}}}}
+	s := compile(new(Compiler), info(), []v1alpha1.WampRealm{r}, nil)
+	expect(t, s, key(v1alpha1.KindWampRealm, "apps", "r"), ReasonAccepted, `"john.doe" has a dot`)
+}

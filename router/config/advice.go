@@ -7,6 +7,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/ownuris"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 )
 
@@ -53,6 +54,9 @@ func (d *Documents) addAdvice(from declared) {
 					say(field, "{authid} in the uri %q is only text: write it as a whole component, between dots", p.URI)
 				}
 			}
+		}
+		for _, found := range ownuris.Warnings(&o.Spec) {
+			say(found.Field, "%s", found.Text)
 		}
 		for i, h := range o.Spec.EventHistory {
 			pattern(fmt.Sprintf("spec.eventHistory[%d]", i), string(h.Match), h.URI)

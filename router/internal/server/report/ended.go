@@ -2,7 +2,9 @@ package report
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -75,16 +77,30 @@ func explainDenial(group *view.CallGroup, role *auth.Role) {
 	call := access.Request{Action: auth.Call, URI: group.URI}
 	components := strings.Split(group.URI, ".")
 	named := slices.Index(components, group.AuthID)
+	blame := access.BlameAuthID(role, group.AuthID, call)
 	switch {
 	case own.Asks(cluster.Exact, group.URI) != nil: // an authorizer decides
+	case blame != "":
+		group.Detail = blame
 	case own != role && named >= 0:
 		components[named] = ownuris.Placeholder
 		group.Permission = fmt.Sprintf("{uri: %q, allow: [call]}", strings.Join(components, "."))
 	case !own.Allows(auth.Call, group.URI) && !access.RefusesAll(role, call):
 		group.Detail = fmt.Sprintf("the role %s has %s in this permission, and the URI does not name a proven authid of the caller", group.Role, ownuris.Placeholder)
 	default:
-		group.Permission = fmt.Sprintf("{uri: %s, allow: [call]}", group.URI)
+		group.Permission = fmt.Sprintf("{uri: %s, allow: [call]}", yamlText(group.URI))
 	}
+}
+
+// plainURI matches URIs that YAML reads as the same text without quotes. The dot rules out words such as true.
+var plainURI = regexp.MustCompile(`^[A-Za-z][\w-]*(\.[\w-]+)+$`)
+
+// yamlText returns a URI, which a client has chosen, as one scalar of YAML.
+func yamlText(uri string) string {
+	if plainURI.MatchString(uri) {
+		return uri
+	}
+	return strconv.Quote(uri)
 }
 
 // add sets Nearest in groups, of which it searches for the first ones first.

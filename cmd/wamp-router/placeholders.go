@@ -1,0 +1,28 @@
+package main
+
+import (
+	"fmt"
+
+	"github.com/wamp-operator/wamp-operator/internal/ownuris"
+	"github.com/wamp-operator/wamp-operator/router/config"
+)
+
+// idlePlaceholders returns a note for each placeholder that is misspelled or misplaced. These are no warnings, since
+// braces are valid in a URI.
+func idlePlaceholders(docs *config.Documents) (notes []string) {
+	add := func(kind, name string, object any) {
+		for _, found := range ownuris.Notes(object) {
+			notes = append(notes, fmt.Sprintf("%s %s: %s: %s", kind, name, found.Field, found.Text))
+		}
+	}
+	for _, r := range docs.Realms {
+		add("realm", r.Spec.Realm, r)
+	}
+	for _, p := range docs.Procedures {
+		add("procedure", p.Name, p)
+	}
+	for _, s := range docs.Services {
+		add("service", s.Name, s)
+	}
+	return notes
+}

@@ -1,0 +1,122 @@
+package ownuris
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// Finding is a valid field that does not have the effect that its author probably expects.
+type Finding struct {
+	// Field is the path of the field, such as spec.principals[0].authid.
+	Field string
+	Text  string
+}
+
+// Flaw returns why an authid is not one plain component of a URI, as the end of a sentence about it, or "".
+func Flaw(authID string) string {
+	switch {
+	case Plain(authID):
+		return ""
+	case strings.Contains(authID, "."):
+		return "has a dot"
+	}
+	return "is not valid as a component of a URI"
+}
+
+// Warnings returns the clients of a realm that the placeholder does not serve, or does not keep apart.
+func Warnings(realm *v1alpha1.WampRealmSpec) (found []Finding) {
+	confined := confinedRoles(realm)
+	for i := range realm.Principals {
+		p := &realm.Principals[i]
+		if Plain(p.AuthID) || !slices.Contains(confined, p.Role) {
+			continue
+		}
+		text := fmt.Sprintf("the authid %q %s, so it gets nothing from %s in the role %s", p.AuthID, Flaw(p.AuthID), Placeholder, p.Role)
+		if head, _, dotted := strings.Cut(p.AuthID, "."); dotted && head != "" {
+			text += fmt.Sprintf(", and its URIs are below those of the authid %q", head)
+		}
+		found = append(found, Finding{fmt.Sprintf("spec.principals[%d].authid", i), text + ": rename the principal"})
+	}
+	var earlier []*v1alpha1.TokenIssuer
+	for i := range realm.Tokens {
+		t := &realm.Tokens[i]
+		if !slices.Contains(confined, t.Role) && (t.RoleClaim == "" || len(confined) == 0) {
+			continue
+		}
+		if t.AuthIDClaim == "email" {
+			found = append(found, Finding{fmt.Sprintf("spec.tokens[%d].authidClaim", i), fmt.Sprintf(
+				"an email address has a dot, so it gets nothing from %s: use a claim without dots, such as sub", Placeholder)})
+		}
+		same := slices.IndexFunc(earlier, func(e *v1alpha1.TokenIssuer) bool { return e.Issuer != t.Issuer && e.AuthIDPrefix == t.AuthIDPrefix })
+		if same >= 0 {
+			found = append(found, Finding{fmt.Sprintf("spec.tokens[%d]", i), fmt.Sprintf(
+				"users of %s and %s can have the same authid, and then share the URIs of %s: give each issuer its own authidPrefix",
+				earlier[same].Issuer, t.Issuer, Placeholder)})
+		}
+		earlier = append(earlier, t)
+	}
+	return found
+}
+
+// confinedRoles returns the names of the roles that have a permission with the placeholder.
+func confinedRoles(realm *v1alpha1.WampRealmSpec) (names []string) {
+	for i := range realm.Roles {
+		if slices.ContainsFunc(realm.Roles[i].Permissions, Has) {
+			names = append(names, realm.Roles[i].Name)
+		}
+	}
+	return names
+}
+
+// braces matches what looks like a placeholder.
+var braces = regexp.MustCompile(`\{[^{}]*\}`)
+
+// Notes returns the placeholders of a WampRealm, WampProcedure or WampService that are misspelled, or in a place where
+// they stand for nothing.
+func Notes(object any) (found []Finding) {
+	outside := func(field, uri string) {
+		if word := braces.FindString(uri); word != "" {
+			found = append(found, Finding{field, fmt.Sprintf(
+				"%s in the uri %q is only text: %s works in permissions alone; use match: prefix or wildcard here", word, uri, Placeholder)})
+		}
+	}
+	switch o := object.(type) {
+	case *v1alpha1.WampProcedure:
+		outside("spec.uri", o.Spec.URI)
+	case *v1alpha1.WampService:
+		for i := range o.Spec.Procedures {
+			outside(fmt.Sprintf("spec.procedures[%d]", i), o.Spec.Procedures[i].URI)
+		}
+	case *v1alpha1.WampRealm:
+		found = notesOnRoles(&o.Spec)
+		for i := range o.Spec.EventHistory {
+			outside(fmt.Sprintf("spec.eventHistory[%d]", i), o.Spec.EventHistory[i].URI)
+		}
+		for i := range o.Spec.Webhooks {
+			outside(fmt.Sprintf("spec.webhooks[%d]", i), o.Spec.Webhooks[i].URI)
+		}
+	}
+	return found
+}
+
+func notesOnRoles(realm *v1alpha1.WampRealmSpec) (found []Finding) {
+	for i := range realm.Roles {
+		for j, p := range realm.Roles[i].Permissions {
+			for _, word := range braces.FindAllString(p.URI, -1) {
+				if word != Placeholder {
+					found = append(found, Finding{fmt.Sprintf("spec.roles[%d].permissions[%d]", i, j), fmt.Sprintf(
+						"%s in the uri %q is only text: the only placeholder is %s", word, p.URI, Placeholder)})
+				}
+			}
+		}
+	}
+	if a := realm.Anonymous; a != nil && slices.Contains(confinedRoles(realm), a.Role) {
+		found = append(found, Finding{"spec.anonymous.role", fmt.Sprintf(
+			"anonymous clients prove no authid, so they get nothing from %s in the role %s", Placeholder, a.Role)})
+	}
+	return found
+}

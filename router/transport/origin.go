@@ -139,10 +139,15 @@ func (c *Config) originAllowed(r *http.Request) bool {
 		return false
 	}
 	if len(c.Origins) == 0 {
-		own, ok := parseOrigin("http://" + r.Host)
-		return ok && own.host == o.host
+		return o.isHostOf(r)
 	}
 	return slices.ContainsFunc(c.Origins, func(allowed string) bool { return allows(allowed, o) })
+}
+
+// isHostOf reports whether the origin has the host to which a request was sent.
+func (o origin) isHostOf(r *http.Request) bool {
+	own, ok := parseOrigin("http://" + r.Host)
+	return ok && own.host == o.host
 }
 
 // refuseOrigin answers a request whose page may not connect.
@@ -153,11 +158,17 @@ func (s *Server) refuseOrigin(w http.ResponseWriter, r *http.Request) {
 // originRefusal counts a request whose page may not connect, and returns the reason.
 func (s *Server) originRefusal(r *http.Request) string {
 	s.Stats.RefusedOrigin.Add(1)
-	s.refused(r.Context(), fmt.Sprintf("pages of the origin %q may not connect", r.Header.Get("Origin")))
+	text := r.Header.Get("Origin")
+	if o, ok := parseOrigin(text); ok && len(s.cfg.Origins) > 0 && o.isHostOf(r) {
+		const remedy = "that is the router's own address, which some programs send too: add it to allowedOrigins, or make the program send no Origin"
+		s.refused(r.Context(), fmt.Sprintf("pages of the origin %q may not connect; %s", text, remedy))
+		return fmt.Sprintf("Pages of the origin %q may not connect here; %s.", text, remedy)
+	}
+	s.refused(r.Context(), fmt.Sprintf("pages of the origin %q may not connect", text))
 	hint := "pages of this host may"
 	if len(s.cfg.Origins) > 0 {
 		hint = "the allowed origins of this router do not name it"
 	}
 	return fmt.Sprintf("Pages of the origin %q may not connect here: %s. Whoever runs this router can add it to the allowed origins.",
-		r.Header.Get("Origin"), hint)
+		text, hint)
 }

@@ -125,3 +125,19 @@ func TestCheckOrigins(t *testing.T) {
 		}
 	}
 }
+
+func TestRefusalOfTheOwnAddressNamesTheRemedy(t *testing.T) {
+	s := &Server{Handler: echo, Config: Config{Origins: []string{"https://app.example"}}}
+	address := startServer(t, s)
+	for origin, own := range map[string]bool{"http://router.example:8080": true, "ws://router.example": true, "https://evil.example": false} {
+		r, body := request(t, connect(t, address), "GET /ws HTTP/1.1\r\nHost: router.example:8080\r\n"+upgradeHeaders(origin))
+		if r.StatusCode != http.StatusForbidden || strings.Contains(body, "add it to allowedOrigins, or make the program send no Origin") != own {
+			t.Error(origin, r.Status, body)
+		}
+	}
+}
+
+func upgradeHeaders(origin string) string {
+	return "Upgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n" +
+		"Sec-WebSocket-Protocol: wamp.2.json\r\nOrigin: " + origin + "\r\n\r\n"
+}

@@ -338,7 +338,7 @@ func TestNexus(t *testing.T) {
 	if b := docs.Realms[1]; b.Spec.Anonymous != nil {
 		t.Errorf("the realm b is %+v", b.Spec)
 	}
-	for _, part := range []string{"--cert a.crt --key a.key", "https://*.example.com", "realm_template", "Add principals"} {
+	for _, part := range []string{"--cert a.crt --key a.key", "https://*.example.com", "realm_template", "Add principals", "its own address as Origin"} {
 		if !strings.Contains(string(result.Documents), part) {
 			t.Errorf("%q is missing in\n%s", part, result.Documents)
 		}

@@ -3,6 +3,7 @@ package convert
 import (
 	"errors"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -110,7 +111,11 @@ func nexusListener(out *output, root *value) {
 		l.anySize = true // WebSocket messages have no limit
 	}
 	l.deflate = web.yes("enable_compression")
-	l.allowOrigins(out, nexusOrigins(web.words("allow_origins")))
+	origins := nexusOrigins(web.words("allow_origins"))
+	l.allowOrigins(out, origins)
+	if len(origins) > 0 && !slices.Contains(origins, "*") {
+		out.warn("spec.listener.webSocket", "nexus also accepted its own address as Origin, which some programs send, such as Python's websocket-client: add the routers' address to allowedOrigins.")
+	}
 	if path := raw.word("unix_address"); path != "" {
 		l.endpoints = append(l.endpoints, &endpoint{reach: reachSocket})
 		out.warn("spec.listener", "Without counterpart: the Unix socket %s.", path)

@@ -119,7 +119,7 @@ const maxMethods = 16
 
 // prove verifies that the client is the principal.
 func (r *Realm) prove(method string, a *Attempt, p *principal) (Identity, error) {
-	id := Identity{AuthID: p.authID, Method: method, Provider: static, Role: p.role}
+	id := p.identity(method)
 	var ok bool
 	var err error
 	switch method {

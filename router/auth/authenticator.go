@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/attributes"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/decodable"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -43,6 +44,8 @@ const answerTime = 5 * time.Second
 // authenticator is a procedure that authenticates clients.
 type authenticator struct {
 	realm, procedure string
+	// attributeFields has the field of the answer for each attribute.
+	attributeFields map[string]string
 	// cra is the declared derivation of keys. Decoys use the same parameters.
 	cra    craKey
 	warn   func(message string)
@@ -59,6 +62,11 @@ func (by *authenticator) same(other *authenticator) bool {
 	return other != nil && by.realm == other.realm && by.procedure == other.procedure
 }
 
+// selects reports whether an authenticator is declared, and takes attributes from exactly these fields.
+func (by *authenticator) selects(fields map[string]string) bool {
+	return by != nil && maps.Equal(by.attributeFields, fields)
+}
+
 func (by *authenticator) String() string {
 	return fmt.Sprintf("authenticator %s in realm %s", by.procedure, by.realm)
 }
@@ -68,6 +76,9 @@ var decoySalt = base64.StdEncoding.EncodeToString(make([]byte, 16))
 
 func newAuthenticator(declared *v1alpha1.Authenticator, realm string, warn func(string)) *authenticator {
 	by := &authenticator{procedure: declared.Procedure, realm: orElse(declared.Realm, realm), warn: warn}
+	if declared.Attributes != nil {
+		by.attributeFields = declared.Attributes.Fields
+	}
 	if c := declared.WampCRA; c != nil {
 		by.cra = craKey{salt: decoySalt, iterations: int64(c.Iterations), keyLength: int64(c.KeyLength)}
 	}
@@ -98,6 +109,9 @@ type verdict struct {
 	role   *Role
 	authID string
 	extra  map[string]any
+	// attributes are taken from attributeFields, which are those of the realm that the client joins.
+	attributes      *attributes.Set
+	attributeFields map[string]string
 	storedCredentials
 }
 
@@ -268,6 +282,10 @@ func (r *Realm) verdict(by *authenticator, method string, a *Attempt, args []any
 		return nil, err
 	}
 	v.extra, _ = answer["extra"].(map[string]any)
+	v.attributeFields = realm.authenticators[method].attributeFields
+	if v.attributes, err = attributes.Select(v.attributeFields, func(path string) any { return claimAt(answer, path) }); err != nil {
+		return nil, fmt.Errorf("in its answer, %w", err)
+	}
 	if v.storedCredentials, err = readCredentials(answer, method); err != nil {
 		return nil, err
 	}
@@ -305,10 +323,14 @@ func (r *Realm) joinedRealm(by *authenticator, method string, a *Attempt, answer
 
 // identity returns the identity of an authenticated client.
 func (v *verdict) identity(a *Attempt, method string) Identity {
-	return Identity{
+	id := Identity{
 		Realm: v.realm, AuthID: orElse(v.authID, orElse(a.name(), a.Guest)), Method: method, Provider: dynamic, Role: v.role, Extra: v.extra,
-		vouched: v.vouchesForName(a, method),
+		Attributes: v.attributes, vouched: v.vouchesForName(a, method),
 	}
+	if fields := v.attributeFields; len(fields) > 0 {
+		id.again = func(now *Realm) bool { return now.authenticators[method].selects(fields) }
+	}
+	return id
 }
 
 // admitUnnamed authenticates an anonymous client by an authenticator.

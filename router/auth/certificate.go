@@ -89,5 +89,7 @@ func (r *Realm) admitCertificate(a *Attempt) (Identity, bool) {
 		}
 		p = r.order[first]
 	}
-	return Identity{AuthID: p.authID, Method: Certificate, Provider: static, Role: p.role, holds: holds}, true
+	id := p.identity(Certificate)
+	id.holds = holds
+	return id, true
 }

@@ -1,11 +1,14 @@
 package auth
 
 import (
+	"bytes"
 	"encoding/base64"
 	"encoding/json"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/base/attributes"
 )
 
 // maxToken is the size of the largest token that is read, in bytes.
@@ -34,10 +37,13 @@ func keyIDOf(token string) string {
 	return id
 }
 
-// decodeSegment returns the header or payload of a token, or nil if it is malformed.
+// decodeSegment returns the header or payload of a token, or nil if it is malformed. Numbers are of the type
+// json.Number, since two long ids may be the same float64.
 func decodeSegment(segment string) (object map[string]any) {
 	text, err := base64.RawURLEncoding.DecodeString(segment)
-	if err != nil || json.Unmarshal(text, &object) != nil {
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	if err != nil || !json.Valid(text) || decoder.Decode(&object) != nil {
 		return nil
 	}
 	return object
@@ -95,7 +101,14 @@ func (i *issuer) audiencesOf(claims map[string]any) []string {
 
 func (i *issuer) authIDOf(p *proof) string {
 	authID, _ := claimAt(p.claims, i.authIDClaim).(string)
-	return authID
+	if authID == "" {
+		return ""
+	}
+	return i.authIDPrefix + authID
+}
+
+func (i *issuer) attributesOf(p *proof) (*attributes.Set, error) {
+	return attributes.Select(i.attributeClaims, func(path string) any { return claimAt(p.claims, path) })
 }
 
 // unverifiedBy returns the claim that marks the authid as not verified, or "". That of email is

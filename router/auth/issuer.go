@@ -25,7 +25,10 @@ type issuer struct {
 	only                           bool
 	authIDClaim, roleClaim, cookie string
 	audienceClaim, role            string
-	verifier                       *oidc.IDTokenVerifier
+	authIDPrefix                   string
+	// attributeClaims has the claim of each attribute.
+	attributeClaims map[string]string
+	verifier        *oidc.IDTokenVerifier
 	// missing is why there are no keys; nil when there are.
 	missing error
 	keyIDs  []string
@@ -42,7 +45,10 @@ var algorithms = []string{
 func (r *Realm) newIssuer(t *v1alpha1.TokenIssuer, secrets *secrets) *issuer {
 	i := &issuer{
 		name: t.Issuer, audience: t.Audience, authIDClaim: orElse(t.AuthIDClaim, "sub"), roleClaim: t.RoleClaim, cookie: t.Cookie, role: t.Role,
-		audienceClaim: t.AudienceClaim,
+		audienceClaim: t.AudienceClaim, authIDPrefix: t.AuthIDPrefix,
+	}
+	if t.Attributes != nil {
+		i.attributeClaims = t.Attributes.Claims
 	}
 	place := t.KeysPlace()
 	i.use(secrets.plain(place))
@@ -114,7 +120,8 @@ func (i *issuer) verify(ctx context.Context, token string) (*proof, error) {
 	case i.only && len(got) != 1:
 		return nil, refusedToken("the token has the audiences %.300q: request one with the audience %q alone", got, i.audience)
 	}
-	if seconds, ok := claims["exp"].(float64); ok && seconds <= float64(time.Now().Unix()) {
+	expiry, _ := claims["exp"].(json.Number)
+	if seconds, err := expiry.Float64(); err == nil && seconds <= float64(time.Now().Unix()) {
 		return nil, refusedToken("the token expired at %s: get a new one", time.Unix(int64(seconds), 0).UTC().Format(time.RFC3339))
 	}
 	verified, err := i.verifier.Verify(ctx, token)

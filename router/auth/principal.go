@@ -5,13 +5,15 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/attributes"
 )
 
 // principal is a principal of a realm, or a decoy.
 type principal struct {
-	authID string
-	role   *Role
-	decoy  bool // never admitted, whatever it proves
+	authID     string
+	role       *Role
+	attributes *attributes.Set
+	decoy      bool // never admitted, whatever it proves
 	// The credentials; nil where there is none.
 	ticket      *ticketKey
 	cra         *craKey
@@ -20,6 +22,16 @@ type principal struct {
 	signing     []signingKey
 	certificate *certificates
 	subject     string // the claim sub of its ServiceAccount's tokens
+}
+
+// identity returns the identity of a client that has proved to be the principal.
+func (p *principal) identity(method string) Identity {
+	return Identity{AuthID: p.authID, Method: method, Provider: static, Role: p.role, Attributes: p.attributes}
+}
+
+// stillIs reports whether the principal, which may be nil, has the name, the role and the attributes of a session.
+func (p *principal) stillIs(id Identity) bool {
+	return p != nil && p.authID == id.AuthID && p.role.Name == id.Role.Name && p.attributes.Equal(id.Attributes)
 }
 
 // can reports whether the principal has credentials for the method.
@@ -43,6 +55,9 @@ func (p *principal) can(method string) bool {
 // looks like any other.
 func (r *Realm) add(declared *v1alpha1.Principal, secrets *secrets) {
 	p := &principal{authID: declared.AuthID, role: r.roles[declared.Role]}
+	if declared.Attributes != nil {
+		p.attributes = attributes.New(declared.Attributes.Values)
+	}
 	problem := func(method string, err error) {
 		if err != nil {
 			r.problems = append(r.problems, Problem{Realm: r.name, AuthID: p.authID, Method: method, Message: err.Error()})

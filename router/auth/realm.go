@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/attributes"
 )
 
 // Realm is the compiled access rules of one realm. It does not change.
@@ -148,11 +149,16 @@ type Identity struct {
 	PodNamespace string
 	// Expires is when the client's token expires. It is zero without a token.
 	Expires time.Time
+	// Attributes are the verified facts that the realm has selected. It is nil without any.
+	Attributes *attributes.Set
+	// issuer has verified the client's token. It is nil without a token.
+	issuer *issuer
 	// vouched reports that an authenticator has checked AuthID.
 	vouched bool
 	// holds reports whether the client's key or certificate still belongs to the principal.
 	holds func(p *principal) bool
-	// again reports whether a realm accepts the client's token. It is nil without a token.
+	// again reports whether a realm accepts the client's token or signature, or takes the same attributes from the
+	// authenticator's answer. It is nil without any of these.
 	again func(r *Realm) bool
 }
 
@@ -167,8 +173,8 @@ func (r *Realm) Echoes(id Identity) bool {
 }
 
 // StillAdmits reports whether a session would be admitted again with its role: its method, its
-// principal, the role, and the client's key or certificate are still declared. A new secret does
-// not end sessions.
+// principal, the role, the attributes, and the client's key or certificate are still declared. A new
+// secret does not end sessions.
 func (r *Realm) StillAdmits(id Identity) bool {
 	if r == nil || id.Role == nil || r.roles[id.Role.Name] == nil {
 		return false
@@ -177,12 +183,12 @@ func (r *Realm) StillAdmits(id Identity) bool {
 	case id.again != nil:
 		return id.again(r)
 	case id.Provider == dynamic:
-		return r.authenticators[id.Method] != nil
+		return r.authenticators[id.Method].selects(nil)
 	case id.Method == Anonymous:
 		return r.anonymous != nil && r.anonymous.Name == id.Role.Name
 	}
 	p := r.principals[id.AuthID]
-	return p != nil && p.role.Name == id.Role.Name && p.can(id.Method) && (id.holds == nil || id.holds(p))
+	return p.stillIs(id) && p.can(id.Method) && (id.holds == nil || id.holds(p))
 }
 
 func orElse(text, otherwise string) string {

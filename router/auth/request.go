@@ -38,7 +38,7 @@ func (r *Realm) AdmitTicket(ctx context.Context, a *Attempt, ticket string) (Ide
 	}
 	switch {
 	case owner != nil:
-		return Identity{AuthID: owner.authID, Method: Ticket, Provider: static, Role: owner.role}, nil
+		return owner.identity(Ticket), nil
 	case r.authenticators[Ticket] != nil:
 		return r.admitDynamic(ctx, Ticket, a)
 	}

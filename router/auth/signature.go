@@ -74,8 +74,10 @@ func (r *Realm) AdmitSigned(q SignedRequest) (Identity, error) {
 		}
 	}
 	q.Proves, q.URI = nil, strings.Clone(q.URI) // they refer to the body
-	return Identity{AuthID: p.authID, Method: WampCRA, Provider: static, Role: p.role, again: func(r *Realm) bool {
+	id := p.identity(WampCRA)
+	id.again = func(r *Realm) bool {
 		now := r.principals[q.AuthID]
-		return len(now.secretsFor(&q)) > 0 && now.role.Name == p.role.Name
-	}}, nil
+		return len(now.secretsFor(&q)) > 0 && now.stillIs(id)
+	}
+	return id, nil
 }

@@ -99,23 +99,21 @@ func (r *Realm) admitToken(ctx context.Context, a *Attempt, by *issuer, token st
 	if err != nil {
 		return Identity{}, err
 	}
-	id := Identity{Method: Ticket, Provider: issued, Expires: proof.expires}
+	id := Identity{Method: Ticket, Provider: issued, Expires: proof.expires, issuer: by}
 	if by == r.tokens.accounts {
 		p := r.tokens.bySubject[proof.subject]
 		if p == nil {
 			return Identity{}, refusedToken("no principal of the realm has the ServiceAccount %s: add it to spec.principals of the WampRealm", proof.subject)
 		}
 		id.AuthID, id.Role = p.authID, p.role
+		id.Attributes = p.attributes
 		bound, _ := proof.claims["kubernetes.io"].(map[string]any)
 		pod, _ := bound["pod"].(map[string]any)
 		id.Instance, _ = pod["name"].(string)
 		if id.Instance != "" {
 			id.PodNamespace, _ = bound["namespace"].(string)
 		}
-		id.again = func(now *Realm) bool {
-			p := now.tokens.bySubject[proof.subject]
-			return p != nil && p.authID == id.AuthID && p.role.Name == id.Role.Name
-		}
+		id.again = func(now *Realm) bool { return now.tokens.bySubject[proof.subject].stillIs(id) }
 		return id, nil
 	}
 	if mark := by.unverifiedBy(proof); mark != "" {
@@ -127,6 +125,9 @@ func (r *Realm) admitToken(ctx context.Context, a *Attempt, by *issuer, token st
 	if id.Role = by.roleOf(r, proof, a.AuthRole); id.Role == nil {
 		return Identity{}, refusedToken("the token has no role of the realm in the claim %s", by.roleClaim)
 	}
+	if id.Attributes, err = by.attributesOf(proof); err != nil {
+		return Identity{}, refusedToken("%v: select fewer or shorter claims in spec.tokens of the WampRealm", err)
+	}
 	id.again = func(now *Realm) bool {
 		return slices.ContainsFunc(now.tokens.issuers, func(i *issuer) bool {
 			if i.name != by.name || i.audience != by.audience || !slices.Contains(i.audiencesOf(proof.claims), i.audience) ||
@@ -134,7 +135,8 @@ func (r *Realm) admitToken(ctx context.Context, a *Attempt, by *issuer, token st
 				return false
 			}
 			role := i.roleOf(now, proof, id.Role.Name)
-			return role != nil && role.Name == id.Role.Name
+			selected, err := i.attributesOf(proof)
+			return role != nil && role.Name == id.Role.Name && err == nil && selected.Equal(id.Attributes)
 		})
 	}
 	return id, nil

@@ -6,6 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/fanout"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/session"
@@ -104,6 +105,7 @@ func (c *Client) describe(e *cluster.Event, o *options, given wamp.Dict) {
 			w.Uint("publisher", uint64(s.ID))
 			w.Str("publisher_authid", s.Identity.AuthID)
 			w.Str("publisher_authrole", s.Identity.Role.Name)
+			s.Identity.Attributes.AddTo(&w, contract.PublisherAttributes)
 		}
 		if trusted {
 			w.Uint("trustlevel", trust)

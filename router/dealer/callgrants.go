@@ -67,6 +67,28 @@ func (cl *Client) CallGrants() []access.Grant {
 	return grants
 }
 
+// StreamGrants returns the open progressive calls of the session that an authorizer has allowed. After recheck, which
+// may be called from any goroutine, one that is no longer allowed ends with its next piece or result. Only for the
+// goroutine that reads the connection.
+func (cl *Client) StreamGrants() (grants []access.Grant, recheck func()) {
+	var streams []*callExtras
+	if g := cl.grants.Load(); g != nil {
+		for _, grant := range g.all { // only this goroutine changes the list
+			if c := grant.call; c.Open() && c.extras != nil && c.extras.stream.uri != "" {
+				grants = append(grants, access.Grant{Request: grant.request, Answer: &grant.answer})
+				streams = append(streams, c.extras)
+			}
+		}
+	}
+	return grants, func() {
+		for _, extras := range streams {
+			extras.mu.Lock()
+			extras.stream.rules = nil
+			extras.mu.Unlock()
+		}
+	}
+}
+
 // revoked reports whether the authorizer that allowed the call has refused it since.
 func (c *call) revoked() bool {
 	return c.grant != nil && access.Decide(c.client.session.Role(), c.grant.request, c.grant.answer.Load()).Refuses(auth.Call)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -108,6 +109,7 @@ func writeCaller(w *wamp.DictWriter, s *session.Session) {
 	w.Uint("caller", uint64(s.ID))
 	w.Str("caller_authid", s.Identity.AuthID)
 	w.Str("caller_authrole", s.Identity.Role.Name)
+	s.Identity.Attributes.AddTo(w, contract.CallerAttributes)
 }
 
 func notDisclosed(role, option, uri string) string {
@@ -148,7 +150,7 @@ func (cl *Client) invocationDetails(d *cluster.Delivery, reg *registration) wamp
 
 // isCaller reports whether key is one of the details that writeCaller writes.
 func isCaller(key string) bool {
-	return key == "caller" || key == "caller_authid" || key == "caller_authrole"
+	return key == "caller" || key == "caller_authid" || key == "caller_authrole" || key == contract.CallerAttributes
 }
 
 // namesCaller reports whether details identify the caller. When one callee of a procedure requests

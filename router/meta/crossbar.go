@@ -3,6 +3,7 @@ package meta
 import (
 	"github.com/wamp-operator/wamp-operator/router/broker"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -56,6 +57,9 @@ func crossbarEvent(e *cluster.Event, realm string) map[string]any {
 		"time_ns": e.Stamp * 1000, "realm": realm, "publication": uint64(e.Publication), "topic": e.Topic,
 		"session_id": detail("publisher"), "authid": detail("publisher_authid"), "authrole": detail("publisher_authrole"),
 		"args": nil, "kwargs": nil,
+	}
+	if attributes := detail(contract.PublisherAttributes); attributes != nil {
+		said["attributes"] = attributes
 	}
 	p := e.Payload
 	args := wamp.Value{Format: p.Format, Raw: p.Args}

@@ -39,7 +39,7 @@ func (s *Session) Decide(r access.Request, options wamp.Dict) (access.Decision, 
 	if d.Ask == nil {
 		return d, nil
 	}
-	if early != nil && early.question.By == *d.Ask && early.question.Request == r {
+	if early != nil && early.question.By == *d.Ask && early.question.Request == r && !s.cache.Dropped(early.answer) {
 		s.lastAnswer = early.answer
 	} else if s.lastAnswer = s.cached(*d.Ask, r); s.lastAnswer == nil {
 		s.Via().BeforeWait()
@@ -53,13 +53,17 @@ func (s *Session) Decide(r access.Request, options wamp.Dict) (access.Decision, 
 func (s *Session) LastAnswer() *access.Answer { return s.lastAnswer }
 
 // Outdated reports whether an authorizer has to decide again on an earlier request: the rules have
-// changed, or its answers were cleared. It may be called from any goroutine.
+// changed, or its answers were cleared or dropped. It may be called from any goroutine.
 func (s *Session) Outdated(r access.Request, last *access.Answer) bool {
-	if !s.cfg.Authorizers.Current(last) {
+	if !s.cfg.Authorizers.Current(last) || s.cache.Dropped(last) {
 		last = nil
 	}
 	return access.Decide(s.Role(), r, last).Ask != nil
 }
+
+// DropAnswers outdates all that authorizers have answered about the session. Only for the goroutine that reads the
+// connection.
+func (s *Session) DropAnswers() { s.cache.Drop() }
 
 // Reconsider asks the authorizer about an earlier request. If the authorizer of the last answer fails,
 // that answer stays and settled is false. It may be called from any goroutine.
@@ -107,7 +111,7 @@ func (s *Session) question(m *wamp.Message) *access.Question {
 	if r.Action == 0 || err != nil || s.CheckURI(r.URI, r.Match) != nil || m.Type == wamp.Call && contract.IsLeaseProcedure(m.URI) {
 		return nil
 	}
-	if m.Type == wamp.Call && move.IsProcedure(m.URI) {
+	if m.Type == wamp.Call && (move.IsProcedure(m.URI) || m.URI == contract.RenewTokenProcedure) {
 		return nil
 	}
 	if by := access.Decide(role, r, nil).Ask; by != nil && s.cached(*by, r) == nil {
@@ -132,8 +136,12 @@ func (s *Session) ask(q *access.Question) *reply {
 	} else if s.Crossbar() {
 		about["authextra"] = map[string]any{}
 	}
-	answer := s.cfg.Authorizers.Ask(s.ctx, access.Asker{ID: s.ID, Details: about, Gone: s.PeerClosed}, q)
-	s.cache.Put(q, answer)
+	if who.Attributes != nil {
+		about["attributes"] = who.Attributes.Value()
+	}
+	answer := s.cache.Fill(q, func() *access.Answer {
+		return s.cfg.Authorizers.Ask(s.ctx, access.Asker{ID: s.ID, Details: about, Gone: s.PeerClosed}, q)
+	})
 	return &reply{q, answer}
 }
 
@@ -212,5 +220,9 @@ func (s *Session) Denial(action auth.Action, uri string) (errorURI, text string)
 
 // Denied returns the text for an action that is not allowed.
 func (s *Session) Denied(action auth.Action, uri string) string {
-	return fmt.Sprintf("the role %q may not %s %s in the realm %s", s.Identity.Role.Name, action, uri, s.Realm)
+	text := fmt.Sprintf("the role %q may not %s %s in the realm %s", s.Identity.Role.Name, action, uri, s.Realm)
+	if blame := access.BlameAuthID(s.Role(), s.Identity.ProvenAuthID(), access.Request{Action: action, URI: uri}); blame != "" {
+		text += ": " + blame
+	}
+	return text
 }

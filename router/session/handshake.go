@@ -166,6 +166,7 @@ func (s *Session) welcome() map[string]any {
 		MarksTimeouts:      s.MarksTimeouts(),
 		DrainsPublications: true,
 		MaxMessageSize:     s.receiveLimit(),
+		TokenExpiresIn:     s.tokenExpiresIn(),
 	}.Announce(details)
 	if s.Identity.Provider != "" {
 		details["authprovider"] = s.Identity.Provider
@@ -176,6 +177,14 @@ func (s *Session) welcome() map[string]any {
 		details["authextra"] = map[string]any{}
 	}
 	return details
+}
+
+// tokenExpiresIn returns the time until the token of the log-in expires, or 0 without a token.
+func (s *Session) tokenExpiresIn() time.Duration {
+	if s.Identity.Expires.IsZero() {
+		return 0
+	}
+	return max(time.Until(s.Identity.Expires), time.Millisecond)
 }
 
 // receiveLimit returns the size of the largest message that the client may send, or 0 if that is not known.

@@ -2,7 +2,6 @@ package realms
 
 import (
 	"sync/atomic"
-	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/admin"
 	"github.com/wamp-operator/wamp-operator/router/broker"
@@ -20,7 +19,7 @@ type handler struct {
 	realm    *Realm
 	dealer   *dealer.Client
 	broker   *broker.Client
-	expiry   *time.Timer   // of the client's token; nil without one
+	expiry   *expiry       // of the client's token; nil without one
 	newCalls atomic.Uint32 // callsPass until the session retires
 	goClient bool          // see dropCall; it belongs to the goroutine that reads the connection
 	joined   uint32        // in seconds since 1970
@@ -48,6 +47,10 @@ func (h *handler) Handle(m *wamp.Message) {
 	}
 	switch m.Type {
 	case wamp.Call:
+		if m.URI == contract.RenewTokenProcedure && !h.session.Continues() {
+			h.renewToken(m)
+			return
+		}
 		if m.URI == contract.LeaseProcedure {
 			h.noteJob()
 		}
@@ -110,7 +113,7 @@ func (h *handler) Leave() {
 	h.noteLeave()
 	h.unwatchSilence()
 	if h.expiry != nil {
-		h.expiry.Stop()
+		h.expiry.stop()
 	}
 	h.set.closing.Add(1)
 	h.unlist(func() {

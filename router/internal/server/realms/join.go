@@ -27,7 +27,7 @@ func (r *Set) Join(s *session.Session, in *Realm, identity auth.Identity, id wam
 	h.goClient = hello.Agent == session.GoClient
 	h.list()
 	h.allowPings()
-	h.endAt(identity.Expires)
+	h.watchExpiry()
 	r.Changed(admin.ProcedureKey{})
 	return h, nil
 }
@@ -60,6 +60,7 @@ func (r *Set) enter(s *session.Session, in *Realm, identity auth.Identity, id wa
 	s.OwnIDs = in.Access.Load().OwnIDs()
 	h := &handler{set: r, session: s, realm: in, dealer: in.Dealer.Join(s), broker: in.Broker.Join(s), joined: uint32(time.Now().Unix())}
 	h.moves, _ = hello.AuthExtra.Bool(move.AbleKey)
+	h.expiry = newExpiry(&s.Identity)
 	r.handlers[s.ID] = h
 	in.sessions++
 	if counted {

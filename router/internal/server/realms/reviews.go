@@ -114,37 +114,51 @@ func (h *handler) reviewedRegistrations() []access.Grant {
 // review replaces outdated answers, and revokes what is no longer allowed. It reports whether all
 // questions were answered.
 func (r *Set) review(in *Realm) bool {
-	var questions sync.WaitGroup
-	open := make(chan struct{}, reviewers)
-	var failed atomic.Bool
-	reconsider := func(s *session.Session, grants []access.Grant, recheck func(access.Request)) {
-		for _, g := range grants {
-			last := g.Answer.Load()
-			if !s.Outdated(g.Request, last) {
-				continue
-			}
-			open <- struct{}{}
-			questions.Go(func() {
-				defer func() { <-open }()
-				answer, settled := s.Reconsider(g.Request, last)
-				if !settled {
-					failed.Store(true)
-				} else if g.Answer.CompareAndSwap(last, answer) {
-					recheck(g.Request)
-				}
-			})
-		}
-	}
+	round := newReviewRound()
 	for s, subscriber := range in.HTTP.Streams() {
-		reconsider(s, subscriber.Grants(), subscriber.RecheckGrant)
+		round.reconsider(s, subscriber.Grants(), subscriber.RecheckGrant)
 	}
 	for _, h := range r.all() {
 		if h.realm == in && h.session.Role().HasAuthorizer() {
-			reconsider(h.session, h.broker.Grants(), h.broker.RecheckGrant)
-			reconsider(h.session, h.reviewedRegistrations(), h.dealer.RecheckGrant)
-			reconsider(h.session, h.dealer.CallGrants(), func(access.Request) {})
+			round.reconsider(h.session, h.broker.Grants(), h.broker.RecheckGrant)
+			round.reconsider(h.session, h.reviewedRegistrations(), h.dealer.RecheckGrant)
+			round.reconsider(h.session, h.dealer.CallGrants(), func(access.Request) {})
 		}
 	}
-	questions.Wait()
-	return !failed.Load()
+	return round.wait()
+}
+
+// reviewRound is the questions of one review.
+type reviewRound struct {
+	questions sync.WaitGroup
+	open      chan struct{}
+	failed    atomic.Bool
+}
+
+func newReviewRound() *reviewRound { return &reviewRound{open: make(chan struct{}, reviewers)} }
+
+// reconsider asks about the grants whose answers are outdated, and calls recheck for each that gets a new one.
+func (v *reviewRound) reconsider(s *session.Session, grants []access.Grant, recheck func(access.Request)) {
+	for _, g := range grants {
+		last := g.Answer.Load()
+		if !s.Outdated(g.Request, last) {
+			continue
+		}
+		v.open <- struct{}{}
+		v.questions.Go(func() {
+			defer func() { <-v.open }()
+			answer, settled := s.Reconsider(g.Request, last)
+			if !settled {
+				v.failed.Store(true)
+			} else if g.Answer.CompareAndSwap(last, answer) {
+				recheck(g.Request)
+			}
+		})
+	}
+}
+
+// wait returns when no question is open, and reports whether all were answered.
+func (v *reviewRound) wait() bool {
+	v.questions.Wait()
+	return !v.failed.Load()
 }

@@ -105,8 +105,8 @@ func (r *Set) applyDeclared(in *Realm) {
 // killUnadmitted ends the sessions that the new rules would not admit.
 func (r *Set) killUnadmitted(from *Realm, rules *auth.Realm) {
 	for _, h := range r.all() {
-		if h.realm == from && !rules.StillAdmits(h.session.Identity) {
-			h.session.Kill(wamp.CloseKilled, "the realm no longer admits "+h.session.Identity.AuthID+" with this authentication method or role")
+		if h.realm == from && !rules.StillAdmits(h.identity()) {
+			h.session.Kill(wamp.CloseKilled, "the realm no longer admits "+h.session.Identity.AuthID+" with this authentication method or role, or these attributes")
 		}
 	}
 }
@@ -132,7 +132,7 @@ func (r *Set) remove(gone *Realm) {
 func (r *Set) recheck(in *Realm, rules *auth.Realm) {
 	stay := map[wamp.ID]*handler{}
 	for _, h := range r.all() {
-		if h.realm == in && rules.StillAdmits(h.session.Identity) {
+		if h.realm == in && rules.StillAdmits(h.identity()) {
 			stay[h.session.ID] = h
 			h.broker.Recheck()
 		}

@@ -14,8 +14,11 @@ func (h *handler) CallReady(*wamp.Message) bool {
 	return !h.holdsCalls() && h.dealer.Ready()
 }
 
-// Renews reports whether a message renews a lease that the session has, and can be handled now.
+// Renews reports whether a message renews the token or a lease that the session has, and can be handled now.
 func (h *handler) Renews(m *wamp.Message) bool {
+	if m.Type == wamp.Call && m.URI == contract.RenewTokenProcedure {
+		return true
+	}
 	if m.Type != wamp.Call || m.URI != contract.LeaseProcedure || h.newCalls.Load() != callsPass {
 		return false
 	}

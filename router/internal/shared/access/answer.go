@@ -17,6 +17,7 @@ type Answer struct {
 
 	options wamp.Dict // for asking again, see keptOptions
 	clears  uint64    // Authorizers.clears when the question was sent
+	drops   uint64    // Cache.drops when the question was sent
 	cache   bool
 	until   time.Time // the end of caching; zero for the end of the session
 }

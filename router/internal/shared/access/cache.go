@@ -2,6 +2,7 @@ package access
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
@@ -14,6 +15,28 @@ const maxAnswers = 1000
 type Cache struct {
 	mu      sync.Mutex
 	answers map[Request]*Answer
+	// drops counts the calls of Drop. It is written with mu held.
+	drops atomic.Uint64
+}
+
+// Drop outdates all answers for the session, also those that are kept elsewhere or are still to come.
+func (c *Cache) Drop() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.drops.Add(1)
+	c.answers = nil
+}
+
+// Dropped reports whether Drop has outdated an answer, which may be nil.
+func (c *Cache) Dropped(a *Answer) bool { return a != nil && a.drops != c.drops.Load() }
+
+// Fill returns the new answer that ask returns, and stores it if the authorizer allows that.
+func (c *Cache) Fill(q *Question, ask func() *Answer) *Answer {
+	drops := c.drops.Load()
+	a := ask()
+	a.drops = drops
+	c.Put(q, a)
+	return a
 }
 
 // Get returns the authorizer's answer unless it has expired, or nil. See also [Authorizers.Current].
@@ -33,6 +56,9 @@ func (c *Cache) Put(q *Question, a *Answer) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.Dropped(a) {
+		return
+	}
 	if c.answers == nil || len(c.answers) >= maxAnswers {
 		c.answers = map[Request]*Answer{}
 	}

@@ -1,0 +1,26 @@
+package auth
+
+import "context"
+
+// Renew returns the identity that a session with a token has by a fresh one. The token must prove the same identity, so
+// only the expiry can differ. The error is a *Refusal.
+func (r *Realm) Renew(ctx context.Context, current Identity, token string) (Identity, error) {
+	by := r.tokens.of(token)
+	if by == nil || current.issuer == nil || by.name != current.issuer.name || by.only != current.issuer.only {
+		return Identity{}, refusedToken("this is no token of the issuer with which the session has logged in")
+	}
+	renewed, err := r.admitToken(ctx, &Attempt{AuthRole: current.Role.Name}, by, token)
+	switch {
+	case err != nil:
+		return Identity{}, err
+	case renewed.AuthID != current.AuthID:
+		return Identity{}, refusedToken("the token has another authid than the session")
+	case renewed.Role.Name != current.Role.Name:
+		return Identity{}, refusedToken("the token has another role than the session")
+	case !renewed.Attributes.Equal(current.Attributes):
+		return Identity{}, refusedToken("the token has other attributes than the session")
+	case renewed.PodNamespace != current.PodNamespace || current.PodNamespace != "" && renewed.Instance != current.Instance:
+		return Identity{}, refusedToken("the token is bound to another pod than the session")
+	}
+	return renewed, nil
+}

@@ -1,0 +1,92 @@
+// Package attributes holds the verified facts about a session that callees, subscribers and authorizers get.
+package attributes
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Set is the attributes of a session. It does not change, and nil is the empty set. The values are behind a pointer, so
+// that printing a struct with a Set reveals none.
+type Set struct {
+	// encoded is a CBOR dictionary with sorted keys and at least one entry.
+	encoded *[]byte
+}
+
+// New returns the set of some values, by name.
+func New(values map[string]string) *Set {
+	if len(values) == 0 {
+		return nil
+	}
+	w := wamp.StartDict(wamp.CBOR, nil)
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		w.Str(name, values[name])
+	}
+	return &Set{encoded: new(w.Dict().Raw)}
+}
+
+// Select returns the attributes that find has at their paths. A path without a value gives no attribute. The error
+// has no value in its text.
+func Select(paths map[string]string, find func(path string) any) (*Set, error) {
+	if len(paths) == 0 {
+		return nil, nil
+	}
+	values := make(map[string]string, len(paths))
+	length := 0
+	for name, path := range paths {
+		found := find(path)
+		if found == nil {
+			continue
+		}
+		text, err := textOf(found)
+		if err != nil {
+			return nil, fmt.Errorf("the attribute %s %w", name, err)
+		}
+		values[name] = text
+		length += utf8.RuneCountInString(name) + utf8.RuneCountInString(text)
+	}
+	if length > v1alpha1.MaxAttributesLength {
+		return nil, fmt.Errorf("the attributes have %d characters, and the limit is %d", length, v1alpha1.MaxAttributesLength)
+	}
+	return New(values), nil
+}
+
+// textOf returns a string as it is, and any other value as JSON.
+func textOf(value any) (string, error) {
+	if text, ok := value.(string); ok {
+		return text, nil
+	}
+	var text strings.Builder
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(false)
+	if encoder.Encode(value) != nil {
+		return "", errors.New("has a value that JSON cannot encode")
+	}
+	return strings.TrimSuffix(text.String(), "\n"), nil
+}
+
+// Equal reports whether two sets have the same names and values.
+func (s *Set) Equal(other *Set) bool { return slices.Equal(s.Value().Raw, other.Value().Raw) }
+
+// Value returns the set as a dictionary. That of the empty set is the zero Value.
+func (s *Set) Value() wamp.Value {
+	if s == nil {
+		return wamp.Value{}
+	}
+	return wamp.Value{Format: wamp.CBOR, Raw: *s.encoded}
+}
+
+// AddTo writes the set under a key, unless it is empty.
+func (s *Set) AddTo(w *wamp.DictWriter, key string) {
+	if s != nil {
+		w.Value(key, s.Value())
+	}
+}

@@ -1,0 +1,128 @@
+package realms
+
+import (
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// A client renews its token by a call of contract.RenewTokenProcedure. The router verifies the token, drops the
+// authorizer's answers, and asks again about everything that they allowed. Only when all questions have an answer does
+// the session get the new expiry. So whatever an authorizer has revoked ends by the old expiry, even if it is silent.
+//
+// The call does not pass through the dealer. So a drain or a handover does not wait for it, and no list of calls has it.
+
+var (
+	errSessionEnds = &auth.Refusal{URI: wamp.ErrUnavailable, Message: "the router has begun to end this session: connect again with the new token"}
+	errNotReviewed = &auth.Refusal{URI: wamp.ErrAuthenticationFailed, Message: "the authorizer has not confirmed the access of this session: try again"}
+)
+
+// renewToken handles a call of contract.RenewTokenProcedure.
+func (h *handler) renewToken(m *wamp.Message) {
+	request := m.Request
+	renewed, err := h.verifyToken(m.Payload)
+	if err != nil || !renewed.Expires.After(h.identity().Expires) {
+		h.answerRenewal(request, err)
+		return
+	}
+	// This goroutine makes the session's decisions, so none that uses a dropped answer is still under way.
+	h.session.DropAnswers()
+	if !h.session.Role().HasAuthorizer() {
+		h.answerRenewal(request, h.extend(&renewed))
+		return
+	}
+	h.session.AwaitChanges() // a REGISTER stores its answer again when it is confirmed
+	streams, recheckStreams := h.dealer.StreamGrants()
+	h.expiry.renewing.Store(true)
+	go func() {
+		var err error = errNotReviewed
+		answered := h.authorizeAgain(streams)
+		recheckStreams()
+		if answered {
+			err = h.extend(&renewed)
+		}
+		h.expiry.renewing.Store(false)
+		h.answerRenewal(request, err)
+	}()
+}
+
+// verifyToken returns the identity that the session has by the token of a renewal. The error is an *auth.Refusal.
+func (h *handler) verifyToken(p wamp.Payload) (auth.Identity, error) {
+	token, given := firstText(p)
+	rules := h.realm.Access.Load()
+	switch {
+	case h.expiry == nil:
+		return auth.Identity{}, &auth.Refusal{URI: wamp.ErrInvalidArgument, Message: "this session has not logged in with a token"}
+	case !given:
+		return auth.Identity{}, &auth.Refusal{URI: wamp.ErrInvalidArgument, Message: "the first argument must be the token, as a string"}
+	case h.expiry.renewing.Load():
+		return auth.Identity{}, &auth.Refusal{URI: wamp.ErrUnavailable, Message: "an earlier renewal of this session has no answer yet"}
+	case rules == nil:
+		return auth.Identity{}, errSessionEnds
+	}
+	h.session.Via().BeforeWait() // checking a signature takes a while
+	return rules.Renew(h.session.Context(), h.session.Identity, token)
+}
+
+// firstText returns a copy of the first argument, and whether that is a string.
+func firstText(p wamp.Payload) (string, bool) {
+	arguments, ok := wamp.Value{Format: p.Format, Raw: p.Args}.Elements()
+	if !ok {
+		return "", false
+	}
+	for first := range arguments {
+		text, ok := first.Str()
+		return strings.Clone(text), ok
+	}
+	return "", false
+}
+
+// authorizeAgain replaces the dropped answers of the session's authorizer, and revokes the subscriptions and
+// registrations that are no longer allowed. It reports whether all questions were answered.
+func (h *handler) authorizeAgain(streams []access.Grant) bool {
+	round := newReviewRound()
+	round.reconsider(h.session, h.broker.Grants(), h.broker.RecheckGrant)
+	round.reconsider(h.session, h.dealer.Grants(), h.dealer.RecheckGrant)
+	round.reconsider(h.session, streams, func(access.Request) {})
+	if !round.wait() { // first, since a stream can be among the calls too
+		return false
+	}
+	round.reconsider(h.session, h.dealer.CallGrants(), func(access.Request) {})
+	return round.wait()
+}
+
+// extend replaces the session's token.
+func (h *handler) extend(renewed *auth.Identity) error {
+	e := h.expiry
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.ending {
+		return errSessionEnds
+	}
+	// New rules are stored before killUnadmitted takes the lock, so one of the two checks the token against them.
+	if !h.realm.Access.Load().StillAdmits(*renewed) {
+		return &auth.Refusal{URI: wamp.ErrAuthenticationDenied, Message: "the realm no longer accepts this token"}
+	}
+	e.timer.Stop()
+	e.identity = renewed
+	h.scheduleExpiry()
+	return nil
+}
+
+func (h *handler) answerRenewal(request wamp.ID, err error) {
+	if !h.session.Open() { // Autobahn|Python takes an answer after GOODBYE for a protocol error
+		return
+	}
+	if err != nil {
+		refusal := &auth.Refusal{URI: wamp.ErrAuthenticationFailed, Message: "the router cannot check the token at the moment"}
+		errors.As(err, &refusal)
+		h.session.Refuse(wamp.Call, request, refusal.URI, refusal.Message)
+		return
+	}
+	left := max(time.Until(h.identity().Expires).Milliseconds(), 1)
+	_ = h.session.Send(&wamp.Message{Type: wamp.Result, Request: request, Payload: wamp.MustPayload(h.session.Format(), []any{left}, nil)})
+}

@@ -1,0 +1,239 @@
+package identity_test
+
+import (
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// life is how long the tokens of these tests are valid.
+const life = 100 * time.Second
+
+func renew(client *wamptest.Client, fresh any) error {
+	return errorOf(client.Call(contract.RenewTokenProcedure, fresh))
+}
+
+// endsAt waits for the end of a session, which must come in the last 20 s before an expiry.
+func endsAt(t *testing.T, client *wamptest.Client, expiry time.Time) {
+	t.Helper()
+	time.Sleep(time.Until(expiry) - life/5 - time.Second)
+	if err := renew(client, nil); wamptest.URI(err) != wamp.ErrInvalidArgument {
+		t.Fatalf("the session has ended early: %v", err)
+	}
+	end := client.End()
+	if late := time.Since(expiry); end.URI != wamp.CloseSystemShutdown || late > time.Second {
+		t.Errorf("the session has ended with %s, %v after the expiry", end.URI, late)
+	}
+}
+
+// stream sends a progressive result every second, until the test ends.
+func stream(t *testing.T, callee *wamptest.Client, uri string) {
+	must(callee.Register(uri, nil, func(m *wamptest.Message) {
+		go func() {
+			for {
+				select {
+				case <-t.Context().Done():
+					return
+				case <-time.After(time.Second):
+					callee.YieldOptions(m, dict{"progress": true})
+				}
+			}
+		}()
+	}))
+}
+
+func TestRenewalKeepsSessionLeaseAndStream(t *testing.T) {
+	cfg := routertest.Config{Replicas: 3, Documents: documents + routertest.Service("open", "invoke: first, failover: {leaseDuration: 10s}")}
+	run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
+		instance := must(logIn(t, c, "", token(life, nil)))
+		if left, _ := instance.Welcome["x_token_expires_in"].(int64); left <= 99_000 || left > 100_000 {
+			t.Errorf("WELCOME is %v", instance.Welcome)
+		}
+		stream(t, instance, "open.watch")
+		var results atomic.Int64
+		_, ended := c.Join(1).StartOptions("open.watch", dict{"receive_progress": true}, func(*wamptest.Message) { results.Add(1) })
+		takeLease := func() dict { return must(instance.Call(contract.LeaseProcedure, "open.watch")).Args[0].(dict) }
+		term := takeLease()["term"]
+		for second := range 150 {
+			time.Sleep(time.Second)
+			if second%50 == 49 {
+				left := must(instance.Call(contract.RenewTokenProcedure, token(life, nil))).Args[0].(int64)
+				if left <= 99_000 || left > 100_000 {
+					t.Errorf("the session expires in %d ms", left)
+				}
+			}
+			if lease := takeLease(); lease["held"] != true || lease["release"] != false || lease["term"] != term {
+				t.Fatalf("after %d s the lease is %v, and had the term %v", second, lease, term)
+			}
+		}
+		if len(ended) > 0 || results.Load() < 148 {
+			t.Errorf("the stream has had %d results, and %d ends", results.Load(), len(ended))
+		}
+	})
+}
+
+func TestRenewedSessionEndsWithItsLatestToken(t *testing.T) {
+	run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		// Without registrations, a session can still renew when a callee would be on its way out.
+		for _, after := range []time.Duration{time.Second, 95 * time.Second} {
+			client := must(logIn(t, c, "", token(life, nil)))
+			time.Sleep(after)
+			expiry := time.Now().Add(life)
+			for _, valid := range []time.Duration{life, life / 2} {
+				if err := renew(client, token(valid, nil)); err != nil {
+					t.Fatal(err)
+				}
+			}
+			endsAt(t, client, expiry)
+		}
+	})
+}
+
+func TestRenewalNeedsTheSameIdentity(t *testing.T) {
+	// Without its prefix and with the attributes, the second issuer differs from the first only in its name.
+	alike := strings.Replace(documents, `authidPrefix: "customer:"`, "attributes: {claims: {tenant: org.id}}", 1)
+	run(t, routertest.Config{Documents: alike}, func(t *testing.T, c *routertest.Cluster) {
+		expiry := time.Now().Add(life)
+		client := must(logIn(t, c, "", token(life, nil)))
+		valid := token(time.Hour, nil)
+		for cause, fresh := range map[string]string{
+			"issuer":           token(time.Hour, dict{"iss": customers}),
+			"audience":         token(time.Hour, dict{"aud": "other"}),
+			"authid":           token(time.Hour, dict{"sub": "43"}),
+			"role":             token(time.Hour, dict{"role": "device"}),
+			"other attributes": token(time.Hour, dict{"org": dict{"id": "acme"}}),
+			"attributes":       token(time.Hour, dict{"org": nil}),
+			"expired":          token(-time.Second, nil),
+			"signature":        valid[:strings.LastIndex(valid, ".")+1] + strings.Repeat("A", 86),
+			"no token":         "ticket of ann",
+		} {
+			if err := renew(client, fresh); wamptest.URI(err) != wamp.ErrAuthenticationDenied || !strings.Contains(err.Error(), cause) {
+				t.Errorf("%s: %v", cause, err)
+			}
+		}
+		endsAt(t, client, expiry)
+
+		ann := must(logIn(t, c, "ann", "ticket of ann"))
+		if err := renew(ann, valid); wamptest.URI(err) != wamp.ErrInvalidArgument || ann.Welcome["x_token_expires_in"] != nil {
+			t.Errorf("a session without a token: %v, %v", err, ann.Welcome)
+		}
+	})
+}
+
+func TestNewRulesJudgeTheLatestToken(t *testing.T) {
+	run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		stays := must(logIn(t, c, "", token(life, nil)))
+		goes := must(logIn(t, c, "", token(life, dict{"group": "user"})))
+		must(stays.Call(contract.RenewTokenProcedure, token(2*life, dict{"group": "user"})))
+		must(goes.Call(contract.RenewTokenProcedure, token(2*life, nil)))
+		c.Declare(strings.Replace(documents, "roleClaim: role", "roleClaim: group", 1))
+		if end := goes.End(); end.URI != wamp.CloseKilled {
+			t.Errorf("the session has ended with %s", end.URI)
+		}
+		must(stays.Publish("open.topic", nil))
+	})
+}
+
+func TestRenewalIsTooLateOnceTheSessionIsEnding(t *testing.T) {
+	run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		callee := must(logIn(t, c, "", token(life, nil)))
+		must(callee.Register("open.hang", nil, func(*wamptest.Message) {}))
+		time.Sleep(79 * time.Second)
+		c.Join(0).StartCall("open.hang")
+		time.Sleep(12 * time.Second)
+		if err := renew(callee, token(life, nil)); wamptest.URI(err) != wamp.ErrUnavailable {
+			t.Errorf("got %v", err)
+		}
+		callee.End()
+	})
+}
+
+// authorizer allows all but the URIs with the word revoked once it revokes. Its answers may be cached for ever.
+type authorizer struct{ revokes, silent atomic.Bool }
+
+func newAuthorizer(c *routertest.Cluster) *authorizer {
+	a := &authorizer{}
+	callee := c.Join(0)
+	must(callee.Register("auth.authorize", nil, func(m *wamptest.Message) {
+		if !a.silent.Load() {
+			callee.Yield(m, dict{"allow": !a.revokes.Load() || !strings.Contains(m.Args[1].(string), "revoked"), "cache": true})
+		}
+	}))
+	return a
+}
+
+func TestRenewalAsksTheAuthorizerAgain(t *testing.T) {
+	run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		a := newAuthorizer(c)
+		client, other := must(logIn(t, c, "", token(life, nil))), c.Join(0)
+		client.On(wamp.Unregistered, func(*wamptest.Message) {})
+		client.On(wamp.Unsubscribed, func(*wamptest.Message) {})
+		events, streams := map[string]<-chan *wamptest.Message{}, map[string]<-chan *wamptest.Message{}
+		for _, uri := range []string{"asked.kept", "asked.revoked"} {
+			provide(client, uri, nil, func(*wamptest.Message) any { return nil })
+			events[uri] = client.Listen(uri, nil)
+			must(client.Publish(uri+".own", nil))
+			stream(t, other, uri+".watch")
+			_, streams[uri] = client.StartOptions(uri+".watch", dict{"receive_progress": true}, func(*wamptest.Message) {})
+		}
+		time.Sleep(2 * time.Second)
+		a.revokes.Store(true)
+		must(client.Publish("asked.revoked.own", nil))
+		must(client.Call(contract.RenewTokenProcedure, token(life, nil)))
+		for uri, want := range map[string]bool{"asked.kept": true, "asked.revoked": false} {
+			must(other.Publish(uri, nil))
+			time.Sleep(2 * time.Second)
+			for what, allowed := range map[string]bool{
+				"registration": errorOf(other.Call(uri)) == nil, "subscription": len(events[uri]) == 1,
+				"publication": errorOf(client.Publish(uri+".own", nil)) == nil, "stream": len(streams[uri]) == 0,
+			} {
+				if allowed != want {
+					t.Errorf("%s: the %s is allowed: %v", uri, what, allowed)
+				}
+			}
+		}
+	})
+}
+
+func TestSilentAuthorizerExtendsNoSession(t *testing.T) {
+	run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		a := newAuthorizer(c)
+		expiry := time.Now().Add(life)
+		gives, retries := must(logIn(t, c, "", token(life, nil))), must(logIn(t, c, "", token(life, nil)))
+		gives.Listen("asked.topic", nil)
+		retries.Listen("asked.topic", nil)
+		a.silent.Store(true)
+		fresh := token(2*life, nil)
+		for _, client := range []*wamptest.Client{gives, retries} {
+			first := client.StartCall(contract.RenewTokenProcedure, fresh)
+			if err := renew(client, fresh); wamptest.URI(err) != wamp.ErrUnavailable {
+				t.Errorf("a second renewal at once: %v", err)
+			}
+			if err := errorOf(client.Await(first)); wamptest.URI(err) != wamp.ErrAuthenticationFailed {
+				t.Errorf("got %v", err)
+			}
+		}
+		a.silent.Store(false)
+		time.Sleep(10 * time.Second)
+		must(retries.Call(contract.RenewTokenProcedure, fresh))
+		endsAt(t, gives, expiry)
+		endsAt(t, retries, expiry.Add(life))
+	})
+}
+
+func TestRenewalPassesRequestsThatWait(t *testing.T) {
+	run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		newAuthorizer(c).silent.Store(true)
+		client := must(logIn(t, c, "", token(life, nil)))
+		waiting := client.StartCall("asked.call")
+		if err := renew(client, token(2*life, nil)); err != nil || len(waiting) > 0 {
+			t.Errorf("got %v, after %d other answers", err, len(waiting))
+		}
+	})
+}

@@ -123,6 +123,7 @@ func (x *Router) sendTurn(origin, to *registry.Member, r *routing, turn *wire.Tu
 		turn.Fill(f)
 		return x.endSend(r, turn.Number, to, peer.SendFrame(to, r.via, f))
 	}
+	x.guardAttributes(&turn.Request, to)
 	// Routed must be sent before the turn. Then it arrives before the news that the link broke.
 	peer.Send(origin, nil, wire.Routed{Number: turn.Number, To: to.Hash, Callee: turn.Turn.Stamp})
 	turn.Fill(f)

@@ -125,6 +125,7 @@ func (o *openCalls) each(f func(uint64, openCall)) {
 // next, and endSend called with the result. The record is stored first because the answer can arrive at once.
 // dealt reports that the member chooses the callee.
 func (x *Router) beginSend(r *routing, request *wire.Request, to *registry.Member, dealt bool) {
+	x.guardAttributes(request, to)
 	request.Number = x.last.Add(1)
 	if r.flags&Progress != 0 && r.progress == nil {
 		r.progress = newProgressiveCall()

@@ -7,7 +7,7 @@ package protocol
 
 const (
 	// Current is the version of this release, on links and in what routers add to gossip.
-	Current = 7
+	Current = 8
 	// Oldest is the oldest version that this release supports, that of release 0.4.0.
 	Oldest = 6
 )
@@ -16,4 +16,6 @@ const (
 const (
 	// Scopes is the first version whose tenures have a scope, so that a renewal need not repeat it.
 	Scopes = 7
+	// Attributes is the first version whose routers hide a caller's attributes from a callee that has not asked for callers.
+	Attributes = 8
 )

@@ -1,0 +1,38 @@
+package calls
+
+import (
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// If one callee of a procedure asks for the identity of callers, all calls have it, and the routers of the other callees
+// remove it. A router before protocol.Attributes would leave the attributes in. So it gets them only if every callee may.
+
+// guardAttributes removes the caller's attributes from a request that a router could pass to the wrong callee.
+func (x *Router) guardAttributes(request *wire.Request, to *registry.Member) {
+	if len(request.Details.Raw) == 0 || CallFlags(request.Flags)&Disclosed != 0 || to.Protocol.Load() >= protocol.Attributes {
+		return
+	}
+	if _, has := request.Details.Get(contract.CallerAttributes); !has {
+		return
+	}
+	if p, known := x.table.Procedures.Get(request.Procedure.ID); known && allAskForCallers(p.Callees().Entries) {
+		return
+	}
+	w := wamp.StartDict(request.Details.Format, nil)
+	for key, value := range request.Details.All() {
+		if key != contract.CallerAttributes {
+			w.Value(key, value)
+		}
+	}
+	request.Details = w.Dict()
+}
+
+func allAskForCallers(callees []registry.Entry) bool {
+	return len(callees) > 0 && !slices.ContainsFunc(callees, func(e registry.Entry) bool { return e.Flags&registry.DiscloseCaller == 0 })
+}

@@ -131,7 +131,7 @@ func (s *Scenario) documents(d declaration, replicas int) string {
 		failover += ", " + d.setting
 	}
 	for _, name := range d.services() {
-		write("WampService", name, fmt.Sprintf("%s, procedures: [%s], failover: {%s}", common, d.entries(name), failover))
+		write("WampService", name, fmt.Sprintf("%s, procedures: [%s], failover: {%s}", common, d.entries(name, s.duringHandover), failover))
 	}
 	if d.setting != notExclusive { // only a WampService is exclusive by default
 		failover += fmt.Sprintf(", exclusive: %t", majority)
@@ -139,7 +139,7 @@ func (s *Scenario) documents(d declaration, replicas int) string {
 	for _, uri := range d.proceduresOf(wampProcedure) {
 		spec := common + ", uri: " + uri
 		if !d.pool() {
-			spec += ", failover: {" + failover + "}"
+			spec += ", failover: {" + failover + "}" + handoverField(s.duringHandover[uri])
 		}
 		write("WampProcedure", uri, spec)
 	}
@@ -147,7 +147,7 @@ func (s *Scenario) documents(d declaration, replicas int) string {
 }
 
 // entries returns the entries of the field procedures of a WampService.
-func (d declaration) entries(service string) string {
+func (d declaration) entries(service string, duringHandover map[string]string) string {
 	var entries []string
 	uris := d.proceduresOf(service)
 	byPrefix := d.byPattern && len(uris) == len(procedures)
@@ -157,12 +157,20 @@ func (d declaration) entries(service string) string {
 	for _, uri := range uris {
 		switch {
 		case uri == d.optional:
-			entries = append(entries, "{uri: "+uri+", optional: true}")
-		case !byPrefix:
-			entries = append(entries, "{uri: "+uri+"}")
+			entries = append(entries, "{uri: "+uri+", optional: true"+handoverField(duringHandover[uri])+"}")
+		case !byPrefix || duringHandover[uri] != "":
+			entries = append(entries, "{uri: "+uri+handoverField(duringHandover[uri])+"}")
 		}
 	}
 	return strings.Join(entries, ", ")
+}
+
+// handoverField returns the field duringHandover with a leading comma, or nothing.
+func handoverField(policy string) string {
+	if policy == "" {
+		return ""
+	}
+	return ", duringHandover: " + policy
 }
 
 // traffic returns the field traffic with a leading comma, or nothing.

@@ -6,7 +6,8 @@
 // different times, switchovers, and restarts of instances. Its [Kind] says what else may happen.
 //
 // A [World] plays a scenario. Its instances answer calls, call their own service, and run background jobs as
-// docs/wamp.md describes. Some also serve streams and long calls. They know nothing but WAMP messages. The rules are:
+// docs/wamp.md describes. Some also serve streams and long calls, with each value of duringHandover. They know nothing
+// but WAMP messages. The rules are:
 //
 //   - P8 holds for each procedure (judge.Fence). Only in a split does it need partitionPolicy: Majority.
 //   - Unless something fails, no call fails, and no job loses its lease before it was asked to finish and did so.

@@ -112,6 +112,9 @@ func (i *instance) invoked(uri string, m *wamp.Message) {
 	work := i.newWork(uri, term)
 	w.driver.Logf("%v gets a call of %s in term %d for %v %s", i, uri, term, takes, nested)
 	i.working[m.Request] = work
+	if !w.scenario.isWaitedFor(uri) { // P8 covers only its beginning
+		work.Life.To = work.Life.From
+	}
 	if !w.isCallOfPool(work) {
 		w.begin(work)
 		w.judgeSameInstance(uri, i)

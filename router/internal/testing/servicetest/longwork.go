@@ -40,6 +40,28 @@ func (s *Scenario) addOrdinaryDay(random *rand.Rand) {
 	}
 }
 
+// addHandoverPolicies sets duringHandover in some scenarios with long work, if every declaration can have the field.
+func (s *Scenario) addHandoverPolicies(random *rand.Rand) {
+	if !s.longWork || s.mayDelete || s.editsInvoke || s.first.pool() || random.IntN(4) == 0 {
+		return
+	}
+	s.duringHandover = map[string]string{}
+	for _, uri := range procedures {
+		s.duringHandover[uri] = pick(random, []string{"Wait", "Overlap", "End"})
+	}
+}
+
+// isWaitedFor reports whether the next term begins only after the calls of a procedure.
+func (s *Scenario) isWaitedFor(uri string) bool {
+	return s.duringHandover[uri] != "Overlap" && s.duringHandover[uri] != "End"
+}
+
+// endedAsDeclared reports whether a handover has ended a call whose procedure asks for that.
+func (w *World) endedAsDeclared(c *call, m *wamp.Message) bool {
+	ended := m != nil && m.URI == wamp.ErrCanceled && strings.Contains(fmt.Sprint(arguments(m)), "duringHandover")
+	return ended && w.scenario.duringHandover[c.uri] == "End"
+}
+
 // excludesRenamedRelease reports whether the rules keep a release that has renamed a procedure from becoming active. Such a
 // release is as good as the others where routers do not know what the service has served: if they all start anew, or if a
 // pool loses its election for a while. With the policy last, it also wins each tie, such as in a merge with the added procedure.

@@ -62,6 +62,8 @@ type Scenario struct {
 	editsInvoke bool
 	// longWork reports that callers also open streams and make long calls, and that instances announce their end.
 	longWork bool
+	// duringHandover has the value of that field for the procedures that set it. No edit changes it.
+	duringHandover map[string]string
 }
 
 // program is what each session of an instance registers.
@@ -113,6 +115,7 @@ func Generate(seed uint64) *Scenario {
 	s.addDrainsOfSingle(rand.New(rand.NewPCG(seed, 165238)))
 	s.addEditsOfSettings(rand.New(rand.NewPCG(seed, 167474)))
 	s.addOrdinaryDay(rand.New(rand.NewPCG(seed, 82987)))
+	s.addHandoverPolicies(rand.New(rand.NewPCG(seed, 2)))
 	return s
 }
 
@@ -190,5 +193,6 @@ func (s *Scenario) hasStandbys() bool { return s.invoke == "first" || s.invoke =
 func (s *Scenario) Documents(replicas int) string { return s.documents(s.first, replicas) }
 
 func (s *Scenario) String() string {
-	return fmt.Sprintf("%v, invoke %s, Majority %t, instances %v, jobs %v, long work %t", s.Kind, s.invoke, s.Majority, s.programs, s.jobs, s.longWork)
+	return fmt.Sprintf("%v, invoke %s, Majority %t, instances %v, jobs %v, long work %t, duringHandover %v",
+		s.Kind, s.invoke, s.Majority, s.programs, s.jobs, s.longWork, s.duringHandover)
 }

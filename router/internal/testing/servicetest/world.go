@@ -300,7 +300,7 @@ func (w *World) send(by *session, c *call, ended func()) {
 	by.request(request, func(m *wamp.Message) {
 		delete(w.open, c)
 		defer ended()
-		if w.outlastedHandover(c, m) {
+		if w.outlastedHandover(c, m) || w.endedAsDeclared(c, m) {
 			w.Stats.EndedStreams++
 			return
 		}

@@ -42,6 +42,9 @@ const (
 	CauseSlow Cause = "Slow"
 	// CauseLoginFailed is a refused log-in. Its group has no URI, and Role is the authentication method.
 	CauseLoginFailed Cause = "LoginFailed"
+	// CauseHandoverDelayed is a call that has delayed a handover, or a stream that a handover has given up. The callee's router
+	// records it. URI is that of the registration, Caller is the callee, and Detail names the setting that would help.
+	CauseHandoverDelayed Cause = "HandoverDelayed"
 )
 
 const (
@@ -55,7 +58,7 @@ const (
 
 // IsFailedCall reports whether the caller got no answer from the application.
 func (c Cause) IsFailedCall() bool {
-	return c != CauseApplicationError && c != CauseSlow && c != CauseLoginFailed
+	return c != CauseApplicationError && c != CauseSlow && c != CauseLoginFailed && c != CauseHandoverDelayed
 }
 
 // IsListed reports whether the list of failed calls, or that of slow ones, has a cause. The first includes the errors of
@@ -64,7 +67,7 @@ func (c Cause) IsListed(failed, slow bool) bool {
 	if c == CauseSlow {
 		return slow
 	}
-	return failed && c != CauseLoginFailed
+	return failed && c != CauseLoginFailed && c != CauseHandoverDelayed
 }
 
 // EndedCalls is what GET /v1/ended answers: the recent failed and slow calls of this router's callers.

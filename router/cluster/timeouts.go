@@ -3,6 +3,7 @@ package cluster
 import (
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/callsettings"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -29,6 +30,11 @@ func (r *Realm) DeclaredTimeout(registration wamp.ID) time.Duration {
 		return 0
 	}
 	return r.node.calls.Settings(r.name, p.Key.URI, p).Timeout
+}
+
+// DuringHandover returns what a handover does with a call that a registration has got.
+func (r *Realm) DuringHandover(called string, match registry.Match, registered string) callsettings.HandoverPolicy {
+	return r.node.calls.Declared(r.name).DuringHandover(called, callsettings.Name{Match: match, URI: registered})
 }
 
 // Serving returns the registration id of the procedure that gets a call of the URI now, or 0.

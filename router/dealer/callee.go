@@ -105,6 +105,7 @@ func (cl *Client) invoke(reg *registration, d *cluster.Delivery, payload wamp.Pa
 		}
 	}
 	inv.since = d.Via.Now()
+	cl.noteBegun(&inv, d)
 	if d.Flags&cluster.Progress != 0 || cl.session.Has(session.CalleeReroute) {
 		var err error
 		inv.copy, err = cl.copyDelivery(reg, d, payload)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/callsettings"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
@@ -33,23 +34,37 @@ func (cl *Client) unfinished(selects func(wamp.ID, wamp.Match, string) bool, end
 	calling := cl.callsOpen.Load() > 0
 	now := backlog.Now()
 	var long []contract.LongCall
+	var ending, overlapping []wamp.ID
 	hasShort := false
+	overlapsLong := false
 	for id, inv := range cl.invocations.All() {
 		reg := inv.registration
 		a, abandoned := inv.caller.(abandonedCaller)
 		if abandoned && !a.since.After(ended) || !selects(reg.id, reg.match, reg.uri) {
 			continue
 		}
-		work.Add(contract.Work{Oldest: id, Newest: id, Calling: calling && !inv.nested && !inv.callback, HasTerm: inv.hasTerm})
 		age := time.Duration(now - inv.since)
-		if age < contract.LongCallAge {
+		switch cl.policyOf(&inv) {
+		case callsettings.End:
+			ending = append(ending, id)
+			continue
+		case callsettings.Overlap:
+			overlapping = append(overlapping, id)
+			overlapsLong = overlapsLong || age >= contract.LongCallAge
+			continue
+		}
+		work.Add(contract.Work{Oldest: id, Newest: id, Calling: calling && !inv.nested && !inv.callback, HasTerm: inv.hasTerm})
+		if age < contract.LongCallAge && !reg.history.summary().Slow() {
 			hasShort = true
 			continue
 		}
-		long = append(long, contract.LongCall{ID: id, Age: age, Match: reg.match, URI: reg.uri, Stream: inv.progress})
+		long = append(long, inv.longCall(id, age))
 	}
 	work.Long = long
 	work.HasShort = hasShort
+	work.Ending = ending
+	work.Overlapping = overlapping
+	work.OverlapsLong = overlapsLong
 	if calling && cl.invocations.Len() > 0 {
 		work.Awaited, work.Waiting = cl.awaitedOf(selects)
 	}
@@ -133,7 +148,7 @@ func (cl *Client) admitNested(d *cluster.Delivery) (term uint64, ok bool) {
 	}
 	for _, inv := range cl.invocations.All() {
 		_, finishing := d.Finishing(inv.registration.id, cl.session.ID)
-		if finishing && !inv.nested {
+		if finishing && !inv.nested && cl.policyOf(&inv) == callsettings.Wait {
 			return d.Finishing(d.Registration, cl.session.ID)
 		}
 	}

@@ -257,7 +257,7 @@ func outcomeOf(a *cluster.Answer, killed bool) Outcome {
 		return Unavailable
 	case wamp.ErrCanceled:
 		switch {
-		case killed:
+		case killed, isEndedByPolicy(a):
 			return Canceled
 		case a.Served == 0:
 			return Lost
@@ -295,7 +295,8 @@ func (c *call) measureError(via *backlog.Via, how Outcome, errorURI string, serv
 	if c.figures != nil {
 		c.figures.count(via, how, took, served)
 	}
-	if how != OK || took > c.figures.slowAfter() {
+	endedByPolicy := how == Canceled && errorURI != "" && !c.killed.Load()
+	if !endedByPolicy && (how != OK || took > c.figures.slowAfter()) {
 		c.record(how, errorURI, took, served)
 	}
 }

@@ -1,6 +1,7 @@
 package dealer
 
 import (
+	"github.com/wamp-operator/wamp-operator/internal/callsettings"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
@@ -25,6 +26,8 @@ type invocation struct {
 	size         uint8  // the sizeClass of its payload
 	ahead        int32  // see Client.pace
 	period       uint32 // see cluster.CalleeHealth
+	// policy is the duringHandover of a call to a pattern, and Wait otherwise; see policyOf.
+	policy callsettings.HandoverPolicy
 	// since is when it was sent.
 	since backlog.Moment
 	span  *tracing.Span // nil if the call is not sampled

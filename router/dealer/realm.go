@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/callsettings"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -23,6 +24,7 @@ type clusterRealm interface {
 	Withdraw(call uint64) bool
 	AwaitCalls(ctx context.Context, via *backlog.Via, o *cluster.Order, registration wamp.ID)
 	DeclaredTimeout(registration wamp.ID) time.Duration
+	DuringHandover(called string, match cluster.Match, registered string) callsettings.HandoverPolicy
 }
 
 var _ clusterRealm = (*cluster.Realm)(nil)
@@ -64,3 +66,7 @@ func (basicRealm) Withdraw(uint64) bool { return false }
 func (basicRealm) AwaitCalls(context.Context, *backlog.Via, *cluster.Order, wamp.ID) {}
 
 func (basicRealm) DeclaredTimeout(wamp.ID) time.Duration { return 0 }
+
+func (basicRealm) DuringHandover(string, cluster.Match, string) callsettings.HandoverPolicy {
+	return callsettings.Wait
+}

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/callsettings"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
@@ -51,6 +52,7 @@ type registration struct {
 	served         *ServedCounts         // nil if the procedure is not declared
 	entry          *ServedCounts         // of its entry of spec.traffic; nil without that field
 	latest         departure.Durations   // of its last answered calls, other than streams
+	history        *callHistory          // nil until it has got a call
 	queue          []*queuedCall
 	queuedBytes    int
 }
@@ -259,10 +261,15 @@ func (cl *Client) unregistered(id, request wamp.ID, err error) {
 		cl.mu.Unlock()
 		return
 	}
+	reg := cl.registrations[id]
+	busy := reg != nil && reg.open > 0 && (reg.match != wamp.Exact || cl.policyOf(&invocation{registration: reg}) == callsettings.End)
 	back := cl.remove(id)
 	_ = send(cl.session, nil, wamp.Message{Type: wamp.Unregistered, Request: request})
 	cl.mu.Unlock()
 	cl.returnCalls(back)
+	if busy { // also in a pool, which has no handover of calls
+		cl.EndStreams(cl.Unfinished(id, time.Time{}).Ending, contract.EndedByPolicy)
+	}
 }
 
 // refusalOf returns what a client is told of an error of the cluster, or nil if the request gets no answer.

@@ -43,6 +43,7 @@ func (i *invocation) answered(via *backlog.Via, failed bool) time.Duration {
 		d = i.observe(via, failed)
 		i.countForEntry(d, failed)
 	}
+	i.noteAnswered(d, failed)
 	if !i.streamed {
 		i.registration.latest.Add(d)
 	}
@@ -61,6 +62,7 @@ func (i *invocation) observe(via *backlog.Via, failed bool) time.Duration {
 
 // interrupted counts a call that ends without an answer. Called with mu held.
 func (i *invocation) interrupted(reason string) {
+	i.noteInterrupted()
 	if i.since == 0 || i.registration.served == nil {
 		return
 	}

@@ -1,6 +1,8 @@
 package dealer
 
 import (
+	"time"
+
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/session"
@@ -34,6 +36,22 @@ func (cl *Client) EndStreams(invocations []wamp.ID, reason string) {
 	cl.unlock(nil)
 	cl.refuseDeliveries(unsent)
 	for _, caller := range callers {
-		caller.Answer(failure(wamp.ErrCanceled, reason))
+		answer := failure(wamp.ErrCanceled, reason)
+		if reason == contract.EndedByPolicy {
+			answer.Payload.Kwargs = endedByPolicy
+			answer.Served = time.Nanosecond // routers before 0.7.0 would count the call as lost
+		}
+		caller.Answer(answer)
 	}
+}
+
+// endedByPolicyKey is the keyword argument of the error for a call whose duringHandover is End. The caller's router, which
+// may be another one, counts no failure for it.
+const endedByPolicyKey = "ended_by_handover"
+
+var endedByPolicy = wamp.MustDict(wamp.MessagePack, map[string]any{endedByPolicyKey: true}).Raw
+
+func isEndedByPolicy(a *cluster.Answer) bool {
+	_, marked := wamp.Dict{Format: a.Payload.Format, Raw: a.Payload.Kwargs}.Get(endedByPolicyKey)
+	return marked
 }

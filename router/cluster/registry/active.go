@@ -269,7 +269,7 @@ func (v *CalleeList) Target() *Entry {
 
 // Paused reports whether calls for a callee must wait, because it is away, finishing or not yet active.
 func (v *CalleeList) Paused(e *Entry) bool {
-	return v.Guarded && (e.Left() || e.Standing().Deferring || v.Held && v.Tenure(e).Phase != standing.Active)
+	return v.Guarded && (e.Left() || e.Standing().Deferring || e.Standing().Paused || v.Held && v.Tenure(e).Phase != standing.Active)
 }
 
 // Vote is the consent of a member to an activation. It lasts as long as the links that it was given on.
@@ -299,7 +299,7 @@ func (t *Table) Admits(p *Procedure, stamp uint64, now func() time.Time) (term u
 		return 0, true
 	}
 	e := v.FindLocal(stamp)
-	if e == nil || e.Left() {
+	if e == nil || e.Left() || e.Standing().Paused {
 		return 0, false
 	}
 	election, candidate := v.elected(e) // read once, so that phase and term belong together

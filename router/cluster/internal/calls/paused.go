@@ -20,7 +20,7 @@ func (x *Router) paused(p *registry.Procedure, v *registry.CalleeList, e *regist
 
 // finishing reports whether a callee is still registered and holds its procedure, but gets no new calls.
 func finishing(v *registry.CalleeList, e *registry.Entry) bool {
-	return !e.Left() && v.Tenure(e).Phase == standing.Finishing
+	return !e.Left() && (v.Tenure(e).Phase == standing.Finishing || e.Standing().Paused)
 }
 
 // Admitted reports whether the callee may get the call now, and returns its term if the procedure has an

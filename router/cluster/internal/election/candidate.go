@@ -163,6 +163,7 @@ func (m *Machine) derive(c *candidate) {
 	m.deriveStandIn(c)
 	m.deriveGroup(c)
 	m.describe(c)
+	c.next.Paused = m.isPaused(c)
 	if m.store(c) { // the phase depends on the list with this change
 		if c.former != nil {
 			m.agenda.moving = append(m.agenda.moving, seatKey{c.key, c.entry.Session})

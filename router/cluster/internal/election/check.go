@@ -64,7 +64,7 @@ func (m *Machine) checkSeat(el *election, e *registry.Entry) error {
 		return fmt.Errorf("phase %v does not agree with the start of the handover", s.phase)
 	case rule.namesSuccessor != (record.Successor != 0):
 		return fmt.Errorf("phase %v has the successor %d", s.phase, record.Successor)
-	case (record.Callbacks || record.Idle) && s.phase != Finishing:
+	case (record.Callbacks && !s.phase.holds()) || (record.Idle && s.phase != Finishing):
 		return fmt.Errorf("phase %v takes callbacks or is idle", s.phase)
 	case s.phase == Claiming && record.Term == 0:
 		return errors.New("a claim has no term")

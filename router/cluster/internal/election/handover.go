@@ -22,7 +22,7 @@ import (
 //  3. Finishing: new calls wait for the open ones. These may call their own service.
 //  4. The holder names its successor, claims again itself, or becomes a standby.
 //
-// If the cause disappears before the last step, or step 3 takes too long, the holder becomes Active again, in the same term.
+// If the cause disappears before the last step, or a call turns out to be long in step 3, the holder becomes Active again, in the same term.
 // A switchover without force fails when its time is over, and a failback waits. Any other handover goes on.
 
 const (
@@ -64,16 +64,17 @@ func (m *Machine) hold(c *candidate) {
 		if c.phase != Active {
 			m.enter(c, Active)
 		}
+		m.setCallbacks(c, m.pausedNeedCallbacks(c))
 	case c.phase == Active:
 		m.enter(c, Stopping)
 	case c.phase == Stopping:
+		m.setCallbacks(c, m.pausedNeedCallbacks(c))
 		if m.mayPause(c, next) {
 			m.enter(c, Finishing) // calls are counted only after no more can be delivered
 		}
 	case !m.mayComplete(c, next):
 		m.setCallbacks(c, m.needsCallbacks(c) || (next.regroups && m.awaitsPartnerCalls(c)))
 		c.next.Idle = next.regroups && (m.workOf(c).Done() || m.isBlockedByPartner(c))
-		m.limitPause(c)
 		if next.cause == standing.Ejected {
 			m.endStreamsOfEjected(c)
 		}
@@ -92,7 +93,7 @@ func (m *Machine) noteDue(c *candidate, next change, due bool) {
 		m.leaveRunOut(c.seat, c.key, c.entry.Session)
 	}
 	c.next.Switching = c.switchover != nil
-	c.next.RunsOut = next.regroups && m.awaitsLongCalls(c)
+	c.next.RunsOut = next.regroups && !m.hasRunOut(c, next)
 	if !due {
 		m.noteHandedOver(c.key, c.entry.Session)
 	}
@@ -100,7 +101,7 @@ func (m *Machine) noteDue(c *candidate, next change, due bool) {
 
 // complete ends the tenure of a holder whose work is done.
 func (m *Machine) complete(c *candidate, next change) {
-	m.endStreams(c)
+	m.endCalls(c)
 	switch {
 	case next.regroups:
 		c.next.Cause = cmp.Or(next.cause, c.next.Cause)
@@ -298,14 +299,16 @@ func (m *Machine) mayProceed(c *candidate, next change) bool {
 	case c.phase == Active && m.host.Ping(next.to, c.key) != Alive:
 		return false
 	}
-	return m.hasRunOut(c, next)
+	return m.mayStopJob(c, next)
 }
 
-// mayPause reports whether the job has stopped, so that new calls may wait.
+// mayPause reports whether the job has stopped and no long call has begun meanwhile, so that new calls may wait.
 func (m *Machine) mayPause(c *candidate, next change) bool {
 	switch {
 	case m.awaitsJob(c):
 		waitFor(m.ownLease(c), c)
+		return false
+	case !m.hasRunOut(c, next):
 		return false
 	case next.regroups:
 		m.poll(c)
@@ -397,9 +400,7 @@ func (s *seat) finishWithin() time.Duration {
 // workOf returns what a candidate has to finish. That is nothing if all its open calls are given up.
 func (m *Machine) workOf(c *candidate) contract.Work {
 	work := m.openWorkOf(c)
-	endless := c.endlessProcedures(m.now, work.Long)
-	awaited := func(call contract.LongCall) bool { return !c.isGivenUp(m.now, call, endless) }
-	if len(work.Long) > 0 && !work.HasShort && !slices.ContainsFunc(work.Long, awaited) {
+	if len(work.Long) > 0 && !work.HasShort && len(c.awaited(m.now, work.Long)) == 0 {
 		return contract.Work{}
 	}
 	return work
@@ -490,11 +491,23 @@ func (m *Machine) needsCallbacks(c *candidate) bool {
 		limit = c.switchover.limit
 	}
 	opensAt := limit / 8
-	if r := m.runOutOf(c); r != nil && !r.isLast() {
-		opensAt = min(limit, r.pause) / 8
+	closesAt := limit / 2
+	if m.runOutOf(c) != nil { // it serves on if its calls take longer
+		opensAt = min(limit, maxPause) / 8
+		closesAt = min(closesAt, maxPause)
 	}
-	if c.next.Left || waited < callbacksAfter || waited >= limit/2 {
+	if c.next.Left || waited < callbacksAfter || waited >= closesAt {
 		return false
 	}
 	return m.workOfSession(c).Calling && (waited >= opensAt || !m.workOf(c).Calling)
+}
+
+// pausedNeedCallbacks is needsCallbacks for the procedures that a run-out has paused.
+func (m *Machine) pausedNeedCallbacks(c *candidate) bool {
+	r := m.runOutOf(c)
+	if r == nil || r.pausedSince.IsZero() {
+		return false
+	}
+	waited := m.now.Sub(r.pausedSince)
+	return waited >= c.runOut.limit/8 && waited < c.runOut.limit/2 && m.workOf(c).Calling
 }

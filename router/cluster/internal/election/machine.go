@@ -109,7 +109,9 @@ type Machine struct {
 	switchovers []*switchover
 	// runOuts has the run-outs of sessions of this router.
 	runOuts map[wamp.ID]*runOut
-	agenda  agenda
+	// lateStreams is sorted by endsAt.
+	lateStreams []lateStream
+	agenda      agenda
 
 	cache cache
 	// violation is the first change of phase that is not legal; see Check.

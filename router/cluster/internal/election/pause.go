@@ -3,184 +3,113 @@ package election
 import (
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 )
 
-const (
-	// minPause and maxPause bound a pause that is not the last. Waiting calls fail after 10 s with the default timeout of the
-	// packages, and have yet to be executed then.
-	minPause = 3 * time.Second
-	maxPause = 8 * time.Second
-	// pauseLead is how long before the expected end of the oldest call a pause begins.
-	pauseLead = time.Second
-	// pauseRest is the least time between two pauses, in which the calls that have waited are served.
-	pauseRest = time.Second
-	// minGap is how long no long call must have been open before a failback. A call that follows another at once needs a
-	// moment to count as long.
-	minGap = 2 * contract.LongCallAge
-	// minFailbackRest and maxFailbackRest bound the time after a failed pause in which a failback relies on no estimate.
-	minFailbackRest = 3 * maxPause
-	maxFailbackRest = 10 * time.Minute
-	// maxFailedPauses is how many pauses are given up before the last. A handover that is in a hurry gives up one.
-	maxFailedPauses = 2
-	// gaplessCalls is how many calls of one procedure, each older than minPause, show that its calls leave no gap. Two also
-	// overlap by chance.
-	gaplessCalls = 3
-)
-
-// urgency is how much a handover may cost the callers.
-type urgency uint8
+// This file decides which procedures of a session get no new calls while its long calls run out.
+//
+// Pausing a procedure always ends its calls, but its callers wait. So the session first serves on for as long as one of
+// its procedures can expect a gap: while a call from before the handover is open, and up to twice finishWithin if the
+// procedure also answers quickly. A crowd of calls leaves no gap. Then the procedures with the longest calls are paused, and
+// those with much shorter calls only after these have ended, so that their callers wait less.
+//
+// A hurried handover is followed by a kill, so it pauses at once each procedure whose next call would end too late. A failback
+// gains too little to fail calls for, so it pauses only procedures whose callers can afford that.
 
 const (
-	// optional is a failback.
-	optional urgency = iota
-	necessary
-	// hurried is the handover of a session that is leaving, or a switchover with force.
-	hurried
+	// maxPause is the age of a call from which on all procedures are no longer paused for it.
+	maxPause = 3 * time.Second
+	// affordablePause is less than the default timeout of the packages.
+	affordablePause = 8 * time.Second
+	// crowd is how many long calls of one procedure show that its calls leave no gap. Two also overlap by chance.
+	crowd = 3
 )
 
-// runOut decides when the handovers away from a session may pause its calls.
-type runOut struct {
-	elections map[Key]struct{}
-	since     time.Time
-	// handle and realm are those of the session.
-	handle registry.CalleeHandle
-	realm  string
-	// finishWithin and urgency are the largest of the elections.
-	finishWithin time.Duration
-	urgency      urgency
-
-	// pause is the limit of the next or the present pause. It is 0 while long calls are in the way.
-	pause time.Duration
-	// begun reports that a holder has acted on pause, which then stays until it is given up.
-	begun    bool
-	failures int
-	// No pause begins before retryAt, and none that relies on the expected end of a call before estimateAt.
-	retryAt, estimateAt time.Time
-	failbackRest        time.Duration
-
-	// oldest is the oldest call that was awaited at the last tick. took is the age at which the one before it ended, and
-	// longest the largest such age. Both are 0 until a call has ended.
-	oldest        contract.LongCall
-	took, longest time.Duration
-	// busyAt is the last tick at which a call was awaited.
-	busyAt time.Time
-	logged bool
+// situation describes the handovers of a session.
+type situation struct {
+	// waited is the age of the run-out, and limit the time that open calls get.
+	waited, limit time.Duration
+	// hurried reports that the session is leaving, or that a switchover has force. optional reports that all are failbacks.
+	hurried, optional bool
+	// awaitsJob reports that a job is slow to stop, which paused calls would have to wait for too.
+	awaitsJob bool
 }
 
-// setUrgency sets the urgency. The pauses of a failback do not count for other handovers, nor theirs for a failback.
-func (r *runOut) setUrgency(u urgency) {
-	if (u == optional) != (r.urgency == optional) {
-		r.failures = 0
-		r.estimateAt = time.Time{}
-	}
-	r.urgency = u
+// longCalls sums up the calls of one procedure that keep a handover from pausing all calls.
+type longCalls struct {
+	count   int
+	oldest  contract.LongCall
+	history contract.CallHistory
+	// overtaken reports that the calls differ in length. open reports streams that have never been seen to finish.
+	overtaken, open bool
 }
 
-// isLast reports whether the next pause lasts until the open calls have ended.
-func (r *runOut) isLast() bool {
-	return r.failures >= maxFailedPauses || (r.urgency == hurried && r.failures > 0)
+// longest returns the longest time that a recent call has taken.
+func (l *longCalls) longest() time.Duration { return max(l.oldest.Age, l.history.Longer) }
+
+// isAffordable reports whether a call can wait for the open ones and still end within its timeout.
+func (l *longCalls) isAffordable(limit time.Duration) bool {
+	fits := l.history.Timeout == 0 || 2*l.longest() <= l.history.Timeout
+	return l.longest() <= affordablePause || (fits && l.longest() <= limit && !l.history.Quick() && !l.open)
 }
 
-// giveUp notes that a pause has taken too long.
-func (r *runOut) giveUp(now time.Time) {
-	r.pause = 0
-	r.begun = false
-	r.retryAt = now.Add(pauseRest)
-	if r.urgency != optional {
-		r.failures++
-		return
+// expectsGap reports whether serving on is likely to end the calls.
+func (l *longCalls) expectsGap(s situation) bool {
+	if l.oldest.Age >= s.waited {
+		return l.count < crowd || l.overtaken || l.open
 	}
-	r.failbackRest = min(max(2*r.failbackRest, minFailbackRest), maxFailbackRest)
-	r.estimateAt = now.Add(r.failbackRest)
+	return !s.hurried && s.waited < 2*s.limit && (l.open || (l.history.Quick() && l.count < crowd))
 }
 
-// openCalls sums up the long calls of one procedure that a run-out waits for. It is the zero value if there is none.
-type openCalls struct {
-	first     contract.LongCall
-	newestAge time.Duration
-	// lasting counts those that are older than minPause, without streams. renewed reports that one of them began in the run-out.
-	lasting int
-	renewed bool
-}
-
-// add adds a call. waited is the age of the run-out.
-func (o *openCalls) add(call contract.LongCall, waited time.Duration) {
-	if o.first.ID == 0 || call.Age < o.newestAge {
-		o.newestAge = call.Age
-	}
-	if o.first.ID == 0 || call.ID < o.first.ID {
-		o.first = call
-	}
-	if call.Age >= minPause && !call.Stream {
-		o.lasting++
-		o.renewed = o.renewed || call.Age < waited
-	}
-}
-
-// plan sets pause, given the calls of the procedure with the oldest call that has to end.
-func (r *runOut) plan(now time.Time, open openCalls) {
-	oldest := open.first
-	if r.oldest.ID != 0 && oldest.ID != r.oldest.ID {
-		r.took = r.oldest.Age
-		r.longest = max(r.longest, r.took)
-	}
-	r.oldest = oldest
-	if oldest.ID != 0 {
-		r.busyAt = now
-	}
-	switch {
-	case r.urgency == hurried && open.lasting >= gaplessCalls && open.renewed:
-		r.failures = maxFailedPauses
-		r.pause = maxPause
-	case r.begun:
-	case now.Before(r.retryAt):
-		r.pause = 0
-	case oldest.ID == 0 && r.urgency == optional && now.Sub(r.busyAt) < minGap:
-		r.pause = 0
-	case oldest.ID == 0:
-		r.pause = minPause
-	case oldest.Age >= now.Sub(r.since): // nothing is known about the calls from before the run-out
-		r.pause = 0
-	case now.Before(r.estimateAt):
-		r.pause = 0
-	default:
-		r.planEnd(now, open)
-	}
-}
-
-// planEnd sets pause if the oldest call is about to end, judging by what earlier calls took.
-func (r *runOut) planEnd(now time.Time, open openCalls) {
-	lead := pauseLead
-	if r.urgency == hurried { // each call that is accepted meanwhile delays the end
-		lead = maxPause - pauseLead
-	}
-	r.pause = 0
-	for _, took := range []time.Duration{r.longest, r.took} {
-		remaining := took - open.first.Age
-		if took == 0 || remaining > lead || remaining < -pauseLead {
+// byProcedure sums up calls. It leaves out those that began in the run-out and may yet be quick.
+func byProcedure(calls []contract.LongCall, waited time.Duration) map[contract.Procedure]*longCalls {
+	all := map[contract.Procedure]*longCalls{}
+	for _, call := range calls {
+		if call.Age < min(contract.QuickCall, waited) && !call.History.Slow() {
 			continue
 		}
-		r.pause = min(max(2*took, minPause), maxPause)
-		if !r.isLast() && took-open.newestAge > maxPause {
-			r.skipPause(now)
+		l := all[call.Procedure]
+		if l == nil {
+			l = &longCalls{oldest: call, history: call.History}
+			all[call.Procedure] = l
 		}
-		return
+		if call.Age > l.oldest.Age {
+			l.oldest = call
+		}
+		l.count++
+		l.overtaken = l.overtaken || call.Overtaken
+		l.open = l.open || (call.Streamed && !call.History.FinishesStreams)
 	}
+	return all
 }
 
-// skipPause handles a planned pause that the open calls would outlast. A failback drops the pause. A necessary handover
-// counts the pause as failed, and waits maxPause for a gap. A hurried handover makes the pause its last one.
-func (r *runOut) skipPause(now time.Time) {
-	switch r.urgency {
-	case optional:
-		r.pause = 0
-	case hurried:
-		r.failures++
-	case necessary:
-		r.failures++
-		r.pause = 0
-		r.estimateAt = now.Add(maxPause)
+// pauses has the paused procedures of a session. The value is true for those that stay paused until the handover is over.
+type pauses map[contract.Procedure]bool
+
+// plan updates the pauses, and reports whether the session serves on in the hope of a gap.
+func (p pauses) plan(open map[contract.Procedure]*longCalls, s situation) (servesOn bool) {
+	var longest time.Duration
+	for procedure, l := range open {
+		longest = max(longest, l.longest())
+		if s.hurried && !l.history.Quick() && !l.open && l.longest() >= s.limit/2 {
+			p[procedure] = true
+		}
+		_, paused := p[procedure]
+		outlasts := min(l.oldest.Age, s.waited) >= s.limit
+		servesOn = servesOn || outlasts || (s.optional && !l.isAffordable(s.limit)) || (!paused && l.expectsGap(s))
 	}
+	if servesOn || s.awaitsJob {
+		for procedure, stays := range p {
+			if !stays || !s.hurried {
+				delete(p, procedure)
+			}
+		}
+		return servesOn
+	}
+	for procedure, l := range open {
+		if !p[procedure] && l.longest() >= longest/2 {
+			p[procedure] = false
+		}
+	}
+	return false
 }

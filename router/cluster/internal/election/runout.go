@@ -11,20 +11,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A planned handover begins with a run-out: the holder serves on, and keeps its job, until a pause is likely to be short.
-// That is when no long call is open, or when the oldest one is about as old as the one before it was at its end. A pause
-// that takes too long all the same is given up, and the run-out goes on. One that cannot succeed, because later calls of the
-// same procedure are far from their end, is given up without having begun. After a few of these the next pause is the last,
-// and lasts until the open calls have ended. A failback gains too little to fail calls for: it has no last pause, and tries
-// less and less often. An instance that is stopping gets killed after a grace period, so it makes the last pause as soon as
-// its long calls are seen to leave no gap.
+// A planned handover begins with a run-out: the holder keeps its job, and serves all but the procedures that pause.go
+// pauses, until no long call is open. If a call turns out to be long only when all calls wait for it, the run-out goes on.
+// The elections of a session run out together, since their calls may depend on each other. Calls whose duringHandover is
+// Overlap or End are not waited for at all; the dealer leaves them out.
 //
-// A call outlasts a handover when it has been open for finishWithin since the handover was due. A failback waits
-// for such a call, a switchover without force fails, and any other handover goes on. A stream that does so is taken to be
-// endless, like the other streams of its procedure, and the handover ends them. A failback ends no stream, and an instance that is
-// leaving ends its streams itself.
-//
-// The elections of a session run out together, since their calls may depend on each other.
+// A call outlasts a handover when it has been open for finishWithin since the handover was due. A failback waits for such
+// a call, a switchover without force fails, and any other handover goes on. Streams have rules of their own: see streams.go.
 
 const (
 	// partnerPatience is how long a regrouping waits for a moment that suits its partners too, as a multiple of finishWithin.
@@ -32,9 +25,6 @@ const (
 	// maxLateCall is how long a switchover waits for a call that the holder got during the run-out. Such a call would have
 	// gone to the successor without the run-out, so it is no reason to fail after finishWithin.
 	maxLateCall = 5 * time.Minute
-
-	streamEndedReason = "the stream was ended because streams of this procedure outlasted failover.finishWithin in a planned handover: open it again"
-	ejectedReason     = "the stream was ended because its callee was ejected: open it again"
 )
 
 // runOutSeat is the part of a seat that concerns the run-out.
@@ -45,8 +35,8 @@ type runOutSeat struct {
 	limit   time.Duration
 	insists bool
 	// endsStreams reports that the handover ends endless streams.
-	endsStreams bool
-	urgency     urgency
+	endsStreams       bool
+	hurried, optional bool // see situation
 	// stuck reports that a switchover has waited long enough for a call.
 	stuck bool
 }
@@ -56,31 +46,33 @@ func (s *runOutSeat) outlasts(now time.Time, call contract.LongCall, limit time.
 	return !s.since.IsZero() && min(call.Age, now.Sub(s.since)) >= limit
 }
 
-// endlessProcedures returns the procedures whose streams a handover ends, given the long calls of a session.
-func (s *seat) endlessProcedures(now time.Time, calls []contract.LongCall) procedureSet {
-	if !s.runOut.endsStreams {
-		return nil
-	}
-	endless := procedureSet{}
-	for _, call := range calls {
-		if call.Stream && s.runOut.outlasts(now, call, max(s.runOut.limit, s.finishWithin())) {
-			endless[Key{Match: call.Match, URI: call.URI}] = true
-		}
-	}
-	return endless
+// awaited returns those of the long calls of a session that a handover has not given up.
+func (s *seat) awaited(now time.Time, calls []contract.LongCall) []contract.LongCall {
+	streams := s.givenUpStreams(now, calls)
+	return slices.DeleteFunc(slices.Clone(calls), func(call contract.LongCall) bool {
+		return streams[call.ID] || (s.runOut.insists && s.runOut.outlasts(now, call, s.runOut.limit))
+	})
 }
 
-// procedureSet is a set of procedures of one realm. Its keys have no realm.
-type procedureSet map[Key]bool
+// runOut is the state that the handovers away from a session share.
+type runOut struct {
+	elections map[Key]struct{}
+	since     time.Time
+	// handle and realm are those of the session.
+	handle registry.CalleeHandle
+	realm  string
+	// finishWithin is the largest of the elections.
+	finishWithin time.Duration
 
-// hasStream reports whether a call is a stream of one of the procedures.
-func (p procedureSet) hasStream(call contract.LongCall) bool {
-	return call.Stream && p[Key{Match: call.Match, URI: call.URI}]
-}
-
-// isGivenUp reports whether a handover no longer waits for a call.
-func (s *seat) isGivenUp(now time.Time, call contract.LongCall, endless procedureSet) bool {
-	return (s.runOut.insists && s.runOut.outlasts(now, call, s.runOut.limit)) || endless.hasStream(call)
+	// clear reports that no long call was awaited at the last tick. begun reports that a holder has acted on that.
+	clear, begun bool
+	// paused is published in the records of the procedures. pausedSince is zero exactly if it is empty.
+	paused      pauses
+	pausedSince time.Time
+	// hurried reports that the slow procedures without an open call were paused too.
+	hurried bool
+	// reportedAt is when the calls that delay the handover were last reported, or zero.
+	reportedAt time.Time
 }
 
 // runsOut reports whether a holder that is to be replaced is fit to serve on meanwhile.
@@ -94,37 +86,27 @@ func (m *Machine) joinRunOut(c *candidate, next change) {
 	session := c.entry.Session
 	r := m.runOuts[session]
 	if r == nil {
-		r = &runOut{since: m.now, handle: c.entry.Handle, realm: c.key.Realm}
+		r = &runOut{since: m.now, handle: c.entry.Handle, realm: c.key.Realm, paused: pauses{}}
 		m.runOuts[session] = r
-		if len(longCallsOf(c.entry.Handle, noTime)) == 0 { // otherwise the next tick decides, when the other elections have joined
-			r.pause = minPause
-		}
+		r.clear = len(longCallsOf(r.handle, noTime)) == 0 // otherwise the next tick decides, when the other elections have joined
 	}
 	add(&r.elections, c.key)
-	if c.runOut.since.IsZero() {
-		c.runOut.since = m.now
+	s := &c.runOut
+	if s.since.IsZero() {
+		s.since = m.now
 	}
-	c.runOut.limit = c.finishWithin()
-	c.runOut.insists = next.cause != standing.Failback
-	c.runOut.endsStreams = c.runOut.insists && !m.isLeaving(session)
 	r.finishWithin = max(r.finishWithin, c.finishWithin())
+	s.limit = c.finishWithin()
+	s.insists = next.cause != standing.Failback
+	s.endsStreams = s.insists && !m.isLeaving(session)
+	s.hurried = m.isLeaving(session)
 	if o := c.switchover; o != nil {
-		c.runOut.limit = o.limit
-		c.runOut.insists = o.force
-		c.runOut.endsStreams = true
+		s.limit = o.limit
+		s.insists = o.force
+		s.endsStreams = true
+		s.hurried = s.hurried || o.force
 	}
-	c.runOut.urgency = m.urgencyOf(c, next)
-	r.setUrgency(max(r.urgency, c.runOut.urgency))
-}
-
-func (m *Machine) urgencyOf(c *candidate, next change) urgency {
-	switch {
-	case m.isLeaving(c.entry.Session), c.switchover != nil && c.switchover.force:
-		return hurried
-	case next.cause == standing.Failback:
-		return optional
-	}
-	return necessary
+	s.optional = next.cause == standing.Failback && !s.hurried
 }
 
 // leaveRunOut removes an election from the run-out of a session, if it is in it.
@@ -137,6 +119,7 @@ func (m *Machine) leaveRunOut(s *seat, key Key, session wamp.ID) {
 	delete(r.elections, key)
 	if len(r.elections) == 0 {
 		delete(m.runOuts, session)
+		m.publishPauses(r.realm, session, r.paused, nil)
 	}
 }
 
@@ -148,25 +131,50 @@ func (m *Machine) runOutOf(c *candidate) *runOut {
 	return m.runOuts[c.entry.Session]
 }
 
-// awaitsLongCalls reports whether a holder serves on because of its session's own long calls.
-func (m *Machine) awaitsLongCalls(c *candidate) bool {
-	r := m.runOutOf(c)
-	return r != nil && r.pause == 0
+// isPaused reports whether a run-out has paused the procedure of a record.
+func (m *Machine) isPaused(c *candidate) bool {
+	r := m.runOuts[c.entry.Session]
+	if r == nil {
+		return false
+	}
+	_, paused := r.paused[contract.Procedure{Match: c.key.Match, URI: c.key.URI}]
+	return paused
 }
 
-// hasRunOut reports whether long calls allow a handover to stop the job and to pause the calls.
-func (m *Machine) hasRunOut(c *candidate, next change) bool {
+// publishPauses has the records of the procedures derived whose pause has begun or ended.
+func (m *Machine) publishPauses(realm string, session wamp.ID, before, after pauses) {
+	changed := map[Key]struct{}{}
+	for _, sets := range [][2]pauses{{before, after}, {after, before}} {
+		for procedure := range sets[0] {
+			if _, inBoth := sets[1][procedure]; !inBoth {
+				changed[procedureKey(realm, procedure)] = struct{}{}
+			}
+		}
+	}
+	for _, key := range sortedKeys(changed) {
+		m.wakeSession(key, session)
+	}
+}
+
+func procedureKey(realm string, p contract.Procedure) Key {
+	return Key{Realm: realm, Match: p.Match, URI: p.URI}
+}
+
+// awaitsLongCalls reports whether long calls of its session keep a holder from pausing all calls.
+func (m *Machine) awaitsLongCalls(c *candidate) bool {
+	r := m.runOutOf(c)
+	return r != nil && !r.clear
+}
+
+// mayStopJob reports whether long calls allow a handover to stop the job.
+func (m *Machine) mayStopJob(c *candidate, next change) bool {
 	r := m.runOutOf(c)
 	switch {
 	case r == nil:
 		return true
-	case r.pause == 0:
-		m.pollAfter(c, recheck)
-		if !m.waitsFor(c, next.to) && !m.isBlockedByPartner(c) {
-			return false
-		}
-		r.pause = minPause
-	case next.regroups && !r.isLast() && m.awaitsPartnerRunOut(c):
+	case !r.begun && !m.hasRunOut(c, next):
+		return false
+	case next.regroups && m.awaitsPartnerRunOut(c):
 		m.pollAfter(c, recheck)
 		r.begun = false
 		return false
@@ -175,100 +183,123 @@ func (m *Machine) hasRunOut(c *candidate, next change) bool {
 	return true
 }
 
-// limitPause resumes the run-out if a holder's open calls have not ended within the limit of the pause.
-func (m *Machine) limitPause(c *candidate) {
-	r := m.runOutOf(c)
-	if r == nil || r.pause == 0 || (c.switchover != nil && c.switchover.handedOver) {
-		return
+// hasRunOut reports whether no long call is open, or only the handover can end them.
+func (m *Machine) hasRunOut(c *candidate, next change) bool {
+	if !m.awaitsLongCalls(c) {
+		return true
 	}
-	limit := min(r.pause, c.runOut.limit)
-	if r.isLast() {
-		limit = c.runOut.limit
-	}
-	// At the end of the full time, a handover that insists goes on, and a switchover fails in its last pause.
-	endsOtherwise := limit == c.runOut.limit && (c.runOut.insists || (c.switchover != nil && r.isLast()))
-	if endsOtherwise || m.now.Sub(c.phaseSince) < limit || m.workOfSession(c).Done() {
-		return
-	}
-	r.giveUp(m.now)
-	m.wakeRunOut(r, c.entry.Session)
+	m.pollAfter(c, recheck)
+	return m.waitsFor(c, next.to) || m.isBlockedByPartner(c)
 }
 
-func (m *Machine) wakeRunOut(r *runOut, session wamp.ID) {
-	for _, key := range sortedKeys(r.elections) {
-		m.wakeSession(key, session)
-	}
-}
-
-// advanceRunOuts decides for each session whether a pause may begin.
+// advanceRunOuts decides for each session which procedures are paused, and whether all may be.
 func (m *Machine) advanceRunOuts() {
 	for _, session := range slices.Sorted(maps.Keys(m.runOuts)) {
 		r := m.runOuts[session]
-		highest := optional
-		for key := range r.elections {
-			highest = max(highest, m.elections[key].seats[session].runOut.urgency)
+		s, leased := m.situationOf(r, session)
+		open := byProcedure(m.awaitedCalls(r, session), s.waited)
+		servesOn := m.planPauses(r, session, open, s)
+		var oldest time.Duration
+		for _, l := range open {
+			oldest = max(oldest, l.oldest.Age)
 		}
-		r.setUrgency(highest)
-		before := r.pause
-		r.plan(m.now, m.oldestAwaited(r, session))
-		if (before == 0) != (r.pause == 0) {
-			m.wakeRunOut(r, session)
+		m.reportDelays(r, open)
+		allWait := len(m.sessions[session].finishing) > 0
+		resumes := r.begun && oldest >= min(maxPause, s.limit) && (allWait || (servesOn && !leased))
+		if resumes || r.clear != (len(open) == 0) {
+			r.begun = r.begun && !resumes
+			r.clear = len(open) == 0
+			for _, key := range sortedKeys(r.elections) {
+				m.wakeSession(key, session)
+			}
 		}
 	}
 }
 
-// oldestAwaited returns the calls of the procedure with the oldest long call that the handovers of a session wait for.
-func (m *Machine) oldestAwaited(r *runOut, session wamp.ID) (oldest openCalls) {
-	holders := map[Key]*candidate{}
-	calls := map[Key]openCalls{}
-	endless := map[Key]procedureSet{} // by election
-	long := longCallsOf(r.handle, m.now.Add(-r.finishWithin))
-	for _, call := range long {
-		procedure := Key{Realm: r.realm, Match: call.Match, URI: call.URI}
-		c, known := holders[procedure]
-		if !known {
-			c = m.pausingHolder(procedure, session)
-			holders[procedure] = c
+// situationOf sums up the handovers of a session, and reports whether a job of theirs has its lease.
+func (m *Machine) situationOf(r *runOut, session wamp.ID) (s situation, leased bool) {
+	s = situation{waited: m.now.Sub(r.since), optional: true}
+	for key := range r.elections {
+		seat := m.elections[key].seats[session]
+		s.limit = max(s.limit, seat.runOut.limit)
+		s.hurried = s.hurried || seat.runOut.hurried
+		s.optional = s.optional && seat.runOut.optional
+		if m.hasLease(key, session) {
+			leased = true
+			s.awaitsJob = s.awaitsJob || (seat.phase == Stopping && m.now.Sub(seat.phaseSince) >= contract.QuickCall)
 		}
+	}
+	return s, leased
+}
+
+// planPauses updates and publishes the paused procedures of a session. The result is that of pauses.plan.
+func (m *Machine) planPauses(r *runOut, session wamp.ID, open map[contract.Procedure]*longCalls, s situation) bool {
+	before := maps.Clone(r.paused)
+	callee, ok := r.handle.(contract.SlowCallee)
+	if ok && s.hurried && !r.hurried {
+		for _, procedure := range callee.SlowProcedures(s.limit / 2) {
+			r.paused[procedure] = true
+		}
+	}
+	r.hurried = s.hurried
+	maps.DeleteFunc(r.paused, func(p contract.Procedure, _ bool) bool { return m.pausingHolder(r, p, session) == nil })
+	servesOn := r.paused.plan(open, s)
+	m.publishPauses(r.realm, session, before, r.paused)
+	if len(r.paused) == 0 {
+		r.pausedSince = noTime
+	} else if len(r.paused) > len(before) {
+		r.pausedSince = m.now
+	}
+	return servesOn
+}
+
+// awaitedCalls returns the long calls that the handovers of a session wait for.
+func (m *Machine) awaitedCalls(r *runOut, session wamp.ID) (awaited []contract.LongCall) {
+	calls := map[contract.Procedure][]contract.LongCall{}
+	for _, call := range longCallsOf(r.handle, m.now.Add(-r.finishWithin)) {
+		calls[call.Procedure] = append(calls[call.Procedure], call)
+	}
+	for procedure, long := range calls {
+		c := m.pausingHolder(r, procedure, session)
 		if c == nil {
 			continue
 		}
-		if _, known := endless[c.key]; !known {
-			endless[c.key] = c.endlessProcedures(m.now, long)
-		}
-		if c.isGivenUp(m.now, call, endless[c.key]) {
-			continue
-		}
-		m.noteAwaited(r, c, call)
-		open := calls[procedure]
-		open.add(call, m.now.Sub(r.since))
-		calls[procedure] = open
-		if oldest.first.ID == 0 || open.first.ID <= oldest.first.ID {
-			oldest = open
+		for _, call := range c.awaited(m.now, long) {
+			awaited = append(awaited, call)
+			if c.switchover != nil && c.runOut.outlasts(m.now, call, c.runOut.limit) {
+				c.runOut.stuck = c.runOut.stuck || call.Age >= min(m.now.Sub(c.runOut.since), maxLateCall)
+			}
 		}
 	}
-	return oldest
+	return awaited
 }
 
 // pausingHolder returns the holder in a run-out whose pause would stop the calls of a procedure, or nil.
-func (m *Machine) pausingHolder(procedure Key, session wamp.ID) *candidate {
+func (m *Machine) pausingHolder(r *runOut, p contract.Procedure, session wamp.ID) *candidate {
+	procedure := procedureKey(r.realm, p)
 	key := m.electionHeldBy(session, procedure)
-	_, joined := m.runOuts[session].elections[key]
+	_, joined := r.elections[key]
 	if !joined || m.list(procedure).Open() {
 		return nil
 	}
 	return m.lookUp(key, session)
 }
 
-// noteAwaited handles a call without which a handover does not go on.
-func (m *Machine) noteAwaited(r *runOut, c *candidate, call contract.LongCall) {
-	waited := m.now.Sub(c.runOut.since)
-	switch {
-	case c.switchover != nil && c.runOut.outlasts(m.now, call, c.runOut.limit):
-		c.runOut.stuck = c.runOut.stuck || call.Age >= min(waited, maxLateCall)
-	case r.urgency == optional && !r.logged && waited >= c.runOut.limit:
-		r.logged = true
-		m.logger.Warn("a failback has waited for long calls for more than failover.finishWithin", "session", c.entry.Session)
+// reportDelays reports the calls that have delayed a handover for maxPause, and again every minute.
+func (m *Machine) reportDelays(r *runOut, open map[contract.Procedure]*longCalls) {
+	if len(open) == 0 || m.now.Sub(r.since) < maxPause || (!r.reportedAt.IsZero() && m.now.Sub(r.reportedAt) < time.Minute) {
+		return
+	}
+	r.reportedAt = m.now
+	for _, l := range open {
+		m.reportDelay(r.handle, l.oldest)
+	}
+}
+
+func (m *Machine) reportDelay(handle registry.CalleeHandle, call contract.LongCall) {
+	callee, ok := handle.(contract.SlowCallee)
+	if ok {
+		m.Out.Callbacks = append(m.Out.Callbacks, func() { callee.NoteDelay(call) })
 	}
 }
 
@@ -279,45 +310,4 @@ func longCallsOf(handle registry.CalleeHandle, ended time.Time) []contract.LongC
 		return nil
 	}
 	return callee.UnfinishedOf(func(wamp.Match, string) bool { return true }, ended).Long
-}
-
-// endStreams ends the streams that outlast the handover of a holder. It comes last, so that a caller that opens its stream
-// again reaches the next tenure.
-func (m *Machine) endStreams(c *candidate) {
-	callee, ok := c.entry.Handle.(contract.StreamingCallee)
-	if !ok || c.runOut.since.IsZero() {
-		return
-	}
-	var streams []wamp.ID
-	long := m.openWorkOf(c).Long
-	endless := c.endlessProcedures(m.now, long)
-	for _, call := range long {
-		if endless.hasStream(call) {
-			streams = append(streams, call.ID)
-		}
-	}
-	if len(streams) == 0 {
-		return
-	}
-	m.logger.Info("ending streams that outlast failover.finishWithin",
-		"procedure", c.key.URI, "realm", c.key.Realm, "session", c.entry.Session, "streams", len(streams))
-	m.Out.Callbacks = append(m.Out.Callbacks, func() { callee.EndStreams(streams, streamEndedReason) })
-}
-
-// endStreamsOfEjected ends the streams of an exclusive holder that has failed. No standby may begin beside them, so a stream that
-// hangs would keep all calls waiting for finishWithin. A callee that cannot be interrupted is still waited for.
-func (m *Machine) endStreamsOfEjected(c *candidate) {
-	callee, ok := c.entry.Handle.(contract.StreamingCallee)
-	if !ok || !c.list.Exclusive {
-		return
-	}
-	var streams []wamp.ID
-	for _, call := range m.openWorkOf(c).Long {
-		if call.Stream {
-			streams = append(streams, call.ID)
-		}
-	}
-	if len(streams) > 0 {
-		m.Out.Callbacks = append(m.Out.Callbacks, func() { callee.EndStreams(streams, ejectedReason) })
-	}
 }

@@ -51,7 +51,7 @@ type switchover struct {
 	force    bool
 	outcome  Switched
 	// proceeds reports that the successor is fit and the long calls have run out, and pauses that all jobs have stopped too.
-	// Both are reset when a pause is given up. handedOver reports that an election was handed over.
+	// Both are reset when the run-out goes on. handedOver reports that an election was handed over.
 	proceeds, pauses, handedOver bool
 	// refusal is why the successor is not fit, or "".
 	refusal  string
@@ -193,7 +193,7 @@ func (m *Machine) holdersOf(o *switchover) (holders []*candidate) {
 func (m *Machine) advanceSwitchovers() {
 	for _, o := range m.switchovers {
 		r := m.runOuts[o.from]
-		waits := r != nil && r.pause == 0 && !o.handedOver
+		waits := r != nil && !r.clear && !r.begun && !o.handedOver
 		if waits {
 			o.proceeds = false
 			o.pauses = false
@@ -217,11 +217,12 @@ func (m *Machine) advanceSwitchover(o *switchover, holders []*candidate) {
 		return
 	}
 	next := change{to: to, cause: standing.Switchover, planned: true}
-	if !slices.ContainsFunc(holders, func(c *candidate) bool { return m.hasRunOut(c, next) }) {
+	if !slices.ContainsFunc(holders, func(c *candidate) bool { return m.mayStopJob(c, next) }) {
 		return
 	}
-	o.pauses = !slices.ContainsFunc(holders, m.awaitsJob)
-	if o.proceeds && !o.pauses {
+	awaitsJob := slices.ContainsFunc(holders, m.awaitsJob)
+	o.pauses = !awaitsJob && slices.ContainsFunc(holders, func(c *candidate) bool { return m.hasRunOut(c, next) })
+	if o.proceeds && awaitsJob {
 		return
 	}
 	o.proceeds = true
@@ -251,8 +252,6 @@ func (m *Machine) isSwitchoverOverdue(o *switchover) bool {
 		return false
 	case !o.pauses, m.now.Sub(o.deadline) >= PingWait:
 		return true
-	case r != nil && !r.isLast(): // the pause is given up instead
-		return false
 	}
 	// Streams outlast a switchover at its deadline, and are no reason to fail.
 	return slices.ContainsFunc(m.holdersOf(o), func(c *candidate) bool { return !m.workOf(c).Done() })

@@ -97,6 +97,9 @@ type Standing struct {
 	// Deferring reports that the callee's router declares an election, which the active callee has yet to begin. The callee
 	// gets no call meanwhile, since that call would have no term. Replicas of link protocol 6 do not set it.
 	Deferring bool `cbor:"31,keyasint,omitempty"`
+	// Paused reports that a handover lets the open calls of this procedure end, while the holder still serves others. Its
+	// calls wait as in phase Finishing. Routers before 0.7.0 ignore it, and their calls are refused until it is cleared.
+	Paused bool `cbor:"34,keyasint,omitempty"`
 
 	Tenure
 }
@@ -123,7 +126,7 @@ type Tenure struct {
 	Switching bool `cbor:"20,keyasint,omitempty"`
 	// CutOff reports that the callee's replica was recently alone or in the minority.
 	CutOff bool `cbor:"21,keyasint,omitempty"`
-	// Callbacks reports, in phase Finishing, that calls of other services are still delivered.
+	// Callbacks reports that calls of other services are still delivered, in phase Finishing or to a Paused record.
 	Callbacks bool `cbor:"22,keyasint,omitempty"`
 	// Idle reports, in phase Finishing, that a regrouping waits for other tenures to end: it has no open calls, or one of these
 	// tenures blocks them. Replicas of link protocol 6 do not set it.

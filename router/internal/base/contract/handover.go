@@ -27,6 +27,18 @@ type StreamingCallee interface {
 	EndStreams(invocations []wamp.ID, reason string)
 }
 
+// SlowCallee is a WorkingCallee that knows how long its procedures have taken.
+type SlowCallee interface {
+	// SlowProcedures returns the registrations whose calls a handover waits for, that are not quick, and of which one of the
+	// last two calls took at least some time.
+	SlowProcedures(took time.Duration) []Procedure
+	// NoteDelay reports to users that a call has delayed a handover, or is ended by it.
+	NoteDelay(call LongCall)
+}
+
+// EndedByPolicy is the reason for ending a call whose duringHandover is End.
+const EndedByPolicy = "the call was ended by a handover, as duringHandover: End declares: make it again"
+
 // Pingable is a WorkingCallee whose connection can be checked.
 type Pingable interface {
 	// Probe pings the callee, and calls answered at its next input, which may never come. It reports false, and does
@@ -52,7 +64,7 @@ type RevocationObserver interface {
 	NoteRevoked(session wamp.ID, match wamp.Match, uri string)
 }
 
-// Work describes unanswered invocations of one session.
+// Work describes the unanswered invocations of one session that a handover waits for: those whose duringHandover is Wait.
 type Work struct {
 	// Oldest and Newest are their smallest and largest ids, or 0.
 	Oldest, Newest wamp.ID
@@ -65,28 +77,20 @@ type Work struct {
 	Waiting []string
 	// HasTerm reports that one of them was sent with a term.
 	HasTerm bool
-	// Long has those that are at least LongCallAge old, and HasShort reports that there are others.
+	// Long has those that are at least LongCallAge old or belong to a slow procedure. HasShort reports that there are others.
 	Long     []LongCall
 	HasShort bool
-}
 
-// LongCallAge is the age from which on a handover lets a call run out before it pauses other calls.
-const LongCallAge = 250 * time.Millisecond
-
-// LongCall is an unanswered invocation of the procedure with Match and URI.
-type LongCall struct {
-	ID    wamp.ID
-	Age   time.Duration
-	Match wamp.Match
-	URI   string
-	// Stream reports that the callee may send progressive results.
-	Stream bool
+	// Ending and Overlapping have the invocations whose duringHandover is End and Overlap. The fields above leave them out.
+	Ending, Overlapping []wamp.ID
+	// OverlapsLong reports that one of Overlapping is at least LongCallAge old.
+	OverlapsLong bool
 }
 
 // Done reports whether there are no invocations.
 func (w Work) Done() bool { return w.Newest == 0 }
 
-// Add adds the invocations of o. It does not keep Long and HasShort.
+// Add adds the invocations of o. It does not keep Long and the fields after that.
 func (w *Work) Add(o Work) {
 	if w.Done() {
 		*w = o

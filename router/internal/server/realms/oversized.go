@@ -1,6 +1,7 @@
 package realms
 
 import (
+	"slices"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/oversize"
@@ -14,8 +15,12 @@ func (h *handler) Oversized(message *oversize.Error) {
 	request, readable := message.Invocation(format)
 	if !readable { // it is taken for the answer to the only open invocation
 		open := h.dealer.UnfinishedOf(func(wamp.Match, string) bool { return true }, time.Now())
-		if open.Oldest == open.Newest {
-			request = open.Oldest
+		ids := slices.Concat(open.Ending, open.Overlapping)
+		if !open.Done() {
+			ids = append(ids, open.Oldest, open.Newest)
+		}
+		if len(ids) > 0 && slices.Min(ids) == slices.Max(ids) {
+			request = ids[0]
 		}
 	}
 	if request == 0 {

@@ -42,15 +42,16 @@ func (h *handler) retire(ctx context.Context) {
 	if !ok {
 		deadline = now.Add(24 * time.Hour)
 	}
+	s := h.newLeavingCallee(retiring{h.dealer, h, deadline}, deadline)
 	if h.dealer.Registered() {
 		h.awaitLeases(ctx, now.Add(deadline.Sub(now)*3/4))
 		now = time.Now()
 	}
-	s := retiring{h.dealer, h, deadline}
 	mover := h.newMover(s, deadline)
 	if d := departure.New(mover, now, deadline, h.session.RepeatsCalls()); !d.Step(now) {
 		poll(ctx, func() bool { return d.Step(time.Now()) })
 	}
+	s.endCalls()
 	mover.complete(ctx, deadline)
 	if ctx.Err() != nil && h.set.Refusing.Load() {
 		h.session.DrainTimedOut.Store(true)

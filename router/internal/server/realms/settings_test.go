@@ -72,14 +72,18 @@ func randomWorld(random *rand.Rand) *world {
 		return maybe(random, metav1.Duration{Duration: time.Duration(1+random.IntN(9)) * time.Second})
 	}
 	attempts := func() *int32 { return maybe(random, 1+random.Int32N(4)) }
+	policies := []v1alpha1.HandoverPolicy{"", "", v1alpha1.HandoverWait, v1alpha1.HandoverOverlap, v1alpha1.HandoverEnd}
+	policy := func() v1alpha1.HandoverPolicy { return policies[random.IntN(len(policies))] }
 	w := &world{}
 	var claims services.Claims
 	for i := range random.IntN(3) {
 		s := &v1alpha1.WampService{Spec: v1alpha1.WampServiceSpec{Realm: realmName, Idempotent: random.IntN(2) == 0, Hold: duration(), Timeout: duration()}}
+		s.Spec.DuringHandover = policy()
 		s.Name = fmt.Sprint("service-", i)
 		s.Spec.Failover = &v1alpha1.ServiceFailover{MaxAttempts: attempts()}
 		for _, n := range distinctNames(random, 1+random.IntN(5)) {
 			entry := v1alpha1.ServiceProcedure{URI: n.uri, Match: n.match, Idempotent: maybe(random, random.IntN(2) == 0), Hold: duration(), Timeout: duration()}
+			entry.DuringHandover = policy()
 			s.Spec.Procedures = append(s.Spec.Procedures, entry)
 		}
 		s.Default()
@@ -91,6 +95,9 @@ func randomWorld(random *rand.Rand) *world {
 		p := &v1alpha1.WampProcedure{Spec: v1alpha1.WampProcedureSpec{Realm: realmName, URI: n.uri, Match: n.match, Hold: duration(), Timeout: duration()}}
 		p.Spec.Idempotent = random.IntN(2) == 0
 		p.Spec.Failover = maybe(random, v1alpha1.Failover{MaxAttempts: attempts()})
+		if p.Spec.Failover != nil {
+			p.Spec.DuringHandover = policy()
+		}
 		p.Default()
 		if claims.AddProcedure(p) == nil {
 			w.procedures = append(w.procedures, p)
@@ -168,6 +175,12 @@ func setDuration(to *time.Duration, from *metav1.Duration) {
 	}
 }
 
+func setPolicy(to *callsettings.HandoverPolicy, from v1alpha1.HandoverPolicy) {
+	if from != "" {
+		*to = map[v1alpha1.HandoverPolicy]callsettings.HandoverPolicy{v1alpha1.HandoverOverlap: callsettings.Overlap, v1alpha1.HandoverEnd: callsettings.End}[from]
+	}
+}
+
 func (w *world) applyProcedure(s *callsettings.Settings, named name) {
 	for _, p := range w.procedures {
 		if (name{p.Spec.Match, p.Spec.URI}) != named {
@@ -176,6 +189,7 @@ func (w *world) applyProcedure(s *callsettings.Settings, named name) {
 		s.Idempotent = s.Idempotent || p.Spec.Idempotent
 		setDuration(&s.Hold, p.Spec.Hold)
 		setDuration(&s.Timeout, p.Spec.Timeout)
+		setPolicy(&s.DuringHandover, p.Spec.DuringHandover)
 		if p.Spec.Failover != nil && p.Spec.Failover.MaxAttempts != nil {
 			s.MaxAttempts = int(*p.Spec.Failover.MaxAttempts)
 		}
@@ -192,6 +206,7 @@ func (w *world) declaredBy(registration name, uri string) (s callsettings.Settin
 	s = callsettings.Settings{Idempotent: service.Spec.Idempotent, MaxAttempts: int(*service.Spec.Failover.MaxAttempts)}
 	setDuration(&s.Hold, service.Spec.Hold)
 	setDuration(&s.Timeout, service.Spec.Timeout)
+	setPolicy(&s.DuringHandover, service.Spec.DuringHandover)
 	applyEntries := func(which func(name) bool) {
 		for _, entry := range service.Spec.Procedures {
 			n := name{entry.Match, entry.URI}
@@ -201,6 +216,7 @@ func (w *world) declaredBy(registration name, uri string) (s callsettings.Settin
 			s.Idempotent = *cmp.Or(entry.Idempotent, &s.Idempotent)
 			setDuration(&s.Hold, entry.Hold)
 			setDuration(&s.Timeout, entry.Timeout)
+			setPolicy(&s.DuringHandover, entry.DuringHandover)
 		}
 	}
 	applyEntries(func(n name) bool { return n.match == v1alpha1.MatchWildcard })

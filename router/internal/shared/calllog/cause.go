@@ -23,6 +23,7 @@ const (
 	ApplicationError
 	Slow
 	LoginFailed
+	HandoverDelayed
 
 	causes = iota
 )
@@ -40,6 +41,7 @@ var causeNames = [causes]view.Cause{
 	ApplicationError:  view.CauseApplicationError,
 	Slow:              view.CauseSlow,
 	LoginFailed:       view.CauseLoginFailed,
+	HandoverDelayed:   view.CauseHandoverDelayed,
 }
 
 // Counts are numbers of calls, by Cause.

@@ -1,0 +1,115 @@
+package election
+
+import (
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// A handover gives up a stream that is old enough to count as endless, and all streams of a procedure once one of them has
+// outlasted the handover. Each runs on at the old holder until it has that age, so that an import can finish. An exclusive
+// holder may not work beside its successor, so its streams end with its tenure. A failback gives up no stream, and an
+// instance that is leaving ends its streams itself.
+
+const (
+	streamEndedReason = "the stream was ended because streams of this procedure outlasted failover.finishWithin in a planned handover: open it again"
+	ejectedReason     = "the stream was ended because its callee was ejected: open it again"
+)
+
+// lateStream is a stream that runs on at a former holder.
+type lateStream struct {
+	endsAt time.Time
+	callee contract.StreamingCallee
+	id     wamp.ID
+}
+
+// streamLimit returns the time after which a stream outlasts a handover.
+func (s *seat) streamLimit() time.Duration { return max(s.runOut.limit, s.finishWithin()) }
+
+// givenUpStreams returns the streams among long calls that a handover no longer waits for.
+func (s *seat) givenUpStreams(now time.Time, calls []contract.LongCall) map[wamp.ID]bool {
+	if !s.runOut.endsStreams {
+		return nil
+	}
+	givenUp := contract.EndlessStreams(calls, contract.EndlessAfter*s.streamLimit())
+	outlasting := map[contract.Procedure]bool{}
+	for _, call := range calls {
+		if call.Stream && s.runOut.outlasts(now, call, s.streamLimit()) {
+			outlasting[call.Procedure] = true
+		}
+	}
+	for _, call := range calls {
+		if call.Stream && outlasting[call.Procedure] {
+			givenUp[call.ID] = true
+		}
+	}
+	return givenUp
+}
+
+// endCalls ends the calls of a holder that do not finish beside its successor. It comes last, so that a caller that opens
+// its stream again reaches the next tenure.
+func (m *Machine) endCalls(c *candidate) {
+	callee, ok := c.entry.Handle.(contract.StreamingCallee)
+	if !ok || c.pool {
+		return
+	}
+	work := m.openWorkOf(c)
+	m.endStreams(callee, work.Ending, contract.EndedByPolicy)
+	endlessAge := contract.EndlessAfter * c.streamLimit()
+	endless := contract.EndlessStreams(work.Long, endlessAge)
+	givenUp := c.givenUpStreams(m.now, work.Long)
+	var ending []wamp.ID
+	reported := map[contract.Procedure]bool{}
+	for _, call := range work.Long {
+		if givenUp[call.ID] && !reported[call.Procedure] {
+			reported[call.Procedure] = true
+			m.reportDelay(c.entry.Handle, call)
+		}
+		switch {
+		case !givenUp[call.ID]:
+		case endless[call.ID] || c.list.Exclusive:
+			ending = append(ending, call.ID)
+		default:
+			m.lateStreams = append(m.lateStreams, lateStream{endsAt: m.now.Add(endlessAge - call.Age), callee: callee, id: call.ID})
+		}
+	}
+	slices.SortStableFunc(m.lateStreams, func(a, b lateStream) int { return a.endsAt.Compare(b.endsAt) })
+	if len(ending) > 0 {
+		m.logger.Info("ending streams that outlast failover.finishWithin",
+			"procedure", c.key.URI, "realm", c.key.Realm, "session", c.entry.Session, "streams", len(ending))
+	}
+	m.endStreams(callee, ending, streamEndedReason)
+}
+
+// endLateStreams ends the streams at former holders that have become endless.
+func (m *Machine) endLateStreams() {
+	for len(m.lateStreams) > 0 && !m.now.Before(m.lateStreams[0].endsAt) {
+		m.endStreams(m.lateStreams[0].callee, []wamp.ID{m.lateStreams[0].id}, streamEndedReason)
+		m.lateStreams[0] = lateStream{}
+		m.lateStreams = m.lateStreams[1:]
+	}
+}
+
+// endStreamsOfEjected ends the streams of an exclusive holder that has failed. No standby may begin beside them, so a stream that
+// hangs would keep all calls waiting for finishWithin. A callee that cannot be interrupted is still waited for.
+func (m *Machine) endStreamsOfEjected(c *candidate) {
+	callee, ok := c.entry.Handle.(contract.StreamingCallee)
+	if !ok || !c.list.Exclusive {
+		return
+	}
+	var streams []wamp.ID
+	for _, call := range m.openWorkOf(c).Long {
+		if call.Stream {
+			streams = append(streams, call.ID)
+		}
+	}
+	m.endStreams(callee, streams, ejectedReason)
+}
+
+func (m *Machine) endStreams(callee contract.StreamingCallee, streams []wamp.ID, reason string) {
+	if len(streams) > 0 {
+		m.Out.Callbacks = append(m.Out.Callbacks, func() { callee.EndStreams(streams, reason) })
+	}
+}

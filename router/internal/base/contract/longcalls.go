@@ -1,0 +1,69 @@
+package contract
+
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const (
+	// LongCallAge is the age from which on a handover lets a call run out before it pauses other calls.
+	LongCallAge = 250 * time.Millisecond
+	// QuickCall is the longest duration of a call that other calls can wait for without harm.
+	QuickCall = time.Second
+	// EndlessAfter is the age from which on a stream counts as endless, as a multiple of the time that open calls get.
+	EndlessAfter = 3
+)
+
+// Procedure identifies a registration of a session.
+type Procedure struct {
+	Match wamp.Match
+	URI   string
+}
+
+// LongCall is an unanswered invocation.
+type LongCall struct {
+	ID  wamp.ID
+	Age time.Duration
+	Procedure
+	// Stream reports that the callee may send progressive results, and Streamed that it has.
+	Stream, Streamed bool
+	// Overtaken reports that the callee has answered a later call of the procedure.
+	Overtaken bool
+	History   CallHistory
+}
+
+// CallHistory describes the last calls of a registration.
+type CallHistory struct {
+	// Shorter and Longer are the durations of the last two calls that have ended. Both are 0 until a call has ended.
+	Shorter, Longer time.Duration
+	// Timeout is that of the last call that has begun, or 0.
+	Timeout time.Duration
+	// FinishesStreams reports that the callee has ever sent the final result of a stream.
+	FinishesStreams bool
+}
+
+// Quick reports whether one of the last two calls was quick.
+func (h CallHistory) Quick() bool { return h.Shorter != 0 && h.Shorter < QuickCall }
+
+// Slow reports whether calls have ended, and neither of the last two was quick.
+func (h CallHistory) Slow() bool { return h.Shorter >= QuickCall }
+
+// EndlessStreams returns the streams that no handover needs to wait for: those that have reached an age, and their
+// younger siblings if the procedure has never finished a stream.
+func EndlessStreams(calls []LongCall, age time.Duration) map[wamp.ID]bool {
+	endless := map[wamp.ID]bool{}
+	neverFinishes := map[Procedure]bool{}
+	for _, call := range calls {
+		if call.Stream && call.Age >= age {
+			endless[call.ID] = true
+			neverFinishes[call.Procedure] = call.Streamed && !call.History.FinishesStreams || neverFinishes[call.Procedure]
+		}
+	}
+	for _, call := range calls {
+		if call.Stream && neverFinishes[call.Procedure] {
+			endless[call.ID] = true
+		}
+	}
+	return endless
+}

@@ -1,0 +1,99 @@
+package realms
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/departure"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// reportedDelay is how long a call must have kept a job idle to be reported.
+const reportedDelay = 3 * time.Second
+
+const endlessStreamText = "the stream was ended because the router ends the session of its callee: open it again"
+
+// leavingCallee applies duringHandover to a session that is to end. Calls with End do not keep the session. Beside calls with
+// Overlap a standby takes over, since the session cannot return before they have finished. A job is never idle for the sake of
+// an endless stream, which the deadline would end anyway.
+type leavingCallee struct {
+	departure.Session
+	handler *handler
+	// endlessAge is the age from which on a stream counts as endless.
+	endlessAge time.Duration
+	since      time.Time
+	handsOver  bool
+	reported   map[contract.Procedure]bool
+	// ending and endless are the invocations that do not keep the session, as of the last review.
+	ending, endless map[wamp.ID]bool
+}
+
+func (h *handler) newLeavingCallee(s departure.Session, deadline time.Time) *leavingCallee {
+	l := &leavingCallee{
+		Session: s, handler: h, endlessAge: contract.EndlessAfter * time.Until(deadline),
+		since: time.Now(), reported: map[contract.Procedure]bool{},
+	}
+	l.Open()
+	return l
+}
+
+// review looks at the open invocations.
+func (l *leavingCallee) review() {
+	h := l.handler
+	work := h.dealer.UnfinishedOf(func(wamp.Match, string) bool { return true }, time.Time{})
+	if work.OverlapsLong && !l.handsOver {
+		l.handsOver = true
+		h.realm.Cluster.HandOver(h.session.ID, func(bool) {})
+	}
+	l.ending = make(map[wamp.ID]bool, len(work.Ending))
+	for _, id := range work.Ending {
+		l.ending[id] = true
+	}
+	if h.hasJob.Load() {
+		l.endless = contract.EndlessStreams(work.Long, l.endlessAge)
+		l.reportDelays(work.Long)
+	}
+}
+
+// reportDelays reports each procedure once whose calls keep the job idle, or whose streams are ended.
+func (l *leavingCallee) reportDelays(calls []contract.LongCall) {
+	for _, call := range calls {
+		delays := min(call.Age, time.Since(l.since)) >= reportedDelay
+		if (delays || l.endless[call.ID]) && !l.reported[call.Procedure] {
+			l.reported[call.Procedure] = true
+			l.handler.dealer.NoteDelay(call)
+		}
+	}
+}
+
+// Open implements departure.Session.
+func (l *leavingCallee) Open() (calls, invocations int) {
+	calls, invocations = l.Session.Open()
+	if invocations == 0 {
+		return calls, 0
+	}
+	l.review() // afterwards, so that an invocation that ends in between still counts
+	return calls, max(invocations-len(l.ending)-len(l.endless), 0)
+}
+
+// Workloads implements departure.Session.
+func (l *leavingCallee) Workloads() map[wamp.ID]departure.Workload {
+	all := l.Session.Workloads()
+	for id, w := range all {
+		before := len(w.Open)
+		w.Open = slices.DeleteFunc(w.Open, func(invocation wamp.ID) bool { return l.ending[invocation] || l.endless[invocation] })
+		w.Streams = max(w.Streams-(before-len(w.Open)), 0)
+		all[id] = w
+	}
+	return all
+}
+
+// endCalls ends the invocations that have not kept the session. Its registrations must be paused, so that callers who
+// call again reach the next session.
+func (l *leavingCallee) endCalls() {
+	l.Open()
+	l.handler.dealer.EndStreams(slices.Sorted(maps.Keys(l.ending)), contract.EndedByPolicy)
+	l.handler.dealer.EndStreams(slices.Sorted(maps.Keys(l.endless)), endlessStreamText)
+}

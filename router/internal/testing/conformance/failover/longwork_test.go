@@ -1,0 +1,506 @@
+package failover_test
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// These tests cross each kind of long work with each planned step, beside short calls and a job, with default durations.
+
+const (
+	workURI = "svc.work"
+	forever = time.Hour
+	// packageTimeout is the default timeout of the packages.
+	packageTimeout = 10 * time.Second
+)
+
+// longWork is the traffic of svc.work.
+type longWork struct {
+	// A call begins at each multiple of every, and takes between least and most.
+	every, least, most time.Duration
+	timeout            time.Duration
+	streams            bool
+	// besideShort reports that svc.work also gets short calls.
+	besideShort bool
+}
+
+var longWorks = map[string]longWork{
+	"calls of 1 s":                {every: 300 * time.Millisecond, least: time.Second, most: time.Second, timeout: packageTimeout},
+	"calls of 4 s":                {every: 500 * time.Millisecond, least: 4 * time.Second, most: 4 * time.Second, timeout: packageTimeout},
+	"calls of 15 s":               {every: 2 * time.Second, least: 15 * time.Second, most: 15 * time.Second, timeout: time.Minute},
+	"streams of 5 to 15 s":        {every: time.Second, least: 5 * time.Second, most: 15 * time.Second, timeout: time.Minute, streams: true},
+	"rare calls among short ones": {every: 29 * time.Second, least: 15 * time.Second, most: 15 * time.Second, timeout: time.Minute, besideShort: true},
+	"a tail among short ones":     {every: 400 * time.Millisecond, least: time.Second, most: 3 * time.Second, timeout: packageTimeout, besideShort: true},
+}
+
+// workday is a service with the active instance a and the standby b.
+type workday struct {
+	*fenced
+	fields string
+	active *instance
+	jobs   []*job
+	done   chan struct{}
+	// running counts the goroutines of callers and the watch of the jobs.
+	running sync.WaitGroup
+
+	// The fields below are guarded by standbyService.mu.
+	errors []*wamptest.Message
+	// longestWait is that of a short call, and jobIdle the longest time without a job.
+	longestWait, jobIdle time.Duration
+	// working counts the open calls of svc.work, by instance, and overlapped reports that two instances had some.
+	working    map[string]int
+	overlapped bool
+}
+
+// withWorkday runs a test in which svc.work has a value of duringHandover.
+func withWorkday(t *testing.T, cluster, policy string, test func(*testing.T, *workday)) {
+	procedures := belowSvc + ", {uri: svc.work, duringHandover: " + policy + "}"
+	withFenced(t, "first", cluster+serviceOf("svc", procedures), func(t *testing.T, f *fenced) {
+		w := &workday{fenced: f, fields: cluster + serviceWith("svc", procedures, "%s"), done: make(chan struct{}), working: map[string]int{}}
+		w.active = w.startInstance(0, "a")
+		w.startInstance(1, "b")
+		time.Sleep(2 * time.Second)
+		w.callShort("svc.a")
+		w.running.Go(w.watchJobs)
+		test(t, w)
+	})
+}
+
+func (w *workday) startInstance(replica int, name string, more ...string) *instance {
+	i := w.start(replica, name, append(more, "svc.a")...)
+	ends := map[wamp.ID]func(){}
+	i.On(wamp.Interrupt, func(m *wamptest.Message) { ends[m.Request]() })
+	_, err := i.Register(workURI, map[string]any{"invoke": "first"}, func(m *wamptest.Message) {
+		w.noteWork(name, 1)
+		end := sync.OnceFunc(func() { w.noteWork(name, -1) })
+		if wamptest.Details(m)["receive_progress"] == true {
+			i.YieldOptions(m, map[string]any{"progress": true})
+		}
+		answer := time.AfterFunc(time.Duration(wholeNumber(m.Args[0]))*time.Millisecond, func() {
+			end()
+			i.Yield(m, name)
+		})
+		ends[m.Request] = func() {
+			answer.Stop()
+			end()
+		}
+	})
+	w.must(err)
+	job := i.runJob("svc.a", 0)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.jobs = append(w.jobs, job)
+	return i
+}
+
+func (w *workday) noteWork(name string, change int) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.working[name] += change
+	maps.DeleteFunc(w.working, func(_ string, calls int) bool { return calls == 0 })
+	w.overlapped = w.overlapped || len(w.working) > 1
+}
+
+func (w *workday) workAt(name string) int {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.working[name]
+}
+
+// repeat calls f at once and then at each interval, until the day is over.
+func (w *workday) repeat(every time.Duration, f func()) {
+	for {
+		f()
+		select {
+		case <-w.done:
+			return
+		case <-time.After(every):
+		}
+	}
+}
+
+func (w *workday) watchJobs() {
+	lastRun := time.Now()
+	w.repeat(50*time.Millisecond, func() {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		for _, j := range w.jobs {
+			if j.work != nil {
+				lastRun = time.Now()
+			}
+		}
+		w.jobIdle = max(w.jobIdle, time.Since(lastRun))
+	})
+}
+
+// call makes a call, and returns the channel of its final answer.
+func (w *workday) call(uri string, takes, timeout time.Duration, stream bool) <-chan *wamptest.Message {
+	options := map[string]any{"timeout": timeout.Milliseconds(), "receive_progress": stream}
+	_, reply := w.caller.StartOptions(uri, options, func(*wamptest.Message) {}, takes.Milliseconds())
+	return reply
+}
+
+// expect notes how a call ends. A short call takes no time.
+func (w *workday) expect(reply <-chan *wamptest.Message, short bool) {
+	began := time.Now()
+	w.running.Go(func() {
+		m := <-reply
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		if m.Type != wamp.Result {
+			w.errors = append(w.errors, m)
+		}
+		if short {
+			w.longestWait = max(w.longestWait, time.Since(began))
+		}
+	})
+}
+
+func (w *workday) callShort(uri string) {
+	w.running.Go(func() {
+		w.repeat(250*time.Millisecond, func() { w.expect(w.call(uri, 0, packageTimeout, false), true) })
+	})
+}
+
+// begin starts long work, and returns when it is in full swing.
+func (w *workday) begin(work longWork) {
+	random := rand.New(rand.NewPCG(1, 1))
+	if work.besideShort {
+		w.callShort(workURI)
+	}
+	w.running.Go(func() {
+		w.repeat(work.every, func() {
+			takes := work.least + time.Duration(random.Int64N(int64(work.most-work.least)+1))
+			w.expect(w.call(workURI, takes, work.timeout, work.streams), false)
+		})
+	})
+	time.Sleep(30*time.Second + 130*time.Millisecond)
+}
+
+// end waits for the open calls, and checks that none has failed.
+func (w *workday) end() {
+	w.t.Helper()
+	close(w.done)
+	w.running.Wait()
+	if len(w.errors) > 0 {
+		w.t.Errorf("%d calls failed, the first with %s %v", len(w.errors), w.errors[0].URI, w.errors[0].Args)
+	}
+}
+
+func (w *workday) atMost(what string, got, limit time.Duration) {
+	w.t.Helper()
+	if got > limit {
+		w.t.Errorf("%s: %v, want at most %v", what, got, limit)
+	}
+}
+
+// awaitJobAt returns how long it takes until an instance runs the job, at most two minutes.
+func (w *workday) awaitJobAt(name string) time.Duration {
+	began := time.Now()
+	for time.Since(began) < 2*time.Minute {
+		for _, j := range w.jobs {
+			if j.name == name && j.state().term != 0 {
+				return time.Since(began)
+			}
+		}
+		time.Sleep(50 * time.Millisecond)
+	}
+	return time.Since(began)
+}
+
+// plannedSteps begin a handover away from a, and return its successor.
+var plannedSteps = map[string]func(w *workday) string{
+	"switchover": func(w *workday) string {
+		w.expect(w.c.Join(1).StartCall(switchoverURI, "svc.a"), false)
+		return "b"
+	},
+	"leave": func(w *workday) string {
+		w.expect(w.active.StartCall(leaveURI), false)
+		return "b"
+	},
+	"drain": func(w *workday) string {
+		w.declareInTurn(fmt.Sprintf(w.fields, drainOf("a")), 0, 1, 2)
+		return "b"
+	},
+	"failback": func(w *workday) string {
+		w.declareInTurn(fmt.Sprintf(w.fields, "failover: {prefer: [b], failbackAfter: 0s}"), 0, 1, 2)
+		return "b"
+	},
+	"release": func(w *workday) string {
+		w.startInstance(1, "c", "svc.added")
+		time.Sleep(5 * time.Second) // its probation
+		return "c"
+	},
+}
+
+func eachStep(t *testing.T, cluster, policy string, test func(w *workday, step string, take func() string)) {
+	t.Parallel()
+	for step, take := range plannedSteps {
+		t.Run(step, func(t *testing.T) {
+			withWorkday(t, cluster, policy, func(_ *testing.T, w *workday) { test(w, step, func() string { return take(w) }) })
+		})
+	}
+}
+
+func TestUndeclaredWorkRunsOut(t *testing.T) {
+	t.Parallel()
+	for name, work := range longWorks {
+		t.Run(name, func(t *testing.T) {
+			eachStep(t, "", "Wait", func(w *workday, step string, take func() string) {
+				w.begin(work)
+				took := w.awaitJobAt(take())
+				w.end()
+				if w.overlapped {
+					w.t.Error("two instances had calls at the same time")
+				}
+				limit := work.most + 2*time.Second
+				if work.least != work.most && (step != "leave" || work.besideShort) { // the calls from before the step end first
+					limit += work.most
+				}
+				w.atMost("the handover took", took, limit)
+				if step != "leave" {
+					w.atMost("the job was idle for", w.jobIdle, 1500*time.Millisecond)
+				}
+				wait := 1500 * time.Millisecond
+				if work.besideShort && work.every < work.most {
+					wait += work.most
+				}
+				w.atMost("a short call waited", w.longestWait, wait)
+			})
+		})
+	}
+}
+
+func TestOverlappingWorkDelaysNothing(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"calls of 15 s", "streams of 5 to 15 s", "rare calls among short ones"} {
+		t.Run(name, func(t *testing.T) {
+			eachStep(t, majorityOfThree, "Overlap", func(w *workday, _ string, take func() string) {
+				w.begin(longWorks[name])
+				w.atMost("the handover took", w.awaitJobAt(take()), time.Second)
+				if w.workAt("a") == 0 {
+					w.t.Error("no call runs on at the old instance")
+				}
+				w.end()
+				w.atMost("the job was idle for", w.jobIdle, time.Second)
+				w.atMost("a short call waited", w.longestWait, 500*time.Millisecond)
+			})
+		})
+	}
+}
+
+func TestStandbyTakesOverFromAStoppingRouterBesideOverlappingWork(t *testing.T) {
+	withWorkday(t, "", "Overlap", func(_ *testing.T, w *workday) {
+		w.begin(longWorks["calls of 15 s"])
+		drained := w.c.Drain(0)
+		w.atMost("the handover took", w.awaitJobAt("b"), 2*time.Second)
+		<-drained
+		w.end()
+		w.atMost("the job was idle for", w.jobIdle, time.Second)
+		w.atMost("a short call waited", w.longestWait, time.Second)
+	})
+}
+
+// wasEnded checks that a call has ended as one that may have been executed, with a text.
+func (w *workday) wasEnded(reply <-chan *wamptest.Message, text string) {
+	w.t.Helper()
+	if len(reply) == 0 {
+		w.t.Errorf("after %v, the call is still open", w.now())
+		return
+	}
+	m := <-reply
+	if m.URI != wamp.ErrCanceled || !strings.Contains(fmt.Sprint(m.Args), text) || m.Kwargs[refusals.Mark] != nil {
+		w.t.Errorf("the call ended with %s %v %v", m.URI, m.Args, m.Kwargs)
+	}
+}
+
+func TestCallsWithEndAreEndedAtOnce(t *testing.T) {
+	eachStep(t, "", "End", func(w *workday, _ string, take func() string) {
+		stream := w.call(workURI, forever, 0, true)
+		plain := w.call(workURI, forever, 0, false)
+		time.Sleep(time.Second)
+		w.atMost("the handover took", w.awaitJobAt(take()), time.Second)
+		w.wasEnded(stream, "duringHandover")
+		w.wasEnded(plain, "duringHandover")
+		w.end()
+		w.atMost("a short call waited", w.longestWait, 500*time.Millisecond)
+	})
+}
+
+func TestEndlessStreamKeepsNoJobFromItsNextRouter(t *testing.T) {
+	t.Parallel()
+	for policy, age := range map[string]time.Duration{"End": time.Second, "Wait": 61 * time.Second} {
+		t.Run(policy, func(t *testing.T) {
+			withWorkday(t, "", policy, func(_ *testing.T, w *workday) {
+				stream := w.call(workURI, forever, 0, true)
+				time.Sleep(age)
+				began := time.Now()
+				drained := w.c.Drain(0)
+				w.active.End()
+				w.atMost("the session ended after", time.Since(began), 1500*time.Millisecond)
+				w.startInstance(1, "a")
+				<-drained
+				w.wasEnded(stream, "again")
+				w.end()
+				w.atMost("a short call waited", w.longestWait, time.Second)
+			})
+		})
+	}
+}
+
+func TestStoppingMemberOfAPoolEndsItsCallsWithEnd(t *testing.T) {
+	withFenced(t, "roundrobin", serviceWith("svc", belowSvc, "invoke: roundrobin, duringHandover: End"), func(t *testing.T, f *fenced) {
+		member := f.c.Join(0)
+		id, err := member.Register(workURI, map[string]any{"invoke": "roundrobin"}, func(*wamptest.Message) {})
+		f.must(err)
+		member.On(wamp.Interrupt, func(*wamptest.Message) {})
+		stream := f.openStream(2, workURI)
+		time.Sleep(time.Second)
+		f.must(member.Unregister(id))
+		if end := wamptest.Receive(t, stream); end.URI != wamp.ErrCanceled {
+			t.Errorf("the stream ended with %s", end.URI)
+		}
+	})
+}
+
+func TestEntryAppliesToTheCallsOfAPatternRegistration(t *testing.T) {
+	procedures := belowSvc + ", {uri: svc.watch, duringHandover: End}"
+	withFenced(t, "first", serviceOf("svc", procedures), func(t *testing.T, f *fenced) {
+		var registration wamp.ID
+		for replica := range 2 {
+			callee := f.c.Join(replica)
+			callee.On(wamp.Interrupt, func(*wamptest.Message) {})
+			var err error
+			registration, err = callee.Register("svc.", map[string]any{"match": "prefix", "invoke": "first"}, func(m *wamptest.Message) {
+				time.AfterFunc(5*time.Second, func() { callee.Yield(m) })
+			})
+			f.must(err)
+		}
+		time.Sleep(time.Second)
+		switchOver := func() {
+			_, err := f.caller.Call(switchoverURI, registration)
+			f.must(err)
+		}
+		watch := f.caller.StartCall("svc.watch")
+		time.Sleep(time.Second)
+		switchOver()
+		if end := wamptest.Receive(t, watch); end.URI != wamp.ErrCanceled {
+			t.Errorf("the call with End got %v %s", end.Type, end.URI)
+		}
+		report := f.caller.StartCall("svc.report")
+		time.Sleep(time.Second)
+		switchOver()
+		f.succeeded("the call with Wait", report)
+	})
+}
+
+func TestImportFinishesAndEndlessStreamEnds(t *testing.T) {
+	eachStep(t, "", "Wait", func(w *workday, step string, take func() string) {
+		w.expect(w.call(workURI, 30*time.Second, 0, true), false)
+		endless := w.call(workURI, forever, 0, true)
+		time.Sleep(time.Second)
+		successor := take()
+		if step != "failback" {
+			w.atMost("the handover took", w.awaitJobAt(successor), 21*time.Second)
+		}
+		time.Sleep(61*time.Second + 2*time.Second - w.now())
+		if step == "failback" || step == "leave" {
+			isOpen(w.t, endless)
+		} else {
+			w.wasEnded(endless, "finishWithin")
+		}
+		w.end()
+	})
+}
+
+func TestOldStreamIsNotWaitedFor(t *testing.T) {
+	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
+		old := w.call(workURI, forever, 0, true)
+		time.Sleep(time.Minute)
+		young := w.call(workURI, forever, 0, true)
+		time.Sleep(time.Second)
+		w.atMost("the handover took", w.awaitJobAt(plannedSteps["switchover"](w)), time.Second)
+		w.wasEnded(old, "finishWithin")
+		w.wasEnded(young, "finishWithin")
+		w.end()
+	})
+}
+
+func TestHungInstanceGetsNoRunOut(t *testing.T) {
+	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
+		w.expect(w.call(workURI, 0, packageTimeout, false), true)
+		w.running.Go(func() {
+			w.repeat(time.Second, func() { w.call(workURI, forever, packageTimeout, false) })
+		})
+		time.Sleep(12500 * time.Millisecond)
+		w.atMost("the handover took", w.awaitJobAt(plannedSteps["switchover"](w)), packageTimeout+500*time.Millisecond)
+		w.end()
+	})
+}
+
+// Calls that would time out while they wait are not paused for a failback.
+func TestFailbackFailsNoLongCall(t *testing.T) {
+	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
+		w.begin(longWork{every: time.Second, least: 15 * time.Second, most: 15 * time.Second, timeout: 20 * time.Second})
+		plannedSteps["failback"](w)
+		time.Sleep(time.Minute)
+		w.end()
+		w.atMost("without calls, the handover took", w.awaitJobAt("b"), time.Second)
+	})
+}
+
+// The next call of 25 s would end after the instance has been killed.
+func TestLeavingInstanceGetsNoCallOfASlowProcedure(t *testing.T) {
+	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
+		w.expect(w.call(workURI, 25*time.Second, 0, false), false)
+		time.Sleep(26 * time.Second)
+		w.expect(w.call("svc.a", 15*time.Second, 0, false), false)
+		time.Sleep(time.Second)
+		plannedSteps["leave"](w)
+		time.Sleep(10 * time.Second)
+		w.expect(w.call(workURI, 25*time.Second, 0, false), false)
+		w.atMost("the handover took another", w.awaitJobAt("b"), 5*time.Second)
+		if w.workAt("a") > 0 {
+			w.t.Error("the leaving instance has got the call")
+		}
+		w.end()
+		w.atMost("a short call waited", w.longestWait, 500*time.Millisecond)
+	})
+}
+
+// Calls of 4 s would time out if they also waited for the job.
+func TestPausedCallsDoNotWaitForASlowJob(t *testing.T) {
+	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
+		w.mu.Lock()
+		w.jobs[0].finishing = 12 * time.Second
+		w.mu.Unlock()
+		w.begin(longWorks["calls of 4 s"])
+		w.atMost("the handover took", w.awaitJobAt(plannedSteps["switchover"](w)), 22*time.Second)
+		w.end()
+		w.jobs[0].wasNeverCutOff()
+	})
+}
+
+// Each call of the paused procedure calls back into it, through another service.
+func TestCallbackPassesAPausedProcedure(t *testing.T) {
+	withFenced(t, "first", serviceOf("svc", belowSvc), func(_ *testing.T, f *fenced) {
+		f.standbyService.start(0, "a")
+		time.Sleep(time.Second)
+		f.standbyService.start(1, "b")
+		f.relay(2, "second", "svc.a", 1500)
+		wait := f.stream(500*time.Millisecond, 20*time.Second, "svc.a", 1500, "second")
+		time.Sleep(5 * time.Second)
+		f.switchOver("svc.a")
+		waitedAtMost(f.t, wait(), packageTimeout)
+		f.worked("a", "b")
+	})
+}

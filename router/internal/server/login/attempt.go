@@ -20,7 +20,7 @@ func (g *Gate) newAttempt(s *session.Session, hello *session.Hello) (*auth.Attem
 		Session:    uint64(wamp.RandomID()),
 		Connection: s.Info(), Transport: func() map[string]any { return connectionDetails(s, g.Realms.Access(hello.Realm).Crossbar()) },
 		Caller: g.Realms, AuthenticatorWait: g.AuthenticatorWait, OtherRealm: g.Realms.Access,
-		AnyOrigin: g.AnyOrigin, AwaitTurn: g.turns(s, hello.Realm),
+		AnyOrigin: g.AnyOrigin, AwaitTurn: g.turns(s, hello),
 	}
 	var err error
 	if a.Extra, err = decodable.Extra(hello.AuthExtra); err != nil {

@@ -18,9 +18,12 @@ const maxSilence = 5 * time.Second
 
 // turns returns auth.Attempt.AwaitTurn for a client. The realms that share an authenticator take turns. The handshake
 // of a session does not time out during the wait. An HTTP request keeps its deadline.
-func (g *Gate) turns(s *session.Session, joining string) func(context.Context, string, string) (context.Context, func(bool), error) {
+func (g *Gate) turns(s *session.Session, hello *session.Hello) func(context.Context, string, string) (context.Context, func(bool), error) {
 	return func(ctx context.Context, realm, procedure string) (context.Context, func(bool), error) {
-		call := opencalls.Call{Realm: realm, Procedure: procedure, Group: joining, Patience: max(maxSilence, g.AuthenticatorWait)}
+		call := opencalls.Call{
+			Realm: realm, Procedure: procedure, Patience: max(maxSilence, g.AuthenticatorWait),
+			Group: hello.Realm, Subject: hello.Realm + " " + hello.AuthID,
+		}
 		waiting := ctx
 		var resume func() context.Context
 		if s.JoinContext() != nil {
@@ -40,6 +43,11 @@ func (g *Gate) turns(s *session.Session, joining string) func(context.Context, s
 		}
 		return ctx, end, nil
 	}
+}
+
+// AuthenticatorAnswers returns whether an authenticator has answered the recent log-ins at this router.
+func (g *Gate) AuthenticatorAnswers(realm, procedure string) opencalls.Answers {
+	return g.authenticators.Answers(realm, procedure)
 }
 
 // interrupted returns the refusal for a client that has gone, or whose router stops.

@@ -106,6 +106,8 @@ func (z *Authorizers) Ask(ctx context.Context, session Asker, q *Question) *Answ
 // other questions are dropped then.
 func turnOf(session Asker, q *Question) opencalls.Call {
 	call := opencalls.Call{Realm: q.By.Realm, Procedure: q.By.Procedure, Group: strconv.FormatUint(uint64(session.ID), 36), Patience: Timeout}
+	authID, _ := session.Details["authid"].(string)
+	call.Subject = authID + " " + q.URI
 	if q.Action == auth.Register || q.Action == auth.Subscribe {
 		call.Unwanted = session.Gone
 	}

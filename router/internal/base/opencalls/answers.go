@@ -1,0 +1,34 @@
+package opencalls
+
+import "time"
+
+// Answers describes whether a procedure answers.
+type Answers struct {
+	// Last is the time of the last answer, or zero.
+	Last time.Time
+	// Missed counts the calls since then that got no answer, or were not made because of ErrSilent. The first and the
+	// last of them ended at FirstMissed and LastMissed.
+	Missed                  uint64
+	FirstMissed, LastMissed time.Time
+}
+
+func (a *Answers) miss(now time.Time) {
+	if a.Missed == 0 {
+		a.FirstMissed = now
+	}
+	a.Missed++
+	a.LastMissed = now
+}
+
+// Answers returns those of a procedure. They may be forgotten a minute after its last call.
+func (l *Limits) Answers(realm, procedure string) Answers {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	p := l.byName[name{realm, procedure}]
+	if p == nil {
+		return Answers{}
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.answers
+}

@@ -1,0 +1,221 @@
+package opencalls
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+const (
+	callTimeout = 5 * time.Second
+	// parallel is the number of workers of a procedure that has no queue.
+	parallel = 0
+	// hangs is the time that the answer to a troubled client takes if it never comes.
+	hangs = time.Hour
+)
+
+// speed is the time that a procedure works on the call of a healthy client.
+type speed struct {
+	name     string
+	from, to time.Duration
+	// A call takes a millisecond with the probability cached.
+	cached float64
+}
+
+func (s speed) draw(random *rand.Rand) time.Duration {
+	if random.Float64() < s.cached {
+		return time.Millisecond
+	}
+	return s.from + time.Duration(random.Int64N(int64(s.to-s.from)+1))
+}
+
+// scenario is a procedure with its clients. Each client tries again a second after a failure.
+type scenario struct {
+	seed    uint64
+	workers int
+	speed   speed
+	// burst is the number of healthy clients that come at burstAt.
+	burst   int
+	burstAt time.Duration
+	// One further healthy client comes in each interval of length every. Zero means none.
+	every time.Duration
+	// troubled is the number of clients that come at troubleAt and are never admitted. Their refusal takes refusal.
+	troubled  int
+	troubleAt time.Duration
+	refusal   time.Duration
+	// The procedure begins no call for the time stall, from stallAt on.
+	stallAt, stall time.Duration
+	// Single and troubled clients come until lasts. Healthy clients try until deadline.
+	lasts, deadline time.Duration
+}
+
+func (s scenario) String() string {
+	type fields scenario
+	return fmt.Sprintf("%+v", fields(s))
+}
+
+// attempt is one log-in of a healthy client. Its times count from the start of the scenario.
+type attempt struct {
+	arrived, ended time.Duration
+	// waited is the time in the router. Without a bound it would be 0.
+	waited          time.Duration
+	asked, admitted bool
+}
+
+// outcome is what happened in a scenario.
+type outcome struct {
+	attempts []attempt
+	// answers has the times of all answers that came in time, in order.
+	answers []time.Duration
+	// healthy is the number of healthy clients, and admitted that of those who got in.
+	healthy, admitted int
+	// requests counts the calls about healthy clients.
+	requests int
+}
+
+// simulation plays a scenario. As in a real procedure, a worker finishes a call although it has timed out.
+type simulation struct {
+	scenario
+	limits Limits
+	start  time.Time
+
+	mu     sync.Mutex
+	random *rand.Rand
+	// free has the time at which each worker has finished its calls.
+	free []time.Duration
+	outcome
+}
+
+func play(t *testing.T, s scenario) outcome {
+	t.Helper()
+	sim := &simulation{scenario: s, random: rand.New(rand.NewPCG(s.seed, 0)), free: make([]time.Duration, s.workers)}
+	synctest.Test(t, func(t *testing.T) {
+		sim.start = time.Now()
+		var clients sync.WaitGroup
+		come := func(at time.Duration, healthy bool) {
+			id := strconv.Itoa(sim.healthy) + "/" + strconv.FormatUint(sim.random.Uint64(), 36)
+			at += sim.jitter()
+			if healthy {
+				sim.healthy++
+			}
+			clients.Go(func() {
+				time.Sleep(at)
+				sim.client(t.Context(), id, healthy)
+			})
+		}
+		sim.mu.Lock()
+		for range s.troubled {
+			come(s.troubleAt, false)
+		}
+		for range s.burst {
+			come(s.burstAt, true)
+		}
+		for at := s.every; s.every > 0 && at < s.lasts; at += s.every {
+			come(at, true)
+		}
+		sim.mu.Unlock()
+		clients.Wait()
+	})
+	return sim.outcome
+}
+
+func (sim *simulation) now() time.Duration { return time.Since(sim.start) }
+
+// jitter gives clients that come together an order. mu must be held.
+func (sim *simulation) jitter() time.Duration {
+	return time.Duration(sim.random.Int64N(int64(100 * time.Millisecond)))
+}
+
+func (sim *simulation) client(ctx context.Context, id string, healthy bool) {
+	until := sim.lasts
+	if healthy {
+		until = sim.deadline
+	}
+	ctx, cancel := context.WithDeadline(ctx, sim.start.Add(until))
+	defer cancel()
+	for ctx.Err() == nil {
+		a := sim.logIn(ctx, id, healthy)
+		sim.mu.Lock()
+		if healthy {
+			sim.attempts = append(sim.attempts, a)
+		}
+		pause := time.Second + sim.jitter()
+		sim.mu.Unlock()
+		if a.admitted {
+			return
+		}
+		time.Sleep(pause)
+	}
+}
+
+func (sim *simulation) logIn(ctx context.Context, id string, healthy bool) attempt {
+	a := attempt{arrived: sim.now()}
+	end, err := sim.limits.Begin(ctx, Call{Subject: id, Patience: callTimeout})
+	a.waited = sim.now() - a.arrived
+	a.asked = err == nil
+	if a.asked {
+		took := sim.ask(healthy)
+		time.Sleep(min(took, callTimeout))
+		answered := took < callTimeout
+		end(answered)
+		a.admitted = answered && healthy
+		sim.record(answered, a.admitted)
+	}
+	a.ended = sim.now()
+	return a
+}
+
+// ask gives the procedure a call, and returns the time until its answer.
+func (sim *simulation) ask(healthy bool) time.Duration {
+	sim.mu.Lock()
+	defer sim.mu.Unlock()
+	work := sim.refusal
+	if healthy {
+		sim.requests++
+		work = sim.speed.draw(sim.random)
+	}
+	if sim.workers == parallel {
+		return work
+	}
+	begins := max(sim.now(), slices.Min(sim.free))
+	if begins >= sim.stallAt {
+		begins = max(begins, sim.stallAt+sim.stall)
+	}
+	// A worker abandons a call that hangs after a timeout of its own.
+	sim.free[slices.Index(sim.free, slices.Min(sim.free))] = begins + min(work, callTimeout)
+	return begins + work - sim.now()
+}
+
+func (sim *simulation) record(answered, admitted bool) {
+	sim.mu.Lock()
+	defer sim.mu.Unlock()
+	if answered {
+		sim.answers = append(sim.answers, sim.now())
+	}
+	if admitted {
+		sim.admitted++
+	}
+}
+
+// lastAdmission returns when the last healthy client got in.
+func (o *outcome) lastAdmission() time.Duration {
+	var last time.Duration
+	for _, a := range o.attempts {
+		if a.admitted {
+			last = max(last, a.ended)
+		}
+	}
+	return last
+}
+
+// answeredBefore reports whether the procedure answered anyone in the callTimeout before a time.
+func (o *outcome) answeredBefore(at time.Duration) bool {
+	next, _ := slices.BinarySearch(o.answers, at)
+	return next > 0 && at-o.answers[next-1] < callTimeout
+}

@@ -1,0 +1,25 @@
+package opencalls
+
+import (
+	"strconv"
+	"testing"
+)
+
+func TestQueueKeepsFewRequestsThatHaveLeft(t *testing.T) {
+	var q queue
+	stays := newRequest(&Call{Subject: "stays"})
+	q.push(stays)
+	for i := range 3 * maxSubjects {
+		r := newRequest(&Call{Group: strconv.Itoa(i % 100), Subject: strconv.Itoa(i)})
+		q.push(r)
+		q.unanswered.add(r.subject)
+		q.remove(r)
+	}
+	if subjects := len(q.unanswered.newer) + len(q.unanswered.older); subjects > 2*maxSubjects {
+		t.Errorf("%d subjects are remembered", subjects)
+	}
+	kept := q.fresh.Remove(func(r *request) bool { return r != stays })
+	if len(kept) > minCompacted || q.len() != 1 || q.pop() != stays {
+		t.Errorf("%d requests are kept, and %d wait", len(kept), q.len())
+	}
+}

@@ -16,7 +16,7 @@ import (
 // reports returns the paths of the administration port that admin.Source has no methods for.
 func (r *Router) reports() map[string]admin.Report {
 	return map[string]admin.Report{
-		"/v1/problems":     func(url.Values) (any, error) { return view.NewProblems(r.problems.Find()), nil },
+		"/v1/problems":     func(url.Values) (any, error) { return r.problems.Problems(), nil },
 		"/v1/declarations": func(url.Values) (any, error) { return r.declared(), nil },
 		"/v1/history":      func(query url.Values) (any, error) { return r.recorder.HistoryOf(r.reporter, query), nil },
 		"/v1/ended":        func(url.Values) (any, error) { return report.EndedCalls(r.reporter), nil },

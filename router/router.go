@@ -199,6 +199,7 @@ func (r *Router) start() error {
 	r.cfg.Limits.Memory, r.cfg.Limits.LocalPages = r.memory, r.cfg.Development
 	r.cfg.Limits.EventLoop = config.EventLoop(c.EventLoop, eventloop.AssignedProcessors())
 	r.problems = report.NewProblemFinder(r.reporter, r.recorder, &r.clients.Stats, r.judgedDocuments)
+	r.problems.AuthenticatorAnswers = r.logins.AuthenticatorAnswers
 	r.clients = transport.Server{Handler: r.connected, Requests: r.http.Handler, Config: r.cfg.Limits, Log: r.log, Refused: r.realms.Log.Refused}
 	if c.TLS != nil {
 		var err error

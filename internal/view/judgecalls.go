@@ -156,6 +156,8 @@ func (p *Problem) Gist() string {
 	switch {
 	case p.Reason == RouterFull || p.Reason == CallsDenied:
 		return p.Summary + " (" + p.Cause + ")"
+	case p.Reason == CallsFail && c == nil:
+		return "calls of " + p.URI + " fail with " + p.Cause
 	case c == nil || p.Reason == CallsSlow:
 		return p.Summary
 	case p.Reason == CallsUnserved:
@@ -207,4 +209,17 @@ func (c *CallCounts) errorURI() string {
 		return ""
 	}
 	return " (wamp.error.runtime_error)"
+}
+
+// JudgeHangingCalls returns the problem of the calls that are open at unreachable instances, unless a setting of the
+// procedure ends them.
+func JudgeHangingCalls(spec *v1alpha1.WampProcedureSpec, instances []string, open int) []Problem {
+	if open == 0 || spec.Failover != nil || spec.Timeout != nil && spec.Timeout.Duration > 0 {
+		return nil
+	}
+	return []Problem{{
+		Reason: CallsHang, Subject: Subject{Realm: spec.Realm, URI: spec.URI, Match: spec.Match}, Summary: "calls hang at a lost callee",
+		Text: fmt.Sprintf("The host of %s does not acknowledge TCP, and the callers of %s there wait until its connection times out. "+
+			"Set failover: {} or timeout in the WampProcedure to end such calls sooner.", some(instances), count(uint64(open), "open call")),
+	}}
 }

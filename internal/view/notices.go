@@ -59,6 +59,9 @@ func (g *CallGroup) notice() Problem {
 	if g.Cause == CauseLoginFailed {
 		p.Summary = "log-ins fail"
 		p.Text = fmt.Sprintf("%s with the method %s ended with %s, the last one as %s.", count(g.Count, "log-in"), g.Role, g.Error, strconv.Quote(caller))
+		if hint := g.Hint(); hint != "" {
+			p.Text += " " + hint
+		}
 		return p
 	}
 	p.Summary = g.URI + " " + g.Cause.predicate()

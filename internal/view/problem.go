@@ -30,13 +30,18 @@ const (
 	CalleeCrashes     Reason = "CalleeCrashes"
 	JobFails          Reason = "JobFails"
 	JobNotRunning     Reason = "JobNotRunning"
+	CallsHang         Reason = "CallsHang"
+	// AuthenticatorMissing and AuthenticatorSilent are the reasons of a realm whose log-ins fail.
+	AuthenticatorMissing Reason = "AuthenticatorMissing"
+	AuthenticatorSilent  Reason = "AuthenticatorSilent"
 	// RouterFull is the reason of a router. Its problem has no Subject.
 	RouterFull Reason = "RouterFull"
 )
 
 // bySeverity has the reasons, the most severe first.
 var bySeverity = []Reason{
-	RouterFull, NoCallee, NoUsableCallee, ProceduresMissing, CallsUnserved, CallsDenied, CallsFail, JobFails, JobNotRunning,
+	RouterFull, AuthenticatorMissing, AuthenticatorSilent, NoCallee, NoUsableCallee, ProceduresMissing,
+	CallsUnserved, CallsDenied, CallsFail, CallsHang, JobFails, JobNotRunning,
 	CalleeCrashes, CallsSlow, PolicyDiffers, CalleesFailing, StandbyMissing, GuaranteeLimited,
 }
 
@@ -53,7 +58,8 @@ func (r Reason) IsOfCallees() bool {
 }
 
 // Subject is the procedure or service that has a problem. A procedure of a service has all fields, and a
-// service as a whole has no URI and no Match. With only Realm it stands for the undeclared procedures of that realm.
+// service as a whole has no URI and no Match. With only Realm it stands for the log-ins and the undeclared procedures
+// of that realm.
 type Subject struct {
 	Realm string `json:"realm,omitempty"`
 	// Service is a WampService.ID.
@@ -74,7 +80,8 @@ type Problem struct {
 	Router string `json:"router,omitempty"`
 	// Summary states the problem in a few words, without the subject: "no standby".
 	Summary string `json:"summary"`
-	// Cause names the limit of RouterFull, and the role and the URI of CallsDenied.
+	// Cause names the limit of RouterFull, the role and the URI of CallsDenied, an authenticator, or the error of
+	// rejected calls.
 	Cause string `json:"cause,omitempty"`
 	// Text has the facts and what to do, in sentences.
 	Text string `json:"text"`
@@ -82,7 +89,7 @@ type Problem struct {
 	Since time.Time `json:"since,omitzero"`
 	// Last is the time of the latest failure, for a problem that consists of failures.
 	Last time.Time `json:"last,omitzero"`
-	// Calls are the counts behind CallsUnserved, CallsFail and CallsSlow.
+	// Calls are the counts behind CallsUnserved, CallsFail and CallsSlow. CallsFail has none for rejected calls.
 	Calls *CallCounts `json:"calls,omitempty"`
 }
 
@@ -110,6 +117,8 @@ type Problems struct {
 	Problems []Problem `json:"problems"`
 	// Omitted is the number of less severe problems beyond MaxProblems.
 	Omitted int `json:"omitted,omitempty"`
+	// Answering has the sorted names of the authenticators that have answered the router within AnsweringFor.
+	Answering []string `json:"answering,omitempty"`
 }
 
 // NewProblems sorts problems and returns the most severe ones.
@@ -126,7 +135,8 @@ func NewProblems(all []Problem) *Problems {
 }
 
 // MergeProblems returns the problems of a cluster from the answers of its routers, by their names. A problem
-// that several routers report is listed once, with the sum of their calls.
+// that several routers report is listed once, with the sum of their calls. An authenticator that answers any router is
+// not silent.
 func MergeProblems(answers map[string]*Problems) *Problems {
 	type identity struct {
 		reason  Reason
@@ -136,12 +146,17 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 	var all []Problem
 	position := map[identity]int{}
 	omitted := 0
+	var answering []string
+	for _, answer := range answers {
+		answering = append(answering, answer.Answering...)
+	}
 	for _, router := range slices.Sorted(maps.Keys(answers)) {
 		omitted = max(omitted, answers[router].Omitted)
 		for _, p := range answers[router].Problems {
 			id := identity{p.Reason, p.Subject, p.Router}
 			at, seen := position[id]
 			switch {
+			case p.Reason == AuthenticatorSilent && slices.Contains(answering, p.Cause):
 			case !seen:
 				position[id] = len(all)
 				all = append(all, p)

@@ -65,6 +65,8 @@ func (h *hub) remedies(problem *view.Problem) []command {
 	switch {
 	case problem.Reason == view.CallsDenied:
 		return h.command("List the denied calls", "calls", "--failed", "--realm", problem.Realm)
+	case problem.Reason == view.CallsFail && problem.Calls == nil:
+		return h.command("List the failed calls", "calls", "--failed", "--realm", problem.Realm)
 	case problem.Calls == nil && !problem.Reason.IsOfCallees():
 		return nil
 	case noFigures && problem.Service != "":

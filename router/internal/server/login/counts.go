@@ -51,8 +51,12 @@ func (g *Gate) loggedIn(s *session.Session, hello *session.Hello, served bool, m
 	if !knownMethods[method] {
 		key.method = otherLogin
 	}
-	if key.result == loginDenied {
-		g.Realms.Calls.LoginFailed(hello.Realm, key.method, hello.AuthID, loginReason(err))
+	var refused *auth.Refusal
+	switch {
+	case key.result == loginDenied:
+		g.Realms.Calls.LoginFailed(hello.Realm, key.method, hello.AuthID, loginReason(err), "")
+	case errors.As(err, &refused) && errors.Is(refused.Cause, auth.ErrUnreachable):
+		g.Realms.Calls.LoginFailed(hello.Realm, key.method, hello.AuthID, refused.URI, refused.Cause.Error())
 	}
 	log, leftOut := g.logins.count(key, time.Now())
 	if !log {
@@ -62,7 +66,6 @@ func (g *Gate) loggedIn(s *session.Session, hello *session.Hello, served bool, m
 		"realm", clientlog.Truncate(hello.Realm), "authmethod", clientlog.Truncate(method), "authid", clientlog.Truncate(hello.AuthID),
 		"peer", s.Transport()["peer"], "result", key.result, "reason", loginReason(err),
 	}
-	var refused *auth.Refusal
 	if errors.As(err, &refused) && refused.Logged {
 		attributes = append(attributes, "error", clientlog.Truncate(refused.Message))
 	}

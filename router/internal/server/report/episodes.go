@@ -68,7 +68,8 @@ func (r *Recorder) recordProblems(found []view.Problem, steps map[view.Subject]*
 		}
 		switch p.Reason {
 		case view.NoCallee, view.StandbyMissing, view.PolicyDiffers, view.GuaranteeLimited: // other changes show the cause
-		case view.NoUsableCallee, view.CalleesFailing, view.ProceduresMissing, view.CallsSlow, view.JobNotRunning:
+		case view.AuthenticatorSilent: // it may be answering other routers
+		case view.NoUsableCallee, view.CalleesFailing, view.ProceduresMissing, view.CallsSlow, view.JobNotRunning, view.AuthenticatorMissing:
 			r.recordState(key, e, p, first, now)
 		default:
 			r.recordFailures(key, e, p, steps[key.subject], now)
@@ -94,7 +95,7 @@ func (r *Recorder) recordState(key episodeKey, e *episode, p *view.Problem, firs
 func (r *Recorder) recordFailures(key episodeKey, e *episode, p *view.Problem, step *stepCalls, now time.Time) {
 	last := cmp.Or(p.Last, now)
 	began := cmp.Or(p.Since, last)
-	if series := r.series[key.subject]; key.concernsCalls() && series != nil {
+	if series := r.series[key.subject]; key.concernsCalls() && series != nil && !isOfRejections(p) {
 		if step == nil || !r.isNews(key, step) {
 			e.recovered = e.recovered || step != nil
 			return
@@ -143,11 +144,16 @@ func (r *Recorder) withinStep(key episodeKey, p *view.Problem, step *stepCalls) 
 	return &current
 }
 
+// isOfRejections reports whether a problem is that of a callee which rejects calls. The steps count only failed calls.
+func isOfRejections(p *view.Problem) bool { return p.Reason == view.CallsFail && p.Calls == nil }
+
 // idOf returns the ID of a problem's entry in the history.
 func idOf(p *view.Problem) string {
 	switch {
 	case p.Router != "":
 		return string(p.Reason) + " " + p.Router
+	case isOfRejections(p):
+		return string(p.Reason) + " rejected"
 	case p.Reason == view.CallsFail:
 		return string(p.Reason) + " " + p.Calls.MainFailure()
 	}

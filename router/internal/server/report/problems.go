@@ -13,6 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/opencalls"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/calllog"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 )
@@ -26,6 +27,9 @@ const (
 
 // ProblemFinder finds the problems of the declared procedures and services, as this router sees them.
 type ProblemFinder struct {
+	// AuthenticatorAnswers must be set before the finder is used.
+	AuthenticatorAnswers func(realm, procedure string) opencalls.Answers
+
 	reporter  *Reporter
 	recorder  *Recorder
 	documents func() *config.Documents
@@ -83,7 +87,7 @@ func (f *ProblemFinder) Find() []view.Problem {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.useDocuments(docs) || time.Since(f.foundAt) >= problemsValid {
-		f.found = append(f.ofCallees(docs), f.ofFailures()...)
+		f.found = append(f.ofCallees(docs), f.ofFailures(docs)...)
 		f.foundAt = time.Now()
 	}
 	return f.found
@@ -104,7 +108,7 @@ func (f *ProblemFinder) findNow(callees bool) (ofCallees, ofFailures []view.Prob
 	if callees {
 		ofCallees = f.ofCallees(docs)
 	}
-	return ofCallees, f.ofFailures(), true
+	return ofCallees, f.ofFailures(docs), true
 }
 
 // useDocuments indexes the documents, and reports whether they are new.
@@ -117,10 +121,13 @@ func (f *ProblemFinder) useDocuments(docs *config.Documents) bool {
 	return true
 }
 
-// ofFailures returns the problems of calls, jobs, crashes and limits. A subject has each reason once, since both are
-// the labels of a metric.
-func (f *ProblemFinder) ofFailures() []view.Problem {
-	found := slices.Concat(f.ofCalls(), f.ofDenials(), f.recorder.Jobs.find(f.reporter), f.recorder.crashes.find(), f.full.find(f.reporter))
+// ofFailures returns the problems of calls, log-ins, jobs, crashes and limits. A subject has each reason once, since both
+// are the labels of a metric.
+func (f *ProblemFinder) ofFailures(docs *config.Documents) []view.Problem {
+	found := slices.Concat(
+		f.ofCalls(), f.ofRejections(), f.ofDenials(), f.ofAuthenticators(docs),
+		f.recorder.Jobs.find(f.reporter), f.recorder.crashes.find(), f.full.find(f.reporter),
+	)
 	slices.SortFunc(found, func(a, b view.Problem) int {
 		return cmp.Or(orderSubjects(a.Subject, b.Subject), cmp.Compare(a.Reason, b.Reason), a.Since.Compare(b.Since), cmp.Compare(a.Text, b.Text))
 	})
@@ -171,6 +178,7 @@ func (f *ProblemFinder) ofCallees(docs *config.Documents) []view.Problem {
 		}
 		state := f.reporter.Procedure(admin.ProcedureKey{Realm: p.Spec.Realm, Match: p.Spec.Match, URI: p.Spec.URI})
 		found = append(found, view.JudgeProcedure(&p.Spec, &state)...)
+		found = append(found, f.ofLostCallees(&p.Spec, &state)...)
 	}
 	keys := make([]admin.ServiceKey, len(docs.Services))
 	for i, service := range docs.Services {

@@ -76,6 +76,7 @@ type Log struct {
 	totals     Counters
 	sets       [causes]groupSet
 	deliveries deliveries
+	runs       runs
 }
 
 // New returns the empty list of a router.
@@ -153,9 +154,9 @@ func (l *Log) Add(c *Call) {
 	}
 }
 
-// LoginFailed records a refused log-in. l may be nil.
-func (l *Log) LoginFailed(realm, method, authID, errorURI string) {
-	l.Add(&Call{Cause: LoginFailed, Realm: realm, Role: method, Caller: authID, Error: errorURI})
+// LoginFailed records a refused log-in. detail is empty unless the router could not decide. l may be nil.
+func (l *Log) LoginFailed(realm, method, authID, errorURI, detail string) {
+	l.Add(&Call{Cause: LoginFailed, Realm: realm, Role: method, Caller: authID, Error: errorURI, Detail: detail})
 }
 
 // groupOf returns the group of a call, and adds it if there is none.

@@ -6,6 +6,8 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -13,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/admin"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
@@ -63,6 +66,31 @@ func awaitUnreachable(t *testing.T, dev *router.Dev, want bool) {
 	for _, r := range dev.Routers {
 		suite.Eventually(t, "the mark of the first callee", func() bool {
 			return r.Procedure(admin.ProcedureKey{Realm: "realm1", URI: suite.URI}).Callees[0].Unreachable == want
+		})
+	}
+}
+
+func TestCallsThatHangAtALostCalleeAreAProblem(t *testing.T) {
+	t.Parallel()
+	for fields, want := range map[string]bool{"invoke: first": true, "invoke: first, timeout: 10m": false} {
+		t.Run(fields, func(t *testing.T) {
+			t.Parallel()
+			dev := startDeclaring(t, fields)
+			primary, cut := joinOverLine(t, dev.Routers[0], "tcp")
+			registerBlocking(t, primary, "primary", 0)
+			cut(true)
+			suite.Join(t, dev, 1).StartCall(suite.URI)
+			var problems []view.Problem
+			suite.Eventually(t, "the problem of the unreachable callee", func() bool {
+				problems = suite.Inspect[view.Problems](t, dev.Routers[0], "/v1/problems").Problems
+				return slices.ContainsFunc(problems, func(p view.Problem) bool { return p.Reason == view.NoUsableCallee })
+			})
+			named := func(p view.Problem) bool {
+				return p.Reason == view.CallsHang && strings.Contains(p.Text, "1 open call")
+			}
+			if slices.ContainsFunc(problems, named) != want {
+				t.Errorf("the problems are %+v", problems)
+			}
 		})
 	}
 }

@@ -1,0 +1,53 @@
+package view
+
+import (
+	"fmt"
+	"time"
+)
+
+const (
+	// leastUnanswered is how many log-ins in a row must get no answer from an authenticator that is called silent.
+	leastUnanswered = 3
+	// AnsweringFor is how long after an answer an authenticator is not silent, whatever happens to other log-ins.
+	AnsweringFor = 10 * time.Second
+)
+
+// Authenticator is the procedure that decides on the log-ins of a realm, as one router sees it.
+type Authenticator struct {
+	// Serves is the realm of the clients. Realm is that of the procedure.
+	Serves, Realm, URI string
+	Registered         bool
+	// Unanswered counts the log-ins that have got no answer since the last answer. The first and the last of them
+	// ended at FirstUnanswered and LastUnanswered.
+	Unanswered                      uint64
+	FirstUnanswered, LastUnanswered time.Time
+	// LastAnswer is the time of the last admission or refusal, or zero.
+	LastAnswer time.Time
+}
+
+// Name identifies the procedure in Problem.Cause and Problems.Answering.
+func (a *Authenticator) Name() string { return a.URI + " in " + a.Realm }
+
+// IsAnswering reports whether the authenticator has recently answered anyone.
+func (a *Authenticator) IsAnswering(now time.Time) bool { return now.Sub(a.LastAnswer) < AnsweringFor }
+
+// JudgeAuthenticator returns the problem of an authenticator that is missing or answers nobody. A refusal is an answer.
+func JudgeAuthenticator(a *Authenticator, now time.Time) []Problem {
+	p := Problem{Subject: Subject{Realm: a.Serves}, Cause: a.Name()}
+	switch {
+	case !a.Registered:
+		p.Reason = AuthenticatorMissing
+		p.Summary = "the authenticator " + a.URI + " is not registered"
+		p.Text = fmt.Sprintf("All log-ins that need it fail. Start the program that registers %s in the realm %s.", a.URI, a.Realm)
+	case a.Unanswered >= leastUnanswered && now.Sub(a.LastUnanswered) <= RecentFor && !a.IsAnswering(now):
+		p.Reason = AuthenticatorSilent
+		p.Summary = "the authenticator " + a.URI + " does not answer"
+		p.Text = fmt.Sprintf("The last %d log-ins that needed it have failed without an answer. Check the program that registers %s in the realm %s.",
+			a.Unanswered, a.URI, a.Realm)
+		p.Since = a.FirstUnanswered
+		p.Last = a.LastUnanswered
+	default:
+		return nil
+	}
+	return []Problem{p}
+}

@@ -1,0 +1,69 @@
+package report
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/view"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/config"
+)
+
+// authenticators returns those of all realms, with their state at this router.
+func (f *ProblemFinder) authenticators(docs *config.Documents) []view.Authenticator {
+	var all []view.Authenticator
+	for _, realm := range docs.Realms {
+		for i := range realm.Spec.Authenticators {
+			declared := &realm.Spec.Authenticators[i]
+			all = append(all, f.authenticator(realm.Spec.Realm, cmp.Or(declared.Realm, realm.Spec.Realm), declared.Procedure))
+		}
+	}
+	return all
+}
+
+func (f *ProblemFinder) authenticator(serves, realm, uri string) view.Authenticator {
+	a := view.Authenticator{Serves: serves, Realm: realm, URI: uri}
+	in := f.reporter.realms.Get(realm)
+	if in == nil || in.Access.Load() == nil {
+		return a
+	}
+	procedure, registered := in.Cluster.Registration(in.Cluster.Serving(uri))
+	answers := f.AuthenticatorAnswers(realm, uri)
+	a.Registered = registered
+	a.LastAnswer = answers.Last
+	// A callee that has registered since then may have replaced the silent one.
+	isNew := func(c registry.CalleeInfo) bool { return registry.StampTime(c.Stamp).After(answers.LastMissed) }
+	if !slices.ContainsFunc(procedure.Callees, isNew) {
+		a.Unanswered = answers.Missed
+		a.FirstUnanswered = answers.FirstMissed
+		a.LastUnanswered = answers.LastMissed
+	}
+	return a
+}
+
+// ofAuthenticators returns the problems of the authenticators that are missing or silent.
+func (f *ProblemFinder) ofAuthenticators(docs *config.Documents) []view.Problem {
+	var found []view.Problem
+	for _, a := range f.authenticators(docs) {
+		found = append(found, view.JudgeAuthenticator(&a, time.Now())...)
+	}
+	return found
+}
+
+// Problems answers GET /v1/problems.
+func (f *ProblemFinder) Problems() *view.Problems {
+	out := view.NewProblems(f.Find())
+	docs := f.documents()
+	if docs == nil {
+		return out
+	}
+	for _, a := range f.authenticators(docs) {
+		if a.IsAnswering(time.Now()) {
+			out.Answering = append(out.Answering, a.Name())
+		}
+	}
+	slices.Sort(out.Answering)
+	out.Answering = slices.Compact(out.Answering)
+	return out
+}

@@ -1,0 +1,54 @@
+package report
+
+import (
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
+	"github.com/wamp-operator/wamp-operator/router/admin"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// ofRejections returns the problems of this router's callees that keep rejecting most calls. The callee's router judges
+// that, because the callers' routers count all procedures below a pattern of a service together.
+func (f *ProblemFinder) ofRejections() []view.Problem {
+	var found []view.Problem
+	for _, run := range f.reporter.realms.Calls.Runs() {
+		key := cluster.ProcedureKey{Realm: run.Realm, Match: run.Procedure.Match, URI: run.Procedure.URI}
+		procedure, _ := f.reporter.realms.Node.Procedure(key)
+		isCallee := func(c registry.CalleeInfo) bool { return uint64(c.Session) == run.Session }
+		declaredAs, declared := f.reporter.subjectOf(key)
+		if !declared || !slices.ContainsFunc(procedure.Callees, isCallee) {
+			continue
+		}
+		subject := view.Subject{Realm: key.Realm, Service: declaredAs.Service, URI: key.URI, Match: v1alpha1.MatchPolicy(key.Match.String())}
+		found = append(found, view.JudgeRejections(subject, run.Instance, &run.Rejections, run.Ended, time.Now())...)
+	}
+	return found
+}
+
+// ofLostCallees returns the problem of the calls that are open at this router's unreachable callees of a procedure.
+func (f *ProblemFinder) ofLostCallees(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.RouterProcedureState) []view.Problem {
+	in := f.reporter.realms
+	var instances []string
+	open := 0
+	for i := range state.Callees {
+		callee := &state.Callees[i]
+		if !callee.Unreachable {
+			continue
+		}
+		_, client, _, here := in.Session(wamp.ID(callee.Session))
+		if !here {
+			continue
+		}
+		running, _ := client.Calls(in.Node.ProcedureID(clusterKey(admin.ProcedureKey{Realm: spec.Realm, Match: spec.Match, URI: spec.URI})))
+		if running > 0 {
+			instances = append(instances, callee.Name())
+			open += running
+		}
+	}
+	return view.JudgeHangingCalls(spec, instances, open)
+}

@@ -1,0 +1,76 @@
+package operations_test
+
+import (
+	"fmt"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/view"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+func TestStatusOfAnAuthenticator(t *testing.T) {
+	t.Parallel()
+	const (
+		documents = routertest.OpenRealm + "  authenticators: [{methods: [ticket], procedure: auth.login}]\n"
+		missing   = `AuthenticatorMissing: Realm realm1: the authenticator auth.login is not registered\..*`
+		silent    = `AuthenticatorSilent: Realm realm1: the authenticator auth.login does not answer\. The last \d+ log-ins .*`
+	)
+	routertest.Run(t, routertest.Config{Replicas: 2, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+		s := &shop{Cluster: c, t: t}
+		// The authenticator does what the ticket says.
+		start := func() *wamptest.Client {
+			callee := c.Join(1)
+			_, err := callee.Register("auth.login", nil, func(m *wamptest.Message) {
+				switch m.Args[2].(map[string]any)["ticket"] {
+				case "admit":
+					callee.Yield(m, "all")
+				case "refuse":
+					callee.Fail(m, wamp.ErrNotAuthorized)
+				}
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			return callee
+		}
+		logIn := func(router int, ticket string) {
+			var all sync.WaitGroup
+			for i := range 12 {
+				conn := c.Dial(router, wamp.JSON)
+				all.Go(func() {
+					_, _ = wamptest.LogIn(t, conn, routertest.Realm, wamptest.WithTicket(fmt.Sprint(ticket, i), ticket))
+				})
+			}
+			all.Wait()
+		}
+		expect := func(pattern string) {
+			t.Helper()
+			time.Sleep(2 * time.Second)
+			s.expectProblems(pattern)
+		}
+		expect(missing)
+
+		callee := start()
+		expect("")
+		logIn(0, "refuse")
+		expect("")
+		time.Sleep(view.AnsweringFor)
+		logIn(0, "hang")
+		expect(silent)
+		s.expect("notices", describeAll(view.Notices(s.ended(), time.Now())), `(?s:.*)The router said: authenticator auth.login in realm realm1(?s:.*)`)
+
+		logIn(1, "admit")
+		expect("")
+		time.Sleep(view.AnsweringFor)
+		expect(silent)
+
+		stop(callee)
+		expect(missing)
+		start()
+		expect("")
+	})
+}

@@ -1,0 +1,52 @@
+package simulation
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// fickleCallee has lost its room when the next call arrives, and has it again right afterwards.
+type fickleCallee struct {
+	meteredCallee
+	// refused is called in place of the next delivery, unless it is nil.
+	refused func()
+}
+
+func (c *fickleCallee) Deliver(d *cluster.Delivery) error {
+	if c.refused == nil {
+		return c.meteredCallee.Deliver(d)
+	}
+	c.refused()
+	c.refused = nil
+	return cluster.ErrLimit
+}
+
+// Call 1 goes directly to a callee at the owner, for a credit, and is returned. Call 2 is made before the caller's router
+// knows that, and goes through the owner.
+func TestTurnAtTheOwnerStaysBehindAReturnedCallForACredit(t *testing.T) {
+	t.Parallel()
+	s := newOrderScene()
+	var got []byte
+	callee := &fickleCallee{meteredCallee: meteredCallee{got: &got}}
+	k := registry.RecordKey{Realm: "realm1", URI: sceneURI, Session: 1}
+	s.owner.step(func(m *control.Machine) { requestPlace(m, k, registry.RoundRobin, callee, func(wamp.ID, error) {}) })
+	s.pass(time.Second)
+	s.call(1)
+	s.pass(time.Second)
+
+	callee.room = 2
+	callee.refused = func() {
+		s.delayFrames(s.owner, s.from, 100*time.Millisecond)
+		s.after(10*time.Millisecond, func() { s.call(2) })
+	}
+	s.pass(2 * time.Second)
+	if !slices.Equal(got, []byte{1, 2}) {
+		t.Errorf("the callee got %v", got)
+	}
+}

@@ -1,0 +1,138 @@
+package simulation
+
+import (
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// An incumbent is a callee that was serving when its procedure got an election. It holds without a term until its calls end.
+
+// newIncumbentScene has two instances and no declarations. The first one has calls that do not end.
+func newIncumbentScene() *leaseScene {
+	s := newLeaseSceneOf(3)
+	s.net.declare[registry.ServiceKey("realm1", "billing")].Failover.FinishWithin = time.Hour
+	s.pass(2 * control.LeaseExpiry)
+	for _, n := range s.net.nodes {
+		n.step(func(m *control.Machine) { m.SetDeclared(nil) })
+	}
+	for _, n := range []*simNode{s.holder, s.standby} {
+		s.register(n)
+		s.pass(time.Second)
+	}
+	s.services[0].busyUntil = s.net.now.Add(time.Hour)
+	return s
+}
+
+// declareAt gives the declarations of the scene to some routers.
+func (s *leaseScene) declareAt(nodes ...*simNode) {
+	for _, n := range nodes {
+		n.step(func(m *control.Machine) { m.SetDeclared(s.net.declare) })
+	}
+}
+
+// mend undoes a cut. Gossip tells the two routers of each other, and of no third one.
+func (s *leaseScene) mend(a, b *simNode) {
+	s.net.impede(a, b, -1)
+	s.net.impede(b, a, -1)
+	s.net.refresh()
+	s.net.introduce(a, b, 0, time.Millisecond)
+}
+
+// termOf returns the term of an instance, and reports whether its router would deliver a call that open ones depend on.
+func termOf(callee *simService) (term uint64, ok bool) {
+	n := callee.node
+	list := n.view(simLeased)
+	return n.m.Table.TermOf(list, list.FindSession(n.m.Self, callee.session), n.Now)
+}
+
+// watchIncumbent waits for the standby to get a term, and fails if the incumbent may get a call without one from then on.
+func (s *leaseScene) watchIncumbent(t *testing.T) {
+	t.Helper()
+	elected := false
+	for end := s.net.now.Add(2 * healed); s.net.now.Before(end); s.pass(5 * time.Millisecond) {
+		term, active := termOf(s.services[1])
+		elected = elected || (active && term != 0)
+		own, serves := termOf(s.services[0])
+		if elected && serves && own == 0 {
+			t.Fatal("the incumbent gets calls without a term after the standby has got one")
+		}
+	}
+	if !elected {
+		t.Fatal("the standby got no term")
+	}
+}
+
+func TestIncumbentWithoutAMajorityGetsNoCall(t *testing.T) {
+	t.Parallel()
+	faults := map[string]func(*leaseScene){
+		"split": func(s *leaseScene) {
+			s.cut(s.holder, s.voter)
+			s.cut(s.holder, s.standby)
+		},
+		"pause": func(s *leaseScene) { // it may read a call before its next step
+			s.holder.pause()
+		},
+	}
+	for name, fault := range faults {
+		t.Run(name, func(t *testing.T) {
+			s := newIncumbentScene()
+			s.declareAt(s.holder, s.voter, s.standby)
+			s.pass(3 * time.Second)
+			if term, ok := termOf(s.services[0]); !ok || term != 0 {
+				t.Fatalf("with a majority, the incumbent has term %d and gets calls: %t", term, ok)
+			}
+			fault(s)
+			s.watchIncumbent(t)
+		})
+	}
+}
+
+// The majority has elected the standby. The router of the incumbent gets the declaration when it reaches the voter again,
+// but not the standby's router.
+func TestIncumbentGetsNoVoteAfterATermHasBegun(t *testing.T) {
+	t.Parallel()
+	s := newIncumbentScene()
+	s.cut(s.holder, s.voter)
+	s.cut(s.holder, s.standby)
+	s.declareAt(s.voter, s.standby)
+	s.pass(healed)
+
+	s.mend(s.holder, s.voter)
+	s.pass(time.Second)
+	s.declareAt(s.holder)
+	s.watchIncumbent(t)
+}
+
+// The router of the standby returns with a declaration that the others have deleted, so its record begins the election again.
+func TestElectionThatAnotherRouterBeginsWaitsForTheIncumbent(t *testing.T) {
+	t.Parallel()
+	s := newIncumbentScene()
+	incumbent := s.services[0]
+	incumbent.busyUntil = s.net.now
+	s.declareAt(s.holder, s.voter, s.standby)
+	s.pass(time.Second)
+	s.cut(s.standby, s.holder)
+	s.cut(s.standby, s.voter)
+	s.pass(healed)
+	for _, n := range []*simNode{s.holder, s.voter} {
+		n.step(func(m *control.Machine) { m.SetDeclared(nil) })
+	}
+	s.pass(healed)
+	if term, ok := termOf(incumbent); !ok || term != 0 {
+		t.Fatalf("without the declaration, the incumbent has term %d and gets calls: %t", term, ok)
+	}
+
+	incumbent.busyUntil = s.net.now.Add(time.Hour)
+	s.mend(s.standby, s.holder)
+	s.mend(s.standby, s.voter)
+	for end := s.net.now.Add(healed); s.net.now.Before(end); s.pass(5 * time.Millisecond) {
+		for _, active := range s.admitted(simLeased) {
+			if active.Term != 0 {
+				t.Fatalf("%v gets calls in a term beside the open calls of the incumbent", active.Callee)
+			}
+		}
+	}
+}

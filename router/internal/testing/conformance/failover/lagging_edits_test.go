@@ -1,0 +1,182 @@
+package failover_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// An edit has reached only some routers when the next edit or a fault occurs.
+
+// An instance of a service with invoke single registers while the other routers still declare a pool. One of them decides
+// on the candidacy, unless the instance's own router does.
+func TestCandidacyThatARouterWithAPoolGrantsKeepsItsTermInARename(t *testing.T) {
+	t.Parallel()
+	for replica := range 3 {
+		t.Run(fmt.Sprint("instance at ", replica), func(t *testing.T) {
+			withFenced(t, "single", serviceWith("svc", belowSvc, "invoke: roundrobin"), func(_ *testing.T, f *fenced) {
+				single := serviceWith("svc", belowSvc, "invoke: single")
+				f.declareInTurn(single, replica)
+				a := f.start(replica, "a")
+				f.declareInTurn(single, 0, 1, 2)
+				job := a.runJob("svc.a", 2*time.Second)
+				time.Sleep(2 * time.Second)
+				term := f.servedBy("a", "svc.a", "svc.b")
+
+				f.declareInTurn(serviceWith("renamed", belowSvc, "invoke: single"), 0, 1, 2)
+				if during := f.servedBy("a", "svc.a", "svc.b"); during != term {
+					f.t.Errorf("calls have term %d while the job of term %d finishes", during, term)
+				}
+				time.Sleep(3 * time.Second)
+				job.runsIn(f.servedBy("a", "svc.a", "svc.b"))
+				job.wasNeverCutOff()
+			})
+		})
+	}
+}
+
+// The callee of svc.b is at a router that lacks the new service, so it serves without a term.
+func TestJobOfANewServiceWaitsForACalleeWithoutTheDeclaration(t *testing.T) {
+	withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
+		service := serviceOf("svc", "{uri: svc.a}, {uri: svc.b}")
+		f.start(1, "b", "svc.b")
+		job := f.start(0, "a", "svc.a").runJob("svc.a", 0)
+		f.declareInTurn(service, 0, 2)
+		time.Sleep(3 * time.Second)
+		job.runsIn(0)
+
+		f.declareInTurn(service, 1)
+		time.Sleep(3 * time.Second)
+		job.runsIn(f.servedBy("a", "svc.a"))
+	})
+}
+
+// Only the router of a standby declares svc.a as a part of the service, whose active instance is a standby of svc.a too.
+func TestHolderOfAServiceDoesNotDisplaceTheHolderOfAProcedureOutsideIt(t *testing.T) {
+	small := serviceOf("svc", "{uri: svc.b}")
+	withFenced(t, "first", small, func(_ *testing.T, f *fenced) {
+		f.fence.Undeclared = func(*judge.Work) bool { return true }
+		f.start(0, "a", "svc.a")
+		f.start(1, "b")
+		time.Sleep(time.Second)
+		f.start(2, "c")
+		time.Sleep(2 * time.Second)
+
+		slow := f.startCall("svc.a", time.Second)
+		f.declareInTurn(serviceOf("svc", belowSvc), 2)
+		f.declareInTurn(small+routertest.Procedure("svc.a", "invoke: first, failover: {}"), 0, 1)
+		f.must(slow.await().err)
+		time.Sleep(time.Second)
+		f.servedBy("a", "svc.a")
+	})
+}
+
+// The drain of all instances of svc.b's service ends. The oldest one still collects votes when the services are merged.
+func TestClaimThatAMergeOutdatesGetsNoPrecedence(t *testing.T) {
+	drained := serviceWith("two", "{uri: svc.b}", "traffic: [{instances: a, percent: 0}, {instances: older, percent: 0}]")
+	withFenced(t, "first", serviceOf("one", "{uri: svc.a}")+drained, func(_ *testing.T, f *fenced) {
+		f.start(1, "older")
+		f.start(0, "a")
+		time.Sleep(2 * time.Second)
+		f.switchOver("svc.a")
+		f.servedBy("a", "svc.a")
+
+		f.c.Pause(2) // its vote is late
+		f.c.Declare(routertest.OpenRealm + separateServices)
+		time.Sleep(50 * time.Millisecond)
+		f.c.Declare(routertest.OpenRealm + serviceOf("merged", belowSvc))
+		time.Sleep(50 * time.Millisecond)
+		f.c.Resume(2)
+		time.Sleep(3 * time.Second)
+		f.servedBy("a", "svc.a", "svc.b")
+	})
+}
+
+// The active instance claims the renamed service of svc.a when a merge outdates that claim. It cannot bring svc.a into the
+// merged service before its job there has finished. The router of the standby has only the rename.
+func TestProcedureStaysWithItsInstanceWhileTheRestOfAMergeFinishes(t *testing.T) {
+	withFenced(t, "first", separateServices, func(_ *testing.T, f *fenced) {
+		job := f.start(0, "a").runJob("svc.b", 3*time.Second)
+		f.start(1, "b")
+		time.Sleep(2 * time.Second)
+
+		merged := serviceOf("two", belowSvc)
+		f.c.Pause(2) // its vote is late
+		f.c.Declare(routertest.OpenRealm + serviceOf("renamed", "{uri: svc.a}") + serviceOf("two", "{uri: svc.b}"))
+		time.Sleep(50 * time.Millisecond)
+		f.c.Declare(routertest.OpenRealm+merged, 0)
+		time.Sleep(50 * time.Millisecond)
+		f.c.Resume(2)
+		time.Sleep(time.Second)
+		f.servedBy("a", "svc.a")
+
+		f.declareInTurn(merged, 1, 2)
+		time.Sleep(4 * time.Second)
+		job.runsIn(f.servedBy("a", "svc.a", "svc.b"))
+		f.calledOnly("a")
+	})
+}
+
+// An instance is active in two services. One is renamed, and its handler calls svc.c. The other has no calls, and is merged
+// with the service of svc.c, which loses its active instance meanwhile.
+func TestMergeAppointsAStandInForTheCallsOfAnotherServiceOfTheSession(t *testing.T) {
+	withStandbys(t, "first", "", separateServices+serviceOf("three", "{uri: svc.c}"), func(t *testing.T, s *standbyService) {
+		stopping := s.join(1, "b")
+		s.must(s.register(stopping, "b", "svc.c"))
+		s.must(s.register(s.join(0, "a"), "a", "svc.a", "svc.b", "svc.c"))
+		time.Sleep(2 * time.Second)
+
+		caller := s.c.Join(2)
+		began := time.Now()
+		open := caller.StartCall("svc.a", 200, "svc.c")
+		time.Sleep(50 * time.Millisecond)
+		s.c.Declare(routertest.OpenRealm + serviceOf("renamed", "{uri: svc.a}") + serviceOf("merged", "{uri: svc.b}, {uri: svc.c}"))
+		time.Sleep(50 * time.Millisecond)
+		stopping.Kill()
+		_, err := caller.Await(open)
+		s.must(err)
+		if took := time.Since(began); took > time.Second {
+			t.Errorf("a call of 200 ms took %v", took)
+		}
+	})
+}
+
+// A pool replaces a service with standbys. The former active instance unregisters while it has a call with a term, and waits
+// for an answer of the pool. The job of the pool must not begin beside that call.
+func TestTermOutlastsANestedCallThatAPoolAnswers(t *testing.T) {
+	withFenced(t, "first", serviceOf("svc", belowSvc), func(t *testing.T, f *fenced) {
+		f.fence.Undeclared = func(*judge.Work) bool { return true }
+		a := f.start(0, "a")
+		job := f.start(1, "b").runJob("svc.a", 0)
+		time.Sleep(2 * time.Second)
+		slow := f.startCall("svc.a", 6*time.Second)
+		time.Sleep(100 * time.Millisecond)
+		f.declareInTurn(serviceWith("pool", "{uri: svc.a}, {uri: svc.b}", "invoke: roundrobin"), 0, 1, 2)
+		a.unregisterAll()
+		nested := a.StartCall("svc.b", 3000)
+
+		time.Sleep(2 * time.Second)
+		job.runsIn(0)
+		_, err := a.Await(nested)
+		f.must(err)
+		term := slow.answeredBy("a")
+		time.Sleep(2 * time.Second)
+		if state := job.state(); state.term <= term {
+			t.Errorf("after term %d the job is %+v", term, state)
+		}
+	})
+}
+
+// unregisterAll ends the registrations of svc.a and svc.b, and keeps the session.
+func (i *instance) unregisterAll() {
+	i.f.t.Helper()
+	for _, uri := range i.f.uris {
+		found, err := i.Call("wamp.registration.lookup", uri)
+		i.f.must(err)
+		i.f.must(i.Unregister(wamp.ID(wholeNumber(found.Args[0]))))
+	}
+}

@@ -23,8 +23,6 @@ const FIRST_BACKOFF = 500;
 const MAX_BACKOFF = 30_000;
 const REFUSED_PAUSE = 500; // after a request for the lease has failed
 const RECALLED_PAUSE = 50; // after a grant that had to be released at once
-// The answers to a request for the lease of a procedure that belongs to no WampService.
-const NO_LEASE = [INVALID_ARGUMENT, 'wamp.error.no_such_registration'];
 
 /** A lease that this instance holds. */
 class Tenure {
@@ -90,7 +88,7 @@ class Jobs {
   }
 
   /**
-   * Sets the session, and the procedures that it has registered in the order of their declaration.
+   * Sets the session, and the registered procedures whose lease the jobs may take, in the order of their declaration.
    * @param {Session | undefined} session
    * @param {Procedure[]} registered
    */
@@ -246,7 +244,7 @@ class Jobs {
       return { held: answer.held, term: answer.term, recalled: answer.release, until: sent + USABLE * answer.duration };
     } catch (error) {
       if (!(error instanceof CallError) || error instanceof SessionLostError) return undefined;
-      if (NO_LEASE.includes(error.error)) this.#leaseless.set(anchor, error);
+      if (error.error === INVALID_ARGUMENT) this.#leaseless.set(anchor, error); // the procedure belongs to no WampService
       else this.#logRefusal(error);
       return undefined;
     }

@@ -12,7 +12,7 @@ const { handling } = require('./traces');
 /** @import { Handler, Invocation, Kwargs, Logger, ProcedureOptions } from '..' */
 /** @import { Counter } from './flag' */
 /** @import { LocalSession } from './local' */
-/** @import { Session } from './session' */
+/** @import { Request, Session } from './session' */
 /** @typedef {{uri: string, match: string, handler: Handler, options: ProcedureOptions}} ProcedureDeclaration */
 /** @typedef {{handlers: Counter, logger: Logger}} Owner */
 
@@ -29,7 +29,7 @@ class Procedure {
   /** The session to which #registration belongs. @type {Session | undefined} */
   #session;
   #registration = 0;
-  /** The answer to the latest REGISTER. @type {Promise<unknown> | undefined} */
+  /** The latest REGISTER. @type {Request | undefined} */
   #opening;
 
   /**
@@ -45,6 +45,11 @@ class Procedure {
     this.#owner = owner;
   }
 
+  /** Whether the router has refused the registration, and has said that the procedure has no lease for this session. */
+  get refusedWithoutLease() {
+    return this.#opening?.errorDetails?.x_no_lease === true;
+  }
+
   /** @param {Session} session */
   isOpen(session) {
     return this.#session === session && session.callees.has(this.#registration);
@@ -57,13 +62,13 @@ class Procedure {
       this.#session = session;
       this.#registration = registered[2];
       session.callees.set(this.#registration, (message) => this.begin(session, message));
-    }).answer;
-    await this.#opening;
+    });
+    await this.#opening.answer;
   }
 
   /** @param {Session} session */
   async close(session) {
-    await Promise.allSettled([this.#opening]);
+    await Promise.allSettled([this.#opening?.answer]);
     if (!this.isOpen(session)) return;
     await session.request(UNREGISTER, fields(this.#registration)).answer.catch(() => {}); // it has ended either way
   }

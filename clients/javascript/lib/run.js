@@ -178,15 +178,18 @@ class Run {
   }
 
   /**
-   * Lets the jobs ask for the lease, unless a registration is only delayed: it may be the one with the lease.
+   * Lets the jobs ask for the lease of the first procedure that has one. They wait at a refused procedure that may have
+   * one, because a later procedure may belong to another WampService, and the job would then run in two instances.
    * @param {Session} session
    * @param {Map<object, string>} refusals
    */
   #offer(session, refusals) {
     const procedures = [...this.#procedures.values()];
-    const registered = procedures.filter((procedure) => procedure.isOpen(session));
     const delayed = procedures.some((procedure) => !procedure.isOpen(session) && refusals.get(procedure) === 'wamp.error.unavailable');
-    if (!delayed) this.#jobs?.offer(session, registered);
+    if (delayed) return;
+    const candidates = procedures.filter((procedure) => !procedure.refusedWithoutLease);
+    const refused = candidates.findIndex((procedure) => !procedure.isOpen(session));
+    this.#jobs?.offer(session, refused < 0 ? candidates : candidates.slice(0, refused));
   }
 
   /**

@@ -50,6 +50,8 @@ class Request {
   });
   /** The session has ended, and the router has certainly not executed the request. */
   unsent = false;
+  /** The details of the router's ERROR. @type {Kwargs | undefined} */
+  errorDetails;
 
   /**
    * @param {number} type
@@ -360,8 +362,12 @@ class Session {
     if (type === RESULT && message[2].progress) return true;
     this.#requests.delete(request.id);
     if (this.#behind.size > 0) this.setBehind(request, false);
-    if (type === ERROR) request.reject(new CallError(message[4], message[5], message[6], this.#isRefusal(message[4], message[6])));
-    else request.resolve(message);
+    if (type === ERROR) {
+      request.errorDetails = message[3];
+      request.reject(new CallError(message[4], message[5], message[6], this.#isRefusal(message[4], message[6])));
+    } else {
+      request.resolve(message);
+    }
     return true;
   }
 

@@ -70,7 +70,7 @@ test('a job runs under the first procedure with a lease', async (t) => {
     return lease.sleep();
   });
   const peer = await join();
-  peer.send(ERROR, REGISTER, (await peer.expect(REGISTER))[1], {}, 'wamp.error.procedure_already_exists');
+  peer.send(ERROR, REGISTER, (await peer.expect(REGISTER))[1], { x_no_lease: true }, 'wamp.error.procedure_already_exists');
   await peer.acceptRegistration(1);
   await peer.acceptRegistration(2);
   const requests = () => peer.inbox.filter(([type]) => type === CALL); // and not further attempts to register
@@ -82,6 +82,21 @@ test('a job runs under the first procedure with a lease', async (t) => {
   await until(() => term === 1);
   assert.doesNotMatch(log.join(), /no lease/);
 });
+
+for (const refused of ['registration', 'lease']) {
+  test(`a job waits for a procedure that may have a lease, whose ${refused} is refused`, async (t) => {
+    const { service, join } = await setUp(t);
+    for (const uri of ['com.ledger', 'com.search']) service.procedure(uri, () => {});
+    service.job((lease) => lease.sleep());
+    const peer = await join();
+    if (refused === 'lease') await peer.acceptRegistration(1);
+    else peer.send(ERROR, REGISTER, (await peer.expect(REGISTER))[1], {}, 'wamp.error.procedure_already_exists');
+    await peer.acceptRegistration(2);
+    if (refused === 'lease') peer.send(ERROR, CALL, (await peer.expect(CALL))[1], {}, 'wamp.error.no_such_registration');
+    else await peer.acceptRegistration(1); // and no request for a lease before
+    assert.deepEqual((await peer.expect(CALL, 'wamp.service.lease'))[4], ['com.ledger']);
+  });
+}
 
 test('stop ends the job, and serves until it has handed over', async (t) => {
   const { service, join } = await setUp(t);

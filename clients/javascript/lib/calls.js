@@ -15,6 +15,7 @@ const { REFUSALS } = require('./session');
 /** @import { LocalSession } from './local' */
 /** @import { Request, Session } from './session' */
 /** @import { TraceOptions } from './traces' */
+/** @import { Losses } from './warnings' */
 
 /**
  * What the calls of a Service share.
@@ -59,8 +60,9 @@ class Call {
    * @param {readonly any[]} args
    * @param {CallOptions} options
    * @param {number | null} defaultTimeout
+   * @param {Losses} losses
    */
-  constructor(uri, args, options, defaultTimeout) {
+  constructor(uri, args, options, defaultTimeout, losses) {
     checkUri(uri);
     checkOptions(options, OPTIONS);
     const { idempotent = false, timeout = defaultTimeout, signal } = options;
@@ -73,7 +75,7 @@ class Call {
     if (signal && typeof signal.addEventListener !== 'function') throw new TypeError(`signal: ${text(signal)} is not an AbortSignal`);
     this.uri = uri;
     this.signal = signal;
-    this.#payload = encodeArguments(args, options.kwargs);
+    this.#payload = encodeArguments(args, options.kwargs, losses.inValues(uri));
     this.#idempotent = idempotent;
     this.#timeout = timeout ?? Infinity;
     this.#transactionHash = options.transactionHash || randomHash();

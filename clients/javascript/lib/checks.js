@@ -58,14 +58,15 @@ function checkFunction(handler) {
  * Returns the arguments of a call or publication as the last fields of its message.
  * @param {unknown} args
  * @param {unknown} kwargs
+ * @param {import('./json').OnLoss} onLoss
  */
-function encodeArguments(args, kwargs = {}) {
+function encodeArguments(args, kwargs, onLoss) {
   if (!Array.isArray(args)) throw new TypeError(`the arguments must be an array, got ${text(args)}`);
-  if (typeof kwargs !== 'object' || kwargs === null || Array.isArray(kwargs)) {
+  if (kwargs !== undefined && (typeof kwargs !== 'object' || kwargs === null || Array.isArray(kwargs))) {
     throw new TypeError(`kwargs must be an object, got ${text(kwargs)}`);
   }
   try {
-    return payload(args, kwargs);
+    return payload(args, kwargs, onLoss);
   } catch (error) {
     throw error instanceof PayloadError ? error.forCaller() : error;
   }

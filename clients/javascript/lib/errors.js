@@ -64,7 +64,7 @@ class PayloadError extends Error {
   /** Returns the error for a call or publication with such arguments. */
   forCaller() {
     const message = `the arguments cannot be sent: ${this.message}`;
-    return this.error === INVALID_PAYLOAD ? new TypeError(message) : new CallError(this.error, [message], {}, true);
+    return this.error === INVALID_PAYLOAD ? new TypeError(message, { cause: this }) : new CallError(this.error, [message], {}, true);
   }
 
   /**

@@ -9,58 +9,83 @@ const { byteLength, fromBase64, toBase64 } = require('./node/values');
 
 /** @import { Kwargs } from '..' */
 
+/**
+ * Is told of each value whose content JSON loses, such as NaN or a Map. It may throw to refuse the message.
+ * @callback OnLoss
+ * @param {string} what
+ * @param {boolean} whole whether the value is a whole argument or result that becomes {}
+ * @returns {void}
+ */
+
 const BINARY = /^\0[A-Za-z0-9+/]*={0,2}$/;
 const MAX_DEPTH = 1000;
+// The fields of a message are at depth 1, and the arguments in them at this one.
+const ARGUMENT_DEPTH = 2;
 // The most bytes of UTF-8 for one unit of a string.
 const MAX_BYTES_PER_UNIT = 3;
 
 /**
- * Returns values as the fields of a message, each behind a comma. It throws PayloadError for a value whose content JSON
- * would lose, such as a Map or NaN.
+ * Returns values of the package as the fields of a message, each behind a comma.
  * @param {...unknown} values
  */
 function fields(...values) {
+  return `,${JSON.stringify(values).slice(1, -1)}`;
+}
+
+/**
+ * Returns values of the program as the fields of a message. It throws PayloadError.
+ * @param {unknown[]} values
+ * @param {OnLoss} onLoss
+ */
+function programFields(values, onLoss) {
   try {
-    return `,${JSON.stringify(toJson(values, '', 0)).slice(1, -1)}`;
+    return `,${JSON.stringify(toJson(values, '', 0, onLoss)).slice(1, -1)}`;
   } catch (error) {
     throw new PayloadError(INVALID_PAYLOAD, `not valid JSON: ${describe(error)}`);
   }
 }
 
 /**
- * Returns the last fields of a message with arguments.
+ * Returns the last fields of a message with arguments. It throws PayloadError.
  * @param {readonly unknown[]} args
- * @param {Kwargs} [kwargs]
+ * @param {Kwargs | undefined} kwargs
+ * @param {OnLoss} onLoss
  */
-function payload(args, kwargs) {
-  if (kwargs && (Object.keys(kwargs).length > 0 || Symbol.iterator in kwargs)) return fields(args, kwargs);
-  return args.length > 0 ? fields(args) : '';
+function payload(args, kwargs, onLoss) {
+  if (kwargs && (Object.keys(kwargs).length > 0 || Symbol.iterator in kwargs)) return programFields([args, kwargs], onLoss);
+  return args.length > 0 ? programFields([args], onLoss) : '';
 }
 
 /**
- * Returns a value that JSON.stringify writes without a loss. It copies only the parts that have to change.
+ * Returns a value for JSON.stringify, in which binary data is a string. It copies only the parts that have to change.
  * @param {any} value
  * @param {string | number} key
  * @param {number} depth
+ * @param {OnLoss} onLoss
  * @returns {unknown}
  */
-function toJson(value, key, depth) {
-  if (typeof value === 'number' && !Number.isFinite(value)) throw refusal(String(value), key);
-  if (typeof key === 'number' && (typeof value === 'function' || typeof value === 'symbol')) throw refusal(`a ${typeof value}`, key);
-  if (typeof value !== 'object' || value === null) return value;
+function toJson(value, key, depth, onLoss) {
+  if (typeof value !== 'object' || value === null) {
+    if (typeof value === 'number' && !Number.isFinite(value)) onLoss(at(String(value), key), false);
+    if (typeof key === 'number' && (typeof value === 'function' || typeof value === 'symbol')) onLoss(`a ${typeof value}`, false);
+    return value;
+  }
   if (depth > MAX_DEPTH) throw new TypeError('a value refers to itself, or is nested too deeply');
   if (value instanceof Uint8Array) return `\0${toBase64(value)}`;
-  if (value instanceof Date && Number.isNaN(value.getTime())) throw refusal('an invalid Date', key);
+  if (value instanceof Date && Number.isNaN(value.getTime())) onLoss(at('an invalid Date', key), false);
   const plain = typeof value.toJSON === 'function' ? value.toJSON(String(key)) : value;
-  if (plain !== value) return toJson(plain, key, depth + 1);
-  if (Array.isArray(value)) return arrayToJson(value, depth + 1);
+  if (plain !== value) return toJson(plain, key, depth + 1, onLoss);
+  if (Array.isArray(value)) return arrayToJson(value, depth + 1, onLoss);
   if (Object.getPrototypeOf(value) !== Object.prototype) {
     const kind = Object.prototype.toString.call(value).slice('[object '.length, -1);
     if (kind === 'ArrayBuffer') return `\0${toBase64(new Uint8Array(value))}`;
-    if (['String', 'Number', 'Boolean'].includes(kind)) return toJson(value.valueOf(), key, depth);
-    if (hidesContent(value, kind)) throw refusal(`a value of type ${value.constructor?.name || kind}`, key);
+    if (['String', 'Number', 'Boolean'].includes(kind)) return toJson(value.valueOf(), key, depth, onLoss);
+    if (hidesContent(value, kind)) {
+      const whole = depth <= ARGUMENT_DEPTH && JSON.stringify(value) === '{}';
+      onLoss(at(`a value of type ${value.constructor?.name || kind}`, key), whole);
+    }
   }
-  return objectToJson(value, depth + 1);
+  return objectToJson(value, depth + 1, onLoss);
 }
 
 /**
@@ -77,12 +102,13 @@ function hidesContent(value, kind) {
 /**
  * @param {unknown[]} array
  * @param {number} depth
+ * @param {OnLoss} onLoss
  */
-function arrayToJson(array, depth) {
+function arrayToJson(array, depth, onLoss) {
   let result = array;
   for (let i = 0; i < array.length; i++) {
-    const converted = toJson(array[i], i, depth);
-    if (converted === array[i]) continue;
+    const converted = toJson(array[i], i, depth, onLoss);
+    if (Object.is(converted, array[i])) continue;
     if (result === array) result = [...array];
     result[i] = converted;
   }
@@ -92,13 +118,14 @@ function arrayToJson(array, depth) {
 /**
  * @param {Kwargs} object
  * @param {number} depth
+ * @param {OnLoss} onLoss
  */
-function objectToJson(object, depth) {
+function objectToJson(object, depth, onLoss) {
   let result = object;
   for (const key of Object.keys(object)) {
     const value = object[key];
-    const converted = toJson(value, key, depth);
-    if (converted === value) continue;
+    const converted = toJson(value, key, depth, onLoss);
+    if (Object.is(converted, value)) continue;
     if (result === object) result = { ...object };
     result[key] = converted;
   }
@@ -109,8 +136,8 @@ function objectToJson(object, depth) {
  * @param {string} what
  * @param {string | number} key
  */
-function refusal(what, key) {
-  return new TypeError(`${what} cannot be sent${typeof key === 'string' && key ? ` (in the property ${key})` : ''}`);
+function at(what, key) {
+  return typeof key === 'string' && key ? `${what} in the property ${JSON.stringify(key)}` : what;
 }
 
 /**
@@ -140,4 +167,4 @@ function decode(text) {
   });
 }
 
-module.exports = { decode, encode, fields, payload };
+module.exports = { decode, encode, fields, payload, programFields };

@@ -6,15 +6,18 @@ const { waitAny } = require('./flag');
 const { fields, payload } = require('./json');
 const { ERROR, REGISTER, UNREGISTER, YIELD } = require('./messages');
 const { platform } = require('./node/index');
-const { validate } = require('./schemas');
+const { ArgumentError, validate } = require('./schemas');
 const { handling } = require('./traces');
+const { Throttle } = require('./warnings');
 
 /** @import { Handler, Invocation, Kwargs, Logger, ProcedureOptions } from '..' */
 /** @import { Counter } from './flag' */
+/** @import { OnLoss } from './json' */
 /** @import { LocalSession } from './local' */
 /** @import { Request, Session } from './session' */
+/** @import { Losses } from './warnings' */
 /** @typedef {{uri: string, match: string, handler: Handler, options: ProcedureOptions}} ProcedureDeclaration */
-/** @typedef {{handlers: Counter, logger: Logger}} Owner */
+/** @typedef {{handlers: Counter, logger: Logger, losses: Losses}} Owner */
 
 const RUNTIME_ERROR = 'wamp.error.runtime_error';
 // A generator is paused while more bytes than this wait to be sent.
@@ -26,6 +29,8 @@ class Procedure {
   #handler;
   #options;
   #owner;
+  #onLoss;
+  #badArguments = new Throttle((line) => this.#owner.logger.warn(line));
   /** The session to which #registration belongs. @type {Session | undefined} */
   #session;
   #registration = 0;
@@ -43,6 +48,7 @@ class Procedure {
     this.#handler = handler;
     this.#options = options;
     this.#owner = owner;
+    this.#onLoss = owner.losses.inValues(uri);
   }
 
   /** Whether the router has refused the registration, and has said that the procedure has no lease for this session. */
@@ -124,8 +130,8 @@ class Procedure {
     /** @type {any} */
     let result = this.#handler(args, kwargs, invocation);
     if (typeof result?.then === 'function') result = await result;
-    if (isGenerator(result)) result = await stream(session, request, result, invocation);
-    session.send(YIELD, request, `,{}${toPayload(result)}`);
+    if (isGenerator(result)) result = await stream(session, request, result, invocation, this.#onLoss);
+    session.send(YIELD, request, `,{}${toPayload(result, this.#onLoss)}`);
   }
 
   /**
@@ -161,10 +167,13 @@ class Procedure {
       logger.error(message);
       return toError(error.error, [message]);
     }
+    if (error instanceof ArgumentError) {
+      this.#badArguments.log(`refused the arguments of ${invocation.procedure}: ${JSON.stringify(error.args[0])}`);
+    }
     // Such a URI describes the handler's own call. The caller must not take it for the fate of this one.
     const nested = error instanceof CallError && error.error.startsWith('wamp.');
     if (!nested && (error instanceof ApplicationError || platform.isLibraryError(error)) && isUri(error.error)) {
-      return toError(error.error, error.args, error.kwargs);
+      return fields({}, error.error) + payload(error.args, error.kwargs, this.#owner.losses.inErrors(this.uri));
     }
     if (invocation.signal.aborted && error?.name === 'AbortError') return toError(CANCELED, ['the handler was canceled']);
     logger.error(`the handler of ${invocation.procedure} failed: ${trace(error)}`);
@@ -179,12 +188,13 @@ class Procedure {
  * @param {number} request
  * @param {AsyncIterable<any> | Iterable<any>} items
  * @param {Invocation} invocation
+ * @param {OnLoss} onLoss
  */
-async function stream(session, request, items, { details, signal }) {
+async function stream(session, request, items, { details, signal }, onLoss) {
   const collected = [];
   for await (const item of items) {
     signal.throwIfAborted();
-    if (details.receive_progress) session.send(YIELD, request, `,{"progress":true}${toPayload(item)}`);
+    if (details.receive_progress) session.send(YIELD, request, `,{"progress":true}${toPayload(item, onLoss)}`);
     else collected.push(item);
     while (session.backlog > MAX_BACKLOG && !signal.aborted) await waitAny([], BACKLOG_POLL);
     if ('protectLease' in session) await session.protectLease();
@@ -200,18 +210,22 @@ function isGenerator(value) {
   return tag === 'Generator' || tag === 'AsyncGenerator';
 }
 
-/** @param {unknown} value */
-function toPayload(value) {
-  return value instanceof platform.Result ? payload(value.args, value.kwargs) : payload([value]);
+/**
+ * @param {unknown} value
+ * @param {OnLoss} onLoss
+ */
+function toPayload(value, onLoss) {
+  return value instanceof platform.Result ? payload(value.args, value.kwargs, onLoss) : payload([value], undefined, onLoss);
 }
 
 /**
+ * Returns the fields of an ERROR of the package.
  * @param {string} uri
- * @param {readonly unknown[]} args
+ * @param {string[]} args
  * @param {Kwargs} [kwargs]
  */
 function toError(uri, args, kwargs) {
-  return fields({}, uri) + payload(args, kwargs);
+  return kwargs ? fields({}, uri, args, kwargs) : fields({}, uri, args);
 }
 
 module.exports = { Procedure };

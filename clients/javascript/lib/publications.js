@@ -10,6 +10,7 @@ const { PUBLISH } = require('./messages');
 /** @import { Connection } from './connection' */
 /** @import { Request, Session } from './session' */
 /** @import { TraceOptions } from './traces' */
+/** @import { Losses } from './warnings' */
 
 /** One event with its latest attempt. */
 class Publication {
@@ -25,12 +26,13 @@ class Publication {
    * @param {string} topic
    * @param {readonly any[]} args
    * @param {PublishOptions} options
+   * @param {Losses} losses
    */
-  constructor(topic, args, options) {
+  constructor(topic, args, options, losses) {
     checkUri(topic);
     checkOptions(options, ['kwargs']);
     this.topic = topic;
-    this.#payload = encodeArguments(args, options.kwargs ?? undefined);
+    this.#payload = encodeArguments(args, options.kwargs ?? undefined, losses.inValues(topic));
   }
 
   /** Whether it is certain that the event has reached no subscriber and no history. */

@@ -64,6 +64,7 @@ class Run {
   /** @param {Settings} settings */
   constructor(settings) {
     this.logger = settings.logger;
+    this.losses = settings.losses;
     this.connection = new Connection(settings, (session) => this.#serve(session));
     this.#publisher = new Publisher(this.connection);
   }

@@ -8,6 +8,9 @@ const { ApplicationError, INVALID_ARGUMENT, text } = require('./errors');
 const MAX_FIELDS = 5;
 const MAX_TEXT = 300;
 
+/** The arguments of a call do not fit the schema of its procedure. */
+class ArgumentError extends ApplicationError {}
+
 /**
  * @param {string} name
  * @param {Schema | undefined} schema
@@ -32,7 +35,7 @@ async function validate(name, schema, value) {
     const keys = Array.from(path, (segment) => String(typeof segment === 'object' ? segment.key : segment));
     return `${[name, ...keys].join('.')}: ${message}`;
   });
-  throw new ApplicationError(INVALID_ARGUMENT, [found.join('; ').slice(0, MAX_TEXT)]);
+  throw new ArgumentError(INVALID_ARGUMENT, [found.join('; ').slice(0, MAX_TEXT)]);
 }
 
-module.exports = { checkSchema, validate };
+module.exports = { ArgumentError, checkSchema, validate };

@@ -2,6 +2,7 @@
 'use strict';
 const { Call, DEFAULT_TIMEOUT } = require('./calls');
 const { checkChoice, checkFunction, checkOptions, checkPositiveInteger, checkUri } = require('./checks');
+const { PayloadError } = require('./errors');
 const { waitAny } = require('./flag');
 const { run, stoppingFlags } = require('./main');
 const { platform } = require('./node/index');
@@ -11,6 +12,7 @@ const { checkSchema } = require('./schemas');
 const { scopes } = require('./scope');
 const { readSettings } = require('./settings');
 const { openStream } = require('./streams');
+const { Throttle } = require('./warnings');
 
 /** @import * as api from '..' */
 
@@ -21,6 +23,7 @@ class Service {
   #declared = { procedures: new Map(), subscriptions: new Map(), jobs: [] };
   /** The latest run, which may be yet to start. */
   #run;
+  #unsendable = new Throttle((line) => this.#settings.logger.error(line));
 
   /** @param {api.ServiceOptions} options */
   constructor(options = {}) {
@@ -89,7 +92,7 @@ class Service {
    */
   call(uri, args = [], options = {}) {
     try {
-      return this.#run.call(new Call(uri, args, options, DEFAULT_TIMEOUT));
+      return this.#run.call(new Call(uri, args, options, DEFAULT_TIMEOUT, this.#settings.losses));
     } catch (error) {
       return Promise.reject(error);
     }
@@ -101,7 +104,7 @@ class Service {
    * @param {api.CallOptions} options
    */
   stream(uri, args = [], options = {}) {
-    return openStream(() => new Call(uri, args, options, null), (call) => this.#run.call(call));
+    return openStream(() => new Call(uri, args, options, null, this.#settings.losses), (call) => this.#run.call(call));
   }
 
   /**
@@ -109,8 +112,18 @@ class Service {
    * @param {readonly any[]} args
    * @param {api.PublishOptions} options
    */
-  async publish(topic, args = [], options = {}) {
-    await this.#run.publish(new Publication(topic, args, options));
+  publish(topic, args = [], options = {}) {
+    try {
+      return this.#run.publish(new Publication(topic, args, options, this.#settings.losses));
+    } catch (/** @type {any} */ error) {
+      const failure = Promise.reject(error);
+      if (error?.cause instanceof PayloadError) {
+        // One bad value must not end a process that does not await its publications.
+        this.#unsendable.log(`cannot publish to ${topic}: ${error.message}`);
+        failure.catch(() => {});
+      }
+      return failure;
+    }
   }
 
   /** @param {() => unknown} [main] */

@@ -3,6 +3,7 @@
 const { checkOptions, checkPositiveInteger, isDuration } = require('./checks');
 const { text } = require('./errors');
 const { platform } = require('./node/index');
+const { Losses } = require('./warnings');
 
 /** @import { Logger, ServiceOptions } from '..' */
 /** @import { Environment, Login } from './platform' */
@@ -28,6 +29,7 @@ function readSettings(options, env) {
   checkOptions(options, OPTIONS);
   checkPositiveInteger('maxMessageSize', options.maxMessageSize);
   const defaults = platform.defaults();
+  const logger = options.logger ?? defaultLogger;
   return {
     addresses: addresses(options.address, env.WAMP_ADDRESS || defaults.address),
     realm: options.realm || env.WAMP_REALM || 'realm1',
@@ -39,7 +41,8 @@ function readSettings(options, env) {
     redialAfter: duration(options.redialAfter, 'redialAfter', env, 'WAMP_REDIAL_AFTER') ?? defaults.redialAfter,
     spread: options.spread ?? true,
     maxMessageSize: options.maxMessageSize ?? 16 << 20,
-    logger: options.logger ?? defaultLogger,
+    logger,
+    losses: new Losses(logger),
   };
 }
 

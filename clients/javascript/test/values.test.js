@@ -1,10 +1,14 @@
 'use strict';
 const assert = require('node:assert/strict');
+const { once } = require('node:events');
 const { Readable } = require('node:stream');
 const { test } = require('node:test');
+const { setImmediate } = require('node:timers/promises');
 const { z } = require('zod');
+const { ApplicationError } = require('..');
 const browser = require('../lib/browser/values');
-const { fields } = require('../lib/json');
+const { payload } = require('../lib/json');
+const { Losses } = require('../lib/warnings');
 const { CALL, ERROR, INVOCATION, PUBLISH, YIELD, setUp } = require('./router');
 
 test('arguments are encoded on entry', async (t) => {
@@ -20,16 +24,80 @@ test('arguments are encoded on entry', async (t) => {
   assert.deepEqual((await peer.expect(CALL))[4], [[1, 2]]);
 });
 
-test('a value whose content would be lost is refused', () => {
-  const lossy = [
-    new Map([[1, 2]]), new Set([1]), new Blob(['a']), new Blob(['a']).stream(), new Float32Array(1), new Error('text'), /a/,
-    Promise.resolve(), new URLSearchParams('a=1'), [1].values(), Readable.from([]), NaN, Infinity, 1n, [() => {}], [Symbol('a')],
-    Object.assign(new Error('text'), { code: 'ENOENT' }), new Date(NaN),
-  ];
-  for (const [i, value] of lossy.entries()) {
-    assert.throws(() => fields({ nested: value }), { error: 'wamp.error.invalid_payload' }, `value ${i}`);
+const EMPTIED = [
+  new Map([[1, 2]]), new Set([1]), new Blob(['a']).stream(), new Error('text'), /a/, new URLSearchParams('a=1'), [1].values(),
+];
+const DIMINISHED = [
+  new Float32Array(1), Readable.from([]), NaN, Infinity, [() => {}], [Symbol('a')], new Date(NaN),
+  Object.assign(new Error('text'), { code: 'ENOENT' }),
+];
+
+function encode(args, kwargs, warnings = []) {
+  return payload(args, kwargs, new Losses({ warn: (line) => warnings.push(line) }).inValues('com.p'));
+}
+
+test('a value that loses content is sent as JSON.stringify writes it, with one warning', () => {
+  for (const [i, value] of [...DIMINISHED, ...EMPTIED.flatMap((nested) => [{ nested }, [nested]])].entries()) {
+    const warnings = [];
+    assert.equal(encode([value], { value }, warnings), `,${JSON.stringify([value])},${JSON.stringify({ value })}`, `value ${i}`);
+    assert.equal(warnings.length, 1, `value ${i}`);
   }
-  assert.throws(() => fields({ totals: new Map() }), /type Map cannot be sent \(in the property totals\)/);
+});
+
+test('a whole argument that would become {} is refused, like a value that JSON.stringify refuses', () => {
+  for (const [i, value] of [...EMPTIED, 1n].entries()) {
+    assert.throws(() => encode([value]), { error: 'wamp.error.invalid_payload' }, `argument ${i}`);
+    assert.throws(() => encode([], { value }), { error: 'wamp.error.invalid_payload' }, `keyword argument ${i}`);
+  }
+  assert.throws(() => encode([], new Map([[1, 2]])), /type Map cannot be sent/);
+});
+
+test('each URI has one warning, and an error keeps its URI', async (t) => {
+  const { service, join, log } = await setUp(t);
+  service.procedure('com.p', ([fails]) => {
+    if (fails) throw new ApplicationError('com.conflict', [], { cause: new Error('text') });
+    return { average: NaN };
+  });
+  const peer = await join();
+  await peer.acceptRegistration();
+  peer.send(INVOCATION, 1, 1, {}, [false]);
+  assert.deepEqual((await peer.expect(YIELD))[3], [{ average: null }]);
+  peer.send(INVOCATION, 2, 1, {}, [true]);
+  assert.deepEqual((await peer.expect(ERROR)).slice(4), ['com.conflict', [], { cause: {} }]);
+  for (let i = 0; i < 2; i++) {
+    service.publish('com.t', [NaN]).catch(() => {});
+    assert.deepEqual((await peer.expect(PUBLISH))[4], [null]);
+  }
+  assert.deepEqual(log.filter((line) => line.includes('JSON')), [
+    'com.p: NaN in the property "average" loses its content in JSON', 'com.t: NaN loses its content in JSON',
+  ]);
+});
+
+test('a refused publication rejects, and is logged for a program that does not await it', async (t) => {
+  const { service, join, log } = await setUp(t);
+  await join();
+  const refused = service.publish('com.t', [new Map()]);
+  await setImmediate(); // an unhandled rejection would fail the test here
+  await assert.rejects(refused, TypeError);
+  assert.match(log.join(), /cannot publish to com.t: .*Map/);
+});
+
+test('refused arguments are logged at a bounded rate', async (t) => {
+  const { service, join, log } = await setUp(t);
+  service.procedure('com.p', () => {}, { args: z.tuple([z.number()]) });
+  const peer = await join();
+  await peer.acceptRegistration();
+  let now = performance.now();
+  const clock = t.mock.method(performance, 'now', () => now);
+  for (const elapsed of [0, 1, 9000, 1000]) {
+    now += elapsed;
+    peer.send(INVOCATION, 1, 1, {}, ['one']);
+    await once(peer.socket, 'message');
+  }
+  clock.mock.restore();
+  const lines = log.filter((line) => line.startsWith('refused the arguments of com.p: "args.0: '));
+  assert.equal(lines.length, 2);
+  assert.match(lines[1], /and 2 more/);
 });
 
 test('other values are sent as JSON.stringify writes them, and are not changed', () => {
@@ -39,9 +107,11 @@ test('other values are sent as JSON.stringify writes them, and are not changed',
     scale = () => {};
   }
   const values = [new Point(), new Date(0), new URL('ws://a/'), Object.create(null), new String('a'), [undefined], { toJSON: () => [1] }];
-  assert.equal(fields(values), `,${JSON.stringify(values)}`);
+  const warnings = [];
+  assert.equal(encode(values, undefined, warnings), `,${JSON.stringify(values)}`);
+  assert.deepEqual(warnings, []);
   const binary = Object.freeze({ a: Object.freeze([Buffer.of(0, 1).subarray(1)]), b: Uint8Array.of(1).buffer });
-  assert.equal(fields(binary), `,${JSON.stringify({ a: ['\0AQ=='], b: '\0AQ==' })}`);
+  assert.equal(encode([binary]), `,${JSON.stringify([{ a: ['\0AQ=='], b: '\0AQ==' }])}`);
 });
 
 test('a browser converts binary data as Node.js does', () => {
@@ -62,11 +132,11 @@ test('schemas convert arguments, and a mismatch names its field', async (t) => {
   const order = { at: '2024-02-29T12:00:00Z', lines: [1] };
   peer.send(INVOCATION, 1, 1, {}, [order]);
   assert.deepEqual((await peer.expect(YIELD))[3], [2024]);
-  for (const [field, ...payload] of [
+  for (const [field, ...sent] of [
     [/^args.0.lines.1: /, [{ ...order, lines: [1, 'two'] }]],
     [/^kwargs.limit: /, [order], { limit: 10 }],
   ]) {
-    peer.send(INVOCATION, 2, 1, {}, ...payload);
+    peer.send(INVOCATION, 2, 1, {}, ...sent);
     const error = await peer.expect(ERROR);
     assert.equal(error[4], 'wamp.error.invalid_argument');
     assert.match(error[5][0], field);

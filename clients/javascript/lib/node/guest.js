@@ -2,11 +2,14 @@
 'use strict';
 const autobahn = require('autobahn');
 const { INVALID_PAYLOAD, PayloadError, trace } = require('../errors');
-const { fields } = require('../json');
+const { fields, programFields } = require('../json');
 const { ERROR, EVENT, GOODBYE, HELLO, INVOCATION, SUBSCRIBED, UNSUBSCRIBE, UNSUBSCRIBED, WELCOME, YIELD } = require('../messages');
 
 /** @import { Guest } from '../platform' */
 /** @import { Session } from '../session' */
+
+// Takes the place of the URI in warnings. An answer does not name its procedure.
+const SOURCE = 'service.session';
 
 /** @implements {Guest} */
 class AutobahnGuest {
@@ -60,7 +63,7 @@ class AutobahnGuest {
     } else if (type === YIELD && !rest[1].progress) {
       this.#answer(YIELD, rest[0], rest.slice(1));
     } else {
-      this.#host.send(type, rest[0], fields(...rest.slice(1)));
+      this.#host.send(type, rest[0], programFields(rest.slice(1), this.#host.settings.losses.inValues(SOURCE)));
     }
   }
 
@@ -72,7 +75,8 @@ class AutobahnGuest {
    */
   #answer(type, request, rest) {
     try {
-      this.#host.send(type, request, fields(...rest));
+      const { losses } = this.#host.settings;
+      this.#host.send(type, request, programFields(rest, type === ERROR ? losses.inErrors(SOURCE) : losses.inValues(SOURCE)));
     } catch (error) {
       const failure = error instanceof PayloadError ? error : new PayloadError(INVALID_PAYLOAD, 'not valid JSON');
       const cause = failure.forAnswer('a handler');

@@ -1,0 +1,77 @@
+// Log lines that each call or event could cause, at a bounded rate.
+'use strict';
+
+/** @import { Logger } from '..' */
+/** @import { OnLoss } from './json' */
+
+// URIs can name devices, so the number of those with a warning needs a bound.
+const MAX_URIS = 1000;
+const THROTTLE_INTERVAL = 10_000;
+
+/** Decides what becomes of values whose content JSON loses, and warns once for each URI. */
+class Losses {
+  #logger;
+  /** @type {Set<string>} */
+  #warned = new Set();
+
+  /** @param {Logger} logger */
+  constructor(logger) {
+    this.#logger = logger;
+  }
+
+  /**
+   * Returns the rule for arguments and results, which refuses a whole one that would become {}.
+   * @param {string} uri
+   * @returns {OnLoss}
+   */
+  inValues(uri) {
+    return (what, whole) => {
+      if (whole) throw new TypeError(`${what} cannot be sent`);
+      this.#warn(uri, what);
+    };
+  }
+
+  /**
+   * Returns the rule for the arguments of an error. It refuses nothing, because the caller needs the error's URI.
+   * @param {string} uri
+   * @returns {OnLoss}
+   */
+  inErrors(uri) {
+    return (what) => this.#warn(uri, what);
+  }
+
+  /**
+   * @param {string} uri
+   * @param {string} what
+   */
+  #warn(uri, what) {
+    if (this.#warned.has(uri) || this.#warned.size >= MAX_URIS) return;
+    this.#warned.add(uri);
+    this.#logger.warn(`${uri}: ${what} loses its content in JSON`);
+  }
+}
+
+/** Writes at most one line in each interval. The next line has the number of those that were left out. */
+class Throttle {
+  #write;
+  #next = -Infinity;
+  #skipped = 0;
+
+  /** @param {(line: string) => void} write */
+  constructor(write) {
+    this.#write = write;
+  }
+
+  /** @param {string} line */
+  log(line) {
+    if (performance.now() < this.#next) {
+      this.#skipped++;
+      return;
+    }
+    this.#write(this.#skipped > 0 ? `${line} (and ${this.#skipped} more since the last such line)` : line);
+    this.#next = performance.now() + THROTTLE_INTERVAL;
+    this.#skipped = 0;
+  }
+}
+
+module.exports = { Losses, Throttle };

@@ -3,6 +3,7 @@
 export type Match = 'exact' | 'prefix' | 'wildcard';
 export type Policy = 'single' | 'first' | 'last' | 'roundrobin' | 'random';
 export type Kwargs = Record<string, any>;
+export type Attributes = Readonly<Record<string, string | undefined>>;
 
 export interface Logger {
   info(message: string): void;
@@ -24,7 +25,7 @@ export interface ServiceOptions {
   authmethod?: 'anonymous' | 'ticket' | 'wampcra' | 'cryptosign' | 'tls';
   /** WAMP_TICKET_FILE */
   ticketFile?: string;
-  /** Returns the ticket or token to log in with. It is called for each connection. */
+  /** Returns the ticket or token to log in with. It is called for each connection, and to renew a token in a session. */
   token?: () => string | Promise<string>;
   /** WAMP_SECRET_FILE */
   secretFile?: string;
@@ -44,6 +45,8 @@ export interface ServiceOptions {
   spread?: boolean;
   /** The size in bytes of the largest message that is sent, unless the router announces less. The default is 16 MiB. */
   maxMessageSize?: number;
+  /** The bytes that may wait for the reader of each stream, and for each event handler. The default is 64 MiB. */
+  maxBacklog?: number;
   /** The default writes to standard error. */
   logger?: Logger;
 }
@@ -67,6 +70,8 @@ export interface ProcedureOptions<Args = any, Keywords = any> {
   args?: Schema<Args>;
   /** Checks and converts the object of keyword arguments. */
   kwargs?: Schema<Keywords>;
+  /** Checks and converts the result, and gives describe its type. A mismatch fails the call with wamp.error.invalid_payload. */
+  returns?: Schema;
   match?: Match;
   invoke?: Policy;
   /** The most calls that the routers give this handler at once. */
@@ -79,7 +84,30 @@ export interface SubscribeOptions {
   resume?: boolean | string;
   /** Called if events may be missing. It needs resume. */
   onGap?: () => unknown;
+  /** Also delivers the retained events, with details.retained, when the subscription begins and after each reconnect. */
+  retained?: boolean;
 }
+
+export interface EventsOptions {
+  match?: Match;
+  /** The position to continue from. Without one, the reading begins now. */
+  resume?: string | null;
+  /** Called between two events if others may be missing, and before the first one of a topic without a history. */
+  onGap?: () => unknown;
+  /** Called with each position that comes without an event, such as the one at which the reading begins. Save it too. */
+  onPosition?: (position: string) => unknown;
+}
+
+export interface DescribeOptions {
+  /** The default is the realm. */
+  title?: string;
+  /** The version of your API. The default is 1. */
+  version?: string;
+}
+
+export type State = 'connecting' | 'ready' | 'refused' | 'stopped';
+/** refusal is the error's URI in the state refused. */
+export type StateListener = (state: State, refusal: string | undefined) => unknown;
 
 export interface CallOptions {
   kwargs?: Kwargs;
@@ -95,6 +123,18 @@ export interface CallOptions {
 
 export interface PublishOptions {
   kwargs?: Kwargs;
+  /** Routers keep the event for later subscribers that ask for retained events. */
+  retain?: boolean;
+  /** With false, the Service gets its own event too. */
+  excludeMe?: boolean;
+  /** Only sessions with these ids get the event. */
+  eligible?: readonly number[];
+  eligibleAuthid?: readonly string[];
+  eligibleAuthrole?: readonly string[];
+  /** Sessions with these ids do not get the event. */
+  exclude?: readonly number[];
+  excludeAuthid?: readonly string[];
+  excludeAuthrole?: readonly string[];
 }
 
 /** The call that a handler is answering. */
@@ -107,6 +147,8 @@ export interface Invocation {
   readonly transactionHash: string | undefined;
   /** Aborted when nobody waits for the answer any more. */
   readonly signal: AbortSignal;
+  /** What the realm has verified about the caller. It is empty unless the caller is disclosed. */
+  readonly attributes: Attributes;
   /** All details of the INVOCATION, such as caller_authid. */
   readonly details: Kwargs;
 }
@@ -117,8 +159,18 @@ export interface Event {
   readonly topic: string;
   /** With resume: pass it to subscribe after a restart, to continue behind this event. */
   readonly position: string | undefined;
+  /** What the realm has verified about the publisher. It is empty unless the publisher is disclosed. */
+  readonly attributes: Attributes;
   /** All details of the EVENT, such as publisher_authid. */
   readonly details: Kwargs;
+}
+
+/** An event that a job has read. */
+export interface ReadEvent<Args extends any[] = any, Keywords = Kwargs> extends Event {
+  readonly args: Args;
+  readonly kwargs: Keywords;
+  /** Save it together with the event's effect, and pass it to events as resume. */
+  readonly position: string;
 }
 
 /** The right of the active instance to run its jobs. */
@@ -141,8 +193,10 @@ export type Handler<Args extends any[] = any, Keywords = Kwargs, Answer = unknow
 export type EventHandler<Args extends any[] = any, Keywords = Kwargs> = (args: Args, kwargs: Keywords, event: Event) => unknown;
 export type Job = (lease: Lease) => unknown;
 
-/** The URIs of an Api. Without one, this is never and AnyUri is string. */
-type Uri<Api> = string extends keyof Api ? never : keyof Api & string;
+// Methods have one overload for a Service without an Api, and a last one that fits both kinds. TypeScript 7 reports only
+// why the last overload fails, and Parameters and ReturnType read only that one.
+
+/** Any string for a Service without an Api, and otherwise never. */
 type AnyUri<Api> = string extends keyof Api ? string : never;
 type ArgsOf<Signature> = Signature extends (...args: infer Args) => unknown ? Args : never;
 type ReturnOf<Signature> = Signature extends (...args: any) => infer Value ? Awaited<Value> : never;
@@ -151,8 +205,41 @@ type Request<Signature> = [] extends ArgsOf<Signature>
   ? [args?: Readonly<ArgsOf<Signature>>, options?: CallOptions]
   : [args: Readonly<ArgsOf<Signature>>, options?: CallOptions];
 type AnswerOf<Value> = [Value] extends [AsyncIterable<infer Item>] ? AsyncGenerator<Item> | Generator<Item> : Value | PromiseLike<Value>;
-type ResultOf<Value> = Value extends AsyncIterable<infer Item> ? Item[] : Value;
-type ItemOf<Value> = Value extends AsyncIterable<infer Item> ? Item : Value;
+type ResultOf<Value> = Value extends AsyncIterable<infer Item> ? Received<Item>[] : Received<Value>;
+type ItemOf<Value> = Value extends AsyncIterable<infer Item> ? Received<Item> : Received<Value>;
+/** Without an Api, each URI has this signature. */
+type SignatureOf<Api, Name> = string extends keyof Api ? (...args: any[]) => any : Api[Name & keyof Api];
+type ArgsSchema<Signature> = Schema<Readonly<ArgsOf<Signature>>> | undefined;
+/** The arguments that a handler gets. Only a schema can turn a string back into a Date. */
+type HandlerArgs<Signature, Check> = Extract<undefined extends Check ? Received<ArgsOf<Signature>> : ArgsOf<Signature>, any[]>;
+type Json = string | number | boolean | null | undefined | void | readonly Json[] | { readonly [key: string]: Json };
+
+/** The type in which a value arrives: a Date, for example, as a string. */
+export type Received<Value> =
+  unknown extends Value ? Value
+  : Value extends Json | Uint8Array | Function ? Value
+  : Value extends ArrayBuffer ? Uint8Array
+  : Value extends { toJSON(...args: any): infer Plain } ? Plain
+  : Value extends ReadonlyMap<any, any> | ReadonlySet<any> ? Record<string, never>
+  : Value extends readonly (infer Item)[] ? (Item[] extends Value ? ReceivedList<Value, Item> : ReceivedFields<Value>)
+  : ReceivedFields<Value>;
+type ReceivedFields<Value> = { [Key in keyof Value]: Received<Value[Key]> };
+/** A tuple of optional items accepts an empty array too, but has a fixed length. */
+type ReceivedList<Value extends readonly unknown[], Item> = '0' extends keyof Value ? ReceivedFields<Value> : Received<Item>[];
+
+type JsonOf<Message> = Message extends { content: { 'application/json': infer Body } } ? Body : never;
+type ListOf<Body> = Body extends readonly unknown[] ? [...Body] : Body extends { args?: infer List extends readonly unknown[] } ? [...List] : never;
+type RequestOf<Operation> = Operation extends { requestBody?: infer Message } ? ListOf<JsonOf<Message>> : never;
+type ResponseOf<Operation> = Operation extends { responses: { 200: infer Message } } ? ListOf<JsonOf<Message>>[0] : unknown;
+
+/**
+ * The Api of the type operations that openapi-typescript makes of a Service's description. Join several with &.
+ * Keyword arguments are not typed.
+ */
+export type ApiOf<Operations> = {
+  [Name in keyof Operations]: (...args: [RequestOf<Operations[Name]>] extends [never] ? [] : RequestOf<Operations[Name]>) =>
+    ResponseOf<Operations[Name]>;
+};
 
 /** Autobahn's session. Cast it to the Session of `@types/autobahn` for all its members. */
 export interface AutobahnSession {
@@ -205,24 +292,56 @@ export class Service<Api = any> {
   readonly session: AutobahnSession | null;
   /** Whether the service has begun to stop. */
   readonly stopping: boolean;
+  /**
+   * The state of the connection. It is ready once a router has answered each registration and subscription, and refused
+   * while routers refuse the log-in. The Service keeps trying then.
+   */
+  readonly state: State;
+  /** In the state refused, the error's URI, such as wamp.error.authentication_denied. */
+  readonly refusal: string | undefined;
+
+  /** Calls a listener after each change of the state, until the returned function is called. */
+  onState(listener: StateListener): () => void;
+  /**
+   * Runs a step in the present session and in each new one, until the returned function is called. A step that fails is
+   * logged and repeated.
+   */
+  onSession(step: () => unknown): () => void;
 
   /** Registers a handler in each session. */
-  procedure<Name extends Uri<Api>, Keywords = Kwargs>(
-    uri: Name,
-    handler: Handler<ArgsOf<Api[Name]>, Keywords, AnswerOf<ReturnOf<Api[Name]>>>,
-    options?: ProcedureOptions<Readonly<ArgsOf<Api[Name]>>, Keywords>,
-  ): void;
   procedure<Args extends any[] = any, Keywords = Kwargs>(
     uri: AnyUri<Api>,
     handler: Handler<Args, Keywords>,
     options?: ProcedureOptions<Args, Keywords>,
   ): void;
-  /** Subscribes a handler in each session. The handler gets one event at a time. */
+  procedure<
+    Name extends keyof Api & string,
+    Keywords = Kwargs,
+    Check extends ArgsSchema<SignatureOf<Api, Name>> = ArgsSchema<SignatureOf<Api, Name>>,
+  >(
+    uri: Name,
+    handler: Handler<HandlerArgs<SignatureOf<Api, Name>, Check>, Keywords, AnswerOf<ReturnOf<SignatureOf<Api, Name>>>>,
+    options?: Omit<ProcedureOptions<any, Keywords>, 'args'> & { args?: Check },
+  ): void;
+  /**
+   * Subscribes a handler in each session, until the returned function is called. The handler gets one event at a time.
+   * It works before and after start, and ready waits for it.
+   */
   subscribe<Args extends any[] = any, Keywords = Kwargs>(
     topic: string,
     handler: EventHandler<Args, Keywords>,
     options?: SubscribeOptions,
-  ): void;
+  ): () => void;
+  /**
+   * In a job: yields the events of a topic, also those of this Service, until the job has to return. It reads in a session
+   * of its own.
+   */
+  events<Args extends any[] = any, Keywords = Kwargs>(topic: string, options?: EventsOptions): AsyncGenerator<ReadEvent<Args, Keywords>, void>;
+  /**
+   * Returns an OpenAPI 3.1 document for calls of the procedures over HTTP, with the types of the options args, kwargs and
+   * returns. Patterns, generator functions and topics are left out. It needs no router.
+   */
+  describe(options?: DescribeOptions): Record<string, any>;
   /**
    * Runs a job while this instance is active in the WampService of its procedures. The job has to return when
    * lease.finishing is true. A job that fails or returns by itself is started again after a pause.
@@ -230,20 +349,26 @@ export class Service<Api = any> {
   job(job: Job): void;
 
   /** Calls a procedure, or rejects with CallError. A call that was not executed is repeated until the timeout. */
-  call<Name extends Uri<Api>>(uri: Name, ...request: Request<Api[Name]>): Promise<ResultOf<ReturnOf<Api[Name]>>>;
   call<T = any>(uri: AnyUri<Api>, args?: readonly any[], options?: CallOptions): Promise<T>;
+  call<Name extends keyof Api & string>(
+    uri: Name,
+    ...request: Request<SignatureOf<Api, Name>>
+  ): Promise<ResultOf<ReturnOf<SignatureOf<Api, Name>>>>;
   /**
    * Calls a procedure, and yields its partial results and then its result, unless that is null. The call is not repeated
    * once it has yielded. Leaving the loop cancels the call.
    */
-  stream<Name extends Uri<Api>>(uri: Name, ...request: Request<Api[Name]>): AsyncGenerator<ItemOf<ReturnOf<Api[Name]>>, void>;
   stream<T = any>(uri: AnyUri<Api>, args?: readonly any[], options?: CallOptions): AsyncGenerator<T, void>;
+  stream<Name extends keyof Api & string>(
+    uri: Name,
+    ...request: Request<SignatureOf<Api, Name>>
+  ): AsyncGenerator<ItemOf<ReturnOf<SignatureOf<Api, Name>>>, void>;
   /** Resolves when a router has accepted the event, or rejects with CallError. It is repeated only if it has reached nobody. */
   publish(topic: string, args?: readonly any[], options?: PublishOptions): Promise<void>;
 
   /** Runs the service like the function run. */
   run(main?: () => unknown): Promise<void>;
-  /** Starts the service, also after a stop. It does not wait for a router, and handles no signals. */
+  /** Starts the service, also after or during a stop. It does not wait for a router, and handles no signals. */
   start(): void;
   /** Resolves when the service is connected, and has registered and subscribed everything, or is stopping. */
   ready(): Promise<void>;

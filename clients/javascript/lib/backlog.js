@@ -1,54 +1,76 @@
 // The queue of a stream's or a subscription's messages.
 'use strict';
+const { decode } = require('./json');
 
-const LIMIT = 64 << 20;
+const DEFAULT_LIMIT = 64 << 20;
 // What an item costs besides its message, so that the number of tiny messages has a bound too.
 const OVERHEAD = 256;
+// A decoded message can take many times the memory of its text. So only this share of the limit stays decoded.
+const DECODED_SHARE = 1 / 64;
 
 /**
- * Items that wait for the program, with the sum of their sizes. It is a linked list, because shift is slow in long arrays.
- * @template Item
+ * Messages that wait for the program, each with a note of the queue's owner. It is a linked list, because shift is slow in
+ * long arrays.
+ * @template Note
  */
 class Backlog {
   length = 0;
 
-  /** @typedef {{item: Item, size: number, next?: Link}} Link */
+  /** @typedef {{note: Note, content: any[] | string, size: number, next?: Link}} Link */
   /** @type {Link | undefined} */
   #first;
   /** @type {Link | undefined} */
   #last;
   #size = 0;
+  #limit;
+
+  /** @param {number} limit in bytes */
+  constructor(limit) {
+    this.#limit = limit;
+  }
 
   get halfFull() {
-    return this.#size >= LIMIT / 2;
+    return this.#size >= this.#limit / 2;
   }
 
   get full() {
-    return this.#size >= LIMIT;
+    return this.#size >= this.#limit;
+  }
+
+  /** The limit as a text for the log. */
+  get limit() {
+    return this.#limit % 2 ** 20 === 0 ? `${this.#limit / 2 ** 20} MiB` : `${this.#limit} bytes`;
   }
 
   /**
-   * @param {Item} item
-   * @param {number} size
+   * @param {Note} note
+   * @param {string} text the encoded message, or '' for a note without one
+   * @param {any[]} [message] the decoded one, if nobody else uses it
    */
-  push(item, size) {
-    const link = { item, size: size + OVERHEAD, next: undefined };
+  push(note, text = '', message = undefined) {
+    const size = text.length + OVERHEAD;
+    const soon = this.length === 0 || this.#size + size <= DECODED_SHARE * this.#limit;
+    const link = { note, content: soon && message ? message : text, size, next: undefined };
     if (this.#last) this.#last.next = link;
     else this.#first = link;
     this.#last = link;
-    this.#size += link.size;
+    this.#size += size;
     this.length++;
   }
 
-  /** Removes the oldest item. There must be one. */
+  /**
+   * Removes the oldest item. There must be one.
+   * @returns {{note: Note, message: any[] | undefined}}
+   */
   pop() {
-    const link = /** @type {Link} */ (this.#first);
-    this.#first = link.next;
-    if (!link.next) this.#last = undefined;
-    this.#size -= link.size;
+    const { note, content, size, next } = /** @type {Link} */ (this.#first);
+    this.#first = next;
+    if (!next) this.#last = undefined;
+    this.#size -= size;
     this.length--;
-    return link.item;
+    if (content === '') return { note, message: undefined };
+    return { note, message: typeof content === 'string' ? decode(content) : content };
   }
 }
 
-module.exports = { Backlog, LIMIT };
+module.exports = { Backlog, DEFAULT_LIMIT };

@@ -13,7 +13,7 @@ const { REFUSALS } = require('./session');
 /** @import { Deadlines } from './deadlines' */
 /** @import { Counter } from './flag' */
 /** @import { LocalSession } from './local' */
-/** @import { Request, Session } from './session' */
+/** @import { Receiver, Request, Session } from './session' */
 /** @import { TraceOptions } from './traces' */
 /** @import { Losses } from './warnings' */
 
@@ -38,7 +38,7 @@ const MAX_GRACE = 1000;
 
 /** One call with all its attempts. */
 class Call {
-  /** Gets a partial result and its size. @type {((value: any, size: number) => void) | undefined} */
+  /** Gets the RESULT of each partial result. @type {Receiver | undefined} */
   onProgress;
   /** Set when the caller has given the call up. */
   canceled = new Flag();
@@ -101,7 +101,7 @@ class Call {
         const patience = repeatUntil < Infinity ? repeatUntil - performance.now() : DEFAULT_TIMEOUT;
         const session = caller.localSession(this.uri) ?? connection.usable ?? (await connection.wait(patience, this.canceled));
         if (this.canceled.isSet) throw this.reason;
-        if (!session) throw failure ?? notConnected(connection.failure);
+        if (!session) throw failure ?? notConnected(connection.failure, connection.refusal);
         try {
           return toValue(await this.#attempt(session, deadlines, trace));
         } catch (error) {
@@ -185,21 +185,21 @@ class Call {
     };
     deadlines.set(this, this.#deadline + (abilities.x_marks_timeouts ? Math.min(MAX_GRACE, this.#timeout / 4) : 0));
     const rest = `,${JSON.stringify(options)},${JSON.stringify(this.uri)}${this.#payload}`;
-    const request = session.request(CALL, rest, this.onProgress && ((result, size) => this.#onAnswer(result, size, deadlines)));
+    const request = session.request(CALL, rest, this.onProgress && ((result, data) => this.#onAnswer(result, data, deadlines)));
     this.#open = { session, request };
     return request.answer;
   }
 
   /**
    * @param {any[]} result
-   * @param {number} size
+   * @param {string} data
    * @param {Deadlines} deadlines
    */
-  #onAnswer(result, size, deadlines) {
+  #onAnswer(result, data, deadlines) {
     if (!result[2].progress) return;
     if (!this.#progressed) deadlines.set(this, this.#deadline); // the router has nothing to add to a timeout now
     this.#progressed = true;
-    this.onProgress?.(toValue(result), size);
+    this.onProgress?.(result, data);
   }
 }
 
@@ -222,4 +222,4 @@ function wireTimeout(milliseconds, unit) {
   return Math.max(1, Math.ceil(unit === 's' ? milliseconds / 1000 : milliseconds));
 }
 
-module.exports = { Call, DEFAULT_TIMEOUT };
+module.exports = { Call, DEFAULT_TIMEOUT, toValue };

@@ -1,9 +1,18 @@
 // Keeps a session open with one of the routers.
+//
+// One session is current: it gets all new requests, and has all registrations and subscriptions. A stopping router invites
+// a session with open calls to move. That is a reconnect in which the old session stays open for the answers to its calls.
+// The successor joins first. The router answers prepare_move when the old session has no lease and no open invocation, and
+// move when its calls and events have reached their receivers. New requests wait for that answer, and so keep their order.
 'use strict';
 const { text } = require('./errors');
 const { Flag, waitAny } = require('./flag');
+const { fields } = require('./json');
+const { CALL } = require('./messages');
 const { platform } = require('./node/index');
+const { MAX_BACKOFF, Route } = require('./route');
 const { Session } = require('./session');
+const { renewToken } = require('./tokens');
 
 /** @import { Settings } from './settings' */
 
@@ -12,18 +21,24 @@ const JOIN_TIMEOUT = 15_000;
 const LEAVE_TIMEOUT = 2000;
 // The last requests of a stopping service wait this long for a session: enough to change to another router.
 const FINISHING_TIMEOUT = 2000;
-const FIRST_BACKOFF = 50;
-const MAX_BACKOFF = 1000;
+// With these reasons for ABORT, a router says that it cannot decide on a log-in now.
+const OUTAGE = /^wamp\.(close\.|error\.(authentication_failed|unavailable|system_shutdown)$)/;
 
 class Connection {
   failure = 'no router has answered yet';
+  /** The URI with which a router has refused the latest log-in. @type {string | undefined} */
+  refusal;
 
   #settings;
   #serve;
   #firstTimeout;
   #connectTimeout;
-  /** The latest session, which may not have joined yet. @type {Session | undefined} */
+  #onOffline;
+  #route;
+  /** The current session, or the last one. @type {Session | undefined} */
   #session;
+  /** All that have not ended: also one that is joining, a successor, and those that have moved. @type {Set<Session>} */
+  #sessions = new Set();
   #joined = new Flag();
   #finishing = new Flag();
   #leaving = new Flag();
@@ -32,26 +47,29 @@ class Connection {
 
   /**
    * @param {Settings} settings
-   * @param {(session: Session) => Promise<void>} serve runs in each session, and returns when that has ended
+   * @param {(session: Session) => Promise<void>} serve runs in each current session, and returns when that has retired
+   * @param {() => void} onOffline is called when the current session has ended, or an attempt to replace it has failed
    */
-  constructor(settings, serve) {
+  constructor(settings, serve, onOffline) {
     this.#settings = settings;
     this.#serve = serve;
+    this.#onOffline = onOffline;
+    this.#route = new Route(settings.addresses, settings.spread);
     // In order, a slow address is waited for, so that a later one does not overtake it.
     const hurry = settings.spread || settings.addresses.length === 1;
     this.#firstTimeout = hurry ? settings.redialAfter : Math.max(settings.redialAfter, MAX_CONNECT_TIMEOUT);
     this.#connectTimeout = this.#firstTimeout;
   }
 
-  /** The open session, if there is one. */
+  /** The current session, if there is one. */
   get session() {
-    return this.#session?.joined.isSet && !this.#session.ended.isSet ? this.#session : undefined;
+    return this.#session?.retired.isSet ? undefined : this.#session;
   }
 
-  /** The open session, unless new requests have to wait for a sign of its router. */
+  /** The current session, unless new requests have to wait for a sign of its router, or for its successor. */
   get usable() {
     const session = this.session;
-    return session?.inDoubt ? undefined : session;
+    return session?.moving || session?.inDoubt ? undefined : session;
   }
 
   /** The limit in the latest session. */
@@ -91,63 +109,73 @@ class Connection {
 
   /** Connects and reconnects until leave is called. */
   async run() {
-    let backoff = FIRST_BACKOFF;
-    let lost;
-    for (;;) {
-      const order = attemptOrder(this.#settings.addresses, this.#settings.spread, lost);
-      let stable = false;
-      for (const address of order) {
-        if (this.#leaving.isSet) return;
-        stable = (await this.#attempt(address)) > MAX_BACKOFF;
-        if (stable) {
-          this.#connectTimeout = this.#firstTimeout;
-          lost = address;
-          break;
-        }
-        await waitAny([this.#leaving], backoff * Math.random());
+    /** @type {Session | undefined} */
+    let successor;
+    while (!this.#leaving.isSet) {
+      const session = successor ?? (await this.#join());
+      const began = performance.now();
+      successor = session && (await this.#keep(session));
+      const stable = session && (session.invited.isSet || performance.now() - began > MAX_BACKOFF);
+      if (stable) {
+        this.#connectTimeout = this.#firstTimeout;
+        this.#route.restart(session.address);
+      } else {
+        await waitAny([this.#leaving], this.#route.fail());
       }
-      backoff = stable ? FIRST_BACKOFF : Math.min(2 * backoff, MAX_BACKOFF);
     }
   }
 
-  /** Ends the session with GOODBYE, whose answer shows that the router has read all results. */
+  /** Ends the sessions with GOODBYE, whose answer shows that the router has read all results. */
   async leave() {
     this.#leaving.set();
-    const session = this.session;
-    if (session) {
-      session.leave();
-      await waitAny([session.ended], LEAVE_TIMEOUT);
-    }
-    this.#session?.end('the service has stopped');
+    await Promise.all([...this.#sessions].map(async (session) => {
+      if (session.joined.isSet) {
+        session.leave();
+        await waitAny([session.ended], LEAVE_TIMEOUT);
+      }
+      session.end('the service has stopped');
+    }));
   }
 
   /**
-   * Runs one session to its end, and returns for how many milliseconds it was open.
-   * @param {string} address
+   * Makes one attempt at the next address, and returns the session if it has joined.
+   * @param {Session} [predecessor] while it is open, a failure is no outage
    */
-  async #attempt(address) {
-    let lasted = 0;
+  async #join(predecessor) {
+    const address = this.#route.next();
+    const report = (/** @type {string} */ cause, /** @type {string | undefined} */ aborted) => {
+      if (!predecessor) this.#fail(address, cause, aborted && !OUTAGE.test(aborted) ? aborted : undefined);
+    };
+    let session;
     try {
-      const session = new Session(address, this.#settings);
-      this.#session = session;
-      lasted = await this.#keep(address, session);
-      this.failure = `${address}: ${session.cause}`;
+      session = new Session(address, this.#settings, predecessor?.id);
     } catch (error) {
-      this.failure = `${address}: ${text(error)}`;
-      this.#session?.end(this.failure);
+      report(text(error), undefined);
+      return undefined;
     }
-    if (!this.#leaving.isSet && this.#logged.get(address) !== this.failure) {
-      this.#settings.logger.warn(`not connected: ${this.failure}`);
-      this.#logged.set(address, this.failure);
+    this.#track(session);
+    const connecting = await this.#awaitWelcome(session);
+    if (session.ended.isSet) {
+      report(session.cause, session.joined.isSet ? undefined : session.aborted);
+      return undefined;
     }
-    return lasted;
+    const silence = this.#settings.silenceTimeout ?? platform.silenceTimeout(session.abilities);
+    session.watch(silence + connecting, () => this.#joined.set()); // longer on a slow line
+    void renewToken(session);
+    return session;
+  }
+
+  /** @param {Session} session */
+  #track(session) {
+    this.#sessions.add(session);
+    void waitAny([session.ended]).then(() => this.#sessions.delete(session));
   }
 
   /**
-   * @param {string} address
+   * Waits until a session has joined or ended, and returns the milliseconds that its connection took.
    * @param {Session} session
    */
-  async #keep(address, session) {
+  async #awaitWelcome(session) {
     const began = performance.now();
     await waitAny([session.connected, session.ended], this.#connectTimeout);
     if (!session.connected.isSet && !session.ended.isSet) {
@@ -158,32 +186,70 @@ class Connection {
     const connecting = performance.now() - began;
     await waitAny([session.joined, session.ended], JOIN_TIMEOUT);
     if (!session.joined.isSet) session.end(`no answer to HELLO within ${JOIN_TIMEOUT / 1000} s`);
-    if (session.ended.isSet) return 0;
+    return connecting;
+  }
 
-    this.#settings.logger.info(`connected to ${address}`);
+  /**
+   * @param {string} address
+   * @param {string} cause
+   * @param {string} [refusal]
+   */
+  #fail(address, cause, refusal) {
+    this.failure = `${address}: ${cause}`;
+    this.refusal = refusal;
+    if (this.#leaving.isSet) return;
+    if (this.#logged.get(address) !== this.failure) this.#settings.logger.warn(`not connected: ${this.failure}`);
+    this.#logged.set(address, this.failure);
+    this.#onOffline();
+  }
+
+  /**
+   * Serves a session until it has retired, and returns its successor if it has one.
+   * @param {Session} session
+   */
+  async #keep(session) {
+    this.#settings.logger.info(`connected to ${session.address}`);
     this.#logged.clear();
-    const joined = performance.now();
-    const silence = this.#settings.silenceTimeout ?? platform.silenceTimeout(session.abilities);
-    session.watch(silence + connecting, () => this.#joined.set()); // longer on a slow line
+    this.refusal = undefined;
+    this.#session = session;
     this.#joined.set();
-    await this.#serve(session);
-    await waitAny([session.ended]);
-    return performance.now() - joined;
+    const moving = this.#move(session);
+    await this.#serve(session).catch((error) => session.end(text(error)));
+    await waitAny([session.retired]);
+    if (session.ended.isSet) this.#fail(session.address, session.cause);
+    const successor = await moving;
+    if (successor?.ended.isSet) this.#fail(successor.address, successor.cause);
+    return successor?.ended.isSet ? undefined : successor;
+  }
+
+  /**
+   * Follows an invitation to move. It returns the successor, if one has joined, and may return before the session retires.
+   * @param {Session} session
+   */
+  async #move(session) {
+    await waitAny([session.invited, session.ended]);
+    const mayMove = () => !session.ended.isSet && !session.guestHasHandlers && !this.#finishing.isSet && !this.#leaving.isSet;
+    if (!mayMove()) return undefined;
+    this.#route.restart(session.address);
+    let successor = await this.#join(session);
+    while (!successor) {
+      await waitAny([session.ended, this.#leaving], this.#route.fail());
+      if (!mayMove()) return undefined;
+      successor = await this.#join(session);
+    }
+    try {
+      await session.request(CALL, fields({}, 'wamp.session.prepare_move')).answer;
+      this.failure = `${session.address}: the router is stopping`;
+      session.moving = true;
+      await session.request(CALL, fields({}, 'wamp.session.move')).answer;
+      session.retire();
+    } catch {
+      // The session stays current until it ends, and the successor then takes its place.
+      session.moving = false;
+      this.#joined.set();
+    }
+    return successor;
   }
 }
 
-/**
- * Returns the addresses for one round of attempts. The router that has just been lost comes last.
- * @param {string[]} addresses
- * @param {boolean} spread
- * @param {string | undefined} lost
- * @returns {string[]}
- */
-function attemptOrder(addresses, spread, lost) {
-  return addresses
-    .map((address) => ({ address, rank: address === lost ? 1 : spread ? Math.random() : 0 }))
-    .sort((a, b) => a.rank - b.rank)
-    .map(({ address }) => address);
-}
-
-module.exports = { Connection, attemptOrder };
+module.exports = { Connection };

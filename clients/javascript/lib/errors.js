@@ -76,9 +76,12 @@ class PayloadError extends Error {
   }
 }
 
-/** @param {string} cause */
-function notConnected(cause) {
-  return new CallError('wamp.error.not_connected', [cause], {}, true);
+/**
+ * @param {string} cause
+ * @param {string} [refusal] the URI with which the log-in was refused
+ */
+function notConnected(cause, refusal) {
+  return new CallError('wamp.error.not_connected', [cause], refusal ? { cause: refusal } : {}, true);
 }
 
 /**

@@ -1,144 +1,163 @@
 // Runs the handlers of subscriptions.
 'use strict';
-const { Backlog, LIMIT } = require('./backlog');
+const { toAttributes } = require('./attributes');
+const { Backlog } = require('./backlog');
 const { trace } = require('./errors');
-const { fields } = require('./json');
-const { SUBSCRIBE } = require('./messages');
 const { platform } = require('./node/index');
 const { handling } = require('./traces');
 
-/** @import { Event, EventHandler } from '..' */
+/** @import { Event, EventHandler, Kwargs } from '..' */
 /** @import { Owner } from './procedures' */
-/** @import { Session } from './session' */
 
 /**
  * @typedef {object} SubscriptionDeclaration
  * @property {string} uri
  * @property {string} match
  * @property {EventHandler} handler
- * @property {(() => unknown) | undefined} onGap
  * @property {string | undefined} position where the next start of the Service resumes: behind the last event that the
  *   handler has got. It is undefined without resume
+ * @property {boolean} [retained]
+ * @property {boolean} [saved] the program has given the first position, so no other handler may have the topic
+ * @property {() => unknown} [onGap]
+ * @property {(position: string) => unknown} [onPosition] gets the positions that come without an event
  */
+
+/** @typedef {{kind: 'event' | 'gap' | 'position', position: string | undefined}} Note */
 
 /** A handler that gets the events of a topic one after the other, in order. */
 class Subscription {
-  #declaration;
-  #owner;
   /** Behind the last event in #queue, which outlives the session. It is undefined if the subscription does not resume. */
-  #position;
-  /** A gap has no message. @type {Backlog<{event: Event, message?: any[]}>} */
-  #queue = new Backlog();
+  position;
+  /** Whether a router has confirmed the topic's subscription since this one began. */
+  confirmed = false;
+  /** Is called once, when half of the queue is free. @type {(() => void) | undefined} */
+  onRoom;
+
+  #owner;
+  /** @type {Backlog<Note>} */
+  #queue;
   /** Counts the events since #queue was full. While it is not 0, all are dropped, which makes them one gap. */
   #dropped = 0;
   #delivering = false;
   #closed = false;
-  /** The session to which #subscription belongs. @type {Session | undefined} */
-  #session;
-  #subscription = 0;
 
   /**
    * @param {SubscriptionDeclaration} declaration
    * @param {Owner} owner
    */
   constructor(declaration, owner) {
-    this.uri = declaration.uri;
-    this.action = `subscribe to ${this.uri}`;
-    this.#declaration = declaration;
-    this.#position = declaration.position;
+    this.declaration = declaration;
+    this.position = declaration.position;
     this.#owner = owner;
+    this.#queue = new Backlog(owner.maxBacklog);
   }
 
-  /** @param {Session} session */
-  isOpen(session) {
-    return this.#session === session && session.subscribers.has(this.#subscription);
+  /** Whether the next event would be the first one that is dropped. */
+  get full() {
+    return this.#queue.full && this.#dropped === 0;
   }
 
-  /** @param {Session} session */
-  async open(session) {
-    const options = { match: this.#declaration.match, _position: this.#position };
-    await session.request(SUBSCRIBE, fields(options, this.uri), (subscribed) => {
-      const missed = this.#session && this.#position === ''; // no router has named a position to resume from
-      if (missed) this.#push({ topic: this.uri, position: '', details: {} });
-      this.#session = session;
-      this.#subscription = subscribed[2];
-      session.subscribers.set(this.#subscription, (message, size) => this.#receive(message, size));
-    }).answer;
-  }
-
-  /** Drops the events whose handler has not begun. */
+  /** Drops the events whose handler has not begun, because the service is stopping. */
   close() {
+    const { declaration } = this;
     const waiting = this.#queue.length;
-    if (waiting > 0) this.#owner.logger.warn(`dropped ${waiting + this.#dropped} events of ${this.uri}: the service is stopping`);
-    else this.#declaration.position = this.#position;
+    if (waiting > 0) this.#owner.logger.warn(`dropped ${waiting + this.#dropped} events of ${declaration.uri}: the service is stopping`);
+    else declaration.position = this.position;
+    this.end();
+  }
+
+  /** Drops the events whose handler has not begun, and all later ones. */
+  end() {
     this.#closed = true;
-    this.#queue = new Backlog();
+    this.#queue = new Backlog(this.#owner.maxBacklog);
   }
 
   /**
-   * @param {any[]} message
-   * @param {number} size
+   * @param {Kwargs} details
+   * @param {string} data the encoded EVENT
+   * @param {any[] | undefined} message the decoded one, if no other handler gets it
    */
-  #receive(message, size) {
+  receive(details, data, message) {
     if (this.#closed) return;
-    const details = message[3];
-    if (this.#position !== undefined) this.#position = details._position ?? this.#position;
-    const event = { topic: details.topic ?? this.uri, position: this.#position, details };
-    if (details._notice === undefined && (this.#dropped > 0 || this.#queue.full)) this.#drop(event);
-    else if (details._notice === undefined) this.#push(event, message, size);
-    else if (details._notice === 'gap' && this.#dropped === 0) this.#push(event);
+    const notice = details._notice;
+    if (this.position !== undefined) this.position = details._position ?? this.position;
+    if (notice === undefined && (this.#dropped > 0 || this.#queue.full)) this.#drop();
+    else if (notice === undefined) this.#push('event', data, message);
+    else if (notice === 'gap') this.reportGap();
+    else if (this.declaration.onPosition && this.#dropped === 0 && !this.#queue.full) this.#push('position');
   }
 
-  /** @param {Event} event */
-  #drop(event) {
+  /** Records that events may be missing, if the subscription resumes. */
+  reportGap() {
+    if (this.position !== undefined && this.#dropped === 0 && !this.#closed) this.#push('gap');
+  }
+
+  #drop() {
     if (this.#dropped === 0) {
-      this.#owner.logger.warn(`dropping events of ${this.uri}: its handler is ${LIMIT >> 20} MiB behind`);
-      if (this.#declaration.onGap) this.#push(event);
+      this.#owner.logger.warn(`dropping events of ${this.declaration.uri}: its handler is ${this.#queue.limit} behind (maxBacklog)`);
+      if (this.declaration.onGap) this.#push('gap');
     }
     this.#dropped++;
   }
 
   /**
-   * @param {Event} event
+   * @param {Note['kind']} kind
+   * @param {string} [data]
    * @param {any[]} [message]
    */
-  #push(event, message, size = 0) {
-    this.#queue.push({ event, message }, size);
+  #push(kind, data, message) {
+    this.#queue.push({ kind, position: this.position }, data, message);
     if (!this.#delivering) void this.#deliver();
   }
 
   async #deliver() {
     const { handlers, logger } = this.#owner;
+    const { declaration } = this;
     this.#delivering = true;
     handlers.add();
     while (this.#queue.length > 0) {
       await platform.nextTurn(); // a backlog must not block renewals of the lease
-      if (this.#queue.length === 0) break; // close has dropped it
-      const { event, message } = this.#queue.pop();
-      if (this.#dropped > 0 && !this.#queue.halfFull) {
-        logger.warn(`dropped ${this.#dropped} events of ${this.uri}`);
-        this.#dropped = 0;
-      }
-      this.#declaration.position = event.position;
+      if (this.#queue.length === 0) break; // end has dropped it
+      const { note, message } = this.#queue.pop();
+      if (!this.#queue.halfFull) this.#useRoom();
+      declaration.position = note.position;
       try {
-        await handling(event.topic, 'CONSUMER', event.details, {}, () => this.#handle(event, message));
+        if (message) await handling(declaration.uri, 'CONSUMER', message[3], {}, () => handleEvent(declaration, message, note.position));
+        else await this.#notify(note);
       } catch (error) {
-        logger.error(`the handler of ${this.uri} failed: ${trace(error)}`);
+        logger.error(`the handler of ${declaration.uri} failed: ${trace(error)}`);
       }
     }
     this.#delivering = false;
     handlers.done();
   }
 
-  /**
-   * @param {Event} event
-   * @param {any[] | undefined} message
-   */
-  #handle(event, message) {
-    const { handler, onGap } = this.#declaration;
-    if (message) return handler(message[4] ?? [], message[5] ?? {}, event);
-    return onGap ? onGap() : this.#owner.logger.warn(`events of ${this.uri} may be missing`);
+  #useRoom() {
+    if (this.#dropped > 0) this.#owner.logger.warn(`dropped ${this.#dropped} events of ${this.declaration.uri}`);
+    this.#dropped = 0;
+    const { onRoom } = this;
+    this.onRoom = undefined;
+    onRoom?.();
+  }
+
+  /** @param {Note} note one without an event */
+  async #notify({ kind, position }) {
+    const { uri, onGap, onPosition } = this.declaration;
+    if (kind === 'gap') await (onGap ? onGap() : this.#owner.logger.warn(`events of ${uri} may be missing`));
+    if (position) await onPosition?.(position);
   }
 }
 
-module.exports = { Subscription };
+/**
+ * Passes an EVENT to a handler.
+ * @param {SubscriptionDeclaration} declaration
+ * @param {any[]} message
+ * @param {string | undefined} position
+ */
+function handleEvent({ uri, handler }, [, , , details, args, kwargs], position) {
+  /** @type {Event} */
+  const event = { topic: details.topic ?? uri, position, attributes: toAttributes(details.publisher_attributes), details };
+  return handler(args ?? [], kwargs ?? {}, event);
+}
+
+module.exports = { Subscription, handleEvent };

@@ -53,6 +53,10 @@ class Counter {
   #count = 0;
   #zero = new Flag();
 
+  get busy() {
+    return this.#count > 0;
+  }
+
   add() {
     this.#count++;
   }

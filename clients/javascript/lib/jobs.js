@@ -54,6 +54,21 @@ class Tenure {
     this.#loss.abort();
     this.finish.set();
   }
+
+  /**
+   * Runs a job once under this lease.
+   * @param {Job} job
+   * @param {Owner} owner
+   */
+  async run(job, owner) {
+    const { lease, finish } = this;
+    const returned = new Flag();
+    try {
+      await scopes.run({ owner, term: lease.term, job: { lease, finish, returned } }, () => job.call(null, lease));
+    } finally {
+      returned.set();
+    }
+  }
 }
 
 /** Runs jobs whenever this instance is active. It outlives sessions, so that no job runs twice in this process. */
@@ -103,7 +118,7 @@ class Jobs {
   async run() {
     while (!this.#stopping.isSet) {
       const pause = this.#untilDue();
-      if (!this.#session || this.#session.ended.isSet) {
+      if (!this.#session || this.#session.retired.isSet) {
         this.#offered.clear();
         await waitAny([this.#offered, this.#stopping]);
       } else if (pause > 0) {
@@ -133,7 +148,7 @@ class Jobs {
     }
     const grant = await asking;
     if (!grant) {
-      if (!this.#tryNext(anchor)) await waitAny([this.#stopping, session.ended], REFUSED_PAUSE);
+      if (!this.#tryNext(anchor)) await waitAny([this.#stopping, session.retired], REFUSED_PAUSE);
     } else if (grant.held) {
       const usable = !grant.recalled && performance.now() < grant.until;
       if (usable) await this.#hold(session, anchor, new Tenure(grant));
@@ -170,7 +185,7 @@ class Jobs {
     while (!lease.finishing && !this.#stopping.isSet) {
       returned.clear();
       for (const job of this.#jobs) {
-        if (!job.running && job.due <= performance.now()) void this.#runJob(job, lease, returned);
+        if (!job.running && job.due <= performance.now()) void this.#runJob(job, tenure, returned);
       }
       if (!anyRunning()) break;
       await waitAny([returned, tenure.finish, this.#stopping], this.#untilDue());
@@ -186,14 +201,15 @@ class Jobs {
 
   /**
    * @param {JobState} job
-   * @param {Lease} lease
+   * @param {Tenure} tenure
    * @param {Flag} returned
    */
-  async #runJob(job, lease, returned) {
+  async #runJob(job, tenure, returned) {
+    const { lease } = tenure;
     const began = performance.now();
     job.running = true;
     try {
-      await scopes.run({ owner: this.#owner, term: lease.term }, () => job.run.call(null, lease));
+      await tenure.run(job.run, this.#owner);
       job.backoff = FIRST_BACKOFF;
       if (!lease.finishing) job.due = performance.now() + RESTART_PAUSE;
     } catch (error) {
@@ -243,7 +259,8 @@ class Jobs {
       this.#leaseless.clear();
       return { held: answer.held, term: answer.term, recalled: answer.release, until: sent + USABLE * answer.duration };
     } catch (error) {
-      if (!(error instanceof CallError) || error instanceof SessionLostError) return undefined;
+      // A router that stops removes the registrations of a session that moves.
+      if (!(error instanceof CallError) || error instanceof SessionLostError || session.invited.isSet) return undefined;
       if (error.error === INVALID_ARGUMENT) this.#leaseless.set(anchor, error); // the procedure belongs to no WampService
       else this.#logRefusal(error);
       return undefined;
@@ -270,11 +287,14 @@ class Jobs {
    * @param {string} uri
    * @param {Kwargs} kwargs
    */
-  #call(session, anchor, uri, kwargs) {
+  async #call(session, anchor, uri, kwargs) {
     const failed = this.#failed || undefined;
     this.#failed = false;
-    return session.request(CALL, fields({}, uri, [anchor.uri], { ...kwargs, match: anchor.match, failed })).answer;
+    const { answer } = session.request(CALL, fields({}, uri, [anchor.uri], { ...kwargs, match: anchor.match, failed }));
+    await waitAny([settled(answer), session.retired]);
+    if (session.retired.isSet) throw new SessionLostError('the session has no registrations any more', false);
+    return answer;
   }
 }
 
-module.exports = { Jobs };
+module.exports = { Jobs, Tenure };

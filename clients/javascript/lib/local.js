@@ -23,17 +23,17 @@ class LocalSession {
 
   #request = new Request(CALL, 1);
   #procedure;
-  #term;
+  #details;
   #maxMessageSize;
 
   /**
    * @param {Procedure} procedure
-   * @param {number} term
+   * @param {Kwargs} details what a router would add to those of the INVOCATION
    * @param {number} maxMessageSize
    */
-  constructor(procedure, term, maxMessageSize) {
+  constructor(procedure, details, maxMessageSize) {
     this.#procedure = procedure;
-    this.#term = term;
+    this.#details = details;
     this.#maxMessageSize = maxMessageSize;
   }
 
@@ -48,7 +48,7 @@ class LocalSession {
     request.onAnswer = onAnswer;
     try {
       const [, , options, , ...payload] = decode(encode(type, request.id, rest, this.#maxMessageSize));
-      this.#procedure.begin(this, [INVOCATION, request.id, 0, { ...options, _term: this.#term }, ...payload]);
+      this.#procedure.begin(this, [INVOCATION, request.id, 0, { ...options, ...this.#details }, ...payload]);
     } catch (error) {
       request.reject(error instanceof PayloadError ? error.forCaller() : error);
     }
@@ -71,7 +71,7 @@ class LocalSession {
     const data = encode(type, request, rest, this.#maxMessageSize);
     const message = decode(data);
     if (type === ERROR) this.#request.reject(new CallError(message[4], message[5], message[6]));
-    else if (message[2].progress) this.#request.onAnswer?.(message, data.length);
+    else if (message[2].progress) this.#request.onAnswer?.(message, data);
     else this.#request.resolve(message); // YIELD has the fields of RESULT
     return true;
   }

@@ -1,12 +1,13 @@
 // Runs the handlers of procedures.
 'use strict';
+const { toAttributes } = require('./attributes');
 const { isUri } = require('./checks');
 const { ApplicationError, CANCELED, CallError, PayloadError, text, trace } = require('./errors');
 const { waitAny } = require('./flag');
 const { fields, payload } = require('./json');
 const { ERROR, REGISTER, UNREGISTER, YIELD } = require('./messages');
 const { platform } = require('./node/index');
-const { ArgumentError, validate } = require('./schemas');
+const { ArgumentError, validate, validateResult } = require('./schemas');
 const { handling } = require('./traces');
 const { Throttle } = require('./warnings');
 
@@ -17,7 +18,7 @@ const { Throttle } = require('./warnings');
 /** @import { Request, Session } from './session' */
 /** @import { Losses } from './warnings' */
 /** @typedef {{uri: string, match: string, handler: Handler, options: ProcedureOptions}} ProcedureDeclaration */
-/** @typedef {{handlers: Counter, logger: Logger, losses: Losses}} Owner */
+/** @typedef {{handlers: Counter, logger: Logger, losses: Losses, maxBacklog: number}} Owner */
 
 const RUNTIME_ERROR = 'wamp.error.runtime_error';
 // A generator is paused while more bytes than this wait to be sent.
@@ -95,6 +96,7 @@ class Procedure {
         interrupt ??= new AbortController();
         return interrupt.signal;
       },
+      attributes: toAttributes(details.caller_attributes),
       details,
     };
     session.invocations.set(request, () => {
@@ -112,7 +114,7 @@ class Procedure {
     const scope = { owner: this.#owner, term: invocation.term, inProcedure: true, trace: undefined };
     const answer = () => this.#answer(session, request, args ?? [], kwargs ?? {}, invocation);
     this.#owner.handlers.add();
-    /** @type {Promise<void>} */ (handling(invocation.procedure, 'SERVER', details, scope, answer)).then(finish, fail);
+    /** @type {Promise<void>} */ (handling(this.uri, 'SERVER', details, scope, answer)).then(finish, fail);
   }
 
   /**
@@ -131,6 +133,7 @@ class Procedure {
     let result = this.#handler(args, kwargs, invocation);
     if (typeof result?.then === 'function') result = await result;
     if (isGenerator(result)) result = await stream(session, request, result, invocation, this.#onLoss);
+    else if (schemas.returns) result = await validateResult(schemas.returns, result);
     session.send(YIELD, request, `,{}${toPayload(result, this.#onLoss)}`);
   }
 

@@ -2,7 +2,7 @@
 'use strict';
 const { DEFAULT_TIMEOUT } = require('./calls');
 const { checkOptions, checkUri, encodeArguments } = require('./checks');
-const { SessionLostError, notConnected } = require('./errors');
+const { SessionLostError, notConnected, text } = require('./errors');
 const { waitAny } = require('./flag');
 const { PUBLISH } = require('./messages');
 
@@ -12,6 +12,50 @@ const { PUBLISH } = require('./messages');
 /** @import { TraceOptions } from './traces' */
 /** @import { Losses } from './warnings' */
 
+/** @typedef {{name: string, expected: string, accepts: (value: any) => boolean}} OptionRule */
+
+/** @param {string} name */
+const flag = (name) => ({ name, expected: 'true or false', accepts: (/** @type {any} */ value) => typeof value === 'boolean' });
+
+/**
+ * @param {string} name
+ * @param {string} type
+ */
+const list = (name, type) => ({
+  name,
+  expected: `an array of ${type}s`,
+  accepts: (/** @type {any} */ value) => Array.isArray(value) && [...value].every((item) => typeof item === type),
+});
+
+/** The options of publish that are WAMP's, with their names there. @type {Record<string, OptionRule>} */
+const WAMP_OPTIONS = {
+  retain: flag('retain'),
+  excludeMe: flag('exclude_me'),
+  eligible: list('eligible', 'number'),
+  eligibleAuthid: list('eligible_authid', 'string'),
+  eligibleAuthrole: list('eligible_authrole', 'string'),
+  exclude: list('exclude', 'number'),
+  excludeAuthid: list('exclude_authid', 'string'),
+  excludeAuthrole: list('exclude_authrole', 'string'),
+};
+const OPTIONS = ['kwargs', ...Object.keys(WAMP_OPTIONS)];
+
+/**
+ * Returns a copy of the options for PUBLISH.
+ * @param {PublishOptions} options
+ */
+function toWampOptions(options) {
+  /** @type {Record<string, unknown>} */
+  const converted = {};
+  for (const [option, value] of Object.entries(options)) {
+    if (option === 'kwargs' || value === undefined) continue;
+    const { name, expected, accepts } = WAMP_OPTIONS[option];
+    if (!accepts(value)) throw new TypeError(`${option}: ${text(value)} is not ${expected}`);
+    converted[name] = Array.isArray(value) ? [...value] : value;
+  }
+  return converted;
+}
+
 /** One event with its latest attempt. */
 class Publication {
   /** @type {TraceOptions | undefined} */
@@ -20,7 +64,6 @@ class Publication {
   session;
   /** @type {Request | undefined} */
   request;
-  #payload;
 
   /**
    * @param {string} topic
@@ -30,9 +73,10 @@ class Publication {
    */
   constructor(topic, args, options, losses) {
     checkUri(topic);
-    checkOptions(options, ['kwargs']);
+    checkOptions(options, OPTIONS);
     this.topic = topic;
-    this.#payload = encodeArguments(args, options.kwargs ?? undefined, losses.inValues(topic));
+    this.options = toWampOptions(options);
+    this.payload = encodeArguments(args, options.kwargs ?? undefined, losses.inValues(topic));
   }
 
   /** Whether it is certain that the event has reached no subscriber and no history. */
@@ -43,9 +87,9 @@ class Publication {
   /** @param {Session} session */
   send(session) {
     if (!this.unsent || session === this.session) return;
-    const options = JSON.stringify({ acknowledge: true, ...this.trace });
+    const options = JSON.stringify({ acknowledge: true, ...this.options, ...this.trace });
     this.session = session;
-    this.request = session.request(PUBLISH, `,${options},${JSON.stringify(this.topic)}${this.#payload}`);
+    this.request = session.request(PUBLISH, `,${options},${JSON.stringify(this.topic)}${this.payload}`);
     this.request.answer.catch(() => {}); // its task may await it only in a later turn
   }
 }
@@ -94,7 +138,7 @@ class Publisher {
     if (publication.session) await waitAny([publication.session.ended], deadline - performance.now()); // it may still be closing
     const session = this.#connection.usable ?? (await this.#connection.wait(deadline - performance.now()));
     if (!session || performance.now() >= deadline) {
-      if (publication.unsent) throw notConnected(this.#connection.failure);
+      if (publication.unsent) throw notConnected(this.#connection.failure, this.#connection.refusal);
       return;
     }
     // The first one to find a new session sends all that wait, whichever task wakes first.

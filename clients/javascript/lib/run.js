@@ -2,38 +2,44 @@
 'use strict';
 const { Connection } = require('./connection');
 const { Deadlines } = require('./deadlines');
-const { SessionLostError, notConnected } = require('./errors');
-const { Subscription } = require('./events');
-const { Counter, Flag, waitAny } = require('./flag');
+const { notConnected } = require('./errors');
+const { Counter, Flag, settled, waitAny } = require('./flag');
+const { Handlers } = require('./handlers');
 const { Jobs } = require('./jobs');
 const { fields } = require('./json');
 const { LocalSession } = require('./local');
 const { CALL } = require('./messages');
-const { Procedure } = require('./procedures');
 const { Publisher } = require('./publications');
 const { scopes } = require('./scope');
 const { sending } = require('./traces');
 
-/** @import { Job } from '..' */
+/** @import { Job, State } from '..' */
 /** @import { Call } from './calls' */
 /** @import { SubscriptionDeclaration } from './events' */
 /** @import { ProcedureDeclaration } from './procedures' */
 /** @import { Publication } from './publications' */
-/** @import { Session } from './session' */
 /** @import { Settings } from './settings' */
 
+/** @typedef {{run: () => unknown}} Step what onSession has added */
+
 /**
- * What each run of a Service serves. The keys are match and URI.
+ * What each run of a Service serves.
  * @typedef {object} Declarations
- * @property {Map<string, ProcedureDeclaration>} procedures
- * @property {Map<string, SubscriptionDeclaration>} subscriptions
+ * @property {Map<string, ProcedureDeclaration>} procedures by match and URI
+ * @property {Set<SubscriptionDeclaration>} subscriptions
+ * @property {Set<Step>} steps
  * @property {Job[]} jobs
  */
 
-const FIRST_BACKOFF = 100;
-const MAX_BACKOFF = 2000;
 // A stopped service refuses a call after this pause, so that a loop of calls cannot block the event loop.
 const STOPPED_PAUSE = 100;
+// A run waits this long for the session of the one before to end. An open stream can keep that session for ever.
+const RESTART_PATIENCE = 2000;
+
+/** @returns {Declarations} */
+function noDeclarations() {
+  return { procedures: new Map(), subscriptions: new Set(), steps: new Set(), jobs: [] };
+}
 
 /** A Service has a new Run for each start. */
 class Run {
@@ -41,7 +47,7 @@ class Run {
   stopping = new Flag();
   /** The running handlers of procedures and events. */
   handlers = new Counter();
-  /** The open calls, streams and publications. */
+  /** The open calls, streams and publications, and the readers of jobs. */
   requests = new Counter();
   deadlines = new Deadlines();
   /** Set by start. It settles when the service has stopped. @type {Promise<void> | undefined} */
@@ -49,47 +55,106 @@ class Run {
   /** Whether the run has started and not yet stopped. */
   active = false;
 
+  #settings;
+  #declared;
+  #report;
   #publisher;
-  /** @type {Map<string, Procedure>} */
-  #procedures = new Map();
-  /** @type {Subscription[]} */
-  #subscriptions = [];
+  #served;
   /** @type {Jobs | undefined} */
   #jobs;
+  /** The run that was still stopping when this one started, until this one connects. @type {Run | undefined} */
+  #previous;
   /** True from the moment at which a stopping service begins to unregister. */
   #unregistered = false;
   /** Jobs and handlers have finished, and new calls are refused. */
-  #closed = false;
+  #closed = new Flag();
 
-  /** @param {Settings} settings */
-  constructor(settings) {
+  /**
+   * @param {Settings} settings
+   * @param {Declarations} declared
+   * @param {(state: State, refusal?: string) => void} report
+   */
+  constructor(settings, declared, report) {
     this.logger = settings.logger;
     this.losses = settings.losses;
-    this.connection = new Connection(settings, (session) => this.#serve(session));
+    this.maxBacklog = settings.maxBacklog;
+    this.#settings = settings;
+    this.#declared = declared;
+    this.#report = report;
+    this.#served = new Handlers(declared, this, () => report('ready'));
+    this.connection = new Connection(settings, (session) => this.#served.serve(session, this.#jobs), () => this.#reportOffline());
     this.#publisher = new Publisher(this.connection);
   }
 
-  /** @param {Declarations} declared */
-  start({ procedures, subscriptions, jobs }) {
+  /**
+   * The run that answers for the Service: an earlier one while its handlers or jobs may need calls to finish.
+   * @returns {Run}
+   */
+  get current() {
+    const earlier = this.#previous?.current;
+    if (!earlier || earlier.#closed.isSet) return this;
+    return earlier.#served.procedures.size > 0 || earlier.handlers.busy ? earlier : this;
+  }
+
+  /** @param {Run} [previous] a run that is still stopping */
+  start(previous) {
+    const { procedures, jobs } = this.#declared;
     if (jobs.length > 0 && procedures.size === 0) {
       throw new Error('a job needs a procedure, which names the WampService whose lease it takes');
     }
-    for (const [key, declaration] of procedures) this.#procedures.set(key, new Procedure(declaration, this));
-    for (const declaration of subscriptions.values()) this.#subscriptions.push(new Subscription(declaration, this));
     if (jobs.length > 0) this.#jobs = new Jobs(jobs, this, this.stopping);
+    this.#previous = previous;
     this.active = true;
+    this.#report('connecting');
     this.running = this.#run();
+  }
+
+  /** @param {SubscriptionDeclaration} declaration */
+  subscribe(declaration) {
+    this.#served.subscribe(declaration);
+  }
+
+  /** @param {SubscriptionDeclaration} declaration */
+  unsubscribe(declaration) {
+    this.#previous?.unsubscribe(declaration);
+    this.#served.unsubscribe(declaration);
+  }
+
+  /** @param {Step} step */
+  addStep(step) {
+    this.#served.addStep(step);
+  }
+
+  /**
+   * Subscribes for a job, and returns the function that ends the subscription. It has a session of its own: routers send
+   * no session its own events, and only one position for each topic.
+   * @param {SubscriptionDeclaration} declaration
+   * @returns {() => void}
+   */
+  follow(declaration) {
+    const { instance, logger } = this.#settings;
+    const quiet = { info() {}, warn: logger.warn.bind(logger), error: logger.error.bind(logger) };
+    const declared = noDeclarations();
+    declared.subscriptions.add(declaration);
+    const reader = new Run({ ...this.#settings, instance: `${instance}-events`, logger: quiet }, declared, () => {});
+    this.requests.add();
+    reader.start();
+    void reader.running?.finally(() => this.requests.done());
+    return () => {
+      reader.unsubscribe(declaration);
+      reader.stopping.set();
+    };
   }
 
   /** @param {Call} call */
   call(call) {
-    if (!this.running || this.#closed) return this.#refuse();
+    if (!this.running || this.#closed.isSet) return this.#refuse();
     return sending(call.uri, 'CLIENT', (trace) => call.perform(this, trace));
   }
 
   /** @param {Publication} publication */
   async publish(publication) {
-    if (!this.running || this.#closed) await this.#refuse();
+    if (!this.running || this.#closed.isSet) await this.#refuse();
     this.requests.add();
     try {
       await sending(publication.topic, 'PRODUCER', (trace) => this.#publisher.publish(publication, trace));
@@ -105,19 +170,33 @@ class Run {
     throw notConnected('the service has stopped');
   }
 
+  #reportOffline() {
+    const { refusal } = this.connection;
+    this.#report(refusal ? 'refused' : 'connecting', refusal);
+  }
+
   async #run() {
+    const earlier = this.#previous?.running;
+    if (this.#previous && earlier) {
+      await waitAny([this.#previous.#closed]);
+      await waitAny([settled(earlier)], RESTART_PATIENCE);
+      this.#previous = undefined;
+    }
+    this.#served.begin();
     const connecting = this.connection.run();
     // Calls are served until the jobs have returned, because no standby takes over before then.
     await (this.#jobs?.run() ?? waitAny([this.stopping]));
     await this.#handOver();
     await this.#finishHandlers();
-    this.#closed = true;
+    this.#closed.set();
     this.connection.shortenWaits();
     await this.requests.idle();
     this.deadlines.close();
     await this.connection.leave();
     await connecting;
+    await earlier;
     this.active = false;
+    this.#report('stopped');
   }
 
   /** Serves on until a standby has taken over. Without one, the router answers at once. */
@@ -135,78 +214,21 @@ class Run {
   localSession(uri) {
     if (!this.#unregistered) return undefined;
     const outer = scopes.getStore();
-    const procedure = this.#procedures.get(`exact ${uri}`);
+    const procedure = this.#served.procedures.get(`exact ${uri}`);
     if (!procedure || outer?.owner !== this || !outer.inProcedure) return undefined;
-    return new LocalSession(procedure, outer.term ?? 0, this.connection.maxMessageSize);
+    return new LocalSession(procedure, { _term: outer.term ?? 0 }, this.connection.maxMessageSize);
   }
 
   async #finishHandlers() {
     this.#unregistered = true;
-    for (const subscription of this.#subscriptions) subscription.close();
     const session = this.connection.session;
-    if (session) await Promise.all([...this.#procedures.values()].map((procedure) => procedure.close(session)));
+    await this.#served.close(session);
     await this.handlers.idle();
     while (session && session.invocations.size > 0) { // those that the program has registered through Autobahn
       session.answered.clear();
       await waitAny([session.answered]);
     }
   }
-
-  /**
-   * Registers and subscribes everything, and again what the router has refused or removed.
-   * @param {Session} session
-   */
-  async #serve(session) {
-    let backoff = FIRST_BACKOFF;
-    /** The URI of each handler's last refusal. @type {Map<object, string>} */
-    const refusals = new Map();
-    while (!this.stopping.isSet && !session.ended.isSet) {
-      session.revoked.clear();
-      const missing = [...this.#subscriptions, ...this.#procedures.values()].filter((handler) => !handler.isOpen(session));
-      await Promise.all(missing.map((handler) => this.#open(handler, session, refusals)));
-      this.#offer(session, refusals);
-      if (missing.every((handler) => handler.isOpen(session))) {
-        if (missing.length > 0) this.logger.info(`ready (procedures: ${this.#procedures.size}, topics: ${this.#subscriptions.length})`);
-        this.ready.set();
-        await waitAny([session.revoked, session.ended]);
-        if (!session.ended.isSet) this.logger.warn('the router has removed a registration or subscription');
-        this.ready.clear();
-        this.#jobs?.offer(undefined, []);
-      }
-      await waitAny([session.ended], backoff);
-      backoff = Math.min(2 * backoff, MAX_BACKOFF);
-    }
-  }
-
-  /**
-   * Lets the jobs ask for the lease of the first procedure that has one. They wait at a refused procedure that may have
-   * one, because a later procedure may belong to another WampService, and the job would then run in two instances.
-   * @param {Session} session
-   * @param {Map<object, string>} refusals
-   */
-  #offer(session, refusals) {
-    const procedures = [...this.#procedures.values()];
-    const delayed = procedures.some((procedure) => !procedure.isOpen(session) && refusals.get(procedure) === 'wamp.error.unavailable');
-    if (delayed) return;
-    const candidates = procedures.filter((procedure) => !procedure.refusedWithoutLease);
-    const refused = candidates.findIndex((procedure) => !procedure.isOpen(session));
-    this.#jobs?.offer(session, refused < 0 ? candidates : candidates.slice(0, refused));
-  }
-
-  /**
-   * @param {Procedure | Subscription} handler
-   * @param {Session} session
-   * @param {Map<object, string>} refusals
-   */
-  async #open(handler, session, refusals) {
-    try {
-      await handler.open(session);
-    } catch (/** @type {any} */ error) {
-      if (error instanceof SessionLostError || refusals.get(handler) === error.error) return;
-      this.logger.warn(`cannot ${handler.action}, and will try again: ${error.message}`);
-      refusals.set(handler, error.error);
-    }
-  }
 }
 
-module.exports = { Run };
+module.exports = { Run, noDeclarations };

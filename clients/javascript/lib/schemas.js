@@ -1,6 +1,6 @@
-// Checks arguments with a Standard Schema (https://standardschema.dev), which zod, valibot and others implement.
+// Checks arguments and results with a Standard Schema (https://standardschema.dev), which zod, valibot and others implement.
 'use strict';
-const { ApplicationError, INVALID_ARGUMENT, text } = require('./errors');
+const { ApplicationError, INVALID_ARGUMENT, INVALID_PAYLOAD, PayloadError, text } = require('./errors');
 
 /** @import { Schema } from '..' */
 
@@ -31,11 +31,30 @@ async function validate(name, schema, value) {
   if (!schema) return value;
   const result = await schema['~standard'].validate(value);
   if (!result.issues) return result.value;
-  const found = result.issues.slice(0, MAX_FIELDS).map(({ path = [], message }) => {
+  throw new ArgumentError(INVALID_ARGUMENT, [describeIssues(name, result.issues)]);
+}
+
+/**
+ * Returns the result that the schema makes of a handler's, or rejects with PayloadError.
+ * @param {Schema} schema
+ * @param {unknown} value
+ */
+async function validateResult(schema, value) {
+  const result = await schema['~standard'].validate(value);
+  if (!result.issues) return result.value;
+  throw new PayloadError(INVALID_PAYLOAD, describeIssues('returns', result.issues));
+}
+
+/**
+ * @param {string} name
+ * @param {readonly {message: string, path?: readonly (PropertyKey | {key: PropertyKey})[]}[]} issues
+ */
+function describeIssues(name, issues) {
+  const found = issues.slice(0, MAX_FIELDS).map(({ path = [], message }) => {
     const keys = Array.from(path, (segment) => String(typeof segment === 'object' ? segment.key : segment));
     return `${[name, ...keys].join('.')}: ${message}`;
   });
-  throw new ArgumentError(INVALID_ARGUMENT, [found.join('; ').slice(0, MAX_TEXT)]);
+  return found.join('; ').slice(0, MAX_TEXT);
 }
 
-module.exports = { ArgumentError, checkSchema, validate };
+module.exports = { ArgumentError, checkSchema, validate, validateResult };

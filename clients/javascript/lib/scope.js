@@ -7,7 +7,15 @@ const { platform } = require('./node/index');
  * @property {object} [owner] the Run, in its procedure handlers and jobs
  * @property {number} [term] in a procedure handler or job
  * @property {boolean} [inProcedure]
+ * @property {JobScope} [job]
  * @property {import('./traces').TraceOptions} [trace] what calls and publications continue
+ */
+
+/**
+ * @typedef {object} JobScope
+ * @property {import('..').Lease} lease
+ * @property {import('./flag').Flag} finish set when the job has to return
+ * @property {import('./flag').Flag} returned
  */
 
 /** @type {{getStore(): Scope | undefined, run<R>(scope: Scope, action: () => R): R}} */

@@ -2,50 +2,113 @@
 'use strict';
 const { Call, DEFAULT_TIMEOUT } = require('./calls');
 const { checkChoice, checkFunction, checkOptions, checkPositiveInteger, checkUri } = require('./checks');
-const { PayloadError } = require('./errors');
+const { describe, streams } = require('./describe');
+const { PayloadError, text } = require('./errors');
 const { waitAny } = require('./flag');
 const { run, stoppingFlags } = require('./main');
 const { platform } = require('./node/index');
 const { Publication } = require('./publications');
-const { Run } = require('./run');
+const { readEvents } = require('./reader');
+const { Run, noDeclarations } = require('./run');
 const { checkSchema } = require('./schemas');
 const { scopes } = require('./scope');
 const { readSettings } = require('./settings');
+const { StateHolder } = require('./state');
 const { openStream } = require('./streams');
 const { Throttle } = require('./warnings');
 
 /** @import * as api from '..' */
+/** @import { Declarations } from './run' */
+/** @import { Settings } from './settings' */
+
+/**
+ * Lets the test client take the place of a Service's routers.
+ * @type {<R extends Run>(service: Service, create: (settings: Settings, declared: Declarations) => R) =>
+ *   {replacement: R, restore: () => void}}
+ */
+let replaceRun;
 
 /** @implements {api.Service} */
 class Service {
   #settings;
-  /** @type {import('./run').Declarations} */
-  #declared = { procedures: new Map(), subscriptions: new Map(), jobs: [] };
+  #declared = noDeclarations();
+  #state;
   /** The latest run, which may be yet to start. */
   #run;
   #unsendable = new Throttle((line) => this.#settings.logger.error(line));
+
+  static {
+    replaceRun = (service, create) => {
+      if (service.#run.active) throw new Error('the Service is started, or has a TestClient that is not closed');
+      const replacement = create(service.#settings, service.#declared);
+      service.#run = replacement;
+      service.#state.set('ready');
+      const restore = () => {
+        service.#run = service.#newRun();
+        service.#state.set('stopped');
+      };
+      return { replacement, restore };
+    };
+  }
 
   /** @param {api.ServiceOptions} options */
   constructor(options = {}) {
     if (typeof options !== 'object') throw new TypeError('Service takes an object, such as {address: "ws://host:8080/ws"}');
     this.#settings = readSettings(options, platform.environment);
     this.instance = this.#settings.instance;
-    this.#run = new Run(this.#settings);
+    this.#state = new StateHolder(this.#settings.logger);
+    this.#run = this.#newRun();
+  }
+
+  /** @returns {Run} */
+  #newRun() {
+    const created = new Run(this.#settings, this.#declared, (state, refusal) => {
+      if (created === this.#run) this.#state.set(state, refusal);
+    });
+    return created;
+  }
+
+  get state() {
+    return this.#state.state;
+  }
+
+  /** A subclass may have a property of its own with this name. */
+  set state(value) {
+    Object.defineProperty(this, 'state', { value, writable: true, enumerable: true, configurable: true });
+  }
+
+  get refusal() {
+    return this.#state.refusal;
+  }
+
+  /** @param {api.StateListener} listener */
+  onState(listener) {
+    checkFunction(listener);
+    return this.#state.listen(listener);
+  }
+
+  /** @param {() => unknown} action */
+  onSession(action) {
+    checkFunction(action);
+    const step = { run: action };
+    this.#declared.steps.add(step);
+    this.#run.addStep(step);
+    return () => void this.#declared.steps.delete(step);
   }
 
   get term() {
     const scope = scopes.getStore();
-    if (scope?.owner !== this.#run) throw new Error('term is available only in a procedure handler or job of this Service');
+    if (scope?.owner !== this.#run.current) throw new Error('term is available only in a procedure handler or job of this Service');
     return scope.term ?? 0;
   }
 
   /** @returns {api.AutobahnSession | null} */
   get session() {
-    return this.#run.connection.session?.autobahn ?? null;
+    return this.#run.current.connection.session?.autobahn ?? null;
   }
 
   get stopping() {
-    return this.#run.stopping.isSet;
+    return this.#run.current.stopping.isSet;
   }
 
   /**
@@ -55,12 +118,19 @@ class Service {
    */
   procedure(uri, handler, options = {}) {
     checkFunction(handler);
-    checkOptions(options, ['match', 'invoke', 'concurrency', 'args', 'kwargs']);
+    checkOptions(options, ['match', 'invoke', 'concurrency', 'args', 'kwargs', 'returns']);
     checkPositiveInteger('concurrency', options.concurrency);
     checkSchema('args', options.args);
     checkSchema('kwargs', options.kwargs);
+    checkSchema('returns', options.returns);
+    if (options.returns && streams(handler)) throw new TypeError('returns describes one result, and the handler streams');
     if (options.invoke !== undefined) checkChoice('invoke', options.invoke, ['single', 'first', 'last', 'roundrobin', 'random']);
-    this.#declare(this.#declared.procedures, { uri, match: options.match ?? 'exact', handler, options });
+    const match = options.match ?? 'exact';
+    checkUri(uri, match);
+    this.#checkNotStarted();
+    const key = `${match} ${uri}`;
+    if (this.#declared.procedures.has(key)) throw new Error(`${uri} already has a handler`);
+    this.#declared.procedures.set(key, { uri, match, handler, options });
   }
 
   /**
@@ -70,11 +140,49 @@ class Service {
    */
   subscribe(topic, handler, options = {}) {
     checkFunction(handler);
-    checkOptions(options, ['match', 'resume', 'onGap']);
-    const { match = 'exact', resume = false, onGap } = options;
+    checkOptions(options, ['match', 'resume', 'retained', 'onGap']);
+    const { match = 'exact', resume = false, retained = false, onGap } = options;
     const position = resume === true ? '' : resume === false ? undefined : resume;
     if (onGap && position === undefined) throw new TypeError('onGap needs resume');
-    this.#declare(this.#declared.subscriptions, { uri: topic, match, handler, onGap, position });
+    checkUri(topic, match);
+    const declaration = { uri: topic, match, handler, onGap, position, retained, saved: Boolean(position) };
+    for (const other of this.#declared.subscriptions) {
+      if ((other.saved || declaration.saved) && other.uri === topic && other.match === match) {
+        throw new Error(`${topic} already has a handler, and one that resumes from a saved position cannot share its topic`);
+      }
+    }
+    this.#declared.subscriptions.add(declaration);
+    this.#run.subscribe(declaration);
+    return () => {
+      this.#declared.subscriptions.delete(declaration);
+      this.#run.unsubscribe(declaration);
+    };
+  }
+
+  /**
+   * @param {string} topic
+   * @param {api.EventsOptions} options
+   * @returns {AsyncGenerator<api.ReadEvent<any, any>, void>}
+   */
+  events(topic, options = {}) {
+    checkOptions(options, ['match', 'resume', 'onGap', 'onPosition']);
+    const { match = 'exact', onPosition } = options;
+    const resume = options.resume ?? '';
+    const onGap = options.onGap ?? (() => this.#settings.logger.warn(`events of ${topic} may be missing`));
+    checkUri(topic, match);
+    checkFunction(onGap);
+    if (onPosition !== undefined) checkFunction(onPosition);
+    if (typeof resume !== 'string') throw new TypeError(`resume: ${text(resume)} is not a position`);
+    const { current } = this.#run;
+    const scope = scopes.getStore();
+    if (scope?.owner !== current || !scope.job) throw new Error('events is available only in a job of this Service');
+    return readEvents(topic, { match, resume, onGap, onPosition }, scope.job, (declaration) => current.follow(declaration));
+  }
+
+  /** @param {api.DescribeOptions} options */
+  describe(options = {}) {
+    checkOptions(options, ['title', 'version']);
+    return describe(this.#settings.realm, this.#declared.procedures.values(), options);
   }
 
   /** @param {api.Job} job */
@@ -92,7 +200,7 @@ class Service {
    */
   call(uri, args = [], options = {}) {
     try {
-      return this.#run.call(new Call(uri, args, options, DEFAULT_TIMEOUT, this.#settings.losses));
+      return this.#run.current.call(new Call(uri, args, options, DEFAULT_TIMEOUT, this.#settings.losses));
     } catch (error) {
       return Promise.reject(error);
     }
@@ -104,7 +212,8 @@ class Service {
    * @param {api.CallOptions} options
    */
   stream(uri, args = [], options = {}) {
-    return openStream(() => new Call(uri, args, options, null, this.#settings.losses), (call) => this.#run.call(call));
+    const { losses, maxBacklog } = this.#settings;
+    return openStream(() => new Call(uri, args, options, null, losses), (call) => this.#run.current.call(call), maxBacklog);
   }
 
   /**
@@ -114,7 +223,7 @@ class Service {
    */
   publish(topic, args = [], options = {}) {
     try {
-      return this.#run.publish(new Publication(topic, args, options, this.#settings.losses));
+      return this.#run.current.publish(new Publication(topic, args, options, this.#settings.losses));
     } catch (/** @type {any} */ error) {
       const failure = Promise.reject(error);
       if (error?.cause instanceof PayloadError) {
@@ -132,10 +241,11 @@ class Service {
   }
 
   start() {
-    if (this.#run.active) throw new Error('the Service is already started, or has not finished stopping');
-    if (this.stopping) this.#run = new Run(this.#settings);
+    const previous = this.#run;
+    if (previous.active && !previous.stopping.isSet) throw new Error('the Service is already started');
+    if (previous.stopping.isSet) this.#run = this.#newRun();
     stoppingFlags.set(this, this.#run.stopping);
-    this.#run.start(this.#declared);
+    this.#run.start(previous.active ? previous : undefined);
   }
 
   ready() {
@@ -147,22 +257,9 @@ class Service {
     await this.#run.running;
   }
 
-  /**
-   * @template {{uri: string, match: string}} T
-   * @param {Map<string, T>} declared
-   * @param {T} declaration
-   */
-  #declare(declared, declaration) {
-    checkUri(declaration.uri, declaration.match);
-    this.#checkNotStarted();
-    const key = `${declaration.match} ${declaration.uri}`;
-    if (declared.has(key)) throw new Error(`${declaration.uri} already has a handler`);
-    declared.set(key, declaration);
-  }
-
   #checkNotStarted() {
-    if (this.#run.active) throw new Error('declare procedures, subscriptions and jobs before the Service is started');
+    if (this.#run.active) throw new Error('declare procedures and jobs before the Service is started');
   }
 }
 
-module.exports = { Service };
+module.exports = { Service, replaceRun };

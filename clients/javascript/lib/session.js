@@ -13,12 +13,14 @@ const { Watch } = require('./watch');
 /** @import { Kwargs } from '..' */
 /** @import { Guest } from './platform' */
 /** @import { Settings } from './settings' */
-/** @typedef {(message: any[], size: number) => void} Receiver */
+/** @typedef {(message: any[], data: string) => void} Receiver Gets a message, decoded and as it was sent. */
 
 const { CALL, CANCEL, ERROR, PUBLISH, RESULT } = messages;
 const REFUSALS = ['wamp.error.no_such_procedure', 'wamp.error.no_available_callee', 'wamp.error.unavailable'];
 // No subscription has this id, so a router answers its UNSUBSCRIBE with an error and does nothing else.
 const NO_SUBSCRIPTION = 2 ** 53;
+// A stopping router sends this event with the id NO_SUBSCRIPTION.
+const STOP_NOTICE = 'wamp.session.on_stop';
 
 // These include the features of Autobahn, which a program can use through service.session.
 const ROLES = {
@@ -78,6 +80,12 @@ class Session {
   connected = new Flag();
   joined = new Flag();
   ended = new Flag();
+  /** The session has ended, or stays open only for the answers to its calls. Nothing is registered or subscribed in it. */
+  retired = new Flag();
+  /** The router stops, and has invited the session to move to another one. */
+  invited = new Flag();
+  /** The last step of the move has begun, so the router would refuse a new request. */
+  moving = false;
   /** The router has removed an entry of callees or subscribers. */
   revoked = new Flag();
   /** Set whenever an invocation is answered, or the session ends. */
@@ -85,6 +93,10 @@ class Session {
   id = 0;
   /** Why the session has ended. */
   cause = '';
+  /** The reason of the router's ABORT. @type {string | undefined} */
+  aborted;
+  /** The answer to the router's challenge, which with the method ticket is the ticket. @type {string | undefined} */
+  signature;
   /** The details of WELCOME. @type {Kwargs} */
   abilities = {};
   /** By registration. @type {Map<number, Receiver>} */
@@ -104,6 +116,7 @@ class Session {
   #shared = false;
   #leaving = false;
   #authenticator;
+  #predecessor;
   #socket;
   /** @type {Watch | undefined} */
   #watch;
@@ -115,8 +128,11 @@ class Session {
   /**
    * @param {string} address
    * @param {Settings} settings
+   * @param {number} [predecessor] the id of the session that moves to this one
    */
-  constructor(address, settings) {
+  constructor(address, settings, predecessor) {
+    this.address = address;
+    this.#predecessor = predecessor;
     this.settings = settings;
     /** WELCOME may lower it. */
     this.maxMessageSize = settings.maxMessageSize;
@@ -132,6 +148,19 @@ class Session {
   get autobahn() {
     this.#guest ??= platform.createGuest?.(this);
     return this.#guest?.session ?? null;
+  }
+
+  /** Whether the program has registered or subscribed through Autobahn, which the package cannot do again elsewhere. */
+  get guestHasHandlers() {
+    return this.#guest?.hasHandlers ?? false;
+  }
+
+  /**
+   * Reports whether the program has a subscription through Autobahn too.
+   * @param {number} subscription
+   */
+  guestShares(subscription) {
+    return this.#guest?.hasSubscription(subscription) ?? false;
   }
 
   /** The number of bytes that wait to be sent. */
@@ -172,6 +201,19 @@ class Session {
     this.#leaving = true;
   }
 
+  /** Records that the session has moved. Its open calls go on. */
+  retire() {
+    this.callees.clear();
+    this.subscribers.clear();
+    for (const request of this.#requests.values()) {
+      if (request.type !== messages.REGISTER && request.type !== messages.SUBSCRIBE) continue;
+      request.onAnswer = undefined;
+      request.lose('the session has moved', false);
+    }
+    this.retired.set();
+    this.#regulate();
+  }
+
   /**
    * Ends the session, fails its open requests and interrupts its handlers.
    * @param {string} cause
@@ -181,6 +223,7 @@ class Session {
     if (this.ended.isSet) return;
     this.cause = cause;
     this.ended.set();
+    this.retired.set();
     this.#watch?.stop();
     this.#socket.close();
     this.#guest?.end();
@@ -279,7 +322,7 @@ class Session {
 
   #hello() {
     const { instance, login, realm } = this.settings;
-    const authextra = { instance, repeats_calls: true, ...this.#authenticator.authextra };
+    const authextra = { instance, repeats_calls: true, moves: true, succeeds: this.#predecessor, ...this.#authenticator.authextra };
     this.connected.set();
     this.#write([messages.HELLO, realm, { roles: ROLES, authmethods: [login.method], authid: login.authid, authextra }]);
   }
@@ -288,7 +331,8 @@ class Session {
   async #authenticate(challenge) {
     try {
       if (!this.#authenticator.sign) throw new Error('the router asks for a secret, and there is none');
-      this.#write([messages.AUTHENTICATE, await this.#authenticator.sign(challenge), {}]);
+      this.signature = await this.#authenticator.sign(challenge);
+      this.#write([messages.AUTHENTICATE, this.signature, {}]);
     } catch (error) {
       this.end(`the log-in failed: ${text(error)}`);
     }
@@ -299,7 +343,7 @@ class Session {
     if (this.ended.isSet) return;
     try {
       const message = decode(data);
-      if (!this.#dispatch(message, data.length)) this.#guest?.receive(message);
+      if (!this.#dispatch(message, data)) this.#guest?.receive(message);
     } catch (error) {
       this.end(`invalid message from the router: ${text(error)}`);
     }
@@ -308,15 +352,16 @@ class Session {
   /**
    * Handles a message, and reports false if Autobahn may need it.
    * @param {any[]} message
-   * @param {number} size
+   * @param {string} data
    */
-  #dispatch(message, size) {
+  #dispatch(message, data) {
     switch (message[0]) {
       case messages.INVOCATION:
-        this.callees.get(message[2])?.(message, size);
+        this.callees.get(message[2])?.(message, data);
         return this.callees.has(message[2]);
       case messages.EVENT:
-        this.subscribers.get(message[1])?.(message, size);
+        if (message[1] === NO_SUBSCRIPTION && message[3].topic === STOP_NOTICE) this.invited.set();
+        this.subscribers.get(message[1])?.(message, data);
         return false;
       case messages.INTERRUPT:
         this.invocations.get(message[1])?.();
@@ -335,10 +380,11 @@ class Session {
         this.end(describeEnd(message), (request) => this.#wasNotExecuted(request, message[1], message[2]));
         return true;
       case messages.ABORT:
+        this.aborted = message[2];
         this.end(describeEnd(message));
         return true;
       default:
-        return message[1] === 0 ? this.#revoke(message) : this.#answer(message, size);
+        return message[1] === 0 ? this.#revoke(message) : this.#answer(message, data);
     }
   }
 
@@ -352,13 +398,13 @@ class Session {
 
   /**
    * @param {any[]} message
-   * @param {number} size
+   * @param {string} data
    */
-  #answer(message, size) {
+  #answer(message, data) {
     const [type] = message;
     const request = this.#requests.get(type === ERROR ? message[2] : message[1]);
     if (!request) return false;
-    if (type !== ERROR) request.onAnswer?.(message, size);
+    if (type !== ERROR) request.onAnswer?.(message, data);
     if (type === RESULT && message[2].progress) return true;
     this.#requests.delete(request.id);
     if (this.#behind.size > 0) this.setBehind(request, false);

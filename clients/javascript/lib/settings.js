@@ -1,5 +1,6 @@
 // Settings from options and the environment.
 'use strict';
+const { DEFAULT_LIMIT } = require('./backlog');
 const { checkOptions, checkPositiveInteger, isDuration } = require('./checks');
 const { text } = require('./errors');
 const { platform } = require('./node/index');
@@ -11,7 +12,7 @@ const { Losses } = require('./warnings');
 
 const OPTIONS = [
   'address', 'realm', 'instance', 'authid', 'authmethod', 'ticketFile', 'secretFile', 'caFile', 'certFile', 'keyFile',
-  'serverName', 'silenceTimeout', 'redialAfter', 'spread', 'maxMessageSize', 'logger', 'token',
+  'serverName', 'silenceTimeout', 'redialAfter', 'spread', 'maxMessageSize', 'maxBacklog', 'logger', 'token',
 ];
 
 /** @param {string} level */
@@ -28,6 +29,7 @@ const defaultLogger = { info: toStderr('INFO'), warn: toStderr('WARNING'), error
 function readSettings(options, env) {
   checkOptions(options, OPTIONS);
   checkPositiveInteger('maxMessageSize', options.maxMessageSize);
+  checkPositiveInteger('maxBacklog', options.maxBacklog);
   const defaults = platform.defaults();
   const logger = options.logger ?? defaultLogger;
   return {
@@ -41,6 +43,7 @@ function readSettings(options, env) {
     redialAfter: duration(options.redialAfter, 'redialAfter', env, 'WAMP_REDIAL_AFTER') ?? defaults.redialAfter,
     spread: options.spread ?? true,
     maxMessageSize: options.maxMessageSize ?? 16 << 20,
+    maxBacklog: options.maxBacklog ?? DEFAULT_LIMIT,
     logger,
     losses: new Losses(logger),
   };

@@ -2,7 +2,8 @@
 //
 // With half of the backlog in use, the session stops reading if it can. A full backlog fails the call.
 'use strict';
-const { Backlog, LIMIT } = require('./backlog');
+const { Backlog } = require('./backlog');
+const { toValue } = require('./calls');
 const { CANCELED, CallError } = require('./errors');
 const { Flag, settled, waitAny } = require('./flag');
 
@@ -15,9 +16,10 @@ const LEFT = new CallError(CANCELED, ['the caller has canceled the call']);
  * Returns a generator whose first next begins the call.
  * @param {() => Call} create is called at once, so that the arguments are encoded on entry
  * @param {(call: Call) => Promise<any>} perform
+ * @param {number} limit of the backlog
  * @returns {AsyncGenerator<any, void>}
  */
-function openStream(create, perform) {
+function openStream(create, perform, limit) {
   /** @type {Call} */
   let call;
   try {
@@ -25,7 +27,7 @@ function openStream(create, perform) {
   } catch (error) {
     return failing(error);
   }
-  const items = read(call, perform);
+  const items = read(call, perform, limit);
   // A generator queues return and throw behind a pending next, which in an idle stream never ends.
   for (const name of /** @type {const} */ (['return', 'throw'])) {
     const close = items[name].bind(items);
@@ -40,17 +42,18 @@ function openStream(create, perform) {
 /**
  * @param {Call} call
  * @param {(call: Call) => Promise<any>} perform
+ * @param {number} limit
  * @returns {AsyncGenerator<any, void>}
  */
-async function* read(call, perform) {
-  const items = new Backlog();
+async function* read(call, perform, limit) {
+  const items = new Backlog(limit);
   const arrived = new Flag();
-  call.onProgress = (item, size) => {
+  call.onProgress = (message, text) => {
     if (items.full) {
-      call.abort(new CallError(CANCELED, [`the reader of ${call.uri} is ${LIMIT >> 20} MiB behind`]));
+      call.abort(new CallError(CANCELED, [`the reader of ${call.uri} is ${items.limit} behind (maxBacklog)`]));
       return;
     }
-    items.push(item, size);
+    items.push(null, text, message);
     arrived.set();
     if (items.halfFull) call.setBehind(true);
   };
@@ -63,7 +66,7 @@ async function* read(call, perform) {
       continue;
     }
     call.signal?.throwIfAborted(); // also after the call has ended
-    const item = items.pop();
+    const item = toValue(/** @type {any[]} */ (items.pop().message));
     call.setBehind(items.halfFull);
     yield item;
   }

@@ -48,7 +48,7 @@ function sending(uri, kind, send) {
 
 /**
  * Runs a handler in its scope.
- * @param {string} uri
+ * @param {string} uri as it is registered or subscribed, so that a pattern has one span name for all its URIs
  * @param {Kind} kind
  * @param {Kwargs} details of the INVOCATION or EVENT
  * @param {Scope} scope
@@ -62,6 +62,8 @@ function handling(uri, kind, details, scope, handle) {
   // Once a scope is used, each promise of the process costs more.
   if (!tracer) return scope.owner || scope.trace ? scopes.run(scope, handle) : handle();
   return inSpan(tracer, uri, kind, withParent(api.ROOT_CONTEXT, scope.trace), (span) => {
+    const actual = details.procedure ?? details.topic;
+    if (actual) span.setAttribute(kind === 'SERVER' ? 'rpc.method' : 'messaging.destination.name', actual);
     scope.trace = toOptions(span) ?? scope.trace;
     return scopes.run(scope, handle);
   });

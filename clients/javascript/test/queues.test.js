@@ -1,7 +1,10 @@
 'use strict';
 const assert = require('node:assert/strict');
 const { test } = require('node:test');
+const { setFlagsFromString } = require('node:v8');
+const { runInNewContext } = require('node:vm');
 const { WebSocket } = require('ws');
+const { Backlog } = require('../lib/backlog');
 const { CALL, CANCEL, EVENT, INVOCATION, RESULT, SUBSCRIBE, SUBSCRIBED, YIELD, setUp, until } = require('./router');
 
 const PART = 'x'.repeat(1 << 20);
@@ -64,4 +67,33 @@ test('dropped events are one gap, and are counted', async (t) => {
   const kept = got.indexOf('gap');
   assert.deepEqual(got, [...Array(kept).keys(), 'gap', PARTS]);
   assert.ok(log.includes(`dropped ${PARTS - kept} events of com.t`), log.join());
+});
+
+test('maxBacklog raises the limit', async (t) => {
+  const { service, join } = await setUp(t, { ...options, maxBacklog: 80 << 20 });
+  service.procedure('com.own', () => 1);
+  const peer = await join();
+  await peer.acceptRegistration();
+  const items = await flood(service, peer);
+  peer.send(INVOCATION, 1, 1, {});
+  await peer.expect(YIELD); // all parts have arrived, and none has canceled the call
+  let read = 1;
+  for await (const item of items) read += item.length / PART.length;
+  assert.equal(read, PARTS);
+});
+
+test('a full backlog takes less than twice its limit, however small the values in its messages are', () => {
+  setFlagsFromString('--expose-gc');
+  const collect = runInNewContext('gc');
+  const limit = 4 << 20;
+  const backlog = new Backlog(limit);
+  collect();
+  const before = process.memoryUsage().heapUsed;
+  while (!backlog.full) {
+    const text = JSON.stringify(Array(1000).fill({}));
+    backlog.push(null, text, JSON.parse(text));
+  }
+  collect();
+  assert.ok(process.memoryUsage().heapUsed - before < 2 * limit);
+  while (backlog.length > 0) assert.equal(backlog.pop().message.length, 1000);
 });

@@ -9,7 +9,7 @@ const { Service } = require('..');
 const TYPES = {
   HELLO: 1, WELCOME: 2, ABORT: 3, GOODBYE: 6, ERROR: 8, PUBLISH: 16, PUBLISHED: 17, SUBSCRIBE: 32, SUBSCRIBED: 33, EVENT: 36,
   CALL: 48, CANCEL: 49, RESULT: 50, REGISTER: 64, REGISTERED: 65, UNREGISTER: 66, UNREGISTERED: 67, INVOCATION: 68,
-  INTERRUPT: 69, YIELD: 70, CHALLENGE: 4, AUTHENTICATE: 5, UNSUBSCRIBE: 34,
+  INTERRUPT: 69, YIELD: 70, CHALLENGE: 4, AUTHENTICATE: 5, UNSUBSCRIBE: 34, UNSUBSCRIBED: 35,
 };
 
 /** Waits for a condition. The limit only ends a test that would hang. */
@@ -49,6 +49,21 @@ class Peer {
     return fields;
   }
 
+  /** Answers the next message, which must be a SUBSCRIBE, and returns its options. */
+  async acceptSubscription(subscription, ...events) {
+    const [, request, options] = await this.expect(TYPES.SUBSCRIBE);
+    const messages = events.map(([details, ...args]) => [TYPES.EVENT, subscription, 1, details, args]);
+    this.sendTogether([TYPES.SUBSCRIBED, request, subscription], ...messages);
+    return options;
+  }
+
+  /** Answers the next message, which must be a CALL of a procedure, and returns its arguments. */
+  async answer(uri, ...result) {
+    const call = await this.expect(TYPES.CALL, uri);
+    this.send(TYPES.RESULT, call[1], {}, result);
+    return call[4];
+  }
+
   async acceptRegistration(registration = 1) {
     this.send(TYPES.REGISTERED, (await this.expect(TYPES.REGISTER))[1], registration);
   }
@@ -78,13 +93,19 @@ async function setUp(t, options) {
     return welcome(abilities);
   }
 
-  async function welcome(abilities) {
+  /** Returns the next connection, whose HELLO has no answer yet. */
+  async function accept() {
     const [{ peer }] = (await connections.next()).value;
-    await peer.expect(TYPES.HELLO);
+    peer.hello = (await peer.expect(TYPES.HELLO))[2];
+    return peer;
+  }
+
+  async function welcome(abilities) {
+    const peer = await accept();
     peer.send(TYPES.WELCOME, 1, { roles: { dealer: {}, broker: {} }, x_marks_refusals: true, ...abilities });
     return peer;
   }
-  return { service, log, join, welcome };
+  return { service, log, join, accept, welcome };
 }
 
 module.exports = { ...TYPES, Peer, setUp, until };

@@ -1,7 +1,7 @@
 'use strict';
 const assert = require('node:assert/strict');
 const { test } = require('node:test');
-const { attemptOrder } = require('../lib/connection');
+const { attemptOrder } = require('../lib/route');
 const { readSettings } = require('../lib/settings');
 
 test('a bad variable is named', () => {

@@ -3,7 +3,7 @@ const assert = require('node:assert/strict');
 const { test } = require('node:test');
 const { SpanKind, context, trace } = require('@opentelemetry/api');
 const { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } = require('@opentelemetry/sdk-trace-node');
-const { CALL, ERROR, INVOCATION, PUBLISH, PUBLISHED, setUp } = require('./router');
+const { CALL, ERROR, INVOCATION, PUBLISH, PUBLISHED, setUp, until } = require('./router');
 
 const TRACE = 'a'.repeat(32);
 const PARENT = `00-${TRACE}-${'b'.repeat(16)}-01`;
@@ -52,3 +52,21 @@ for (const [name, contextManager] of [['with', undefined], ['without', null]]) {
     }
   });
 }
+
+test('the handler of a pattern has one span name, and the URI in an attribute', async (t) => {
+  const exporter = new InMemorySpanExporter();
+  new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).register({ contextManager: null, propagator: null });
+  t.after(() => trace.disable());
+  const { service, join } = await setUp(t);
+  service.subscribe('com.state.', () => {}, { match: 'prefix' });
+  service.procedure('com.device.', () => {}, { match: 'prefix' });
+  const peer = await join();
+  await peer.acceptSubscription(5, [{ topic: 'com.state.7' }]);
+  await until(() => exporter.getFinishedSpans().length === 1);
+  await peer.acceptRegistration();
+  peer.send(INVOCATION, 1, 1, { procedure: 'com.device.7' });
+  await until(() => exporter.getFinishedSpans().length === 2);
+  const [event, call] = exporter.getFinishedSpans();
+  assert.deepEqual([event.name, event.attributes['messaging.destination.name']], ['com.state.', 'com.state.7']);
+  assert.deepEqual([call.name, call.attributes['rpc.method']], ['com.device.', 'com.device.7']);
+});

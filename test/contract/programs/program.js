@@ -1,6 +1,7 @@
 // The service and the caller of the contract suite. See ../doc.go.
 'use strict';
 const { once } = require('node:events');
+const { existsSync, readFileSync, writeFileSync } = require('node:fs');
 const { createInterface } = require('node:readline');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { ApplicationError, CallError, Service, run } = require('wamp-service');
@@ -39,6 +40,10 @@ function makeCharge(service) {
 
 /** @param {Service} service */
 function addProcedures(service) {
+  if (process.env.LEDGER === '1') {
+    service.procedure('com.ledger.book', makeCharge(service));
+    service.procedure('com.search.find', makeCharge(service));
+  }
   if (process.env.UNLISTED === '1') service.procedure('com.unlisted.charge', makeCharge(service));
   service.procedure('com.billing.charge', makeCharge(service));
   service.procedure('com.billing.relay', ([uri], _, { signal }) => service.call(uri, [], { signal, timeout: null }));
@@ -67,17 +72,37 @@ function addProcedures(service) {
     for (let i = 1; i <= n; i++) yield i;
   });
   service.procedure('com.billing.echo', (args, kwargs) => ({ args, kwargs }));
+  service.procedure('com.billing.whoami', (...[, , { details, attributes }]) => ({ authid: details.caller_authid, attributes }));
+}
+
+/** @param {Service} service */
+async function readNews(service) {
+  const file = process.env.POSITION_FILE ?? '';
+  const events = service.events('com.news', {
+    resume: existsSync(file) ? readFileSync(file, 'utf8') : '',
+    onGap: () => emit('gap'),
+    onPosition(position) {
+      writeFileSync(file, position);
+      emit('position');
+    },
+  });
+  for await (const { args, position } of events) {
+    emit('received', { args });
+    writeFileSync(file, position);
+  }
 }
 
 /**
+ * @param {Service} service
  * @param {string} job
  * @returns {Job}
  */
-function makeJob(job) {
+function makeJob(service, job) {
   return async (lease) => {
     emit('job_started', { job, term: lease.term });
     try {
       if (job === 'failing') throw new Error('database is down');
+      if (job === 'reading') await readNews(service);
       if (job !== 'returning') await lease.sleep();
       if (job === 'slow') {
         emit('job_finishing', { job });
@@ -93,12 +118,12 @@ async function serve() {
   const billing = new Service();
   const services = [billing];
   addProcedures(billing);
-  for (const name of (process.env.JOBS ?? '').split(',').filter(Boolean)) billing.job(makeJob(name));
+  for (const name of (process.env.JOBS ?? '').split(',').filter(Boolean)) billing.job(makeJob(billing, name));
   if (process.env.MAIL === '1') {
     const mail = new Service();
     services.push(mail);
     mail.procedure('com.mail.send', makeCharge(mail));
-    mail.job(makeJob('mail'));
+    mail.job(makeJob(mail, 'mail'));
   }
   const running = run(services);
   await Promise.all(services.map((service) => service.ready()));

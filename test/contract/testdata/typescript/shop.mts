@@ -1,5 +1,6 @@
 // Compiles only if the declarations are exact: each @ts-expect-error needs its error. It then runs against a router.
 import { CallError, Service, run, type Handler } from 'wamp-service';
+import { TestClient } from 'wamp-service/testing';
 import { z } from 'zod';
 
 const Order = z.object({ item: z.string(), quantity: z.number().positive() });
@@ -57,4 +58,40 @@ export async function neverRuns(typed: Service<Api>, untyped: Service) {
   (await untyped.call<string>('com.any', [1])).toUpperCase();
   // @ts-expect-error: no such option
   await untyped.call('com.any', [], { idempotant: true });
+}
+
+interface Booking {
+  start: Date;
+  guests: { name: string; arrival?: Date }[];
+  span: [Date, number];
+  photo: Uint8Array;
+}
+
+type Tree = Date | Tree[];
+
+interface Rooms {
+  'com.rooms.book': (booking: Booking, note?: string) => Booking;
+  'com.rooms.watch': () => AsyncIterable<Date>;
+  'com.rooms.tree': (at: Date) => Tree;
+}
+
+export async function datesArriveAsStrings(rooms: Service<Rooms>, booking: Booking, untyped: Service) {
+  const booked = await rooms.call('com.rooms.book', [booking]);
+  const received: [string, string | undefined, [string, number], Uint8Array] = [booked.start, booked.guests[0].arrival, booked.span, booked.photo];
+  // @ts-expect-error: it is a string
+  booked.start.getFullYear();
+  for await (const at of rooms.stream('com.rooms.watch')) at.toUpperCase();
+  const tree = await rooms.call('com.rooms.tree', [new Date()]);
+  if (!Array.isArray(tree)) tree.toUpperCase();
+
+  rooms.procedure('com.rooms.book', ([{ start }, note]) => ({ ...booking, start: new Date(start.trim() + note?.trim()) }));
+  // @ts-expect-error: without a schema, the handler gets a string
+  rooms.procedure('com.rooms.tree', ([at]) => new Date(at.getTime()), { invoke: 'first' });
+  rooms.procedure('com.rooms.tree', ([at]) => new Date(at.getTime()), { args: z.tuple([z.coerce.date()]) });
+
+  const request: Parameters<Service['call']> = ['com.any', [1], { idempotent: true }];
+  const anything: Awaited<ReturnType<Service['call']>> = await untyped.call(...request);
+  const end: () => void = untyped.subscribe('com.any', () => {});
+  const client = new TestClient(rooms);
+  return [received, anything.field, end, client.published[0].topic];
 }

@@ -1,0 +1,122 @@
+// Describes the procedures of a Service as the routers' HTTP API serves them, in OpenAPI 3.1.
+'use strict';
+const { text } = require('./errors');
+
+/** @import { DescribeOptions, Schema } from '..' */
+/** @import { ProcedureDeclaration } from './procedures' */
+/** @typedef {Record<string, any>} JsonSchema */
+
+const ERROR = {
+  type: 'object',
+  required: ['error'],
+  properties: { error: { type: 'string' }, args: { type: 'array' }, kwargs: { type: 'object' } },
+};
+
+// zod refuses to describe a Date, which is a string in JSON.
+const ZOD_OPTIONS = {
+  unrepresentable: 'any',
+  override(/** @type {any} */ { zodSchema, jsonSchema }) {
+    if (zodSchema._zod.def.type === 'date') Object.assign(jsonSchema, { type: 'string', format: 'date-time' });
+  },
+};
+
+/**
+ * Reports whether a handler is a generator function.
+ * @param {any} handler
+ */
+function streams(handler) {
+  return ['GeneratorFunction', 'AsyncGeneratorFunction'].includes(handler[Symbol.toStringTag]);
+}
+
+/**
+ * Returns the description of the exact procedures that have one result.
+ * @param {string} realm
+ * @param {Iterable<ProcedureDeclaration>} procedures
+ * @param {DescribeOptions} options
+ */
+function describe(realm, procedures, { title = realm, version = '1' }) {
+  /** @type {Record<string, JsonSchema>} */
+  const schemas = {};
+  /** @type {Record<string, any>} */
+  const paths = {};
+  for (const { uri, match, handler, options } of procedures) {
+    if (match !== 'exact' || streams(handler)) continue;
+    const args = convert(options.args, 'input', `${uri}.args`, schemas) ?? { type: 'array' };
+    const kwargs = convert(options.kwargs, 'input', `${uri}.kwargs`, schemas);
+    const result = convert(options.returns, 'output', `${uri}.returns`, schemas) ?? {};
+    paths[`/${encodeURIComponent(realm)}/call/${encodeURIComponent(uri)}`] = { post: operation(uri, args, kwargs, result) };
+  }
+  return { openapi: '3.1.0', info: { title, version }, paths, components: { schemas } };
+}
+
+/**
+ * @param {string} uri
+ * @param {JsonSchema} args
+ * @param {JsonSchema | undefined} kwargs
+ * @param {JsonSchema} result
+ */
+function operation(uri, args, kwargs, result) {
+  const json = (/** @type {JsonSchema} */ schema) => ({ 'application/json': { schema } });
+  const list = byLength(args);
+  const needsArgs = args.minItems > 0;
+  const needsKwargs = kwargs?.required?.length > 0;
+  const required = [...(needsArgs ? ['args'] : []), ...(needsKwargs ? ['kwargs'] : [])];
+  const object = { type: 'object', required, properties: { args: list, kwargs } };
+  const body = needsKwargs ? object : { anyOf: [list, object] };
+  const answer = { type: 'object', required: ['args'], properties: { args: { type: 'array', prefixItems: [result], minItems: 1 } } };
+  return {
+    operationId: uri,
+    requestBody: { required: needsArgs || needsKwargs, content: json(kwargs ? body : list) },
+    responses: {
+      200: { description: 'The result.', content: json(answer) },
+      default: { description: 'The call has failed.', content: json(structuredClone(ERROR)) },
+    },
+  };
+}
+
+/**
+ * Returns a tuple with optional items as one tuple for each length, because generators take each of prefixItems for required.
+ * @param {JsonSchema} tuple
+ */
+function byLength(tuple) {
+  const { prefixItems, minItems = 0 } = tuple;
+  if (!prefixItems || minItems >= prefixItems.length) return tuple;
+  const anyOf = [];
+  for (let length = minItems; length < prefixItems.length; length++) {
+    anyOf.push({ type: 'array', ...(length > 0 && { prefixItems: prefixItems.slice(0, length) }), minItems: length, maxItems: length });
+  }
+  return { anyOf: [...anyOf, { ...tuple, minItems: prefixItems.length }] };
+}
+
+/**
+ * Returns the JSON Schema of a schema. What it refers to is added to the components.
+ * @param {Schema | undefined} schema
+ * @param {'input' | 'output'} side
+ * @param {string} name
+ * @param {Record<string, JsonSchema>} components
+ * @returns {JsonSchema | undefined}
+ */
+function convert(schema, side, name, components) {
+  if (!schema) return undefined;
+  const { jsonSchema, vendor } = /** @type {any} */ (schema['~standard']);
+  let converted;
+  try {
+    if (!jsonSchema) throw new Error('its library does not implement Standard JSON Schema');
+    converted = jsonSchema[side]({ target: 'draft-2020-12', libraryOptions: vendor === 'zod' ? ZOD_OPTIONS : undefined });
+  } catch (error) {
+    throw new TypeError(`cannot describe ${name}: ${text(error)}`, { cause: error });
+  }
+  const component = (/** @type {string} */ key) => (key ? `${name}.${key}` : name).replace(/[^\w.-]/g, '_');
+  let recursive = false;
+  const { $defs = {}, ...root } = JSON.parse(JSON.stringify({ ...converted, $schema: undefined }), (key, value) => {
+    if (key !== '$ref' || typeof value !== 'string' || !value.startsWith('#')) return value;
+    const [, definition = '', rest] = /** @type {string[]} */ (/^#(?:\/\$defs\/([^/]+))?(.*)$/.exec(value));
+    recursive ||= definition === '';
+    return `#/components/schemas/${component(definition.replaceAll('~1', '/').replaceAll('~0', '~'))}${rest}`;
+  });
+  for (const [key, definition] of Object.entries($defs)) components[component(key)] = definition;
+  if (recursive) components[component('')] = root;
+  return root;
+}
+
+module.exports = { describe, streams };

@@ -1,0 +1,199 @@
+// Keeps the procedures and topics of a run registered and subscribed, and runs its steps in each session.
+'use strict';
+const { SessionLostError, trace } = require('./errors');
+const { Subscription } = require('./events');
+const { Flag, waitAny } = require('./flag');
+const { Procedure } = require('./procedures');
+const { Topic } = require('./topics');
+
+/** @import { SubscriptionDeclaration } from './events' */
+/** @import { Jobs } from './jobs' */
+/** @import { Declarations, Run, Step } from './run' */
+/** @import { Session } from './session' */
+/** @typedef {WeakMap<object, string>} Refusals the URI of each handler's last refusal in a session */
+
+const FIRST_BACKOFF = 100;
+const MAX_BACKOFF = 2000;
+const FIRST_STEP_BACKOFF = 500;
+const MAX_STEP_BACKOFF = 30_000;
+
+class Handlers {
+  /** By match and URI. @type {Map<string, Procedure>} */
+  procedures = new Map();
+
+  #declared;
+  #run;
+  #onAnswered;
+  /** By match and URI. @type {Map<string, Topic>} */
+  #topics = new Map();
+  /** @type {Map<SubscriptionDeclaration, {topic: Topic, subscription: Subscription}>} */
+  #subscriptions = new Map();
+  /** True from begin to close. */
+  #serving = false;
+  /** A topic has to be opened. */
+  #changed = new Flag();
+  /** The latest session in which each registration and subscription has had an answer. @type {Session | undefined} */
+  #answered;
+
+  /**
+   * @param {Declarations} declared
+   * @param {Run} run
+   * @param {() => void} onAnswered is called once in each session, when each registration and subscription has had an answer
+   */
+  constructor(declared, run, onAnswered) {
+    this.#declared = declared;
+    this.#run = run;
+    this.#onAnswered = onAnswered;
+  }
+
+  begin() {
+    this.#serving = true;
+    for (const [key, declaration] of this.#declared.procedures) this.procedures.set(key, new Procedure(declaration, this.#run));
+    for (const declaration of this.#declared.subscriptions) this.subscribe(declaration);
+  }
+
+  /**
+   * Drops the events that wait, and unregisters.
+   * @param {Session | undefined} session
+   */
+  async close(session) {
+    this.#serving = false;
+    for (const { subscription } of this.#subscriptions.values()) subscription.close();
+    if (session) await Promise.all([...this.procedures.values()].map((procedure) => procedure.close(session)));
+  }
+
+  /** @param {SubscriptionDeclaration} declaration */
+  subscribe(declaration) {
+    if (!this.#serving) return;
+    const topic = this.#topic(declaration);
+    const subscription = new Subscription(declaration, this.#run);
+    this.#subscriptions.set(declaration, { topic, subscription });
+    topic.add(subscription);
+    this.#run.ready.clear();
+    this.#changed.set();
+    // Sent at once, it precedes the program's next call. serve logs a refusal, and tries again.
+    const session = this.#run.connection.usable;
+    if (session) topic.open(session).catch(() => {});
+  }
+
+  /** @param {SubscriptionDeclaration} declaration */
+  unsubscribe(declaration) {
+    const entry = this.#subscriptions.get(declaration);
+    this.#subscriptions.delete(declaration);
+    entry?.topic.remove(entry.subscription);
+  }
+
+  /** @param {SubscriptionDeclaration} declaration */
+  #topic({ uri, match }) {
+    const key = `${match} ${uri}`;
+    const known = this.#topics.get(key);
+    if (known) return known;
+    const topic = new Topic(uri, match, () => {
+      if (topic.idle) this.#topics.delete(key);
+      this.#changed.set();
+    });
+    this.#topics.set(key, topic);
+    return topic;
+  }
+
+  /** @param {Step} step */
+  addStep(step) {
+    if (this.#answered) void this.#runStep(step, this.#answered);
+  }
+
+  /**
+   * Runs a step until it has succeeded in a session.
+   * @param {Step} step
+   * @param {Session} session
+   */
+  async #runStep(step, session) {
+    const { logger, stopping } = this.#run;
+    let backoff = FIRST_STEP_BACKOFF;
+    while (this.#declared.steps.has(step) && !session.retired.isSet && !stopping.isSet) {
+      try {
+        await step.run.call(null);
+        return;
+      } catch (error) {
+        logger.error(`a step of onSession failed; next attempt in ${backoff / 1000} s: ${trace(error)}`);
+      }
+      await waitAny([session.retired, stopping], backoff);
+      backoff = Math.min(2 * backoff, MAX_STEP_BACKOFF);
+    }
+  }
+
+  /**
+   * Registers and subscribes everything, and again what the router has refused or removed.
+   * @param {Session} session
+   * @param {Jobs | undefined} jobs
+   */
+  async serve(session, jobs) {
+    const { logger, ready, stopping } = this.#run;
+    let backoff = FIRST_BACKOFF;
+    let announced = false;
+    /** @type {Refusals} */
+    const refusals = new WeakMap();
+    while (!stopping.isSet && !session.retired.isSet) {
+      session.revoked.clear();
+      this.#changed.clear();
+      const missing = [...this.#topics.values(), ...this.procedures.values()].filter((handler) => !handler.isOpen(session));
+      await Promise.all(missing.map((handler) => this.#open(handler, session, refusals)));
+      if (jobs) this.#offer(jobs, session, refusals);
+      this.#noteAnswered(session);
+      if (missing.every((handler) => handler.isOpen(session)) && !this.#changed.isSet) {
+        const counts = `procedures: ${this.procedures.size}, topics: ${this.#topics.size}`;
+        if (missing.length > 0 && !announced) logger.info(`ready (${counts})`);
+        ready.set();
+        await waitAny([session.revoked, session.retired, this.#changed]);
+        announced = !session.revoked.isSet && !session.retired.isSet;
+        if (announced) continue;
+        if (!session.retired.isSet && !session.invited.isSet) logger.warn('the router has removed a registration or subscription');
+        ready.clear();
+        jobs?.offer(undefined, []);
+      }
+      await waitAny([session.retired, this.#changed], backoff);
+      backoff = Math.min(2 * backoff, MAX_BACKOFF);
+    }
+    if (session.retired.isSet) ready.clear();
+  }
+
+  /** @param {Session} session */
+  #noteAnswered(session) {
+    if (this.#answered === session || session.retired.isSet) return;
+    this.#answered = session;
+    this.#onAnswered();
+    for (const step of [...this.#declared.steps]) void this.#runStep(step, session);
+  }
+
+  /**
+   * Lets the jobs ask for the lease of the first procedure that has one. They wait at a refused procedure that may have
+   * one, because a later procedure may belong to another WampService, and the job would then run in two instances.
+   * @param {Jobs} jobs
+   * @param {Session} session
+   * @param {Refusals} refusals
+   */
+  #offer(jobs, session, refusals) {
+    const procedures = [...this.procedures.values()];
+    const delayed = procedures.some((procedure) => !procedure.isOpen(session) && refusals.get(procedure) === 'wamp.error.unavailable');
+    if (delayed) return;
+    const candidates = procedures.filter((procedure) => !procedure.refusedWithoutLease);
+    const refused = candidates.findIndex((procedure) => !procedure.isOpen(session));
+    jobs.offer(session, refused < 0 ? candidates : candidates.slice(0, refused));
+  }
+
+  /**
+   * @param {Procedure | Topic} handler
+   * @param {Session} session
+   * @param {Refusals} refusals
+   */
+  async #open(handler, session, refusals) {
+    try {
+      await handler.open(session);
+    } catch (/** @type {any} */ error) {
+      if (error instanceof SessionLostError || session.moving || refusals.get(handler) === error.error) return;
+      this.#run.logger.warn(`cannot ${handler.action}, and will try again: ${error.message}`);
+      refusals.set(handler, error.error);
+    }
+  }
+}
+
+module.exports = { Handlers };

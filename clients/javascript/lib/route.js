@@ -1,0 +1,62 @@
+// Chooses the address of each attempt to connect, and the pause after a failed one.
+'use strict';
+
+const FIRST_BACKOFF = 50;
+const MAX_BACKOFF = 1000;
+
+class Route {
+  #addresses;
+  #spread;
+  /** The rest of this round of attempts. @type {string[]} */
+  #round = [];
+  /** @type {string | undefined} */
+  #lost;
+  #backoff = FIRST_BACKOFF;
+
+  /**
+   * @param {string[]} addresses
+   * @param {boolean} spread
+   */
+  constructor(addresses, spread) {
+    this.#addresses = addresses;
+    this.#spread = spread;
+  }
+
+  next() {
+    if (this.#round.length === 0) this.#round = attemptOrder(this.#addresses, this.#spread, this.#lost);
+    return /** @type {string} */ (this.#round.shift());
+  }
+
+  /** Records that an attempt has failed, and returns the milliseconds to wait. */
+  fail() {
+    const pause = this.#backoff * Math.random();
+    if (this.#round.length === 0) this.#backoff = Math.min(2 * this.#backoff, MAX_BACKOFF);
+    return pause;
+  }
+
+  /**
+   * Begins anew after a router is lost.
+   * @param {string} lost
+   */
+  restart(lost) {
+    this.#lost = lost;
+    this.#round = [];
+    this.#backoff = FIRST_BACKOFF;
+  }
+}
+
+/**
+ * Returns the addresses for one round of attempts. The router that has just been lost comes last.
+ * @param {string[]} addresses
+ * @param {boolean} spread
+ * @param {string | undefined} lost
+ * @returns {string[]}
+ */
+function attemptOrder(addresses, spread, lost) {
+  return addresses
+    .map((address) => ({ address, rank: address === lost ? 1 : spread ? Math.random() : 0 }))
+    .sort((a, b) => a.rank - b.rank)
+    .map(({ address }) => address);
+}
+
+module.exports = { MAX_BACKOFF, Route, attemptOrder };

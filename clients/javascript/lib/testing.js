@@ -1,0 +1,272 @@
+// The test client. testing.d.ts documents its members.
+'use strict';
+const { Call, DEFAULT_TIMEOUT } = require('./calls');
+const { checkFunction, checkOptions, checkUri, encodeArguments } = require('./checks');
+const { CallError } = require('./errors');
+const { handleEvent } = require('./events');
+const { Flag, settled, waitAny } = require('./flag');
+const { Tenure } = require('./jobs');
+const { decode, encode, fields } = require('./json');
+const { LocalSession } = require('./local');
+const { EVENT, PUBLISH } = require('./messages');
+const { Procedure } = require('./procedures');
+const { Run } = require('./run');
+const { scopes } = require('./scope');
+const { Service, replaceRun } = require('./service');
+const { openStream } = require('./streams');
+const { sending } = require('./traces');
+
+/** @import * as api from '../testing' */
+/** @import { Handler } from '..' */
+/** @import { SubscriptionDeclaration } from './events' */
+/** @import { Publication } from './publications' */
+/** @import { Declarations } from './run' */
+/** @import { Settings } from './settings' */
+/** @typedef {{topic: string, position: string, data: string}} Delivered */
+
+const MATCHES = ['exact', 'prefix', 'wildcard'];
+
+/** A run without a connection, whose calls and publications stay in the process. */
+class TestRun extends Run {
+  /** @type {api.Published[]} */
+  published = [];
+  /** @type {Map<string, Procedure>} */
+  standIns = new Map();
+  /** The history of all topics. A position is the number of events so far. @type {Delivered[]} */
+  history = [];
+  /** The readers of jobs, each with the delivery of its latest event. @type {Map<SubscriptionDeclaration, Promise<unknown>>} */
+  readers = new Map();
+  readerAdded = new Flag();
+  #procedures;
+
+  /**
+   * @param {Settings} settings
+   * @param {Declarations} declared
+   */
+  constructor(settings, declared) {
+    super(settings, declared, () => {});
+    this.settings = settings;
+    this.declared = declared;
+    this.active = true;
+    this.#procedures = [...declared.procedures.values()].map((declaration) => new Procedure(declaration, this));
+    this.#procedures.sort((a, b) => MATCHES.indexOf(a.match) - MATCHES.indexOf(b.match) || b.uri.length - a.uri.length);
+    this.ready.set();
+  }
+
+  /** @param {string} uri */
+  ownProcedure(uri) {
+    return this.#procedures.find((procedure) => matches(procedure, uri));
+  }
+
+  /**
+   * @param {Call} call
+   * @param {Procedure | undefined} procedure
+   * @param {object} details
+   */
+  async invoke(call, procedure, details) {
+    if (!procedure) throw new CallError('wamp.error.no_such_procedure', [`${call.uri} has no handler and no stand-in`], {}, true);
+    const { connection, deadlines, requests } = this;
+    const named = procedure.match === 'exact' ? details : { ...details, procedure: call.uri };
+    const localSession = () => new LocalSession(procedure, named, connection.maxMessageSize);
+    try {
+      return await sending(call.uri, 'CLIENT', (trace) => call.perform({ connection, deadlines, requests, localSession }, trace));
+    } finally {
+      if (!requests.busy) deadlines.close(); // the timer would keep a test alive that does not call close
+    }
+  }
+
+  /** @param {Call} call */
+  call(call) {
+    return this.invoke(call, this.standIns.get(call.uri) ?? this.ownProcedure(call.uri), { _term: scopes.getStore()?.term ?? 1 });
+  }
+
+  /** @param {Publication} publication */
+  async publish({ topic, options, payload }) {
+    try {
+      const [, , , , args = [], kwargs = {}] = decode(encode(PUBLISH, 1, fields(options, topic) + payload, this.settings.maxMessageSize));
+      this.published.push({ topic, args, kwargs, options });
+    } catch (/** @type {any} */ error) {
+      throw error.forCaller();
+    }
+  }
+
+  /** @param {SubscriptionDeclaration} declaration */
+  follow(declaration) {
+    const from = /^\d+$/.test(declaration.position ?? '') ? Number(declaration.position) : this.history.length;
+    this.readers.set(declaration, Promise.resolve().then(() => declaration.onPosition?.(String(from))));
+    for (const event of this.history.slice(from)) this.passToReader(declaration, event);
+    this.readerAdded.set();
+    return () => void this.readers.delete(declaration);
+  }
+
+  /**
+   * @param {SubscriptionDeclaration} declaration
+   * @param {Delivered} event
+   */
+  passToReader(declaration, event) {
+    const earlier = this.readers.get(declaration);
+    if (earlier && matches(declaration, event.topic)) this.readers.set(declaration, earlier.then(() => pass(declaration, event)));
+  }
+}
+
+/** @implements {api.TestClient} */
+class TestClient {
+  #run;
+  #restore;
+  /** @type {Set<api.RunningJobs>} */
+  #jobs = new Set();
+  #closed = false;
+
+  /** @param {any} service */
+  constructor(service) {
+    if (!(service instanceof Service)) throw new TypeError('TestClient takes a Service');
+    const { replacement, restore } = replaceRun(service, (settings, declared) => new TestRun(settings, declared));
+    this.#run = replacement;
+    this.#restore = restore;
+    this.published = this.#run.published;
+  }
+
+  /**
+   * @param {string} uri
+   * @param {Handler} handler
+   */
+  standIn(uri, handler) {
+    checkUri(uri);
+    checkFunction(handler);
+    this.#run.standIns.set(uri, new Procedure({ uri, match: 'exact', handler, options: {} }, this.#run));
+  }
+
+  /**
+   * @param {string} uri
+   * @param {readonly any[]} args
+   * @param {api.TestCallOptions} options
+   * @returns {Promise<any>}
+   */
+  async call(uri, args = [], { caller, term = 1, ...options } = {}) {
+    return this.#invoke(new Call(uri, args, options, DEFAULT_TIMEOUT, this.#run.losses), caller, term);
+  }
+
+  /**
+   * @param {string} uri
+   * @param {readonly any[]} args
+   * @param {api.TestCallOptions} options
+   */
+  stream(uri, args = [], { caller, term = 1, ...options } = {}) {
+    const { losses, maxBacklog } = this.#run;
+    return openStream(() => new Call(uri, args, options, null, losses), (call) => this.#invoke(call, caller, term), maxBacklog);
+  }
+
+  /**
+   * @param {Call} call
+   * @param {api.Identity | undefined} caller
+   * @param {number} term
+   */
+  async #invoke(call, caller, term) {
+    return this.#run.invoke(call, this.#run.ownProcedure(call.uri), { _term: term, ...disclose('caller', caller) });
+  }
+
+  /**
+   * @param {string} topic
+   * @param {readonly any[]} args
+   * @param {api.DeliverOptions} options
+   */
+  async deliver(topic, args = [], options = {}) {
+    checkUri(topic);
+    checkOptions(options, ['kwargs', 'publisher']);
+    const run = this.#run;
+    const position = String(run.history.length + 1);
+    const details = { topic, _position: position, ...disclose('publisher', options.publisher) };
+    const payload = encodeArguments(args, options.kwargs, run.losses.inValues(topic));
+    const event = { topic, position, data: encode(EVENT, 1, fields(1, details) + payload, run.settings.maxMessageSize) };
+    run.history.push(event);
+    for (const reader of run.readers.keys()) run.passToReader(reader, event);
+    const handlers = [...run.declared.subscriptions].filter((declaration) => matches(declaration, topic));
+    await Promise.all([...handlers.map((declaration) => pass(declaration, event)), ...run.readers.values()]);
+    return position;
+  }
+
+  /** @returns {api.RunningJobs} */
+  startJobs({ term = 1 } = {}) {
+    const run = this.#run;
+    if (run.declared.jobs.length === 0) throw new Error('the Service has no job');
+    const tenure = new Tenure({ held: true, term, recalled: false, until: Infinity });
+    const outcomes = Promise.allSettled(run.declared.jobs.map((job) => tenure.run(job, run)));
+    const returned = settled(outcomes);
+    const wait = async () => {
+      this.#jobs.delete(jobs);
+      for (const outcome of await outcomes) {
+        if (outcome.status === 'rejected' && !(tenure.lease.lost && outcome.reason?.name === 'AbortError')) throw outcome.reason;
+      }
+    };
+    /** @type {api.RunningJobs} */
+    const jobs = {
+      lease: tenure.lease,
+      async reading(topic) {
+        while (![...run.readers.keys()].some((reader) => matches(reader, topic))) {
+          if (returned.isSet) {
+            await wait();
+            throw new Error(`the jobs have returned without reading ${topic}`);
+          }
+          run.readerAdded.clear();
+          await waitAny([run.readerAdded, returned]);
+        }
+        await Promise.all(run.readers.values());
+      },
+      finish() {
+        tenure.finish.set();
+        return wait();
+      },
+      lose() {
+        tenure.lose();
+        return wait();
+      },
+    };
+    this.#jobs.add(jobs);
+    return jobs;
+  }
+
+  async close() {
+    if (this.#closed) return;
+    this.#closed = true;
+    this.#run.stopping.set();
+    try {
+      await Promise.all([...this.#jobs].map((jobs) => jobs.finish()));
+      await this.#run.handlers.idle();
+    } finally {
+      this.#restore();
+    }
+  }
+}
+
+/**
+ * @param {SubscriptionDeclaration} declaration
+ * @param {Delivered} event
+ */
+async function pass(declaration, { data, position }) {
+  await handleEvent(declaration, decode(data), declaration.position === undefined ? undefined : position);
+}
+
+/**
+ * Returns the details with which a router discloses a client.
+ * @param {'caller' | 'publisher'} role
+ * @param {api.Identity | undefined} identity
+ */
+function disclose(role, identity) {
+  if (!identity) return {};
+  checkOptions(identity, ['authid', 'authrole', 'attributes']);
+  return { [role]: 1, ...Object.fromEntries(Object.entries(identity).map(([name, value]) => [`${role}_${name}`, value])) };
+}
+
+/**
+ * Reports whether a registration or subscription covers a URI.
+ * @param {{uri: string, match: string}} pattern
+ * @param {string} uri
+ */
+function matches(pattern, uri) {
+  if (pattern.match !== 'wildcard') return pattern.match === 'prefix' ? uri.startsWith(pattern.uri) : uri === pattern.uri;
+  const wanted = pattern.uri.split('.');
+  const parts = uri.split('.');
+  return wanted.length === parts.length && wanted.every((part, i) => part === '' || part === parts[i]);
+}
+
+module.exports = { TestClient };

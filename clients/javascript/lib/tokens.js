@@ -1,0 +1,57 @@
+// Renews the token of a session before it expires, so that the session, its lease and its streams go on.
+'use strict';
+const { CallError, text } = require('./errors');
+const { waitAny } = require('./flag');
+const { fields } = require('./json');
+const { CALL } = require('./messages');
+
+/** @import { Session } from './session' */
+
+const MIN_PAUSE = 100;
+const MIN_RETRY_PAUSE = 1000;
+const MAX_PAUSE = 2 ** 31 - 1;
+// The router cannot decide now, so the same token may pass later.
+const UNDECIDED = 'wamp.error.authentication_failed';
+
+/**
+ * Presents a fresh token after half of the time that is left. It returns when the session has retired or its token has
+ * expired, and at once if the router renews none.
+ * @param {Session} session
+ */
+async function renewToken(session) {
+  const { logger, login } = session.settings;
+  const lifetime = session.abilities.x_token_expires_in;
+  if (typeof lifetime !== 'number' || login.method !== 'ticket') return;
+  let expiry = performance.now() + lifetime;
+  const left = () => expiry - performance.now();
+  let pause = lifetime / 2;
+  let accepted = session.signature;
+  let denied;
+  let logged;
+  for (;;) {
+    await waitAny([session.retired], Math.min(Math.max(pause, MIN_PAUSE), MAX_PAUSE));
+    if (session.retired.isSet || left() <= 0) return;
+    // A source may give the same token until shortly before its expiry, as the kubelet does.
+    pause = Math.max(MIN_RETRY_PAUSE, left() / 10);
+    let token;
+    try {
+      token = await login.authenticator().sign?.({});
+      if (token === accepted || token === denied) continue;
+      const [, , , [renewed]] = await session.request(CALL, fields({}, 'wamp.session.renew_token', [token])).answer;
+      accepted = token;
+      logged = undefined;
+      expiry = performance.now() + renewed;
+      pause = renewed / 2;
+    } catch (error) {
+      if (session.retired.isSet) return;
+      if (token !== undefined && error instanceof CallError && error.error !== UNDECIDED) {
+        denied = token;
+        pause = Math.max(MIN_RETRY_PAUSE, left() / 2);
+      }
+      if (logged !== text(error)) logger.warn(`cannot renew the token: ${text(error)}`);
+      logged = text(error);
+    }
+  }
+}
+
+module.exports = { renewToken };

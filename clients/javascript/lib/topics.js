@@ -1,0 +1,184 @@
+// Keeps the subscription of a topic at the router for all its handlers.
+//
+// A session has one subscription for each topic, which follows the history from the position in its first SUBSCRIBE. A
+// further SUBSCRIBE only fetches the retained events, which directly follow its answer. No UNSUBSCRIBE is sent while a
+// SUBSCRIBE is open, because the answer would then confirm a subscription that has ended.
+'use strict';
+const { fields } = require('./json');
+const { SUBSCRIBE, UNSUBSCRIBE } = require('./messages');
+
+/** @import { Subscription } from './events' */
+/** @import { Session } from './session' */
+
+class Topic {
+  /** @type {Set<Subscription>} */
+  subscriptions = new Set();
+
+  #match;
+  #onChange;
+  /** Behind the last event that was received. It is undefined if no handler resumes. @type {string | undefined} */
+  #position;
+  /** The session to which #id belongs. @type {Session | undefined} */
+  #session;
+  /** The id of the subscription, or 0. */
+  #id = 0;
+  /** The open SUBSCRIBE. @type {Promise<unknown> | undefined} */
+  #opening;
+  /** The open SUBSCRIBE was sent for handlers that have ended, and the present ones need another position. */
+  #outdated = false;
+  /** The only handler is far behind, so the events wait in the routers' history. */
+  #paused = false;
+  /** The handlers for which retained events are yet to be requested in #session. @type {Set<Subscription>} */
+  #wantRetained = new Set();
+  /** Those for which the last answered SUBSCRIBE has requested them. @type {Set<Subscription>} */
+  #getRetained = new Set();
+
+  /**
+   * @param {string} uri
+   * @param {string} match
+   * @param {() => void} onChange is called when the topic has to be opened again, or has become idle
+   */
+  constructor(uri, match, onChange) {
+    this.uri = uri;
+    this.action = `subscribe to ${uri}`;
+    this.#match = match;
+    this.#onChange = onChange;
+  }
+
+  /** Whether nothing is left of the topic here or at the router. */
+  get idle() {
+    return this.subscriptions.size === 0 && !this.#opening;
+  }
+
+  /** @param {Subscription} subscription */
+  add(subscription) {
+    const { position } = subscription;
+    if (this.subscriptions.size === 0) {
+      if (this.#opening && position !== this.#position) this.#outdated = true;
+      this.#position = position;
+    }
+    this.subscriptions.add(subscription);
+    this.#paused = false; // one slow handler must not delay another
+    subscription.confirmed = this.#id !== 0 && !this.#outdated && !this.#session?.retired.isSet;
+    if (subscription.declaration.retained) this.#wantRetained.add(subscription);
+    if (position === undefined) return;
+    this.#position ??= position;
+    if (position === '') subscription.position = this.#position;
+    else if (position !== this.#position) this.#forgetPositions();
+  }
+
+  /** Begins at the present, because the handlers had reached different positions when the Service stopped. */
+  #forgetPositions() {
+    this.#position = '';
+    for (const subscription of this.subscriptions) {
+      if (!subscription.position) continue;
+      subscription.position = '';
+      subscription.confirmed = true; // so the next SUBSCRIBED is a gap
+    }
+  }
+
+  /** @param {Subscription} subscription */
+  remove(subscription) {
+    subscription.end();
+    this.subscriptions.delete(subscription);
+    this.#wantRetained.delete(subscription);
+    if (this.idle) this.#unsubscribe();
+  }
+
+  /** @param {Session} session */
+  isOpen(session) {
+    if (this.subscriptions.size === 0 || this.#paused) return true;
+    return this.#isSubscribed(session) && this.#wantRetained.size === 0 && !this.#outdated;
+  }
+
+  /**
+   * Sends what is missing. It may be called while an earlier call is waiting.
+   * @param {Session} session
+   */
+  async open(session) {
+    while (!this.isOpen(session)) await (this.#opening ?? this.#subscribe(session));
+  }
+
+  /** @param {Session} session */
+  #isSubscribed(session) {
+    return this.#session === session && session.subscribers.has(this.#id);
+  }
+
+  /** @param {Session} session */
+  #subscribe(session) {
+    const fresh = !this.#isSubscribed(session);
+    const wanting = session === this.#session ? this.#wantRetained : this.subscriptions;
+    const retained = new Set([...wanting].filter((subscription) => subscription.declaration.retained));
+    const options = { match: this.#match, _position: this.#position, get_retained: retained.size > 0 || undefined };
+    const { answer } = session.request(SUBSCRIBE, fields(options, this.uri), ([, , id]) => {
+      this.#session = session;
+      this.#id = id;
+      session.subscribers.set(id, (message, data) => this.#receive(message, data));
+      if (this.#settle()) this.#confirm(fresh, retained);
+    });
+    this.#opening = answer;
+    answer.catch(() => this.#settle());
+    return answer;
+  }
+
+  /** Records that the SUBSCRIBE is over, and reports whether its subscription is still wanted. */
+  #settle() {
+    const wanted = this.subscriptions.size > 0 && !this.#outdated;
+    this.#opening = undefined;
+    this.#outdated = false;
+    if (!wanted) this.#unsubscribe();
+    return wanted;
+  }
+
+  /**
+   * @param {boolean} fresh whether the subscription has just begun
+   * @param {Set<Subscription>} retained
+   */
+  #confirm(fresh, retained) {
+    this.#getRetained = retained;
+    for (const subscription of this.subscriptions) {
+      if (fresh && subscription.confirmed && subscription.position === '') subscription.reportGap(); // there is nothing to resume from
+      if (retained.has(subscription)) this.#wantRetained.delete(subscription);
+      subscription.confirmed = true;
+    }
+  }
+
+  #unsubscribe() {
+    const session = this.#session;
+    if (session?.subscribers.delete(this.#id) && !session.guestShares(this.#id)) {
+      session.request(UNSUBSCRIBE, fields(this.#id)).answer.catch(() => {}); // it has ended either way
+    }
+    this.#id = 0;
+    if (this.idle) this.#onChange();
+  }
+
+  /**
+   * @param {any[]} message
+   * @param {string} data
+   */
+  #receive(message, data) {
+    const details = message[3];
+    if (details._position !== undefined && this.#pauseIfBehind()) return;
+    if (this.#position !== undefined) this.#position = details._position ?? this.#position;
+    const decoded = this.subscriptions.size === 1 ? message : undefined; // a handler may change its arguments
+    for (const subscription of this.subscriptions) {
+      if (details.retained !== true || this.#getRetained.has(subscription)) subscription.receive(details, data, decoded);
+    }
+  }
+
+  /** Unsubscribes until the only handler has room again, and reports whether it has done so. */
+  #pauseIfBehind() {
+    const [subscription] = this.subscriptions;
+    if (this.subscriptions.size !== 1 || !subscription.full || !subscription.position) return false;
+    if (this.#opening || this.#session?.guestShares(this.#id)) return false;
+    this.#paused = true;
+    this.#unsubscribe();
+    subscription.onRoom = () => {
+      this.#paused = false;
+      this.#onChange();
+    };
+    return true;
+  }
+}
+
+module.exports = { Topic };

@@ -1,0 +1,67 @@
+'use strict';
+const assert = require('node:assert/strict');
+const { test } = require('node:test');
+const { CALL, EVENT, GOODBYE, RESULT, UNSUBSCRIBE, setUp, until } = require('./router');
+
+const GRANT = { held: true, term: 1, release: false, duration: 600_000 };
+
+/** Starts a job that reads com.t, and returns the service's peer, that of the reader, and what the job has got. */
+async function read(t, resume, step = () => {}) {
+  const world = await setUp(t, { instance: 'one' });
+  const { service } = world;
+  const got = [];
+  service.procedure('com.p', () => {});
+  service.job(async () => {
+    const options = { resume, onGap: () => got.push('gap'), onPosition: (position) => got.push(`at ${position}`) };
+    for await (const { args, position } of service.events('com.t', options)) {
+      got.push(`${args} ${position} in term ${service.term}`);
+      await step();
+    }
+    got.push('ended');
+  });
+  const peer = await world.join();
+  await peer.acceptRegistration();
+  await peer.answer('wamp.service.lease', GRANT);
+  const reader = await world.welcome();
+  assert.equal(reader.hello.authextra.instance, 'one-events');
+  return { ...world, peer, reader, got };
+}
+
+test('a job reads from its position, through a reconnect, and is told of gaps and positions', async (t) => {
+  const { welcome, reader, got } = await read(t, 'a');
+  const start = [{ _notice: 'start', _position: 'a' }];
+  assert.equal((await reader.acceptSubscription(5, start, [{ _position: 'b' }, 1]))._position, 'a');
+  reader.send(GOODBYE, {}, 'wamp.close.drained');
+  const next = await welcome();
+  assert.equal((await next.acceptSubscription(5, [{ _notice: 'gap', _position: 'c' }], [{ _position: 'd' }, 2]))._position, 'b');
+  await until(() => got.length === 5);
+  assert.deepEqual(got, ['at a', '1 b in term 1', 'gap', 'at c', '2 d in term 1']);
+});
+
+test('a topic without a history begins with a gap', async (t) => {
+  const { reader, got } = await read(t, null);
+  await reader.acceptSubscription(5, [{}, 1], [{}, 2]);
+  await until(() => got.length === 3);
+  assert.deepEqual(got, ['gap', '1  in term 1', '2  in term 1']);
+});
+
+for (const [name, answer] of [['recalled', { ...GRANT, release: true }], ['lost', { held: false }]]) {
+  test(`the reading ends when the lease is ${name}, and no waiting event follows`, async (t) => {
+    let proceed = false;
+    const { peer, reader, got } = await read(t, 'a', () => until(() => proceed));
+    await reader.acceptSubscription(5, [{ _position: 'b' }, 1]);
+    reader.send(EVENT, 5, 1, { _position: 'c' }, [2]);
+    await until(() => got.length === 1);
+    peer.send(RESULT, (await peer.expect(CALL))[1], {}, [answer]);
+    await reader.expect(UNSUBSCRIBE);
+    await reader.expect(GOODBYE);
+    proceed = true;
+    await until(() => got.length === 2);
+    assert.deepEqual(got, ['1 b in term 1', 'ended']);
+  });
+}
+
+test('events is refused outside a job', async (t) => {
+  const { service } = await setUp(t);
+  assert.throws(() => service.events('com.t'), /only in a job/);
+});

@@ -1,0 +1,63 @@
+/** Tests the handlers and jobs of a Service in the process, without a router. */
+import type { CallOptions, Handler, Kwargs, Lease, Service } from './index.js';
+
+/** A disclosed caller or publisher. */
+export interface Identity {
+  authid?: string;
+  authrole?: string;
+  attributes?: Record<string, string>;
+}
+
+export interface TestCallOptions extends CallOptions {
+  caller?: Identity;
+  /** The default is 1. */
+  term?: number;
+}
+
+export interface DeliverOptions {
+  kwargs?: Kwargs;
+  publisher?: Identity;
+}
+
+/** An event that the Service has published, as a subscriber would get it. */
+export interface Published {
+  topic: string;
+  args: any[];
+  kwargs: Kwargs;
+  /** With WAMP's names, such as eligible_authid. */
+  options: Kwargs;
+}
+
+/** The jobs of a Service, which run once under a lease that the test ends. */
+export interface RunningJobs {
+  readonly lease: Lease;
+  /** Resolves when a job reads a topic with events, so that deliver waits for that job. */
+  reading(topic: string): Promise<void>;
+  /** Tells the jobs to return, as a switchover does, and waits for them. It rejects with the error of a job. */
+  finish(): Promise<void>;
+  /** Takes the lease away, and waits for the jobs. It rejects with the error of a job. */
+  lose(): Promise<void>;
+}
+
+/** Takes the place of the routers. Values are encoded and checked as for a real call. */
+export class TestClient {
+  /** The Service must have its procedures and jobs, and must not be started. */
+  constructor(service: Service<any>);
+  /** What the Service has published, oldest first. */
+  readonly published: Published[];
+
+  /** Answers the Service's calls of a procedure. Other calls reach its own handlers, or fail with no_such_procedure. */
+  standIn(uri: string, handler: Handler): void;
+  /** Calls a handler of the Service, or rejects with CallError. */
+  call<T = any>(uri: string, args?: readonly any[], options?: TestCallOptions): Promise<T>;
+  stream<T = any>(uri: string, args?: readonly any[], options?: TestCallOptions): AsyncGenerator<T, void>;
+  /**
+   * Passes an event to the Service's handlers and reading jobs, and waits for them. It resolves with the event's position,
+   * or rejects with the error of a handler.
+   */
+  deliver(topic: string, args?: readonly any[], options?: DeliverOptions): Promise<string>;
+  /** Starts the jobs. The default term is 1. */
+  startJobs(options?: { term?: number }): RunningJobs;
+  /** Finishes the jobs and handlers. The Service can then be started, or get another TestClient. */
+  close(): Promise<void>;
+}

@@ -1,0 +1,4 @@
+'use strict';
+const { TestClient } = require('./lib/testing');
+
+module.exports = { TestClient };

@@ -11,13 +11,24 @@ spec:
   clusterRef: {name: shop}
   realm: realm1
   anonymous: {role: guest}
+  principals: # the customers of the page. Callees learn the tenant, and a client cannot choose it
+  - {authid: ann, role: customer, ticket: {secretRef: {name: shop-customers, key: ann}}, attributes: {values: {tenant: acme}}}
+  - {authid: bob, role: customer, ticket: {secretRef: {name: shop-customers, key: bob}}, attributes: {values: {tenant: globex}}}
   roles:
+  - name: customer
+    permissions:
+    - {uri: com.shop., match: prefix, allow: [call, publish, subscribe], disclose: Always}
   - name: guest
     permissions:
     - {uri: com.shop., match: prefix, allow: [call, register, publish, subscribe]}
     - {uri: wamp., match: prefix, allow: [call, subscribe]} # for the command wamp
   eventHistory:
   - {uri: com.shop.news., match: prefix, limit: 5000}
+---
+apiVersion: v1
+kind: Secret
+metadata: {name: shop-customers}
+stringData: {ann: demo-ticket-of-ann, bob: demo-ticket-of-bob}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampService

@@ -42,8 +42,12 @@ var principals = map[string]string{orders: "greeter", stock: "greeter", front: "
 
 func loadManifest(repo string, settings Settings) (*manifest, error) {
 	m, err := readManifest(filepath.Join(repo, "examples/shop/wamp.yaml"))
-	if err != nil || settings == Default {
-		return m, err
+	if err != nil {
+		return nil, err
+	}
+	m.Realm.Principals = nil // only the page logs in as one of them, and older routers would refuse their attributes
+	if settings == Default {
+		return m, nil
 	}
 	production, err := readManifest(filepath.Join(repo, "examples/production.yaml"))
 	if err != nil {
@@ -94,6 +98,8 @@ func readManifest(path string) (*manifest, error) {
 		case v1alpha1.KindWampService:
 			m.Services[document.Metadata.Name] = &v1alpha1.WampServiceSpec{}
 			spec = m.Services[document.Metadata.Name]
+		case "Secret": // documents writes its own
+			continue
 		default:
 			return nil, fmt.Errorf("%s: the day cannot use a %s", path, document.Kind)
 		}

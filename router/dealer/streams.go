@@ -55,3 +55,16 @@ func isEndedByPolicy(a *cluster.Answer) bool {
 	_, marked := wamp.Dict{Format: a.Payload.Format, Raw: a.Payload.Kwargs}.Get(endedByPolicyKey)
 	return marked
 }
+
+const givenUpReason = "the stream was ended because streams of this procedure outlasted failover.finishWithin in a planned handover: open it again"
+
+// GiveUpStream implements contract.SlowCallee. It may be called from any goroutine.
+func (cl *Client) GiveUpStream(call contract.LongCall, after time.Duration) {
+	cl.NoteDelay(call)
+	end := func() { cl.EndStreams([]wamp.ID{call.ID}, givenUpReason) }
+	if after <= 0 {
+		end()
+		return
+	}
+	time.AfterFunc(after, end)
+}

@@ -172,7 +172,6 @@ func (m *Machine) Await(key Key) (pending bool) {
 func (m *Machine) Tick() {
 	m.agenda.ticked = true
 	m.advanceRunOuts()
-	m.endLateStreams()
 	m.runPolls()
 	var holders []timer // they are derived afterwards, since they may set a timer that is due at once
 	for len(m.agenda.timers) > 0 && !m.now.Before(m.agenda.timers[0].at) {

@@ -109,9 +109,7 @@ type Machine struct {
 	switchovers []*switchover
 	// runOuts has the run-outs of sessions of this router.
 	runOuts map[wamp.ID]*runOut
-	// lateStreams is sorted by endsAt.
-	lateStreams []lateStream
-	agenda      agenda
+	agenda  agenda
 
 	cache cache
 	// violation is the first change of phase that is not legal; see Check.

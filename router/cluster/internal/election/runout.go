@@ -71,8 +71,8 @@ type runOut struct {
 	pausedSince time.Time
 	// hurried reports that the slow procedures without an open call were paused too.
 	hurried bool
-	// reportedAt is when the calls that delay the handover were last reported, or zero.
-	reportedAt time.Time
+	// reportAt is when the calls that delay the handover are reported next.
+	reportAt time.Time
 }
 
 // runsOut reports whether a holder that is to be replaced is fit to serve on meanwhile.
@@ -86,7 +86,7 @@ func (m *Machine) joinRunOut(c *candidate, next change) {
 	session := c.entry.Session
 	r := m.runOuts[session]
 	if r == nil {
-		r = &runOut{since: m.now, handle: c.entry.Handle, realm: c.key.Realm, paused: pauses{}}
+		r = &runOut{since: m.now, handle: c.entry.Handle, realm: c.key.Realm, paused: pauses{}, reportAt: m.now.Add(maxPause)}
 		m.runOuts[session] = r
 		r.clear = len(longCallsOf(r.handle, noTime)) == 0 // otherwise the next tick decides, when the other elections have joined
 	}
@@ -119,7 +119,7 @@ func (m *Machine) leaveRunOut(s *seat, key Key, session wamp.ID) {
 	delete(r.elections, key)
 	if len(r.elections) == 0 {
 		delete(m.runOuts, session)
-		m.publishPauses(r.realm, session, r.paused, nil)
+		m.wakePaused(r.realm, session, r.paused)
 	}
 }
 
@@ -141,29 +141,15 @@ func (m *Machine) isPaused(c *candidate) bool {
 	return paused
 }
 
-// publishPauses has the records of the procedures derived whose pause has begun or ended.
-func (m *Machine) publishPauses(realm string, session wamp.ID, before, after pauses) {
-	changed := map[Key]struct{}{}
-	for _, sets := range [][2]pauses{{before, after}, {after, before}} {
-		for procedure := range sets[0] {
-			if _, inBoth := sets[1][procedure]; !inBoth {
-				changed[procedureKey(realm, procedure)] = struct{}{}
-			}
-		}
+// wakePaused has the records of some procedures derived, which publishes whether they are paused.
+func (m *Machine) wakePaused(realm string, session wamp.ID, procedures pauses) {
+	keys := map[Key]struct{}{}
+	for p := range procedures {
+		keys[Key{Realm: realm, Match: p.Match, URI: p.URI}] = struct{}{}
 	}
-	for _, key := range sortedKeys(changed) {
+	for _, key := range sortedKeys(keys) {
 		m.wakeSession(key, session)
 	}
-}
-
-func procedureKey(realm string, p contract.Procedure) Key {
-	return Key{Realm: realm, Match: p.Match, URI: p.URI}
-}
-
-// awaitsLongCalls reports whether long calls of its session keep a holder from pausing all calls.
-func (m *Machine) awaitsLongCalls(c *candidate) bool {
-	r := m.runOutOf(c)
-	return r != nil && !r.clear
 }
 
 // mayStopJob reports whether long calls allow a handover to stop the job.
@@ -185,7 +171,8 @@ func (m *Machine) mayStopJob(c *candidate, next change) bool {
 
 // hasRunOut reports whether no long call is open, or only the handover can end them.
 func (m *Machine) hasRunOut(c *candidate, next change) bool {
-	if !m.awaitsLongCalls(c) {
+	r := m.runOutOf(c)
+	if r == nil || r.clear {
 		return true
 	}
 	m.pollAfter(c, recheck)
@@ -244,7 +231,10 @@ func (m *Machine) planPauses(r *runOut, session wamp.ID, open map[contract.Proce
 	r.hurried = s.hurried
 	maps.DeleteFunc(r.paused, func(p contract.Procedure, _ bool) bool { return m.pausingHolder(r, p, session) == nil })
 	servesOn := r.paused.plan(open, s)
-	m.publishPauses(r.realm, session, before, r.paused)
+	if !maps.Equal(before, r.paused) {
+		m.wakePaused(r.realm, session, before)
+		m.wakePaused(r.realm, session, r.paused)
+	}
 	if len(r.paused) == 0 {
 		r.pausedSince = noTime
 	} else if len(r.paused) > len(before) {
@@ -276,7 +266,7 @@ func (m *Machine) awaitedCalls(r *runOut, session wamp.ID) (awaited []contract.L
 
 // pausingHolder returns the holder in a run-out whose pause would stop the calls of a procedure, or nil.
 func (m *Machine) pausingHolder(r *runOut, p contract.Procedure, session wamp.ID) *candidate {
-	procedure := procedureKey(r.realm, p)
+	procedure := Key{Realm: r.realm, Match: p.Match, URI: p.URI}
 	key := m.electionHeldBy(session, procedure)
 	_, joined := r.elections[key]
 	if !joined || m.list(procedure).Open() {
@@ -287,19 +277,13 @@ func (m *Machine) pausingHolder(r *runOut, p contract.Procedure, session wamp.ID
 
 // reportDelays reports the calls that have delayed a handover for maxPause, and again every minute.
 func (m *Machine) reportDelays(r *runOut, open map[contract.Procedure]*longCalls) {
-	if len(open) == 0 || m.now.Sub(r.since) < maxPause || (!r.reportedAt.IsZero() && m.now.Sub(r.reportedAt) < time.Minute) {
+	callee, ok := r.handle.(contract.SlowCallee)
+	if !ok || len(open) == 0 || m.now.Before(r.reportAt) {
 		return
 	}
-	r.reportedAt = m.now
+	r.reportAt = m.now.Add(time.Minute)
 	for _, l := range open {
-		m.reportDelay(r.handle, l.oldest)
-	}
-}
-
-func (m *Machine) reportDelay(handle registry.CalleeHandle, call contract.LongCall) {
-	callee, ok := handle.(contract.SlowCallee)
-	if ok {
-		m.Out.Callbacks = append(m.Out.Callbacks, func() { callee.NoteDelay(call) })
+		m.Out.Callbacks = append(m.Out.Callbacks, func() { callee.NoteDelay(l.oldest) })
 	}
 }
 

@@ -1,7 +1,6 @@
 package election
 
 import (
-	"slices"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
@@ -13,17 +12,7 @@ import (
 // holder may not work beside its successor, so its streams end with its tenure. A failback gives up no stream, and an
 // instance that is leaving ends its streams itself.
 
-const (
-	streamEndedReason = "the stream was ended because streams of this procedure outlasted failover.finishWithin in a planned handover: open it again"
-	ejectedReason     = "the stream was ended because its callee was ejected: open it again"
-)
-
-// lateStream is a stream that runs on at a former holder.
-type lateStream struct {
-	endsAt time.Time
-	callee contract.StreamingCallee
-	id     wamp.ID
-}
+const ejectedReason = "the stream was ended because its callee was ejected: open it again"
 
 // streamLimit returns the time after which a stream outlasts a handover.
 func (s *seat) streamLimit() time.Duration { return max(s.runOut.limit, s.finishWithin()) }
@@ -51,7 +40,7 @@ func (s *seat) givenUpStreams(now time.Time, calls []contract.LongCall) map[wamp
 // endCalls ends the calls of a holder that do not finish beside its successor. It comes last, so that a caller that opens
 // its stream again reaches the next tenure.
 func (m *Machine) endCalls(c *candidate) {
-	callee, ok := c.entry.Handle.(contract.StreamingCallee)
+	callee, ok := c.entry.Handle.(contract.SlowCallee)
 	if !ok || c.pool {
 		return
 	}
@@ -60,35 +49,14 @@ func (m *Machine) endCalls(c *candidate) {
 	endlessAge := contract.EndlessAfter * c.streamLimit()
 	endless := contract.EndlessStreams(work.Long, endlessAge)
 	givenUp := c.givenUpStreams(m.now, work.Long)
-	var ending []wamp.ID
-	reported := map[contract.Procedure]bool{}
 	for _, call := range work.Long {
-		if givenUp[call.ID] && !reported[call.Procedure] {
-			reported[call.Procedure] = true
-			m.reportDelay(c.entry.Handle, call)
+		left := endlessAge - call.Age
+		if endless[call.ID] || c.list.Exclusive {
+			left = 0
 		}
-		switch {
-		case !givenUp[call.ID]:
-		case endless[call.ID] || c.list.Exclusive:
-			ending = append(ending, call.ID)
-		default:
-			m.lateStreams = append(m.lateStreams, lateStream{endsAt: m.now.Add(endlessAge - call.Age), callee: callee, id: call.ID})
+		if givenUp[call.ID] {
+			m.Out.Callbacks = append(m.Out.Callbacks, func() { callee.GiveUpStream(call, left) })
 		}
-	}
-	slices.SortStableFunc(m.lateStreams, func(a, b lateStream) int { return a.endsAt.Compare(b.endsAt) })
-	if len(ending) > 0 {
-		m.logger.Info("ending streams that outlast failover.finishWithin",
-			"procedure", c.key.URI, "realm", c.key.Realm, "session", c.entry.Session, "streams", len(ending))
-	}
-	m.endStreams(callee, ending, streamEndedReason)
-}
-
-// endLateStreams ends the streams at former holders that have become endless.
-func (m *Machine) endLateStreams() {
-	for len(m.lateStreams) > 0 && !m.now.Before(m.lateStreams[0].endsAt) {
-		m.endStreams(m.lateStreams[0].callee, []wamp.ID{m.lateStreams[0].id}, streamEndedReason)
-		m.lateStreams[0] = lateStream{}
-		m.lateStreams = m.lateStreams[1:]
 	}
 }
 

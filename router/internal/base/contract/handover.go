@@ -27,8 +27,11 @@ type StreamingCallee interface {
 	EndStreams(invocations []wamp.ID, reason string)
 }
 
-// SlowCallee is a WorkingCallee that knows how long its procedures have taken.
+// SlowCallee is a StreamingCallee that knows how long its procedures have taken.
 type SlowCallee interface {
+	StreamingCallee
+	// GiveUpStream reports a stream that a handover has not waited for, and ends it after some time, or at once.
+	GiveUpStream(call LongCall, after time.Duration)
 	// SlowProcedures returns the registrations whose calls a handover waits for, that are not quick, and of which one of the
 	// last two calls took at least some time.
 	SlowProcedures(took time.Duration) []Procedure

@@ -69,9 +69,23 @@ func (c *Client) addPresence(testament *cluster.Event, answer *access.Answer) *p
 	t := &presenceTopic{name: testament.Topic, testament: testamentHash(testament), answer: answer}
 	if c.rememberState(t) {
 		c.broker.noteAuthor(t.state, c.authorOn(t), false)
+		c.announceTestament(t)
 	}
 	p.topics = append(p.topics, t)
 	return t
+}
+
+// announceTestament tells the other replicas that a named instance has left a testament after its state, so that they can
+// tell it from its siblings. No subscriber is eligible for the event.
+func (c *Client) announceTestament(t *presenceTopic) {
+	by := c.authorOn(t)
+	if by.instance == 0 {
+		return
+	}
+	c.broker.realm.Publish(&cluster.Event{
+		Topic: t.name, Publication: wamp.RandomID(), Everywhere: true, Payload: wamp.Payload{Format: wamp.CBOR},
+		Options: by.addTo(wamp.MustDict(wamp.CBOR, map[string]any{"eligible": []any{}})),
+	})
 }
 
 // keepPresence removes the topics that none of the testaments has.

@@ -2,6 +2,7 @@ package broker
 
 import (
 	"maps"
+	"math/bits"
 	"sync"
 	"time"
 
@@ -16,7 +17,11 @@ import (
 // successor on the topic. That is a younger session with the same authid, or likewise anonymous, which is still open and
 //
 //   - has left the same testament, and has published on its topic, or
+//   - is the same instance, and has retained an event on the topic or published beside a testament there, or
 //   - has replaced the retained event of the earlier session, or has retained the first event of the topic.
+//
+// Replicas of one program log in alike. A session whose instance and testament both differ is such a sibling, and no
+// successor.
 //
 // A testament that is not retained may be a message rather than a state, such as "one user less". It is dropped only if
 // no other session has the authid.
@@ -44,7 +49,7 @@ type sessionLister interface {
 
 var _ sessionLister = (*cluster.Realm)(nil)
 
-// successors has the youngest publisher for each author.testament, replacedKey and firstKey.
+// successors has the youngest publisher for each author.testament, instanceKey, replacedKey and firstKey.
 type successors struct {
 	// mu is held while a late event is delivered. It is locked before retained.mu.
 	mu    sync.Mutex
@@ -53,14 +58,18 @@ type successors struct {
 }
 
 type successor struct {
-	session wamp.ID
-	joined  uint64
-	noted   int64 // in microseconds since 1970
+	author
+	noted int64 // in microseconds since 1970
 }
 
 // replacedKey stands for the retained events of a session on a topic.
 func replacedKey(topic string, session wamp.ID) uint64 {
 	return xxhash.Sum64String(topic) ^ uint64(session)
+}
+
+// instanceKey stands for the publications of a named instance on a topic.
+func instanceKey(topic string, by author) uint64 {
+	return xxhash.Sum64String(topic) ^ by.client ^ bits.Reverse64(by.instance)
 }
 
 // firstKey stands for a client that has retained an event on a topic without one.
@@ -79,6 +88,15 @@ func (b *Broker) listed(session wamp.ID) bool {
 func (b *Broker) current(s successor) bool {
 	young := time.Since(time.UnixMicro(int64(s.joined))) < successionTime
 	return young && (time.Since(time.UnixMicro(s.noted)) < listedWithin || b.listed(s.session))
+}
+
+// isSibling reports whether a successor is another client than the author of a late event. A successor that published
+// before it left its testament was noted without it. Called with successors.mu held.
+func (b *Broker) isSibling(s successor, by author, topic string) bool {
+	if latest := b.successors.byKey[instanceKey(topic, s.author)]; latest.session == s.session {
+		s = latest
+	}
+	return s.isSiblingOf(by)
 }
 
 // onlySessions reports whether the authid of a successor has no further session than that of the author.
@@ -105,6 +123,9 @@ func (b *Broker) noteAuthor(e *cluster.Event, by author, retain bool) {
 	if by.testament != 0 {
 		b.addSuccessor(by.testament, by)
 	}
+	if by.instance != 0 && (retain || by.testament != 0) {
+		b.addSuccessor(instanceKey(e.Topic, by), by)
+	}
 	if !retain {
 		return
 	}
@@ -115,7 +136,7 @@ func (b *Broker) noteAuthor(e *cluster.Event, by author, retain bool) {
 		b.addSuccessor(firstKey(e.Topic, by.client), by)
 	}
 	before, ok := authorOf(last)
-	if !ok || before.client != by.client || before.joined >= by.joined {
+	if !ok || before.client != by.client || before.joined >= by.joined || before.isSiblingOf(by) {
 		return
 	}
 	b.addSuccessor(replacedKey(e.Topic, before.session), by)
@@ -135,7 +156,7 @@ func (b *Broker) addSuccessor(key uint64, by author) {
 		all.byKey = map[uint64]successor{}
 		all.sweep = time.AfterFunc(sweepEvery, b.sweepSuccessors)
 	}
-	all.byKey[key] = successor{session: by.session, joined: by.joined, noted: time.Now().UnixMicro()}
+	all.byKey[key] = successor{author: by, noted: time.Now().UnixMicro()}
 }
 
 func (b *Broker) sweepSuccessors() {
@@ -158,8 +179,9 @@ func (b *Broker) unlessSucceeded(e *cluster.Event, retain bool, store func()) bo
 	if ok && by.late {
 		b.successors.mu.Lock()
 		defer b.successors.mu.Unlock()
-		for _, key := range [...]uint64{by.testament, replacedKey(e.Topic, by.session), firstKey(e.Topic, by.client)} {
-			if s, found := b.successors.byKey[key]; found && s.joined > by.joined && b.current(s) && (retain || b.onlySessions(s, by)) {
+		for _, key := range [...]uint64{by.testament, instanceKey(e.Topic, by), replacedKey(e.Topic, by.session), firstKey(e.Topic, by.client)} {
+			s, found := b.successors.byKey[key]
+			if found && s.joined > by.joined && b.current(s) && !b.isSibling(s, by, e.Topic) && (retain || b.onlySessions(s, by)) {
 				return false
 			}
 		}

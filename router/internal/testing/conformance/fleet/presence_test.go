@@ -1,6 +1,7 @@
 package fleet_test
 
 import (
+	"fmt"
 	"slices"
 	"sync"
 	"testing"
@@ -129,6 +130,50 @@ func TestTestamentOverwritesWhatIsNotTheDevicesNewerState(t *testing.T) {
 				expect("offline")
 			})
 		})
+	}
+}
+
+// The sessions log in alike. The first one crashes after the others have published their state.
+func TestTestamentBesideSiblings(t *testing.T) {
+	t.Parallel()
+	type worker struct{ instance, testament string }
+	first := worker{"w1", "w1 is down"}
+	sibling := worker{"w2", "w2 is down"}
+	for name, x := range map[string]struct {
+		later []worker
+		want  string
+	}{
+		"a sibling":                      {[]worker{sibling}, first.testament},
+		"a restart with another name":    {[]worker{{"w1b", first.testament}}, "up"},
+		"a restart with another message": {[]worker{{"w1", "w1 is down again"}}, "up"},
+		"a restart without a name":       {[]worker{{"", "w1 is down again"}}, "up"},
+		"a sibling, and then a restart":  {[]worker{sibling, {"w1", "w1 is down again"}}, "up"},
+	} {
+		for _, stateFirst := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, ", state first: ", stateFirst), func(t *testing.T) {
+				routertest.Run(t, routertest.Config{Replicas: 2}, func(t *testing.T, c *routertest.Cluster) {
+					start := func(at int, w worker) *wamptest.Client {
+						client := c.JoinWith(at, map[string]any{"authextra": map[string]any{"instance": w.instance}})
+						if stateFirst {
+							must(client.Publish(status, retained, "up"))
+						}
+						leaveTestament(client, status, retained, w.testament)
+						if !stateFirst {
+							must(client.Publish(status, retained, "up"))
+						}
+						time.Sleep(time.Second)
+						return client
+					}
+					expect := watchEverywhere(t, c)
+					crashing := start(0, first)
+					for _, w := range x.later {
+						start(1, w)
+					}
+					crashing.Kill()
+					expect(x.want)
+				})
+			})
+		}
 	}
 }
 

@@ -116,6 +116,9 @@ func (c *Client) rememberState(t *presenceTopic) bool {
 
 // publishOwn is Broker.publish for a PUBLISH of the session.
 func (c *Client) publishOwn(e *cluster.Event, o *options, except *Client) *subscription {
+	if o.retain {
+		c.markOwner(e)
+	}
 	topic := c.presenceOn(e.Topic)
 	if topic == nil && (!o.retain || c.retainedEarly >= earlyRetained) {
 		return c.broker.publish(e, o, except)

@@ -23,6 +23,7 @@ type retained struct {
 	counts  *counts
 	byTopic map[string][]*list.Element // of *cluster.Event, the oldest first
 	order   list.List                  // ordered by compareEvents, the oldest first
+	owners  owners
 	bytes   int
 	memory  *budget.Budget // the budget of the events
 }
@@ -30,6 +31,7 @@ type retained struct {
 func (r *retained) init(l Limits, c *counts, kept *budget.Budget) {
 	r.limits, r.counts, r.memory, r.byTopic = l, c, kept, map[string][]*list.Element{}
 	r.order.Init()
+	r.owners.init(l)
 }
 
 // maxPerTopic is how many events a topic may have when the newer ones are for selected subscribers.
@@ -72,7 +74,9 @@ func (r *retained) put(e *cluster.Event) {
 		return
 	}
 	own := cloneEvent(e)
-	r.byTopic[own.Topic] = slices.Insert(r.byTopic[own.Topic], older, r.insert(own))
+	at := r.insert(own)
+	r.byTopic[own.Topic] = slices.Insert(r.byTopic[own.Topic], older, at)
+	r.owners.add(at)
 	r.memory.Force(eventSize(own))
 	for r.bytes += eventSize(own); r.order.Len() > r.limits.Retained || r.bytes > r.limits.RetainedBytes; {
 		r.forgetOldest()
@@ -86,9 +90,10 @@ func isRestricted(e *cluster.Event) bool {
 	return o.audience != nil
 }
 
-// forgetOldest drops the oldest event. There must be one. Called with mu held.
+// forgetOldest drops the oldest event, or that of the owner that stores most; see owners.go. There must be one. Called
+// with mu held.
 func (r *retained) forgetOldest() {
-	r.drop(r.order.Front())
+	r.drop(r.owners.dispensable(r.order.Front()))
 	r.counts.drop(Forgotten)
 }
 
@@ -113,6 +118,7 @@ func (r *retained) insert(e *cluster.Event) *list.Element {
 // drop drops events of one topic.
 func (r *retained) drop(all ...*list.Element) {
 	for _, at := range slices.Clone(all) { // it may be the list that changes
+		r.owners.remove(at)
 		e := r.order.Remove(at).(*cluster.Event)
 		left := slices.DeleteFunc(r.byTopic[e.Topic], func(other *list.Element) bool { return other == at })
 		if r.byTopic[e.Topic] = left; len(left) == 0 {

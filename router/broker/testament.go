@@ -67,6 +67,9 @@ func (c *Client) AddTestament(topic string, payload wamp.Payload, given wamp.Dic
 	}
 	e := cluster.Event{Topic: topic, Publication: wamp.RandomID(), Payload: payload}
 	c.describe(&e, &o, given)
+	if o.retain {
+		c.markOwner(&e)
+	}
 	own := cloneEvent(&e)
 	own.Everywhere = false
 	if c.testaments.Load() == nil {

@@ -1,0 +1,56 @@
+package broker
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Each word is a retained event on a topic of that name. Its letter is its owner, where x is none. A word that ends
+// with ! is a large event.
+func TestWhichRetainedEventsAreDropped(t *testing.T) {
+	for name, c := range map[string]struct{ published, kept string }{
+		"no owners":                     {"x1 x2 x3 x4 x5", "x2 x3 x4 x5"},
+		"one event each":                {"a1 b1 c1 d1 e1", "b1 c1 d1 e1"},
+		"one owner stores most":         {"a1 b1 c1 c2 c3 c4", "a1 b1 c3 c4"},
+		"another publisher needs room":  {"a1 b1 b2 b3 x1", "a1 b2 b3 x1"},
+		"the oldest event has no owner": {"x1 x2 a1 a2 b1", "x2 a1 a2 b1"},
+		"a flood of one owner":          {"x1 a1 a2 a3 a4 a5", "x1 a3 a4 a5"},
+		"replaced events do not count":  {"a1 a1 a1 b1 b2 c1 d1", "a1 b2 c1 d1"},
+		"a large event weighs more":     {"a1 a2 b1! c1 d1", "a1 a2 c1 d1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBroker(&realm{})
+			limits := b.limits
+			limits.Retained = 4
+			limits.RetainedBytes = 16 << 10
+			b.retained.init(limits, b.retained.counts, b.retained.memory)
+			for i, word := range strings.Fields(c.published) {
+				options := map[string]any{"retain": true}
+				if word[0] != 'x' {
+					options[ownerOption] = uint64(word[0])
+				}
+				text := strings.Repeat("large", 2000*strings.Count(word, "!"))
+				b.Keep(&cluster.Event{
+					Topic: word, Stamp: uint64(i + 1), Publication: wamp.ID(i + 1),
+					Options: wamp.MustDict(wamp.CBOR, options), Payload: wamp.MustPayload(wamp.CBOR, []any{text}, nil),
+				})
+			}
+			var kept []string
+			for _, e := range b.retained.all() {
+				kept = append(kept, e.Topic)
+			}
+			if got := strings.Join(kept, " "); got != c.kept {
+				t.Errorf("kept %s, want %s", got, c.kept)
+			}
+			b.Forget()
+			index := &b.retained.owners
+			if left := fmt.Sprint(len(index.byHash), len(index.places), index.unowned); left != "0 0 0" {
+				t.Errorf("owners, places and weight after Forget: %s", left)
+			}
+		})
+	}
+}

@@ -85,12 +85,33 @@ func (p *chooser) variables(saved connection.Place) (connection.Place, error) {
 	return variables, err
 }
 
+// warnOfIgnoredLogin warns if the environment names another log-in than that of the context which is used. Flags that
+// choose the context or the log-in show what is meant.
+func (p *chooser) warnOfIgnoredLogin(cmd *cobra.Command, at *connection.Place) {
+	if cmd.Flags().Changed("context") || p.flagged.Method != "" || p.flagged.AuthID != "" {
+		return
+	}
+	variables, _ := connection.FromEnvironment() // chosen has returned the error if it matters
+	var ignored string
+	switch {
+	case variables.AuthID != "" && variables.AuthID != at.AuthID:
+		ignored = "WAMP_AUTHID"
+	case variables.AuthID == "" && variables.SecretFile != "" && variables.SecretFile != at.SecretFile:
+		ignored = "the secret in the environment"
+	default:
+		return
+	}
+	fmt.Fprintf(cmd.ErrOrStderr(), "warning: ignoring %s, because the context has its own log-in (%s). Add --method to log in as the variables say.\n",
+		ignored, cmp.Or(at.AuthID, at.Method))
+}
+
 // connect implements verbs.Connect.
 func (p *chooser) connect(cmd *cobra.Command, change func(*client.Config)) (*client.Client, error) {
 	at, err := p.chosen(cmd)
 	if err != nil {
 		return nil, err
 	}
+	p.warnOfIgnoredLogin(cmd, &at)
 	cfg, err := at.Config(p.ask(cmd, at.AuthID))
 	if err != nil {
 		return nil, err

@@ -67,6 +67,33 @@ func TestLoginOfAContextWinsOverTheEnvironment(t *testing.T) {
 	}
 }
 
+func TestWarningOfAnIgnoredLogin(t *testing.T) {
+	address := start(t)
+	secret := filepath.Join(t.TempDir(), "secret")
+	if err := os.WriteFile(secret, []byte("open sesame"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("WAMP_CONFIG", filepath.Join(t.TempDir(), "contexts.yaml"))
+	exits(t, 0, "context set shop --realm closed --method wampcra --authid alice --secret-file "+secret+" --address "+address)
+	for _, c := range []struct {
+		authID, ticketFile, flags string
+		warns                     bool
+	}{
+		{},
+		{authID: "alice"},
+		{authID: "reader", warns: true},
+		{ticketFile: "token", warns: true},
+		{authID: "reader", flags: "--context shop"},
+	} {
+		t.Setenv("WAMP_AUTHID", c.authID)
+		t.Setenv("WAMP_TICKET_FILE", c.ticketFile)
+		code, _, stderr := execute(t, "", strings.Fields("sessions "+c.flags)...)
+		if code != 0 || strings.Contains(stderr, "warning: ignoring") != c.warns {
+			t.Errorf("%+v: exit code %d, and %q", c, code, stderr)
+		}
+	}
+}
+
 func TestFilesOfAContextAreFoundFromAnyFolder(t *testing.T) {
 	start(t)
 	folder := t.TempDir()

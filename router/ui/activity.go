@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 const (
@@ -23,9 +24,9 @@ const (
 
 // activity is what a router reports of its calls.
 type activity struct {
-	calls, errors meter
-	open          int
-	unsupported   bool // by the version of the router
+	calls       meter
+	open        int
+	unsupported bool // by the version of the router
 }
 
 // rotation is the state of a rotation, as its owner reports it.
@@ -35,21 +36,22 @@ type rotation struct {
 	turns meter
 }
 
-// meter computes how often a counter grows in a second.
+// meter has the rates of a count in about the last second.
 type meter struct {
-	at    time.Time
-	count uint64
-	rate  float64
-	known bool
+	samples view.Window[view.Tally]
+	rates   view.Rates
+	known   bool
 }
 
-func (m *meter) add(now time.Time, count uint64) {
-	switch passed := now.Sub(m.at); {
-	case m.at.IsZero() || count < m.count:
-		*m = meter{at: now, count: count}
-	case passed >= countersEvery*9/10:
-		m.rate, m.known = float64(count-m.count)/passed.Seconds(), true
-		m.at, m.count = now, count
+func (m *meter) add(now time.Time, count view.Tally) {
+	const span = countersEvery * 9 / 10
+	if len(m.samples) > 0 && count.Calls < m.samples.Last().Calls {
+		*m = meter{}
+	}
+	m.samples = m.samples.Add(now, count, span)
+	if seconds := m.samples.Seconds(span); seconds > 0 {
+		m.rates = count.Since(m.samples.First()).Per(seconds)
+		m.known = true
 	}
 }
 
@@ -99,7 +101,7 @@ func (h *hub) wanted(p *peer) (pause time.Duration, registrations []uint64) {
 	}
 	if len(registrations) > 0 {
 		pause = turnsEvery
-		if slices.ContainsFunc(registrations, func(id uint64) bool { return h.rotations[id] != nil && h.rotations[id].turns.rate > blur }) {
+		if slices.ContainsFunc(registrations, func(id uint64) bool { return h.rotations[id] != nil && h.rotations[id].turns.rates.Calls > blur }) {
 			pause = blurEvery
 			if len(registrations) > 1 {
 				pause *= 2 // each of them is drawn anew
@@ -129,8 +131,7 @@ func (p *peer) askActivity(ctx context.Context, registrations []uint64) {
 	if err != nil || ctx.Err() != nil || !p.connected {
 		return
 	}
-	p.activity.calls.add(now, got.Calls)
-	p.activity.errors.add(now, got.Errors)
+	p.activity.calls.add(now, view.Tally{Calls: got.Calls, Errors: got.Errors})
 	p.activity.open = got.Open
 	turned := false
 	for _, r := range got.Rotations {
@@ -141,7 +142,7 @@ func (p *peer) askActivity(ctx context.Context, registrations []uint64) {
 		}
 		turned = turned || last.RouterRotation != r
 		last.RouterRotation, last.owner = r, p.Name
-		last.turns.add(now, r.Turns)
+		last.turns.add(now, view.Tally{Calls: r.Turns})
 	}
 	for _, page := range h.pages {
 		if page.activity = true; turned {

@@ -24,37 +24,17 @@ const (
 	figuresFrom = time.Second
 )
 
-// reading is what a router had counted of a procedure at a time.
+// reading is what a router had counted of a procedure.
 type reading struct {
-	at            time.Time
-	calls, errors uint64
-	times         v1alpha1.RouterTimes
-	callees       []v1alpha1.RouterCalleeFigures
-	entries       []v1alpha1.RouterTrafficFigures
-	detailed      bool // the callees were asked for
+	view.Tally
+	times    v1alpha1.RouterTimes
+	callees  []v1alpha1.RouterCalleeFigures
+	entries  []v1alpha1.RouterTrafficFigures
+	detailed bool // the callees were asked for
 }
 
-// readings are those of one procedure at one router, the latest last.
-type readings []reading
-
-// add adds a reading, and drops those that are not needed any more.
-func (r readings) add(now reading) readings {
-	if n := len(r); n > 0 && r[n-1].calls > now.calls {
-		r = nil // the count began anew
-	}
-	for len(r) > 1 && now.at.Sub(r[1].at) >= figuresOver {
-		r = r[1:]
-	}
-	return append(slices.Clip(r), now)
-}
-
-// seconds returns the time between the first reading and the last one; 0 if it is too short for a rate.
-func (r readings) seconds() float64 {
-	if len(r) < 2 || r[len(r)-1].at.Sub(r[0].at) < figuresFrom {
-		return 0
-	}
-	return r[len(r)-1].at.Sub(r[0].at).Seconds()
-}
+// readings are those of one procedure at one router.
+type readings = view.Window[*reading]
 
 // callFigures are the calls of a procedure, or at a callee, in the last seconds.
 type callFigures struct {
@@ -70,9 +50,10 @@ type callFigures struct {
 }
 
 // add adds the calls of some seconds.
-func (f *callFigures) add(calls, errors uint64, took v1alpha1.RouterTimes, seconds float64) {
-	f.Calls += float64(calls) / seconds
-	f.Errors += float64(errors) / seconds
+func (f *callFigures) add(calls view.Tally, took v1alpha1.RouterTimes, seconds float64) {
+	rates := calls.Per(seconds)
+	f.Calls += rates.Calls
+	f.Errors += rates.Errors
 	f.times = times.Sum(f.times, took)
 }
 
@@ -223,16 +204,15 @@ func (p *peer) takeFigures(now time.Time, all []v1alpha1.RouterProcedureFigures,
 	if p.figures == nil {
 		p.figures = map[Key]readings{}
 	}
-	maps.DeleteFunc(p.figures, func(_ Key, r readings) bool { return now.Sub(r[len(r)-1].at) > figuresOver }) // on no screen
+	maps.DeleteFunc(p.figures, func(_ Key, r readings) bool { return now.Sub(r[len(r)-1].At) > figuresOver }) // on no screen
 	for _, f := range all {
-		one := reading{at: now, times: f.Times, callees: f.Sessions, entries: f.Traffic, detailed: callees}
-		for how, n := range f.Outcomes {
-			if one.calls += n; how != "ok" {
-				one.errors += n
-			}
-		}
+		one := &reading{Tally: view.TallyOf(f.Outcomes), times: f.Times, callees: f.Sessions, entries: f.Traffic, detailed: callees}
 		key := Key{Realm: f.Realm, Match: f.Match, URI: f.URI}
-		p.figures[key] = p.figures[key].add(one)
+		earlier := p.figures[key]
+		if len(earlier) > 0 && earlier.Last().Calls > one.Calls {
+			earlier = nil // the count began anew
+		}
+		p.figures[key] = earlier.Add(now, one, figuresOver)
 	}
 }
 
@@ -248,16 +228,16 @@ func (h *hub) figures(of []Key, callees bool) []procedureFigures {
 			sum.Running += p.load[key].running
 			sum.Waiting += p.load[key].waiting
 			r := p.figures[key]
-			seconds := r.seconds()
+			seconds := r.Seconds(figuresFrom)
 			if seconds == 0 {
 				continue
 			}
-			first, last := &r[0], &r[len(r)-1]
+			first, last := r.First(), r.Last()
 			sum.Known = true
-			sum.add(last.calls-first.calls, last.errors-min(first.errors, last.errors), times.Since(last.times, first.times), seconds)
+			sum.add(last.Since(first.Tally), times.Since(last.times, first.times), seconds)
 			if callees {
-				sum.Callees = append(sum.Callees, r.byCallee()...)
-				sum.Traffic = r.addEntries(sum.Traffic)
+				sum.Callees = append(sum.Callees, byCallee(r)...)
+				sum.Traffic = addEntries(sum.Traffic, r)
 			}
 		}
 		if sum.Known || sum.Running+sum.Waiting > 0 {
@@ -269,13 +249,13 @@ func (h *hub) figures(of []Key, callees bool) []procedureFigures {
 }
 
 // byCallee returns the figures of the callees, since the first reading that has them.
-func (r readings) byCallee() []calleeFigures {
-	r = r[max(0, slices.IndexFunc(r, func(one reading) bool { return one.detailed })):]
-	seconds := r.seconds()
+func byCallee(r readings) []calleeFigures {
+	r = r.From(func(one *reading) bool { return one.detailed })
+	seconds := r.Seconds(figuresFrom)
 	if seconds == 0 {
 		return nil
 	}
-	first, last := &r[0], &r[len(r)-1]
+	first, last := r.First(), r.Last()
 	before := make(map[uint64]v1alpha1.RouterCalleeFigures, len(first.callees))
 	for _, c := range first.callees {
 		before[c.Session] = c
@@ -285,7 +265,7 @@ func (r readings) byCallee() []calleeFigures {
 		recent, failed := times.CalleeSince(c, before[c.Session])
 		one := calleeFigures{Session: c.Session}
 		one.Running, one.Waiting = c.Running, c.Waiting
-		one.add(recent.Count, failed, recent, seconds)
+		one.add(view.Tally{Calls: recent.Count, Errors: failed}, recent, seconds)
 		one.finish()
 		out = append(out, one)
 	}

@@ -228,12 +228,12 @@ func (h *hub) activity(s *screen) *activityView {
 	out := &activityView{Replicas: map[string]counters{}, Rotations: map[uint64]turns{}}
 	for name, p := range h.peers {
 		if a := &p.activity; a.calls.known {
-			out.Replicas[name] = counters{Calls: a.calls.rate, Errors: a.errors.rate, Open: a.open}
+			out.Replicas[name] = counters{Calls: a.calls.rates.Calls, Errors: a.calls.rates.Errors, Open: a.open}
 		}
 	}
 	for _, id := range s.Registrations {
 		if r := h.rotations[id]; r != nil {
-			out.Rotations[id] = turns{Last: r.LastTurn, Count: r.Turns, Rate: r.turns.rate, Owner: r.owner}
+			out.Rotations[id] = turns{Last: r.LastTurn, Count: r.Turns, Rate: r.turns.rates.Calls, Owner: r.owner}
 		}
 	}
 	return out

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -93,22 +92,13 @@ func sumSeries(answers map[string]*view.Series) *seriesView {
 // askAll requests a path from the connected routers that wanted selects. It returns the answers by router.
 func askAll[T any](ctx context.Context, h *hub, path string, wanted func(*peer) bool) map[string]*T {
 	h.mu.Lock()
-	peers := slices.DeleteFunc(h.sorted(), func(p *peer) bool { return !p.connected || !wanted(p) })
+	peers := maps.Clone(h.peers)
+	maps.DeleteFunc(peers, func(_ string, p *peer) bool { return !p.connected || !wanted(p) })
 	h.mu.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, slowRouter)
 	defer cancel()
-	got := make([]*T, len(peers))
-	var asking sync.WaitGroup
-	for i, p := range peers {
-		asking.Go(func() { got[i], _ = ask[T](ctx, p, path) }) // the page shows routers that do not answer
-	}
-	asking.Wait()
-	answers := map[string]*T{}
-	for i, p := range peers {
-		if got[i] != nil {
-			answers[p.Name] = got[i]
-		}
-	}
+	// The page shows routers that do not answer in another place.
+	answers, _ := view.AskAll(peers, len(peers), func(p *peer) (*T, error) { return ask[T](ctx, p, path) })
 	return answers
 }
 

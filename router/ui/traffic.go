@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/admin/times"
 )
 
@@ -15,16 +16,15 @@ type entryFigures struct {
 }
 
 // addEntries adds the calls of each entry since the first reading that has it.
-func (r readings) addEntries(sums []entryFigures) []entryFigures {
-	last := &r[len(r)-1]
-	for _, now := range last.entries {
+func addEntries(sums []entryFigures, r readings) []entryFigures {
+	for _, now := range r.Last().entries {
 		same := func(e v1alpha1.RouterTrafficFigures) bool { return e.Instances == now.Instances }
-		since := r[slices.IndexFunc(r, func(one reading) bool { return slices.ContainsFunc(one.entries, same) }):]
-		seconds := since.seconds()
+		since := r.From(func(one *reading) bool { return slices.ContainsFunc(one.entries, same) })
+		seconds := since.Seconds(figuresFrom)
 		if seconds == 0 {
 			continue
 		}
-		before := since[0].entries[slices.IndexFunc(since[0].entries, same)]
+		before := since.First().entries[slices.IndexFunc(since.First().entries, same)]
 		recent, failed := times.CalleeSince(
 			v1alpha1.RouterCalleeFigures{Errors: now.Errors, Timeouts: now.Timeouts, Times: now.Times},
 			v1alpha1.RouterCalleeFigures{Errors: before.Errors, Timeouts: before.Timeouts, Times: before.Times},
@@ -34,7 +34,7 @@ func (r readings) addEntries(sums []entryFigures) []entryFigures {
 			at = len(sums)
 			sums = append(sums, entryFigures{Instances: now.Instances})
 		}
-		sums[at].add(recent.Count, failed, recent, seconds)
+		sums[at].add(view.Tally{Calls: recent.Count, Errors: failed}, recent, seconds)
 		sums[at].finish()
 	}
 	return sums

@@ -54,7 +54,7 @@ type TopCallee struct {
 // TopCalls are the calls of a procedure, or at a callee.
 type TopCalls struct {
 	Calls    float64 `json:"callsPerSecond"`
-	Errors   float64 `json:"errorsPerSecond"` // of them, those that did not end well
+	Errors   float64 `json:"errorsPerSecond"` // see view.Tally
 	InFlight int     `json:"inFlight"`
 	Waiting  int     `json:"waiting"`
 	// P50 and P99 are in milliseconds; absent without calls.
@@ -75,18 +75,15 @@ type TopSample struct {
 const topWindow = 30 * time.Second
 
 // TopWindow keeps the samples of the last topWindow. The zero value is empty.
-type TopWindow struct{ samples []*TopSample }
+type TopWindow struct{ samples view.Window[*TopSample] }
 
 // Add adds a sample, and returns the calls since the oldest one. It returns nil for the first sample.
 func (w *TopWindow) Add(now *TopSample, of *view.ProcedureKey) *Top {
-	for len(w.samples) > 1 && now.At.Sub(w.samples[1].At) >= topWindow {
-		w.samples = w.samples[1:]
-	}
-	w.samples = append(w.samples, now)
+	w.samples = w.samples.Add(now.At, now, topWindow)
 	if len(w.samples) == 1 {
 		return nil
 	}
-	return NewTop(w.samples[0], now, of)
+	return NewTop(w.samples.First(), now, of)
 }
 
 // slowFactor is how many times as long as the others a callee takes that is called slow.
@@ -142,12 +139,9 @@ func (t *Top) add(to *TopProcedure, pod string, last, now *v1alpha1.RouterProced
 		last = &v1alpha1.RouterProcedureFigures{}
 	}
 	for how, n := range now.Outcomes {
-		rate := float64(n-min(n, last.Outcomes[how])) / t.Seconds
-		to.Outcomes[how] += rate
-		if to.Calls += rate; how != "ok" {
-			to.Errors += rate
-		}
+		to.Outcomes[how] += float64(n-min(n, last.Outcomes[how])) / t.Seconds
 	}
+	to.addRates(view.TallyOf(now.Outcomes).Since(view.TallyOf(last.Outcomes)).Per(t.Seconds))
 	to.InFlight += now.Running
 	to.Waiting += now.Waiting
 	to.times = times.Sum(to.times, times.Since(now.Times, last.Times))
@@ -158,12 +152,17 @@ func (t *Top) add(to *TopProcedure, pod string, last, now *v1alpha1.RouterProced
 	for _, c := range now.Sessions {
 		recent, failed := times.CalleeSince(c, before[c.Session])
 		one := TopCallee{Router: pod, Session: c.Session, AuthID: c.AuthID, Address: c.Peer, TopCalls: TopCalls{
-			InFlight: c.Running, Waiting: c.Waiting, times: recent, Errors: float64(failed) / t.Seconds,
+			InFlight: c.Running, Waiting: c.Waiting, times: recent,
 		}}
-		one.Calls = float64(one.times.Count) / t.Seconds
+		one.addRates(view.Tally{Calls: recent.Count, Errors: failed}.Per(t.Seconds))
 		one.finish()
 		t.Callees = append(t.Callees, one)
 	}
+}
+
+func (c *TopCalls) addRates(rates view.Rates) {
+	c.Calls += rates.Calls
+	c.Errors += rates.Errors
 }
 
 func (c *TopCalls) finish() {

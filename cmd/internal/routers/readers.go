@@ -3,7 +3,6 @@ package routers
 import (
 	"context"
 	"errors"
-	"sync"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -105,26 +104,10 @@ func askHeard[T any](all Readers, c *Cluster, read func(*Reader) (*T, error)) ma
 
 // ask calls read for every router, some at a time. It returns the answers that are not nil, and the errors.
 func ask[T any](all Readers, read func(*Reader) (*T, error)) (map[string]*T, map[string]string) {
-	answers := map[string]*T{}
+	answers, failures := view.AskAll(all, together, read)
 	trouble := map[string]string{}
-	var mu sync.Mutex
-	var wg sync.WaitGroup
-	room := make(chan struct{}, together)
-	for name, r := range all {
-		room <- struct{}{}
-		wg.Go(func() {
-			defer func() { <-room }()
-			answer, err := read(r)
-			mu.Lock()
-			defer mu.Unlock()
-			switch {
-			case err != nil:
-				trouble[name] = err.Error()
-			case answer != nil:
-				answers[name] = answer
-			}
-		})
+	for name, err := range failures {
+		trouble[name] = err.Error()
 	}
-	wg.Wait()
 	return answers, trouble
 }

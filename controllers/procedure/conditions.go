@@ -101,7 +101,7 @@ func available(o observation) conditions.State {
 	case o.roster().Available() == 0:
 		return conditions.False(ReasonCalleesDrained, "spec.traffic drains all reachable callees, so none can take over: start another one, or run kubectl wamp undrain.")
 	case o.service != nil:
-		return serviceAvailable(o.service)
+		return serviceAvailable(o)
 	}
 	return conditions.True(ReasonCalleeRegistered, "A callee is registered.")
 }

@@ -99,6 +99,9 @@ func (r *Reconciler) observeCluster(ctx context.Context, o *observation) error {
 	o.podOf = func(callee *v1alpha1.RouterCalleeState) string {
 		return r.Pods.LocationOf(o.procedure.Namespace, o.Cluster, callee).Pod
 	}
+	o.isRefused = func(callee *v1alpha1.RouterCalleeState) bool {
+		return r.Pods.LocationOf(o.procedure.Namespace, o.Cluster, callee).Refused
+	}
 	if o.procedure.Spec.Failover == nil {
 		return nil
 	}

@@ -35,6 +35,8 @@ type observation struct {
 	nodeOf func(*v1alpha1.RouterCalleeState) string
 	// podOf does the same for the name of that pod.
 	podOf func(*v1alpha1.RouterCalleeState) string
+	// isRefused reports whether the readiness gate of that pod is closed. It may be nil.
+	isRefused func(*v1alpha1.RouterCalleeState) bool
 }
 
 // awaitsReport reports whether no router has reported yet, so that the last status stays.
@@ -62,6 +64,17 @@ func (o observation) activePod() string {
 		return ""
 	}
 	return o.podOf(active)
+}
+
+// refusedStandby returns the pod of a service's standby whose readiness gate is closed, or "".
+func (o observation) refusedStandby() string {
+	for i := range o.service.Instances {
+		instance := &o.service.Instances[i].RouterCalleeState
+		if o.isRefused != nil && instance.Stamp != o.active().Stamp && o.isRefused(instance) {
+			return o.podOf(instance)
+		}
+	}
+	return ""
 }
 
 // roster divides the callees by what they can do.

@@ -7,7 +7,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
-	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
@@ -83,7 +82,8 @@ func serviceStatus(o observation, before *v1alpha1.WampServiceStatus, now time.T
 }
 
 // serviceAvailable returns whether all procedures are served, for a service that has usable instances.
-func serviceAvailable(service *routerstate.Service) conditions.State {
+func serviceAvailable(o observation) conditions.State {
+	service := o.service
 	hasActive := service.Invoke.HasActiveCallee()
 	switch {
 	case hasActive && service.Active() == nil:
@@ -102,6 +102,11 @@ func serviceAvailable(service *routerstate.Service) conditions.State {
 		return conditions.False(ReasonProceduresMissing, fmt.Sprintf(
 			"%s is drained, and no instance that gets calls has registered %s: start one that does, run kubectl wamp undrain, or mark them optional in spec.procedures.",
 			drained[0].Name(), missing))
+	}
+	if hasActive && o.refusedStandby() != "" {
+		return conditions.False(ReasonProceduresMissing, fmt.Sprintf(
+			"The active instance %s has not registered %s, and the readiness gate refuses pod %s: see the conditions of that pod, and correct or undo its release.",
+			service.Active().Name(), missing, o.refusedStandby()))
 	}
 	if hasActive {
 		return conditions.False(ReasonProceduresMissing, fmt.Sprintf(

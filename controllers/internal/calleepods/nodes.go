@@ -3,6 +3,7 @@ package calleepods
 import (
 	"context"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -13,7 +14,11 @@ import (
 )
 
 // Location is where a callee runs. What is not known is empty.
-type Location struct{ Pod, Node string }
+type Location struct {
+	Pod, Node string
+	// Refused reports that the readiness gate of the pod is closed.
+	Refused bool
+}
 
 // LocationOf returns the location of a callee of a declaration in a namespace. r may be nil.
 func (r *Reconciler) LocationOf(namespace string, cluster types.NamespacedName, callee *v1alpha1.RouterCalleeState) Location {
@@ -56,7 +61,7 @@ func (r *Reconciler) publishLocations(state *namespaceState, callees map[session
 	locations := map[session]Location{}
 	for id, l := range state.lookups {
 		if l.pod != nil && l.pod.namesCallee {
-			locations[id] = Location{Pod: l.pod.name.Name, Node: l.pod.node}
+			locations[id] = Location{Pod: l.pod.name.Name, Node: l.pod.node, Refused: l.pod.gate == corev1.ConditionFalse}
 		}
 	}
 	r.mu.Lock()

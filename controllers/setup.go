@@ -60,6 +60,8 @@ import (
 type Options struct {
 	// RouterImage of clusters that name none.
 	RouterImage string
+	// RouterImagePullSecrets are the pull Secrets of clusters that name none. Each cluster's namespace must have them.
+	RouterImagePullSecrets []string
 	// Namespaces to look at; all when empty.
 	Namespaces []string
 	// Name by which this operator owns namespaces, the same for all its replicas. Default "wamp-operator".
@@ -231,7 +233,7 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, options Options) er
 			return (&cluster.Reconciler{
 				Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Snapshots: snapshots, Watcher: watcher, Secrets: secretWatcher, Events: recorder,
 				Issuers: tokenIssuers, Namespaces: namespaces, Services: services,
-				Image: options.RouterImage, Resync: options.Resync, Now: time.Now,
+				Image: options.RouterImage, ImagePullSecrets: options.RouterImagePullSecrets, Resync: options.Resync, Now: time.Now,
 			}).SetupWithManager(mgr, concurrency(v1alpha1.KindWampCluster, 4))
 		}},
 		{"lost routers", func() error {

@@ -124,7 +124,7 @@ func TestCRDs(t *testing.T) {
 
 // deletable is what the operator may delete: objects that a WampCluster can do without, pods that
 // its StatefulSet makes anew, and Services that it makes anew itself.
-var deletable = []string{"networkpolicies", "podmonitors", "certificates", "pods", "services"}
+var deletable = []string{"networkpolicies", "poddisruptionbudgets", "podmonitors", "certificates", "pods", "services"}
 
 // The operator gets and watches Secrets by name, and never lists them; it deletes little.
 func TestNarrowRights(t *testing.T) {

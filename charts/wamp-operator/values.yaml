@@ -19,6 +19,9 @@ router:
     tag: ""
     # -- Image digest (sha256:…). Takes precedence over the tag.
     digest: ""
+  # -- Names of Secrets to pull the router image with, for WampClusters without spec.imagePullSecrets. Create them in the
+  # namespace of each WampCluster. A change restarts the routers one at a time.
+  imagePullSecrets: []
 
 # -- Names of Secrets in the release's namespace to pull the operator's image with.
 imagePullSecrets: []
@@ -55,6 +58,9 @@ rbac:
   # -- (bool) Let the operator list nodes, to check the placement of routers. Set it to false if your account may not grant
   # that right. If unset, the right is granted, except in an upgrade of a release with watchNamespaces that lacks it.
   nodes:
+  # -- (bool) Let the operator create pods, which it does only as a dry run before it replaces a router, list quotas, and
+  # delete its own PodDisruptionBudgets. If unset, these rights are granted, except in an upgrade of a release that lacks them.
+  updates:
 
 # -- Labels of every object of the chart. For the objects of a WampCluster, see its spec.commonMetadata.
 commonLabels: {}

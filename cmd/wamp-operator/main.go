@@ -120,10 +120,11 @@ func run(config *rest.Config, o options) error {
 		return err
 	}
 	err = controllers.SetupWithManager(ctx, mgr, controllers.Options{
-		RouterImage: o.routerImage,
-		Namespaces:  namespaces,
-		Name:        controllers.OperatorName(&managed),
-		Scaler:      o.scaler,
+		RouterImage:            o.routerImage,
+		RouterImagePullSecrets: o.routerImagePullSecrets,
+		Namespaces:             namespaces,
+		Name:                   controllers.OperatorName(&managed),
+		Scaler:                 o.scaler,
 	})
 	if err != nil {
 		return err

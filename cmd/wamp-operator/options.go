@@ -8,16 +8,18 @@ import (
 	"slices"
 
 	"github.com/spf13/pflag"
+	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/wamp-operator/wamp-operator/controllers/scaler"
 )
 
-// routerRepository is where the router images of released versions are.
-const routerRepository = "ghcr.io/wamp-operator/wamp-router"
+// routerRepository is where the router images of released versions are. A release sets it with -ldflags to its own registry.
+var routerRepository = "ghcr.io/wamp-operator/wamp-router"
 
 // options are the flags.
 type options struct {
 	routerImage             string
+	routerImagePullSecrets  []string
 	namespaces              []string
 	metricsAddress          string
 	metricsSecure           bool
@@ -34,6 +36,7 @@ func parse(args []string) (options, error) {
 	flags := pflag.NewFlagSet("wamp-operator", pflag.ContinueOnError)
 	flags.SortFlags = false
 	flags.StringVar(&o.routerImage, "router-image", defaultRouterImage(), "default image of the routers")
+	flags.StringSliceVar(&o.routerImagePullSecrets, "router-image-pull-secrets", nil, "default pull Secrets of the routers, separated by commas; they must exist in the namespace of each WampCluster")
 	flags.StringSliceVar(&o.namespaces, "watch-namespaces", nil, "namespaces to watch, separated by commas; all if empty")
 	flags.StringVar(&o.metricsAddress, "metrics-bind-address", ":8443", "address of /metrics; 0 disables it")
 	flags.BoolVar(&o.metricsSecure, "metrics-secure", true, "serve /metrics over TLS with authentication and authorization; false serves it over HTTP without them")
@@ -65,6 +68,11 @@ func (o options) check(rest []string) error {
 	}
 	if o.routerImage == "" {
 		return fmt.Errorf("--router-image is empty: set the image of the routers, for example %s", defaultRouterImage())
+	}
+	for _, name := range o.routerImagePullSecrets {
+		if problems := validation.IsDNS1123Subdomain(name); len(problems) > 0 {
+			return fmt.Errorf("invalid name %q in --router-image-pull-secrets: %s", name, problems[0])
+		}
 	}
 	if slices.Contains(o.namespaces, "") {
 		return fmt.Errorf("--watch-namespaces contains an empty name: separate names by single commas")

@@ -41,7 +41,9 @@ rules:
   - ""
   resources:
   - pods
+  - services
   verbs:
+  - create
   - delete
   - get
   - list
@@ -66,17 +68,6 @@ rules:
   verbs:
   - create
   - get
-  - patch
-  - watch
-- apiGroups:
-  - ""
-  resources:
-  - services
-  verbs:
-  - create
-  - delete
-  - get
-  - list
   - patch
   - watch
 - apiGroups:
@@ -153,6 +144,7 @@ rules:
   - poddisruptionbudgets
   verbs:
   - create
+  - delete
   - get
   - list
   - patch

@@ -77,6 +77,8 @@ func progressing(o observation) conditions.State {
 		return *o.uncertified
 	case o.uncertified != nil:
 		return conditions.True(o.uncertified.Reason, o.uncertified.Message)
+	case o.lost != nil && o.outdated > 0:
+		return conditions.True(o.lost.Reason, fmt.Sprintf("%d of %d routers remain to be replaced. %s", o.outdated, o.desired, o.lost.Message))
 	case o.lost != nil:
 		return conditions.True(o.lost.Reason, strings.TrimSpace(o.scaling.message+" "+o.lost.Message))
 	case o.scaling.action == actionWait && o.outdated == 0:
@@ -189,10 +191,17 @@ func certified(o observation) conditions.State {
 	return conditions.True(ReasonReady, "")
 }
 
-// stalled: nothing goes on until somebody changes something. What passes by itself, or with what others
-// are about to do, is not meant: a node that is to come, a network that is to heal, a certificate.
+// stalled: nothing goes on until somebody changes something. What may pass by itself, such as a node that is to come
+// or a network that is to heal, counts only when it has held the routers for stallTimeout.
 func stalled(o observation) conditions.State {
-	return conditions.Stalled(stuckSpec(o), stuckPod(o), stuckKeys(o))
+	state := conditions.Stalled(stuckSpec(o), stuckPod(o), stuckKeys(o))
+	switch {
+	case state.IsTrue() || o.hold == nil:
+		return state
+	case o.hold.stalled:
+		return conditions.True(o.hold.reason, o.hold.message)
+	}
+	return conditions.False(conditions.ReasonNotStalled, "The operator waits, and the cause may end by itself: see the condition Progressing.")
 }
 
 // stuckSpec: what the spec asks for cannot be done.

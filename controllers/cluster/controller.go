@@ -33,7 +33,7 @@ import (
 // +kubebuilder:rbac:groups=wamp-operator.io,resources=wampclusters/status,verbs=patch
 // +kubebuilder:rbac:groups=wamp-operator.io,resources=wamprealms;wampprocedures,verbs=get;list;watch
 // +kubebuilder:rbac:groups=apps,resources=statefulsets,verbs=get;list;watch;create;patch
-// +kubebuilder:rbac:groups=policy,resources=poddisruptionbudgets,verbs=get;list;watch;create;patch
+// +kubebuilder:rbac:groups=policy,resources=poddisruptionbudgets,verbs=get;list;watch;create;patch;delete
 // +kubebuilder:rbac:groups=networking.k8s.io,resources=networkpolicies,verbs=get;list;watch;create;patch;delete
 // +kubebuilder:rbac:groups=monitoring.coreos.com,resources=podmonitors,verbs=get;create;patch;delete
 // +kubebuilder:rbac:groups=cert-manager.io,resources=certificates,verbs=get;create;patch;delete
@@ -64,6 +64,8 @@ type Reconciler struct {
 	Services *servicekind.Gate
 	// Image is the router image of clusters that name none.
 	Image string
+	// ImagePullSecrets are the pull Secrets of clusters that name none.
+	ImagePullSecrets []string
 	// Resync is how often a cluster is looked at when nothing happens: the Secrets that it owns
 	// are not watched, and a deleted one is found by it. Default one minute.
 	Resync time.Duration
@@ -74,6 +76,7 @@ type Reconciler struct {
 	foreign  *ssa.Foreign
 	memories memories
 	nodes    *placement.Nodes
+	trials   trials
 	// constraints on pods that OpenShift has.
 	constraints constraints
 	// elsewhere has the clusters of other operators for which there is an event, with the operators' names.
@@ -252,6 +255,7 @@ func (r *Reconciler) phases(ctx context.Context, s *scope) error {
 		r.refreshVolumes,
 		checkQuantities,
 		r.disableRollingUpdate,
+		r.recordImages,
 		r.applyObjects,
 		r.checkCertificates,
 		r.checkMissingPods,
@@ -292,5 +296,6 @@ func (r *Reconciler) forget(name types.NamespacedName) {
 	if uid, known := r.memories.forget(name); known {
 		r.applier.Forget(uid)
 		r.foreign.Forget(uid)
+		r.trials.forget(uid)
 	}
 }

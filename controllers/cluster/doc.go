@@ -18,6 +18,9 @@
 // serves no client is deleted at once. Golden files in resource/testdata check that an upgrade of the operator leaves
 // the pod template as it is.
 //
+// A ready router is kept while its successor would have no place (package placement), and while another WampCluster
+// tries a new default image (package trial). stall.go decides when such a wait needs a person.
+//
 // With partitionPolicy Majority, the number of pods changes in the steps of package scaling (scale.go).
 //
 // # Snapshots, keys and peers

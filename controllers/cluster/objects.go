@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
+	corev1ac "k8s.io/client-go/applyconfigurations/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -62,6 +63,11 @@ func (r *Reconciler) applyObjects(ctx context.Context, s *scope) error {
 		set := resource.StatefulSet(s.cluster, image, parts)
 		size := s.size()
 		set.Spec.WithReplicas(size)
+		if len(s.cluster.Spec.ImagePullSecrets) == 0 {
+			for _, name := range r.ImagePullSecrets {
+				set.Spec.Template.Spec.WithImagePullSecrets(corev1ac.LocalObjectReference().WithName(name))
+			}
+		}
 		if err := r.adaptPodTemplate(ctx, s, set, image); err != nil {
 			return err
 		}
@@ -75,8 +81,18 @@ func (r *Reconciler) applyObjects(ctx context.Context, s *scope) error {
 	})
 }
 
+// disruptionBudget applies the PodDisruptionBudget, or removes the one that was made before.
 func (r *Reconciler) disruptionBudget(ctx context.Context, s *scope) error {
-	object := "PodDisruptionBudget " + resource.PodDisruptionBudgetName(s.name.Name)
+	name := client.ObjectKey{Namespace: s.name.Namespace, Name: resource.PodDisruptionBudgetName(s.name.Name)}
+	object := "PodDisruptionBudget " + name.Name
+	removal := "the deletion of " + object
+	if s.cluster.Spec.PodDisruptionBudget.Mode == v1alpha1.DisruptionBudgetNone {
+		delete(s.memory.refusedObjects, object)
+		return r.applyOptional(s, removal, "it stays until you delete it or set the chart value rbac.updates", func() error {
+			return r.applier.Remove(ctx, s.cluster, name, &policyv1.PodDisruptionBudget{})
+		})
+	}
+	delete(s.memory.refusedObjects, removal)
 	return r.applyOptional(s, object, "a drain can evict several routers at once", func() error {
 		return r.applier.Apply(ctx, s.cluster, resource.PodDisruptionBudget(s.cluster), &policyv1.PodDisruptionBudget{})
 	})

@@ -49,6 +49,8 @@ type observation struct {
 	refusal string
 	// lost names the routers that do not respond and their nodes. It is nil if there are none.
 	lost *conditions.State
+	// hold is what holds the routers. It is nil if nothing does.
+	hold *hold
 	// refusedObjects has a warning for each optional object that Kubernetes refuses.
 	refusedObjects string
 	// paused is spec.paused.

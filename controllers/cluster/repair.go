@@ -25,7 +25,7 @@ type roomSearch struct {
 	// subject identifies what was searched for.
 	subject  string
 	at       time.Time
-	obstacle string
+	obstacle placement.Obstacle
 }
 
 // planRepair reports s.risk with what happens next. It clears s.risk.Move if no router is to be moved.
@@ -53,15 +53,22 @@ func (r *Reconciler) findRoom(ctx context.Context, s *scope, maxAge time.Duratio
 	last := &s.memory.room
 	targets := s.risk.Fingerprint()
 	if last.subject == targets && s.now.Sub(last.at) < maxAge {
-		return last.obstacle
+		return last.obstacle.Message
 	}
 	bounded, cancel := context.WithTimeout(ctx, gracePeriod)
 	defer cancel()
-	obstacle, err := placement.FindRoom(bounded, r.Live, s.risk)
+	set, err := r.statefulSet(bounded, s)
+	if err == nil && set == nil {
+		return "The operator moves no router while the StatefulSet is missing."
+	}
+	obstacle := ""
+	if err == nil {
+		obstacle, err = placement.FindRoom(bounded, r.uncached(), set, s.risk)
+	}
 	if err != nil {
 		obstacle = "The operator moves no router until it knows which nodes have room: " + sentence(err.Error())
 	}
-	*last = roomSearch{subject: targets, at: s.now, obstacle: obstacle}
+	*last = roomSearch{subject: targets, at: s.now, obstacle: placement.Obstacle{Message: obstacle}}
 	return obstacle
 }
 
@@ -130,7 +137,7 @@ func (r *Reconciler) repairPlacement(ctx context.Context, s *scope) error {
 	move.reason = reasonMovingRouter
 	move.message = fmt.Sprintf("Replacing pod %s, so that it starts on another %s. %s", pod.Name, s.risk.Level, s.risk)
 	s.decision = move
-	err = r.act(ctx, s, pod.DeepCopy())
+	err = r.act(ctx, s, pod, false)
 	if s.decision.action == actionWait {
 		s.reportRisk(s.decision.message)
 	}
@@ -139,21 +146,29 @@ func (r *Reconciler) repairPlacement(ctx context.Context, s *scope) error {
 
 // writeRepairs stores the history of repairs, or removes it if history is nil.
 func (r *Reconciler) writeRepairs(ctx context.Context, set *appsv1.StatefulSet, history *placement.History) error {
+	if history == nil {
+		return r.writeRecord(ctx, set, placement.Annotation, nil)
+	}
+	return r.writeRecord(ctx, set, placement.Annotation, history)
+}
+
+// writeRecord stores a record as JSON in an annotation of a StatefulSet, or removes the annotation if record is nil.
+func (r *Reconciler) writeRecord(ctx context.Context, set *appsv1.StatefulSet, annotation string, record any) error {
 	var value *string
-	if history != nil {
-		encoded, err := json.Marshal(history)
+	if record != nil {
+		encoded, err := json.Marshal(record)
 		if err != nil {
 			return err
 		}
 		value = new(string(encoded))
 	}
-	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"annotations": map[string]any{placement.Annotation: value}}})
+	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"annotations": map[string]any{annotation: value}}})
 	if err != nil {
 		return err
 	}
 	err = r.Client.Patch(ctx, set.DeepCopy(), client.RawPatch(types.MergePatchType, patch), client.FieldOwner(ssa.FieldOwner))
 	if err != nil {
-		return fmt.Errorf("recording the repairs of the placement in StatefulSet %s: %w", set.Name, err)
+		return fmt.Errorf("writing the annotation %s of StatefulSet %s: %w", annotation, set.Name, err)
 	}
 	return nil
 }

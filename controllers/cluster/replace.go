@@ -9,7 +9,6 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -23,15 +22,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
-const (
-	// evictionTimeout bounds one eviction: the client waits by itself, and for long, when it is told to
-	// come again.
-	evictionTimeout = 5 * time.Second
-	// budgetWait is the pause before an eviction that the PodDisruptionBudget refused is tried again.
-	budgetWait = 2 * time.Second
-	// roomWait is the pause between two searches for the room of a router's successor.
-	roomWait = 15 * time.Second
-)
+// roomWait is the pause between two searches for the room of a router's successor.
+const roomWait = 15 * time.Second
 
 // rollout is what is remembered of the replacement of pods between passes; an operator that has
 // forgotten it decides the same a little later.
@@ -46,6 +38,11 @@ type rollout struct {
 	refused time.Time
 	// room is the last search of updateObstacle.
 	room roomSearch
+	// yielding lasts while no other WampCluster tries the default image.
+	yielding spell
+	// held lasts while the routers are held by what heldBy identifies.
+	held   spell
+	heldBy string
 }
 
 // disableRollingUpdate makes an existing StatefulSet leave the replacement of pods to the operator. Server-side
@@ -88,11 +85,36 @@ func (r *Reconciler) replacePods(ctx context.Context, s *scope) error {
 	if s.decision = decide(r.rolloutView(s, set)); s.decision.action == actionNone || s.decision.action == actionWait {
 		return nil
 	}
-	if obstacle := r.updateObstacle(ctx, s, set); obstacle != "" {
-		s.decision = decision{action: actionWait, pod: s.decision.pod, reason: reasonNoRoom, message: obstacle}
-		s.requeueAfter(roomWait)
-		return nil
+	pod := &s.pods[slices.IndexFunc(s.pods, func(pod corev1.Pod) bool { return pod.UID == s.decision.uid })]
+	if !isReady(pod) || isForced(s, set) {
+		return r.replace(ctx, s, set, pod)
 	}
+	untried, err := r.isUntried(ctx, s)
+	if err != nil {
+		return err
+	}
+	if untried {
+		return r.replaceAsTrial(ctx, s, set, pod)
+	}
+	return r.replaceIfRoom(ctx, s, set, pod)
+}
+
+// replaceIfRoom replaces a ready router, unless it would lose its place.
+func (r *Reconciler) replaceIfRoom(ctx context.Context, s *scope, set *appsv1.StatefulSet, router *corev1.Pod) error {
+	obstacle := r.updateObstacle(ctx, s, set, router)
+	if obstacle.Message == "" {
+		return r.replace(ctx, s, set, router)
+	}
+	s.decision = decision{action: actionWait, pod: router.Name, reason: reasonNoRoom, message: obstacle.Message, lasting: !obstacle.Transient}
+	if obstacle.Uncertain {
+		s.decision.message += " " + forceAdvice(s, set)
+	}
+	s.requeueAfter(roomWait - s.now.Sub(s.memory.rollout.room.at))
+	return nil
+}
+
+// replace replaces a pod, if the cache has shown the latest template.
+func (r *Reconciler) replace(ctx context.Context, s *scope, set *appsv1.StatefulSet, pod *corev1.Pod) error {
 	// The cache may show a template of a moment ago, and a pod would be replaced for nothing.
 	live := &appsv1.StatefulSet{}
 	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(set), live); err != nil {
@@ -102,64 +124,59 @@ func (r *Reconciler) replacePods(ctx context.Context, s *scope) error {
 		s.requeueAfter(settle)
 		return nil
 	}
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: s.name.Namespace, Name: s.decision.pod, UID: s.decision.uid}}
-	return r.act(ctx, s, pod)
+	err := r.act(ctx, s, pod, isForced(s, set))
+	if s.decision.reason == ReasonDisruptionBudget {
+		s.decision.message += " " + forceAdvice(s, set)
+	}
+	return err
 }
 
-// updateObstacle returns why the router that is to be replaced would lose its place, or "". If that cannot be found out,
-// the update goes on.
-func (r *Reconciler) updateObstacle(ctx context.Context, s *scope, set *appsv1.StatefulSet) string {
-	at := slices.IndexFunc(s.pods, func(pod corev1.Pod) bool { return pod.UID == s.decision.uid && isReady(&pod) })
-	if at < 0 {
-		return ""
-	}
+// updateObstacle returns why a router would lose its place. If that cannot be found out, the update goes on.
+func (r *Reconciler) updateObstacle(ctx context.Context, s *scope, set *appsv1.StatefulSet, router *corev1.Pod) placement.Obstacle {
 	last := &s.memory.rollout.room
-	subject := string(s.decision.uid) + " " + set.Status.UpdateRevision
+	subject := string(router.UID) + " " + set.Status.UpdateRevision
 	if last.subject == subject && s.now.Sub(last.at) < roomWait {
 		return last.obstacle
 	}
 	bounded, cancel := context.WithTimeout(ctx, gracePeriod)
 	defer cancel()
-	obstacle := ""
+	var obstacle placement.Obstacle
 	nodes, err := r.nodes.ByName(bounded)
 	if err == nil {
-		obstacle, err = placement.UpdateObstacle(bounded, r.Live, &s.pods[at], &set.Spec.Template.Spec, nodes)
+		obstacle, err = placement.UpdateObstacle(bounded, r.uncached(), set, router, nodes)
 	}
 	if err != nil && !apierrors.IsForbidden(err) {
-		ctrl.LoggerFrom(ctx).Error(err, "checking the room for a router's successor", "pod", s.decision.pod)
+		ctrl.LoggerFrom(ctx).Error(err, "checking the room for a router's successor", "pod", router.Name)
 	}
 	*last = roomSearch{subject: subject, at: s.now, obstacle: obstacle}
 	return obstacle
 }
 
-// act does what was decided about a pod.
-func (r *Reconciler) act(ctx context.Context, s *scope, pod *corev1.Pod) error {
+// uncached returns a client that reads from the API server.
+func (r *Reconciler) uncached() placement.API {
+	return struct {
+		client.Reader
+		client.Writer
+	}{r.Live, r.Client}
+}
+
+// act does what was decided about a pod. With force, a pod is deleted if PodDisruptionBudgets prevent its eviction. Its
+// router drains in both cases.
+func (r *Reconciler) act(ctx context.Context, s *scope, pod *corev1.Pod, force bool) error {
 	d := s.decision
-	only := metav1.Preconditions{UID: &pod.UID}
+	var wait *decision
 	var err error
-	if d.action == actionRemove {
-		err = r.Client.Delete(ctx, pod, client.Preconditions(only))
-	} else {
-		bounded, cancel := context.WithTimeout(ctx, evictionTimeout)
-		defer cancel()
-		err = r.Client.SubResource("eviction").Create(bounded, pod, &policyv1.Eviction{
-			DeleteOptions: &metav1.DeleteOptions{Preconditions: &only},
-		})
-		if apierrors.IsTooManyRequests(err) || err != nil && bounded.Err() != nil && ctx.Err() == nil {
-			refused := &s.memory.rollout.refused
-			if refused.IsZero() {
-				*refused = s.now
-			}
-			reason := ReasonRoutersSettling
-			if s.now.Sub(*refused) >= gracePeriod {
-				reason = ReasonDisruptionBudget
-			}
-			s.decision = decision{action: actionWait, pod: d.pod, reason: reason, message: fmt.Sprintf(
-				"The PodDisruptionBudget %s does not allow the eviction of %s yet: if this persists, check which pods it counts as unhealthy.",
-				resource.PodDisruptionBudgetName(s.name.Name), d.pod)}
-			s.requeueAfter(budgetWait)
-			return nil
-		}
+	if d.action == actionDrain {
+		wait, err = r.evict(ctx, s, pod)
+	}
+	// A budget also refuses for a moment after the previous router has become ready, and that is no reason for force.
+	if wait != nil && (!force || wait.ordinary()) {
+		s.decision = *wait
+		s.requeueAfter(budgetWait)
+		return nil
+	}
+	if d.action == actionRemove || wait != nil {
+		err = r.Client.Delete(ctx, pod.DeepCopy(), client.Preconditions{UID: &pod.UID})
 	}
 	switch {
 	case apierrors.IsNotFound(err), apierrors.IsConflict(err):

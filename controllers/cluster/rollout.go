@@ -52,13 +52,16 @@ type decision struct {
 	pod             string
 	uid             types.UID
 	reason, message string
+	// lasting reports that only a person can end the wait.
+	lasting bool
 }
 
 // ordinary reports whether there is nothing in it that people have to know.
 func (d decision) ordinary() bool {
 	switch d.reason {
 	case ReasonRouterBroken, ReasonRouterNotHeard, ReasonSnapshotRefused, ReasonListsDiffer, ReasonReplacingKey,
-		ReasonMajorityAtRisk, ReasonDisruptionBudget, reasonNoRoom, ReasonCertificateMissing, ReasonCertificateInvalid:
+		ReasonMajorityAtRisk, ReasonDisruptionBudget, reasonNoRoom, ReasonCertificateMissing, ReasonCertificateInvalid,
+		reasonImageTrial, reasonImageTrialFailed:
 		return false
 	}
 	return true

@@ -46,7 +46,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Optio
 	return ctrl.NewControllerManagedBy(mgr).
 		Named("wampcluster").
 		WithOptions(options).
-		For(&v1alpha1.WampCluster{}, builder.WithPredicates(predicate.Or(predicate.GenerationChangedPredicate{}, keyRequested, statusWritten))).
+		For(&v1alpha1.WampCluster{}, builder.WithPredicates(predicate.Or(predicate.GenerationChangedPredicate{}, ordered, statusWritten))).
 		Owns(&appsv1.StatefulSet{}).
 		Owns(&corev1.Service{}).
 		Owns(&corev1.ConfigMap{}).
@@ -68,10 +68,12 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Optio
 		Complete(r)
 }
 
-// keyRequested lets changes through that ask for another gossip key.
-var keyRequested = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
-	const name = v1alpha1.AnnotationRotateGossipKey
-	return e.ObjectOld.GetAnnotations()[name] != e.ObjectNew.GetAnnotations()[name]
+// ordered passes changes of the annotations that ask for another gossip key, or order an update to go on.
+var ordered = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
+	changed := func(name string) bool {
+		return e.ObjectOld.GetAnnotations()[name] != e.ObjectNew.GetAnnotations()[name]
+	}
+	return changed(v1alpha1.AnnotationRotateGossipKey) || changed(v1alpha1.AnnotationForceUpdate)
 }}
 
 // statusWritten lets the reconciler's own writes through: what it decided from a status that was not the

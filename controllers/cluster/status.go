@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -29,6 +30,7 @@ func status(cluster *v1alpha1.WampCluster, s *scope, o observation) v1alpha1.Wam
 		ReadyReplicas:      o.ready(),
 		Selector:           labels.SelectorFromSet(resource.Selector(cluster.Name)).String(),
 		UpdatedReplicas:    o.updated,
+		Version:            routerVersions(o, cluster.Status.Version),
 		SnapshotHash:       o.hash,
 	}
 	if o.unobserved {
@@ -60,6 +62,22 @@ func status(cluster *v1alpha1.WampCluster, s *scope, o observation) v1alpha1.Wam
 		conditions.Typed{Type: v1alpha1.ConditionReady, State: ready(o)},
 	)
 	return out
+}
+
+// routerVersions returns the versions that the routers report. It returns the stored ones while a ready router has yet
+// to report for the first time.
+func routerVersions(o observation, stored string) string {
+	if o.listening() {
+		return stored
+	}
+	var versions []string
+	for _, pod := range o.pods {
+		if state := o.view.Replicas[pod.name].State; state != nil && state.Version != "" {
+			versions = append(versions, state.Version)
+		}
+	}
+	slices.Sort(versions)
+	return strings.Join(slices.Compact(versions), ",")
 }
 
 // emitEvents emits the events of a pass.
@@ -120,7 +138,7 @@ func waitingEvent(before, after []metav1.Condition) (conditions.Event, bool) {
 }
 
 func toldByStalled(reason string) bool {
-	return reason == ReasonCertificateMissing || reason == ReasonCertificateInvalid
+	return reason == ReasonCertificateMissing || reason == ReasonCertificateInvalid || reason == reasonImageTrialFailed
 }
 
 func (r *Reconciler) observation(ctx context.Context, s *scope) observation {
@@ -154,6 +172,7 @@ func (r *Reconciler) observation(ctx context.Context, s *scope) observation {
 		o.updated, o.outdated = byTemplate(s, set)
 	}
 	o.decision = s.decision
+	o.hold = s.timeHold(holdOf(s, o.outdated, o.lost))
 	o.scaling = scalingWait(s)
 	o.refusedObjects = refusedObjects(s)
 	o.disagreement = s.patiently(disagreement(s.view))

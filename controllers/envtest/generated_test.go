@@ -36,6 +36,7 @@ func TestWithScheduler(t *testing.T) {
 		t.Run("defaults", testDefaultSpread)
 		for seed := *placementFirst; seed < *placementFirst+*placementSeeds; seed++ {
 			t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { moved.Add(int64(testGeneratedCluster(t, seed))) })
+			t.Run(fmt.Sprint("quota ", seed), func(t *testing.T) { testGeneratedQuota(t, seed) })
 		}
 	})
 	if moved.Load() == 0 && *placementSeeds >= 10 {
@@ -53,6 +54,7 @@ func (w *world) nodeWith(name, zone string, slots int, taints ...corev1.Taint) {
 	}
 	node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
 	node.Status.Capacity = corev1.ResourceList{slot: *quantity.NewQuantity(int64(slots), quantity.DecimalSI), corev1.ResourcePods: quantity.MustParse("100")}
+	node.Status.Capacity[corev1.ResourceMemory] = quantity.MustParse("1Ti")
 	w.create(node)
 	node.Spec.Taints = taints // in place of the one for a node that is not ready
 	w.Expect(admin.Update(w.ctx, node)).To(Succeed())

@@ -152,6 +152,8 @@ type world struct {
 	transport func(http.RoundTripper) http.RoundTripper
 	// image of routers, and userAgent, of the operator; routerImage and the client's own when empty.
 	image, userAgent string
+	// pullSecrets are the default pull Secrets of routers.
+	pullSecrets []string
 	// user that the operator is; operatorUser, who may work in all namespaces, when empty.
 	user string
 	// name by which the operator owns namespaces, and ownership, how long one stays with it when it is gone;
@@ -223,17 +225,18 @@ func (w *world) startOperator(more ...string) {
 	ctx, cancel := context.WithCancel(context.Background())
 	w.metrics = prometheus.NewRegistry()
 	w.Expect(controllers.SetupWithManager(ctx, mgr, controllers.Options{
-		RouterImage:        cmp.Or(w.image, routerImage),
-		Metrics:            w.metrics,
-		Namespaces:         watched,
-		Name:               w.name,
-		Ownership:          w.ownership,
-		Scaler:             w.scaler,
-		SkipNameValidation: true,
-		Resync:             cmp.Or(w.resync, time.Second),
-		Retry:              cmp.Or(w.retry, time.Second),
-		LocalIssuers:       true,
-		ReadIssuers:        cmp.Or(w.readIssuers, 100*time.Millisecond),
+		RouterImage:            cmp.Or(w.image, routerImage),
+		RouterImagePullSecrets: w.pullSecrets,
+		Metrics:                w.metrics,
+		Namespaces:             watched,
+		Name:                   w.name,
+		Ownership:              w.ownership,
+		Scaler:                 w.scaler,
+		SkipNameValidation:     true,
+		Resync:                 cmp.Or(w.resync, time.Second),
+		Retry:                  cmp.Or(w.retry, time.Second),
+		LocalIssuers:           true,
+		ReadIssuers:            cmp.Or(w.readIssuers, 100*time.Millisecond),
 		Routers: routerstate.Options{
 			URL:    w.routers.url,
 			Client: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}},

@@ -35,7 +35,9 @@
   - ""
   resources:
   - pods
+  - services
   verbs:
+  - create
   - delete
   - get
   - list
@@ -60,17 +62,6 @@
   verbs:
   - create
   - get
-  - patch
-  - watch
-- apiGroups:
-  - ""
-  resources:
-  - services
-  verbs:
-  - create
-  - delete
-  - get
-  - list
   - patch
   - watch
 - apiGroups:
@@ -147,6 +138,7 @@
   - poddisruptionbudgets
   verbs:
   - create
+  - delete
   - get
   - list
   - patch

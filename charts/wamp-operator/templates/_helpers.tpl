@@ -108,15 +108,49 @@ imagePullSecrets:
 {{- if $granted }}true{{ end }}
 {{- end -}}
 
-{{- /* The rules of the operator's role in the namespaces that it watches. */ -}}
+{{- /* Not empty if the operator has the rights of rbac.updates. An upgrade adds them only on request, like those to nodes. */ -}}
+{{- define "wamp-operator.hasUpdateRights" -}}
+{{- $granted := .Values.rbac.updates }}
+{{- if not (kindIs "bool" $granted) }}
+{{- $granted = true }}
+{{- $name := include "wamp-operator.qualifiedName" . }}
+{{- if .Release.IsUpgrade }}
+{{- with lookup "rbac.authorization.k8s.io/v1" "ClusterRole" "" $name }}
+{{- $granted = false }}
+{{- $rules := .rules | default list }}
+{{- range $.Values.watchNamespaces }}
+{{- if include "wamp-operator.isThere" (list $ .) }}
+{{- $rules = concat $rules (dig "rules" list (lookup "rbac.authorization.k8s.io/v1" "Role" . $name)) }}
+{{- end }}
+{{- end }}
+{{- range $rules }}
+{{- $granted = or $granted (and (has "pods" .resources) (has "create" .verbs)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- if $granted }}true{{ end }}
+{{- end -}}
+
+{{- /* The rules of the operator's role in the namespaces that it watches. Whoever grants a right must have it. */ -}}
 {{- define "wamp-operator.rules" -}}
 {{- $rules := list }}
+{{- $updates := include "wamp-operator.hasUpdateRights" . }}
 {{- range .Files.Get "files/rules.yaml" | fromYamlArray }}
-{{- /* Whoever grants a right must have it, and these two serve only to place routers. */}}
-{{- if $.Values.watchNamespaces }}
-{{- $_ := set . "resources" (without .resources "nodes" "resourcequotas") }}
-{{- else if not (include "wamp-operator.readsNodes" $) }}
+{{- if or $.Values.watchNamespaces (not (include "wamp-operator.readsNodes" $)) }}
 {{- $_ := set . "resources" (without .resources "nodes") }}
+{{- end }}
+{{- if not $updates }}
+{{- if $.Values.watchNamespaces }}
+{{- $_ := set . "resources" (without .resources "resourcequotas") }}
+{{- end }}
+{{- $rule := . }}
+{{- range $resource, $verb := dict "pods" "create" "poddisruptionbudgets" "delete" }}
+{{- if has $resource $rule.resources }}
+{{- $_ := set $rule "resources" (without $rule.resources $resource) }}
+{{- $rules = append $rules (dict "apiGroups" $rule.apiGroups "resources" (list $resource) "verbs" (without $rule.verbs $verb)) }}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- if .resources }}
 {{- $rules = append $rules . }}

@@ -33,6 +33,9 @@ spec:
         args:
         - --leader-elect
         - --router-image={{ include "wamp-operator.image" (dict "image" .Values.router.image "root" .) }}
+        {{- with .Values.router.imagePullSecrets }}
+        - --router-image-pull-secrets={{ join "," . }}
+        {{- end }}
         - --log-level={{ .Values.logLevel }}
         {{- if .Values.metrics.enabled }}
         - --metrics-bind-address=:{{ .Values.metrics.port }}

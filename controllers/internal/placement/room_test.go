@@ -3,23 +3,37 @@ package placement
 import (
 	"context"
 	"errors"
+	"strconv"
 	"strings"
 	"testing"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/fields"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// lists is an API server that has some pods and quotas.
+// lists is an API server that has some pods and quotas, and allows no dry run.
 type lists struct {
 	client.Reader
 	pods   []corev1.Pod
 	quotas []corev1.ResourceQuota
 	// namespaced forbids lists of all namespaces.
 	namespaced bool
+	// largest, if set, receives the most pods in one answer.
+	largest *int
+}
+
+func (lists) Create(context.Context, client.Object, ...client.CreateOption) error {
+	return apierrors.NewForbidden(corev1.Resource("pods"), "", errors.New("no right"))
+}
+
+func setWith(spec corev1.PodSpec) *appsv1.StatefulSet {
+	spec.NodeName = ""
+	return &appsv1.StatefulSet{Spec: appsv1.StatefulSetSpec{Template: corev1.PodTemplateSpec{Spec: spec}}}
 }
 
 func (l lists) List(_ context.Context, list client.ObjectList, options ...client.ListOption) error {
@@ -31,11 +45,22 @@ func (l lists) List(_ context.Context, list client.ObjectList, options ...client
 	if l.namespaced {
 		return apierrors.NewForbidden(corev1.Resource("pods"), "", errors.New("no ClusterRole"))
 	}
-	node, _ := new(client.ListOptions).ApplyOptions(options).FieldSelector.RequiresExactMatch("spec.nodeName")
-	for _, pod := range l.pods {
-		if pod.Spec.NodeName == node {
+	request := new(client.ListOptions).ApplyOptions(options)
+	first, _ := strconv.Atoi(request.Continue)
+	for i := first; i < len(l.pods) && pods.Continue == ""; i++ {
+		pod := l.pods[i]
+		if request.FieldSelector.Matches(fields.Set{
+			"spec.nodeName": pod.Spec.NodeName, "status.phase": string(pod.Status.Phase), "status.nominatedNodeName": pod.Status.NominatedNodeName,
+		}) {
 			pods.Items = append(pods.Items, pod)
 		}
+		// The API server ignores the limit for resource version 0.
+		if request.Limit > 0 && len(pods.Items) == int(request.Limit) && request.AsListOptions().ResourceVersion != "0" {
+			pods.Continue = strconv.Itoa(i + 1)
+		}
+	}
+	if l.largest != nil {
+		*l.largest = max(*l.largest, len(pods.Items))
 	}
 	return nil
 }
@@ -85,7 +110,7 @@ func TestFindRoom(t *testing.T) {
 		"a quota for other pods": {lists{quotas: quota("pods", "0", "0", corev1.ResourceQuotaScopeBestEffort)}, ""},
 		"no right to all pods":   {lists{namespaced: true}, "may not list"},
 	} {
-		got, err := FindRoom(t.Context(), test.api, risk)
+		got, err := FindRoom(t.Context(), test.api, setWith(risk.Move.Spec), risk)
 		if err != nil || !strings.Contains(got, test.want) || (got == "") != (test.want == "") {
 			t.Errorf("%s: got %q, %v; want %q", name, got, err, test.want)
 		}

@@ -6,66 +6,45 @@ import (
 	"maps"
 	"slices"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// UpdateObstacle returns why a router would lose its place if a rolling update evicted it, or "". next is the spec of its
-// successor, and nodes is nil if they cannot be read.
+// UpdateObstacle returns why a router would lose its place if a rolling update of set evicted it. nodes is nil if they
+// cannot be read.
 //
-// Unlike a repair, an update was asked for. So it waits only if the loss is known: a quota is overdrawn, or a waiting pod
+// Unlike a repair, an update was asked for. So it waits only if the API server would refuse the successor, or a waiting pod
 // would take the only place. An update that needs a new node goes on, since only a pending pod makes an autoscaler add one.
-func UpdateObstacle(ctx context.Context, live client.Reader, router *corev1.Pod, next *corev1.PodSpec, nodes map[string]*corev1.Node) (string, error) {
-	if mayMakeRoom(next, router) {
-		return "", nil
-	}
-	quota, resource, err := exceededQuota(ctx, live, router, false)
-	if err != nil {
-		return "", err
-	}
-	if quota != "" {
-		return fmt.Sprintf("ResourceQuota %s is exceeded (%s), and would refuse the successor of %s: raise the quota.", quota, resource, router.Name), nil
+func UpdateObstacle(ctx context.Context, api API, set *appsv1.StatefulSet, router *corev1.Pod, nodes map[string]*corev1.Node) (Obstacle, error) {
+	successor, err := admit(ctx, api, set, router, true)
+	if err != nil || successor.obstacle.Message != "" {
+		return successor.obstacle, err
 	}
 	own := nodes[router.Spec.NodeName]
-	if own == nil {
-		return "", nil
+	if own == nil || !isOpen(own) || changesRules(successor.pod, router) {
+		return Obstacle{}, nil
 	}
-	contested, err := isContested(ctx, live, router, own)
-	if err != nil || !contested {
-		return "", err
-	}
-	elsewhere, err := mayFitElsewhere(ctx, live, router, next, nodes)
+	// The other nodes come first, because there is no bound on the waiting pods.
+	elsewhere, err := mayFitElsewhere(ctx, api, successor.pod, own, nodes)
 	if err != nil || elsewhere {
-		return "", err
+		return Obstacle{}, err
+	}
+	contested, err := isContested(ctx, api, router, successor.pod, own)
+	if err != nil || !contested {
+		return Obstacle{}, err
 	}
 	// The other pod is not named, because it may be in the namespace of another team.
-	return fmt.Sprintf("A pod that waits for a node would take the place of %[1]s, and no other node has room: add a node, or delete pod %[1]s.", router.Name), nil
+	return Obstacle{Transient: true, Uncertain: true, Message: fmt.Sprintf(
+		"A pod that waits for a node would take the place of %s, and no other node has room: add a node.", router.Name)}, nil
 }
 
-// mayMakeRoom reports whether a spec needs less than a pod, or changes its priority or the pods that it avoids.
-func mayMakeRoom(next *corev1.PodSpec, pod *corev1.Pod) bool {
-	sameRules := equality.Semantic.DeepEqual(requiredAntiAffinity(pod), requiredAntiAffinity(&corev1.Pod{Spec: *next}))
-	if !sameRules || next.PriorityClassName != pod.Spec.PriorityClassName {
-		return true
-	}
-	lowers := func(from, to corev1.ResourceList) bool {
-		for name, amount := range from {
-			if amount.Cmp(to[name]) > 0 {
-				return true
-			}
-		}
-		return false
-	}
-	return slices.ContainsFunc(pod.Spec.Containers, func(old corev1.Container) bool {
-		return slices.ContainsFunc(next.Containers, func(c corev1.Container) bool {
-			requested := corev1.ResourceList{}
-			maps.Copy(requested, c.Resources.Limits) // a request defaults to its limit
-			maps.Copy(requested, c.Resources.Requests)
-			return c.Name == old.Name && (lowers(old.Resources.Requests, requested) || lowers(old.Resources.Limits, c.Resources.Limits))
-		})
-	})
+// changesRules reports whether a successor has another priority than a router, or avoids other pods.
+func changesRules(successor, router *corev1.Pod) bool {
+	sameAntiAffinity := equality.Semantic.DeepEqual(requiredAntiAffinity(router), requiredAntiAffinity(successor))
+	return !sameAntiAffinity || successor.Spec.PriorityClassName != router.Spec.PriorityClassName
 }
 
 // needsOnlyRoom reports whether the scheduler has found no node for a pod, and no volume, port or other pod can be why.
@@ -85,51 +64,41 @@ func needsOnlyRoom(pod *corev1.Pod) bool {
 
 // isContested reports whether pods wait for just the room that a router has on its node. The scheduler gives them that
 // room before the router's successor exists. A successor with a higher priority takes the room back.
-func isContested(ctx context.Context, live client.Reader, router *corev1.Pod, node *corev1.Node) (bool, error) {
-	waiting, err := podsOn(ctx, live, "")
+func isContested(ctx context.Context, live client.Reader, router, successor *corev1.Pod, node *corev1.Node) (bool, error) {
+	present, err := podsWith(ctx, live, onNode(node.Name))
 	if err != nil {
 		return false, err
 	}
-	waiting = slices.DeleteFunc(waiting, func(pod corev1.Pod) bool {
-		yields := ptr.Deref(pod.Spec.Priority, 0) < ptr.Deref(router.Spec.Priority, 0)
-		return yields || pod.DeletionTimestamp != nil || !needsOnlyRoom(&pod) || !selectedBy(&pod)(node)
-	})
-	if len(waiting) == 0 || !isOpen(node) {
-		return false, nil
-	}
-	present, err := podsOn(ctx, live, node.Name)
-	if err != nil {
-		return false, err
-	}
+	// after grows only by pods that fit on the node.
 	after := slices.DeleteFunc(slices.Clone(present), func(pod corev1.Pod) bool { return pod.UID == router.UID })
-	for i := range waiting {
-		pod := &waiting[i]
-		if fits(pod, node, present) || !fits(pod, node, after) {
-			continue
+	contested := false
+	err = eachPod(ctx, live, onNode(""), func(pod *corev1.Pod) bool {
+		yields := ptr.Deref(pod.Spec.Priority, 0) < ptr.Deref(router.Spec.Priority, 0)
+		competes := !yields && pod.DeletionTimestamp == nil && needsOnlyRoom(pod) && selectedBy(pod)(node)
+		if competes && !fits(pod, node, present) && fits(pod, node, after) {
+			after = append(after, *pod)
+			contested = !fits(successor, node, after)
 		}
-		after = append(after, *pod)
-		if !fits(router, node, after) {
-			return true, nil
-		}
-	}
-	return false, nil
+		return !contested
+	})
+	return contested, err
 }
 
-// mayFitElsewhere reports whether a router's successor fits on another node, or whether there are too many to tell.
-func mayFitElsewhere(ctx context.Context, live client.Reader, router *corev1.Pod, next *corev1.PodSpec, nodes map[string]*corev1.Node) (bool, error) {
-	selected := selectedBy(&corev1.Pod{Spec: *next})
+// mayFitElsewhere reports whether a successor fits on another node than own, or whether there are too many to tell.
+func mayFitElsewhere(ctx context.Context, live client.Reader, successor *corev1.Pod, own *corev1.Node, nodes map[string]*corev1.Node) (bool, error) {
+	selected := selectedBy(successor)
 	others := slices.DeleteFunc(slices.Collect(maps.Values(nodes)), func(node *corev1.Node) bool {
-		return node.Name == router.Spec.NodeName || !selected(node) || !isOpen(node)
+		return node.Name == own.Name || !selected(node) || !isOpen(node)
 	})
 	if len(others) > maxNodesRead {
 		return true, nil
 	}
 	for _, node := range others {
-		pods, err := podsOn(ctx, live, node.Name)
+		pods, err := podsWith(ctx, live, onNode(node.Name))
 		if err != nil {
 			return false, err
 		}
-		if fits(router, node, pods) {
+		if fits(successor, node, pods) {
 			return true, nil
 		}
 	}

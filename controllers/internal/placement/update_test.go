@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -47,23 +48,30 @@ func TestUpdateObstacle(t *testing.T) {
 		next, class string
 		want        string
 	}{
-		"full nodes":                 {pods: []corev1.Pod{full}, next: "1"},
-		"full nodes, a larger pod":   {pods: []corev1.Pod{full}, next: "2"},
-		"a waiting pod":              {pods: []corev1.Pod{full, pod("", "500m")}, next: "1", want: "would take the place"},
-		"a waiting pod, another fit": {pods: []corev1.Pod{pod("b", "1"), pod("", "1")}, next: "1"},
-		"a waiting pod is too large": {pods: []corev1.Pod{full, pod("", "2")}, next: "1"},
-		"a waiting pod must yield":   {pods: []corev1.Pod{full, minor}, next: "1"},
-		"a pod without a scheduler":  {pods: []corev1.Pod{full, untried}, next: "1"},
-		"a pod may lack its volume":  {pods: []corev1.Pod{full, claiming}, next: "1"},
-		"the update has priority":    {pods: []corev1.Pod{full, pod("", "1")}, next: "1", class: "high"},
-		"a full quota":               {quotas: quota("3", "3"), next: "1"},
-		"an exceeded quota":          {quotas: quota("3", "2"), next: "1", want: "raise the quota"},
-		"the update makes room":      {quotas: quota("3", "2"), next: "100m"},
+		"full nodes":                  {pods: []corev1.Pod{full}, next: "1"},
+		"full nodes, a larger pod":    {pods: []corev1.Pod{full}, next: "2"},
+		"a waiting pod":               {pods: []corev1.Pod{full, pod("", "500m")}, next: "1", want: "would take the place"},
+		"the last of a long queue":    {pods: append(slices.Repeat([]corev1.Pod{untried}, 9000), full, pod("", "1")), next: "1", want: "would take the place"},
+		"a smaller pod fits beside":   {pods: []corev1.Pod{full, pod("", "500m")}, next: "500m"},
+		"a waiting pod, another fit":  {pods: []corev1.Pod{pod("b", "1"), pod("", "1")}, next: "1"},
+		"a waiting pod is too large":  {pods: []corev1.Pod{full, pod("", "2")}, next: "1"},
+		"a waiting pod must yield":    {pods: []corev1.Pod{full, minor}, next: "1"},
+		"a pod without a scheduler":   {pods: []corev1.Pod{full, untried}, next: "1"},
+		"a pod may lack its volume":   {pods: []corev1.Pod{full, claiming}, next: "1"},
+		"the update has priority":     {pods: []corev1.Pod{full, pod("", "1")}, next: "1", class: "high"},
+		"a full quota":                {quotas: quota("3", "3"), next: "1"},
+		"an exceeded quota":           {quotas: quota("3", "2"), next: "1", want: "raise the quota"},
+		"the update makes room":       {quotas: quota("2500m", "2"), next: "100m"},
+		"the update makes too little": {quotas: quota("3", "2"), next: "100m", want: "raise the quota"},
 	} {
-		api := lists{pods: append(test.pods, router, pod("a", "1")), quotas: test.quotas}
+		api := lists{pods: append(test.pods, router, pod("a", "1")), quotas: test.quotas, largest: new(0)}
 		next := pod("", test.next).Spec
 		next.PriorityClassName = test.class
-		got, err := UpdateObstacle(t.Context(), api, &router, &next, nodes)
+		obstacle, err := UpdateObstacle(t.Context(), api, setWith(next), &router, nodes)
+		if *api.largest > pageSize {
+			t.Errorf("%s: one answer had %d pods", name, *api.largest)
+		}
+		got := obstacle.Message
 		if err != nil || !strings.Contains(got, test.want) || (got == "") != (test.want == "") {
 			t.Errorf("%s: got %q, %v; want %q", name, got, err, test.want)
 		}

@@ -1,0 +1,78 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/wamp-operator/wamp-operator/controllers/resource"
+)
+
+const (
+	// evictionTimeout bounds one eviction: the client waits by itself, and for long, when it is told to
+	// come again.
+	evictionTimeout = 5 * time.Second
+	// budgetWait is the pause before an eviction that the PodDisruptionBudget refused is tried again.
+	budgetWait = 2 * time.Second
+)
+
+// evict evicts a pod. If PodDisruptionBudgets prevent that, it returns the decision to wait.
+func (r *Reconciler) evict(ctx context.Context, s *scope, pod *corev1.Pod) (*decision, error) {
+	bounded, cancel := context.WithTimeout(ctx, evictionTimeout)
+	defer cancel()
+	err := r.Client.SubResource("eviction").Create(bounded, pod.DeepCopy(), &policyv1.Eviction{
+		DeleteOptions: &metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &pod.UID}},
+	})
+	if apierrors.IsInternalError(err) {
+		// Kubernetes answers so for a pod with several budgets, and names none of them.
+		if budgets := r.budgetsOf(ctx, pod); len(budgets) > 1 {
+			return &decision{action: actionWait, pod: pod.Name, reason: ReasonDisruptionBudget, lasting: true, message: fmt.Sprintf(
+				"Kubernetes does not evict %s, because it has several PodDisruptionBudgets (%s): keep only one. "+
+					"spec.podDisruptionBudget.mode: None switches off the operator's.", pod.Name, strings.Join(budgets, ", "))}, nil
+		}
+	}
+	timedOut := err != nil && bounded.Err() != nil && ctx.Err() == nil
+	if !apierrors.IsTooManyRequests(err) && !timedOut {
+		return nil, err
+	}
+	refused := &s.memory.rollout.refused
+	if refused.IsZero() {
+		*refused = s.now
+	}
+	reason := ReasonRoutersSettling
+	if s.now.Sub(*refused) >= gracePeriod {
+		reason = ReasonDisruptionBudget
+	}
+	budget := resource.PodDisruptionBudgetName(s.name.Name)
+	if budgets := r.budgetsOf(ctx, pod); len(budgets) > 0 {
+		budget = budgets[0]
+	}
+	return &decision{action: actionWait, pod: pod.Name, reason: reason, message: fmt.Sprintf(
+		"The PodDisruptionBudget %s does not allow the eviction of %s yet: if this persists, check which pods it counts as unhealthy.",
+		budget, pod.Name)}, nil
+}
+
+// budgetsOf returns the names of the PodDisruptionBudgets that select a pod, or none if they cannot be read.
+func (r *Reconciler) budgetsOf(ctx context.Context, pod *corev1.Pod) (names []string) {
+	var budgets policyv1.PodDisruptionBudgetList
+	err := r.Live.List(ctx, &budgets, client.InNamespace(pod.Namespace))
+	if err != nil {
+		ctrl.LoggerFrom(ctx).Error(err, "listing PodDisruptionBudgets")
+	}
+	for i := range budgets.Items {
+		selector, err := metav1.LabelSelectorAsSelector(budgets.Items[i].Spec.Selector)
+		if err == nil && selector.Matches(labels.Set(pod.Labels)) {
+			names = append(names, budgets.Items[i].Name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,104 @@
+package cluster
+
+import (
+	"fmt"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+)
+
+// stallTimeout is how long a cause that may end by itself holds routers before the WampCluster is Stalled. An autoscaler
+// needs minutes for a node, and Flux fails a release at the first Stalled=True. Flux and Helm wait as long by default.
+const stallTimeout = 5 * time.Minute
+
+// hold is a cause that keeps a WampCluster from running the routers of its spec, and that a person may have to end.
+type hold struct {
+	reason, message string
+	// patience is how long the cause may last before the WampCluster is Stalled.
+	patience time.Duration
+	// stalled is set once the cause has lasted that long.
+	stalled bool
+}
+
+// holdOf returns what holds the routers, or nil. outdated is the number of pods that remain to be replaced.
+func holdOf(s *scope, outdated int, lost *conditions.State) *hold {
+	d := s.decision
+	updating := outdated > 0 && d.action == actionWait
+	switch {
+	case s.cluster.Spec.Paused:
+		return nil
+	case updating && d.lasting && d.reason == reasonNoRoom:
+		// A second search confirms the first, since a quota's usage lags behind its pods.
+		return &hold{reason: d.reason, message: d.message, patience: roomWait + time.Second}
+	case updating && d.lasting:
+		return &hold{reason: d.reason, message: d.message}
+	case updating && lost != nil:
+		return &hold{reason: lost.Reason, message: "The update waits for a lost router. " + lost.Message, patience: stallTimeout}
+	case updating && !d.ordinary() && d.reason != reasonImageTrial:
+		return &hold{reason: d.reason, message: d.message, patience: stallTimeout}
+	}
+	for i := range s.pods {
+		pod := &s.pods[i]
+		switch {
+		case pod.DeletionTimestamp != nil:
+			if updating && s.now.After(pod.DeletionTimestamp.Time) {
+				return &hold{reason: ReasonRouterStopping, patience: stallTimeout, message: fmt.Sprintf(
+					"The update waits for pod %s, which has outlived its grace period: check its finalizers and its node.", pod.Name)}
+			}
+		case isUnschedulable(pod):
+			text, _ := trouble(pod)
+			return &hold{reason: ReasonRouterBroken, patience: stallTimeout, message: fmt.Sprintf(
+				"Pod %s %s Add a node, or correct spec.pod.", pod.Name, text)}
+		case updating && d.reason == ReasonRouterStarting && d.pod == pod.Name:
+			return &hold{reason: ReasonRouterStarting, patience: stallTimeout, message: fmt.Sprintf(
+				"The update waits for pod %s, which is not ready: see kubectl describe pod and its log.", pod.Name)}
+		}
+	}
+	return nil
+}
+
+func isUnschedulable(pod *corev1.Pod) bool {
+	for _, c := range pod.Status.Conditions {
+		if c.Type == corev1.PodScheduled && c.Reason == corev1.PodReasonUnschedulable {
+			return true
+		}
+	}
+	return false
+}
+
+// timeHold measures how long a hold has lasted, and returns it with stalled set. h may be nil. The time starts anew
+// with another reason, pod or generation.
+func (s *scope) timeHold(h *hold) *hold {
+	m := &s.memory.rollout
+	if h == nil {
+		m.held.reset()
+		return nil
+	}
+	subject := fmt.Sprint(h.reason, " ", s.decision.pod, " ", h.patience, " ", s.cluster.Generation)
+	if subject != m.heldBy {
+		m.heldBy = subject
+		m.held.reset()
+	}
+	// An earlier operator may have waited already.
+	stored := meta.FindStatusCondition(s.cluster.Status.Conditions, v1alpha1.ConditionStalled)
+	known := stored != nil && stored.Reason == h.reason && stored.ObservedGeneration == s.cluster.Generation
+	h.stalled = s.hasLasted(&m.held, true, h.patience) || known
+	return h
+}
+
+// isForced reports whether the user has ordered the current update to go on.
+func isForced(s *scope, set *appsv1.StatefulSet) bool {
+	ordered := s.cluster.Annotations[v1alpha1.AnnotationForceUpdate]
+	return ordered != "" && ordered == set.Status.UpdateRevision
+}
+
+// forceAdvice returns the sentence with the command that orders the current update to go on.
+func forceAdvice(s *scope, set *appsv1.StatefulSet) string {
+	return fmt.Sprintf("To go on anyway, at the risk of one router: kubectl annotate --overwrite --namespace %s wampcluster %s %s=%s",
+		s.name.Namespace, s.name.Name, v1alpha1.AnnotationForceUpdate, set.Status.UpdateRevision)
+}

@@ -1,0 +1,111 @@
+package cluster
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/trial"
+	"github.com/wamp-operator/wamp-operator/controllers/resource"
+)
+
+func unschedulablePod() corev1.Pod {
+	return corev1.Pod{Status: corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodScheduled, Reason: corev1.PodReasonUnschedulable}}}}
+}
+
+func TestWhenAHoldStalls(t *testing.T) {
+	const never = time.Duration(-1)
+	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	wait := func(reason string, lasting bool) decision {
+		return decision{action: actionWait, reason: reason, lasting: lasting}
+	}
+	terminating := corev1.Pod{ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: new(metav1.NewTime(start.Add(-time.Second)))}}
+	draining := corev1.Pod{ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: new(metav1.NewTime(start.Add(2 * time.Hour)))}}
+	for name, test := range map[string]struct {
+		decision decision
+		pods     []corev1.Pod
+		lost     *conditions.State
+		after    time.Duration
+		reason   string
+	}{
+		"a quota":                 {decision: wait(reasonNoRoom, true), after: roomWait + time.Second, reason: "NoRoom"},
+		"a waiting pod":           {decision: wait(reasonNoRoom, false), after: stallTimeout, reason: "NoRoom"},
+		"two budgets":             {decision: wait(ReasonDisruptionBudget, true), reason: "DisruptionBudget"},
+		"a budget without room":   {decision: wait(ReasonDisruptionBudget, false), after: stallTimeout, reason: "DisruptionBudget"},
+		"a router is not heard":   {decision: wait(ReasonRouterNotHeard, false), after: stallTimeout, reason: "RouterNotHeard"},
+		"a failed trial":          {decision: wait(reasonImageTrialFailed, true), reason: "ImageTrialFailed"},
+		"a running trial":         {decision: wait(reasonImageTrial, false), after: never},
+		"a lost node":             {decision: wait(ReasonRouterStopping, false), lost: &conditions.State{Reason: ReasonRouterLost}, after: stallTimeout, reason: "RouterLost"},
+		"a lost node, no update":  {lost: &conditions.State{Reason: ReasonRouterLost}, after: never},
+		"a pod does not end":      {decision: wait(ReasonRouterStopping, false), pods: []corev1.Pod{terminating}, after: stallTimeout, reason: "RouterStopping"},
+		"a long drain":            {decision: wait(ReasonRouterStopping, false), pods: []corev1.Pod{draining}, after: never},
+		"a pod is not ready":      {decision: wait(ReasonRouterStarting, false), pods: []corev1.Pod{{}}, after: stallTimeout, reason: "RouterStarting"},
+		"the last pod has no fit": {pods: []corev1.Pod{unschedulablePod()}, after: stallTimeout, reason: "RouterBroken"},
+	} {
+		s := &scope{cluster: &v1alpha1.WampCluster{}, memory: &memory{}, decision: test.decision, pods: test.pods}
+		at := func(passed time.Duration) conditions.State {
+			s.now = start.Add(passed)
+			return stalled(observation{hold: s.timeHold(holdOf(s, 1, test.lost))})
+		}
+		first := at(0)
+		if test.after == never {
+			if got := at(time.Hour); got.IsTrue() {
+				t.Errorf("%s: %+v after an hour", name, got)
+			}
+			continue
+		}
+		if test.after > 0 && (at(test.after-time.Millisecond).IsTrue() || strings.Contains(first.Message, "No user action")) {
+			t.Errorf("%s: stalled before %s, or first %+v", name, test.after, first)
+		}
+		if got := at(test.after); !got.IsTrue() || got.Reason != test.reason {
+			t.Errorf("%s: %+v after %s, want the reason %s", name, got, test.after, test.reason)
+		}
+
+		s.memory = &memory{}
+		s.cluster.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionStalled, Status: metav1.ConditionTrue, Reason: test.reason}}
+		if !at(test.after).IsTrue() {
+			t.Errorf("%s: a restart of the operator ends the stall", name)
+		}
+	}
+}
+
+func TestTrialState(t *testing.T) {
+	router := func(status corev1.ContainerStatus, others ...corev1.ContainerStatus) []corev1.Pod {
+		status.Name = resource.ContainerName
+		return []corev1.Pod{{Status: corev1.PodStatus{ContainerStatuses: append(others, status)}}}
+	}
+	waiting := func(reason string, restarts int32) corev1.ContainerStatus {
+		return corev1.ContainerStatus{Name: "sidecar", RestartCount: restarts, State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: reason}}}
+	}
+	running := corev1.ContainerStatus{State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}
+	for name, test := range map[string]struct {
+		pods          []corev1.Pod
+		stalled       string
+		early, lately trial.State
+	}{
+		"no pod yet":           {early: trial.Running, lately: trial.None},
+		"the pod is refused":   {stalled: ReasonPodRefused, early: trial.None, lately: trial.None},
+		"no node":              {pods: []corev1.Pod{unschedulablePod()}, early: trial.None, lately: trial.None},
+		"a missing Secret":     {pods: router(waiting("CreateContainerConfigError", 0)), early: trial.None, lately: trial.None},
+		"a sidecar's image":    {pods: router(running, waiting("ErrImagePull", 0)), early: trial.None, lately: trial.None},
+		"a volume is awaited":  {pods: router(waiting("ContainerCreating", 0)), early: trial.Running, lately: trial.None},
+		"the image is missing": {pods: router(waiting("ImagePullBackOff", 0)), early: trial.Failed, lately: trial.Failed},
+		"a first crash":        {pods: router(waiting("CrashLoopBackOff", 1)), early: trial.Running, lately: trial.Failed},
+		"repeated crashes":     {pods: router(waiting("CrashLoopBackOff", crashes)), early: trial.Failed, lately: trial.Failed},
+		"never ready":          {pods: router(running), early: trial.Running, lately: trial.Failed},
+	} {
+		cluster := &v1alpha1.WampCluster{}
+		cluster.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionStalled, Reason: test.stalled}}
+		early, _ := trialState(cluster, &appsv1.StatefulSet{}, test.pods, time.Second)
+		lately, _ := trialState(cluster, &appsv1.StatefulSet{}, test.pods, stallTimeout+time.Second)
+		if early != test.early || lately != test.lately {
+			t.Errorf("%s: the states are %d and %d, want %d and %d", name, early, lately, test.early, test.lately)
+		}
+	}
+}

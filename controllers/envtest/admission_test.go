@@ -1,0 +1,151 @@
+package envtest
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"testing"
+
+	. "github.com/onsi/gomega"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/rest"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
+
+	"github.com/wamp-operator/wamp-operator/controllers"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/placement"
+)
+
+// parsed returns a value that is written in YAML.
+func parsed[T any](w *world, text string) (value T) {
+	w.t.Helper()
+	w.Expect(yaml.UnmarshalStrict([]byte(text), &value)).To(Succeed())
+	return value
+}
+
+// quotaWith creates a quota with the status that Kubernetes' controller would give it.
+func (w *world) quotaWith(name, spec, used string) *corev1.ResourceQuota {
+	w.t.Helper()
+	quota := &corev1.ResourceQuota{ObjectMeta: w.meta(name), Spec: parsed[corev1.ResourceQuotaSpec](w, spec)}
+	w.create(quota)
+	quota.Status = corev1.ResourceQuotaStatus{Hard: quota.Spec.Hard, Used: parsed[corev1.ResourceList](w, used)}
+	w.Expect(admin.Status().Update(w.ctx, quota)).To(Succeed())
+	return quota
+}
+
+// operatorClient returns a client with the rights of the world's operator, once these apply.
+func (w *world) operatorClient() client.Client {
+	w.t.Helper()
+	as := rest.CopyConfig(config)
+	as.Impersonate = rest.ImpersonationConfig{UserName: cmp.Or(w.user, operatorUser), Groups: []string{"system:authenticated"}}
+	c, err := client.New(as, client.Options{Scheme: controllers.NewScheme(), Mapper: admin.RESTMapper()})
+	w.Expect(err).NotTo(HaveOccurred())
+	w.Eventually(func() error { return c.List(w.ctx, &corev1.ResourceQuotaList{}, client.InNamespace(w.namespace)) }).Should(Succeed())
+	return c
+}
+
+// routerAndSet creates a router with some resources and its revision, and returns it with a StatefulSet that has others.
+func (w *world) routerAndSet(before, after string) (*corev1.Pod, *appsv1.StatefulSet) {
+	w.t.Helper()
+	with := func(resources string) *appsv1.StatefulSet {
+		set := &appsv1.StatefulSet{ObjectMeta: metav1.ObjectMeta{Name: "demo", UID: "set"}}
+		set.Spec.Template.Spec.Containers = []corev1.Container{{Name: "router", Image: routerImage, Resources: parsed[corev1.ResourceRequirements](w, resources)}}
+		return set
+	}
+	data, err := json.Marshal(with(before))
+	w.Expect(err).NotTo(HaveOccurred())
+	router := &corev1.Pod{ObjectMeta: w.meta("demo-0"), Spec: with(before).Spec.Template.Spec}
+	router.Labels = map[string]string{appsv1.StatefulSetRevisionLabel: "demo-before"}
+	w.create(router, &appsv1.ControllerRevision{ObjectMeta: w.meta("demo-before"), Data: runtime.RawExtension{Raw: data}})
+	return router, with(after)
+}
+
+// The answer is the same by a dry run and by the estimate, wherever the estimate can know it.
+func TestAdmissionOfASuccessor(t *testing.T) {
+	t.Parallel()
+	const (
+		small   = "{requests: {memory: 64Mi}}"
+		large   = "{requests: {memory: 1Gi}}"
+		limited = "{requests: {memory: 64Mi}, limits: {memory: 128Mi}}"
+		noRoom  = "ResourceQuota team has no room"
+	)
+	for name, test := range map[string]struct {
+		before, after string
+		limitRange    bool
+		quota, used   string
+		// refusal is what the API server answers while the router exists, and want matches the obstacle.
+		refusal, want string
+	}{
+		"room for two":         {small, small, false, "{hard: {requests.memory: 128Mi}}", "{requests.memory: 64Mi}", "", "^$"},
+		"room after the old":   {small, small, false, "{hard: {pods: 1, memory: 64Mi}}", "{pods: 1, memory: 64Mi}", "exceeded", "^$"},
+		"overdrawn":            {small, small, false, "{hard: {requests.memory: 63Mi}}", "{requests.memory: 64Mi}", "exceeded", noRoom},
+		"more than the quota":  {small, large, false, "{hard: {requests.memory: 512Mi}}", "{requests.memory: 64Mi}", "exceeded", noRoom + ".*requests.memory=1Gi"},
+		"less, and enough":     {large, small, false, "{hard: {requests.memory: 512Mi}}", "{requests.memory: 1Gi}", "exceeded", "^$"},
+		"less, but too much":   {large, small, false, "{hard: {requests.memory: 512Mi}}", "{requests.memory: 2Gi}", "exceeded", noRoom},
+		"no limit":             {small, small, false, "{hard: {limits.memory: 64Gi}}", "{limits.memory: 0}", "must specify", "team.*limits.memory"},
+		"the limit is removed": {limited, small, false, "{hard: {limits.memory: 64Gi}}", "{limits.memory: 128Mi}", "must specify", "team.*limits.memory"},
+		"a limit is added":     {small, limited, false, "{hard: {limits.memory: 64Gi}}", "{limits.memory: 0}", "", "^$"},
+		"a default limit":      {small, small, true, "{hard: {limits.memory: 256Mi}}", "{limits.memory: 256Mi}", "exceeded", "^$"},
+		"default, overdrawn":   {small, small, true, "{hard: {limits.memory: 255Mi}}", "{limits.memory: 256Mi}", "exceeded", noRoom},
+		"above the default":    {small, large, true, "{hard: {pods: 9}}", "{pods: 1}", "less than or equal", "limit of 256Mi"},
+		"in scope":             {small, small, false, "{hard: {pods: 0}, scopes: [NotTerminating, NotBestEffort]}", "{pods: 1}", "exceeded", noRoom},
+		"out of scope":         {small, small, false, "{hard: {pods: 0}, scopes: [Terminating]}", "{pods: 1}", "", "^$"},
+		"enters a full scope":  {small, "{}", false, "{hard: {pods: 1}, scopes: [BestEffort]}", "{pods: 1}", "exceeded", noRoom},
+		"another class": {small, small, false,
+			"{hard: {pods: 0}, scopeSelector: {matchExpressions: [{scopeName: PriorityClass, operator: In, values: [high]}]}}", "{pods: 1}", "", "^$"},
+		"all but a class": {small, small, false,
+			"{hard: {pods: 0}, scopeSelector: {matchExpressions: [{scopeName: PriorityClass, operator: NotIn, values: [high]}]}}", "{pods: 1}", "exceeded", noRoom},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newQuietWorld(t)
+			if test.limitRange {
+				w.defaultMemoryLimit(defaultLimit)
+			}
+			router, set := w.routerAndSet(test.before, test.after)
+			w.quotaWith("team", test.quota, test.used)
+			w.Eventually(func() string {
+				return fmt.Sprint(admitted(t, w.namespace, *set.Spec.Template.DeepCopy()))
+			}).Should(ContainSubstring(cmp.Or(test.refusal, "<nil>")))
+
+			asking := w.operatorClient()
+			w.withoutUpdateRights()
+			for way, api := range map[string]client.Client{"dry run": asking, "estimate": w.operatorClient()} {
+				obstacle, err := placement.UpdateObstacle(w.ctx, api, set, router, nil)
+				w.Expect(err).NotTo(HaveOccurred(), way)
+				w.Expect(obstacle.Message).To(MatchRegexp(test.want), way)
+			}
+		})
+	}
+}
+
+// The API server names only the first exceeded quota, and that one may have room once the router is gone.
+func TestEveryQuotaMustAdmitTheSuccessor(t *testing.T) {
+	t.Parallel()
+	w := newQuietWorld(t)
+	router, set := w.routerAndSet("{requests: {memory: 64Mi}}", "{requests: {memory: 1Gi}}")
+	w.quotaWith("a", "{hard: {pods: 1}}", "{pods: 1}")
+	w.quotaWith("b", "{hard: {memory: 512Mi}}", "{memory: 64Mi}")
+	w.quotaWith("c", "{hard: {pods: 1}}", "{pods: 1}")
+	api := w.operatorClient()
+	w.Eventually(func() (placement.Obstacle, error) {
+		return placement.UpdateObstacle(w.ctx, api, set, router, nil)
+	}).Should(HaveField("Message", HavePrefix("ResourceQuota b ")))
+}
+
+func TestPodSecurityRefusesTheSuccessor(t *testing.T) {
+	t.Parallel()
+	w := newQuietWorld(t)
+	router, set := w.routerAndSet("{}", "{}")
+	w.patch(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: w.namespace}}, `{"metadata":{"labels":{"pod-security.kubernetes.io/enforce":"restricted"}}}`)
+	api := w.operatorClient()
+	w.Eventually(func() (placement.Obstacle, error) {
+		return placement.UpdateObstacle(w.ctx, api, set, router, nil)
+	}).Should(HaveField("Message", ContainSubstring(`pods "demo-0" is forbidden: violates PodSecurity`)))
+	var pods corev1.PodList
+	w.Expect(admin.List(w.ctx, &pods, client.InNamespace(w.namespace))).To(Succeed())
+	w.Expect(pods.Items).To(HaveLen(1))
+}

@@ -1,0 +1,160 @@
+package envtest
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
+	quantity "k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// The memory of generated routers, in MiB.
+const (
+	requestedMemory = 64
+	defaultLimit    = 256
+	// plenty is the spare room of a quota that every generated update fits in.
+	plenty = 10240
+)
+
+// memoryPolicy is a generated namespace with a quota on memory, and an edit of its three routers.
+type memoryPolicy struct {
+	// dryRuns reports whether the operator may create pods.
+	dryRuns bool
+	// limitRange gives each container defaultLimit.
+	limitRange bool
+	counted    corev1.ResourceName
+	scope      corev1.ResourceQuotaScope
+	// spare is the quota's limit less what the routers use, in MiB.
+	spare int
+	// edited is the request and the limit after the edit, in MiB. With 0 only the image changes.
+	edited int
+}
+
+func generatePolicy(seed uint64) memoryPolicy {
+	rng := rand.New(rand.NewPCG(seed, 78))
+	return memoryPolicy{
+		dryRuns:    seed%2 == 0,
+		limitRange: rng.IntN(2) == 0,
+		counted:    []corev1.ResourceName{corev1.ResourceRequestsMemory, corev1.ResourceLimitsMemory}[rng.IntN(2)],
+		scope: []corev1.ResourceQuotaScope{
+			"", corev1.ResourceQuotaScopeNotTerminating, corev1.ResourceQuotaScopeNotBestEffort, corev1.ResourceQuotaScopeTerminating,
+		}[rng.IntN(4)],
+		spare:  []int{-16, 0, plenty}[rng.IntN(3)],
+		edited: []int{0, 0, 32, 1024}[rng.IntN(4)],
+	}
+}
+
+func (p memoryPolicy) applies() bool { return p.scope != corev1.ResourceQuotaScopeTerminating }
+
+// charge returns what a router counts for before the edit. It is 0 if the router lacks the value.
+func (p memoryPolicy) charge() int {
+	switch {
+	case !p.applies():
+		return 0
+	case p.counted == corev1.ResourceRequestsMemory:
+		return requestedMemory
+	case p.limitRange:
+		return defaultLimit
+	}
+	return 0
+}
+
+func (p memoryPolicy) hard() int { return max(0, 3*p.charge()+p.spare) }
+
+// admitsRepair reports whether the quota has room for a fourth router.
+func (p memoryPolicy) admitsRepair() bool {
+	return !p.applies() || p.charge() > 0 && p.spare >= p.charge()
+}
+
+// admitsUpdate reports whether the quota admits the successor of each router in turn.
+func (p memoryPolicy) admitsUpdate() bool {
+	next := p.edited
+	if next == 0 {
+		next = p.charge()
+	}
+	afterFirst := 2*p.charge() + next
+	return !p.applies() || next > 0 && max(afterFirst, 3*next) <= p.hard()
+}
+
+func mebibytes(n int) quantity.Quantity { return quantity.MustParse(fmt.Sprint(n, "Mi")) }
+
+// testGeneratedQuota lets the operator repair and update routers under a generated quota. No router may be lost, and
+// nothing may be held that the quota admits.
+func testGeneratedQuota(t *testing.T, seed uint64) {
+	t.Parallel()
+	policy := generatePolicy(seed)
+	t.Logf("%+v", policy)
+	w := newQuietWorld(t)
+	if !policy.dryRuns {
+		w.withoutUpdateRights()
+	}
+	w.startOperator()
+	routers := &census{seen: map[types.UID]bool{}}
+	w.startKubelets(routers.observe(w))
+	if policy.limitRange {
+		w.defaultMemoryLimit(defaultLimit)
+	}
+	w.nodeWith("0", "", 2)
+	w.nodeWith("1", "", 1)
+	cluster := w.slotCluster("demo", 3)
+	cluster.Spec.PlacementRepair = v1alpha1.PlacementRepairNone
+	cluster.Spec.Pod.Resources.Requests = corev1.ResourceList{corev1.ResourceMemory: mebibytes(requestedMemory)}
+	w.create(cluster)
+	w.ready(cluster)
+
+	quota := &corev1.ResourceQuota{ObjectMeta: w.meta("memory")}
+	quota.Spec.Hard = corev1.ResourceList{policy.counted: mebibytes(policy.hard())}
+	if policy.scope != "" {
+		quota.Spec.Scopes = []corev1.ResourceQuotaScope{policy.scope}
+	}
+	w.create(quota)
+	w.Eventually(func() corev1.ResourceList {
+		w.Expect(admin.Get(w.ctx, w.key(quota.Name), quota)).To(Succeed())
+		return quota.Status.Used
+	}).Should(HaveKey(policy.counted))
+	w.nodeWith("2", "", 1)
+
+	stalled := w.condition(cluster, v1alpha1.ConditionStalled)
+	// await fails at once if Kubernetes refuses a pod.
+	await := func(kind string) AsyncAssertion {
+		return w.Eventually(func() (metav1.Condition, error) {
+			if c := stalled(); c.Reason == "PodRefused" {
+				return c, StopTrying("a router is lost: " + c.Message)
+			}
+			c := w.condition(cluster, kind)()
+			if c.ObservedGeneration != cluster.Generation {
+				return metav1.Condition{}, nil
+			}
+			return c, nil
+		})
+	}
+	w.patch(cluster, `{"spec":{"placementRepair":"Auto"}}`)
+	if policy.admitsRepair() {
+		await(v1alpha1.ConditionRedundant).Should(be(metav1.ConditionTrue, "Spread"))
+	} else {
+		await(v1alpha1.ConditionRedundant).Should(HaveField("Message", MatchRegexp(`(?i)quota.*memory`)))
+	}
+	w.ready(cluster)
+
+	edit := ""
+	if policy.edited > 0 {
+		edit = fmt.Sprintf(`,"pod":{"resources":{"requests":{"memory":"%[1]dMi"},"limits":{"memory":"%[1]dMi"}}}`, policy.edited)
+	}
+	w.patch(cluster, `{"spec":{"placementRepair":"None","image":"example.com/wamp-router:next"`+edit+`}}`)
+	if policy.admitsUpdate() {
+		await(v1alpha1.ConditionProgressing).Should(HaveField("Reason", "Settled"))
+		w.Eventually(w.imagesOf("demo", 3)).Should(Equal(all(3, "example.com/wamp-router:next")))
+	} else {
+		await(v1alpha1.ConditionProgressing).Should(HaveField("Reason", "NoRoom"))
+	}
+	w.Eventually(func() int {
+		running, _ := routers.count()
+		return running
+	}).Should(Equal(3))
+}

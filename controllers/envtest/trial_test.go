@@ -1,0 +1,160 @@
+package envtest
+
+import (
+	"testing"
+
+	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// upgradeTo restarts the operator with another default image.
+func (w *world) upgradeTo(image string) {
+	w.stop()
+	w.image = image
+	w.startOperator()
+}
+
+// startClusters starts WampClusters and waits until they are ready.
+func (w *world) startClusters(clusters ...*v1alpha1.WampCluster) {
+	w.t.Helper()
+	for _, cluster := range clusters {
+		w.create(cluster)
+	}
+	for _, cluster := range clusters {
+		w.ready(cluster)
+	}
+}
+
+// awaitImage waits until all routers of some WampClusters are ready with an image.
+func (w *world) awaitImage(image string, clusters ...*v1alpha1.WampCluster) {
+	w.t.Helper()
+	for _, cluster := range clusters {
+		replicas := int(*cluster.Spec.Replicas)
+		w.Eventually(w.imagesOf(cluster.Name, replicas)).Should(And(HaveLen(replicas), HaveEach(image)))
+		w.ready(cluster)
+	}
+}
+
+func (w *world) routerUIDs(cluster *v1alpha1.WampCluster) map[string]types.UID {
+	uids, _ := w.pods(cluster.Name, int(*cluster.Spec.Replicas))
+	return uids
+}
+
+func TestMissingDefaultImageCostsOneRouter(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
+	t.Parallel()
+	w := newWorld(t)
+	w.startKubernetes()
+	alone := w.cluster("alone", 1)
+	left := w.cluster("left", 2)
+	right := w.cluster("right", 2)
+	w.startClusters(alone, left, right)
+	before := map[*v1alpha1.WampCluster]map[string]types.UID{alone: w.routerUIDs(alone), left: w.routerUIDs(left), right: w.routerUIDs(right)}
+
+	w.upgradeTo(brokenImage)
+	held := And(be(metav1.ConditionTrue, "ImageTrialFailed"), HaveField("Message", ContainSubstring("cannot pull the image "+brokenImage)))
+	w.Eventually(w.condition(alone, v1alpha1.ConditionStalled)).Should(held)
+	tried, spared := left, right
+	if w.imagesOf("right", 2)()["right-1"] == brokenImage {
+		tried, spared = right, left
+	}
+	w.Eventually(w.condition(spared, v1alpha1.ConditionStalled)).Should(And(held, HaveField("Message", ContainSubstring("/"+tried.Name))))
+
+	// The next operator knows the outcome. Its edit of the Service shows that it is at work.
+	w.upgradeTo(brokenImage)
+	for _, cluster := range []*v1alpha1.WampCluster{alone, spared} {
+		w.patch(cluster, `{"spec":{"service":{"port":80}}}`)
+		w.Eventually(w.condition(cluster, v1alpha1.ConditionStalled)).Should(And(held, HaveField("ObservedGeneration", cluster.Generation)))
+		w.Expect(w.routerUIDs(cluster)).To(Equal(before[cluster]))
+	}
+
+	w.upgradeTo(routerImage)
+	w.awaitImage(routerImage, alone, left, right)
+	w.Expect(w.routerUIDs(alone)).To(Equal(before[alone]))
+}
+
+// The WampCluster that could spare a router is held by its budgets. So the single router goes first.
+func TestStuckClusterPassesTheTrialOn(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
+	t.Parallel()
+	w := newWorld(t)
+	w.startKubernetes()
+	alone := w.cluster("alone", 1)
+	stuck := w.cluster("demo", 2)
+	w.startClusters(alone, stuck)
+	w.platformBudget()
+	w.upgradeTo(nextImage)
+	w.awaitImage(nextImage, alone)
+	w.Expect(w.imagesOf("demo", 2)()).To(Equal(all(2, routerImage)))
+	w.Expect(admin.Delete(w.ctx, &policyv1.PodDisruptionBudget{ObjectMeta: w.meta("platform")})).To(Succeed())
+	w.awaitImage(nextImage, stuck)
+}
+
+func TestRollbackWaitsForNoTrial(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
+	t.Parallel()
+	w := newWorld(t)
+	w.startKubernetes()
+	alone := w.cluster("alone", 1)
+	other := w.cluster("other", 2)
+	w.startClusters(alone, other)
+	// The first image is that of a release whose operator kept no record.
+	w.stop()
+	for _, name := range []string{"alone", "other"} {
+		w.patch(w.set(name)(), `{"metadata":{"annotations":{"wamp-operator.io/images":null}}}`)
+	}
+	w.upgradeTo(nextImage)
+	w.awaitImage(nextImage, alone, other)
+
+	// The other WampCluster never gets to its first router, and its status does not show why.
+	w.stop()
+	w.routers.of("other-0").setFrozen(true)
+	w.routers.of("other-1").setFrozen(true)
+	w.upgradeTo(routerImage)
+	w.awaitImage(routerImage, alone)
+	w.Expect(w.imagesOf("other", 2)()).To(HaveEach(nextImage))
+	w.Expect(w.notes(alone, "ImageTrial")).NotTo(ContainElement(ContainSubstring(routerImage)))
+}
+
+func TestStatusShowsTheVersions(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	cluster := w.cluster("demo", 2)
+	w.create(cluster)
+	w.startPods("demo", 2)
+	version := func() (string, error) {
+		err := admin.Get(w.ctx, w.key("demo"), cluster)
+		return cluster.Status.Version, err
+	}
+	w.Eventually(version).Should(Equal("test"))
+	for _, step := range []struct{ router, want string }{{"demo-0", "test,v9"}, {"demo-1", "v9"}} {
+		w.routers.of(step.router).report(func(s *v1alpha1.RouterReplicaState) { s.Version = "v9" })
+		w.Eventually(version).Should(Equal(step.want))
+	}
+}
+
+func TestDefaultPullSecrets(t *testing.T) {
+	t.Parallel()
+	w := newQuietWorld(t)
+	w.pullSecrets = []string{"registry"}
+	w.startOperator()
+	own := w.cluster("own", 0)
+	own.Spec.ImagePullSecrets = []corev1.LocalObjectReference{{Name: "mine"}}
+	plain := w.cluster("plain", 0)
+	w.create(own, plain)
+	for cluster, want := range map[*v1alpha1.WampCluster]string{own: "mine", plain: "registry"} {
+		w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "ScaledToZero"))
+		w.Expect(w.template(cluster.Name).Spec.ImagePullSecrets).To(ConsistOf(HaveField("Name", want)))
+	}
+}

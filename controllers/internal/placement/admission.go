@@ -1,0 +1,171 @@
+package placement
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	authorizationv1 "k8s.io/api/authorization/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/resource"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// +kubebuilder:rbac:groups="",resources=pods,verbs=create
+
+// Obstacle is why a router would lose its place. It is zero if there is none.
+type Obstacle struct {
+	// Message states the cause and the remedy.
+	Message string
+	// Transient reports that the cause may end without a person, for example when an autoscaler adds a node.
+	Transient bool
+	// Uncertain reports that the successor may start all the same.
+	Uncertain bool
+}
+
+// admission is what the API server would do with the successor of a router.
+type admission struct {
+	// pod is the successor as the API server would store it, or an estimate of that.
+	pod      *corev1.Pod
+	obstacle Obstacle
+}
+
+// admit finds out whether the API server would admit the successor of a router. With replacing, the router's share of
+// the quotas is taken as free.
+//
+// A dry run asks LimitRanges, Pod Security, webhooks and quotas themselves. Quotas come last, and count the router
+// twice. So if a quota is exceeded, all other checks have passed, and arithmetic decides. Arithmetic on an estimate also
+// decides if the dry run gives no answer.
+func admit(ctx context.Context, api API, set *appsv1.StatefulSet, router *corev1.Pod, replacing bool) (admission, error) {
+	submitted := successorOf(set, router)
+	answer := api.Create(ctx, submitted, client.DryRunAll)
+	if answer == nil {
+		return admission{pod: submitted}, nil
+	}
+	exceeded, requested := parseExceeded(answer.Error())
+	if exceeded == nil && isRefusal(answer) && mayCreatePods(ctx, api, router.Namespace) {
+		return admission{obstacle: refusal(answer, submitted.GenerateName, router)}, nil
+	}
+	pod, err := estimateSuccessor(ctx, api, set, router)
+	if err != nil {
+		return admission{}, err
+	}
+	var quotas corev1.ResourceQuotaList
+	err = api.List(ctx, &quotas, client.InNamespace(router.Namespace))
+	if apierrors.IsForbidden(err) && exceeded != nil {
+		quotas.Items = []corev1.ResourceQuota{*exceeded}
+	} else if err != nil {
+		return admission{}, fmt.Errorf("listing ResourceQuotas: %w", err)
+	}
+	if exceeded == nil {
+		if obstacle := estimatedRefusal(quotas.Items, pod, router); obstacle.Message != "" {
+			return admission{obstacle: obstacle}, nil
+		}
+	}
+	usage := quotaUsage(pod)
+	maps.Copy(usage, requested)
+	for i := range quotas.Items {
+		quota := &quotas.Items[i]
+		var freed corev1.ResourceList
+		if replacing && inScope(quota, router) {
+			freed = quotaUsage(router)
+		}
+		if name := overdrawn(quota, usage, freed); name != "" && inScope(quota, pod) {
+			return admission{obstacle: Obstacle{Message: fmt.Sprintf(
+				"ResourceQuota %s has no room for the successor of %s, which needs %s=%s: raise the quota, or lower spec.pod.resources.",
+				quota.Name, router.Name, name, new(usage[name]))}}, nil
+		}
+	}
+	return admission{pod: pod}, nil
+}
+
+// isRefusal reports whether the API server has judged a pod, or the operator's right to create it.
+func isRefusal(err error) bool {
+	return apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err)
+}
+
+// mayCreatePods reports whether the operator is known to have the right to a dry run.
+func mayCreatePods(ctx context.Context, api API, namespace string) bool {
+	review := &authorizationv1.SelfSubjectAccessReview{}
+	review.Spec.ResourceAttributes = &authorizationv1.ResourceAttributes{Namespace: namespace, Verb: "create", Resource: "pods"}
+	err := api.Create(ctx, review)
+	return err == nil && review.Status.Allowed
+}
+
+// maxQuoted bounds the bytes of a refusal in a condition.
+const maxQuoted = 512
+
+// refusal returns the obstacle for a refused dry run. The generated name is replaced, so that the status does not
+// change with each try.
+func refusal(answer error, prefix string, router *corev1.Pod) Obstacle {
+	generated := regexp.MustCompile(regexp.QuoteMeta(prefix) + `[a-z0-9]{5}\b`)
+	text := strings.TrimRight(strings.TrimSpace(generated.ReplaceAllLiteralString(answer.Error(), router.Name)), ".")
+	if len(text) > maxQuoted {
+		text = strings.ToValidUTF8(text[:maxQuoted], "") + " …"
+	}
+	return Obstacle{
+		Message: fmt.Sprintf("Kubernetes refuses the successor of %s in a dry run: %s. Correct spec.pod, or the quota or policy.", router.Name, text),
+		// A policy may treat the operator differently from the StatefulSet controller. A quota does not.
+		Uncertain: !strings.Contains(text, "failed quota: "),
+	}
+}
+
+// exceededQuota matches the refusal of Kubernetes' quota admission, which has no structured form.
+var exceededQuota = regexp.MustCompile(`is forbidden: exceeded quota: (\S+), requested: (\S+), used: (\S+), limited: (\S+)$`)
+
+// parseExceeded returns the quota that a refusal names, and what the pod has requested of it. Both have only the
+// exceeded resources. The quota is nil for any other refusal.
+func parseExceeded(message string) (*corev1.ResourceQuota, corev1.ResourceList) {
+	match := exceededQuota.FindStringSubmatch(message)
+	if match == nil {
+		return nil, nil
+	}
+	quota := &corev1.ResourceQuota{}
+	quota.Name = match[1]
+	quota.Status.Used = parseAmounts(match[3])
+	quota.Spec.Hard = parseAmounts(match[4])
+	return quota, parseAmounts(match[2])
+}
+
+// parseAmounts parses a list such as "pods=1,requests.cpu=100m".
+func parseAmounts(list string) corev1.ResourceList {
+	amounts := corev1.ResourceList{}
+	for entry := range strings.SplitSeq(list, ",") {
+		name, value, _ := strings.Cut(entry, "=")
+		amount, err := resource.ParseQuantity(value)
+		if err == nil {
+			amounts[corev1.ResourceName(name)] = amount
+		}
+	}
+	return amounts
+}
+
+// allowDryRuns is the remedy for an estimate that may be wrong.
+const allowDryRuns = "With the chart value rbac.updates, the operator asks Kubernetes instead of estimating."
+
+// estimatedRefusal returns why an estimated pod would be refused however much room the quotas have.
+func estimatedRefusal(quotas []corev1.ResourceQuota, pod, router *corev1.Pod) Obstacle {
+	for i := range quotas {
+		if name := unstated(&quotas[i], pod); name != "" && inScope(&quotas[i], pod) {
+			return Obstacle{Uncertain: true, Message: fmt.Sprintf(
+				"ResourceQuota %s requires %s, which the successor of %s lacks unless a LimitRange adds it: set it in spec.pod.resources. %s",
+				quotas[i].Name, name, router.Name, allowDryRuns)}
+		}
+	}
+	for _, c := range pod.Spec.Containers {
+		for _, name := range slices.Sorted(maps.Keys(c.Resources.Limits)) {
+			limit := c.Resources.Limits[name]
+			if limit.Cmp(c.Resources.Requests[name]) < 0 {
+				return Obstacle{Uncertain: true, Message: fmt.Sprintf(
+					"The successor of %s requests more %s than its default limit of %s: set a limit in spec.pod.resources. %s",
+					router.Name, name, &limit, allowDryRuns)}
+			}
+		}
+	}
+	return Obstacle{}
+}

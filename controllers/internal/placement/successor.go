@@ -1,0 +1,125 @@
+package placement
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// +kubebuilder:rbac:groups=apps,resources=controllerrevisions,verbs=get
+
+// API is the part of the API server that a search for room uses. Its reads must not come from the cache, which has no
+// pods of other workloads.
+type API interface {
+	client.Reader
+	Create(ctx context.Context, object client.Object, options ...client.CreateOption) error
+}
+
+// successorOf returns the pod that a StatefulSet would submit in place of a router. Its name is generated, because
+// the router still has the real one.
+func successorOf(set *appsv1.StatefulSet, router *corev1.Pod) *corev1.Pod {
+	template := set.Spec.Template.DeepCopy()
+	pod := &corev1.Pod{ObjectMeta: template.ObjectMeta, Spec: template.Spec}
+	pod.Namespace = router.Namespace
+	pod.GenerateName = router.Name + "-"
+	pod.Spec.Hostname = router.Name
+	pod.Spec.Subdomain = set.Spec.ServiceName
+	for _, label := range []string{appsv1.StatefulSetPodNameLabel, appsv1.PodIndexLabel} {
+		metav1.SetMetaDataLabel(&pod.ObjectMeta, label, router.Labels[label])
+	}
+	metav1.SetMetaDataLabel(&pod.ObjectMeta, appsv1.StatefulSetRevisionLabel, set.Status.UpdateRevision)
+	// blockOwnerDeletion is left out, because setting it may need a right to the StatefulSet's finalizers.
+	pod.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "StatefulSet", Name: set.Name, UID: set.UID, Controller: new(true)}}
+	return pod
+}
+
+// estimateSuccessor returns the successor of a router with the changes that admission has made to the router: default
+// resources, sidecars, overhead and priority.
+func estimateSuccessor(ctx context.Context, api API, set *appsv1.StatefulSet, router *corev1.Pod) (*corev1.Pod, error) {
+	previous, err := templateOf(ctx, api, router)
+	if err != nil {
+		return nil, err
+	}
+	pod := successorOf(set, router)
+	for _, admitted := range router.Spec.Containers {
+		next := containerNamed(pod.Spec.Containers, admitted.Name)
+		if next == nil {
+			pod.Spec.Containers = append(pod.Spec.Containers, admitted)
+			continue
+		}
+		var before corev1.ResourceRequirements
+		if c := containerNamed(previous.Containers, admitted.Name); c != nil {
+			before = c.Resources
+		}
+		requested := withDefaults(statedRequests(next.Resources), statedRequests(before), admitted.Resources.Requests)
+		next.Resources.Limits = withDefaults(next.Resources.Limits, before.Limits, admitted.Resources.Limits)
+		next.Resources.Requests = requested
+	}
+	pod.Spec.InitContainers = router.Spec.InitContainers
+	if ptr.Equal(pod.Spec.RuntimeClassName, router.Spec.RuntimeClassName) {
+		pod.Spec.Overhead = router.Spec.Overhead
+	}
+	if pod.Spec.PriorityClassName == previous.PriorityClassName {
+		pod.Spec.PriorityClassName = router.Spec.PriorityClassName
+		pod.Spec.Priority = router.Spec.Priority
+	}
+	return pod, nil
+}
+
+// templateOf returns the spec from which the StatefulSet has made a pod. It is empty if that cannot be read.
+func templateOf(ctx context.Context, api API, pod *corev1.Pod) (corev1.PodSpec, error) {
+	name := pod.Labels[appsv1.StatefulSetRevisionLabel]
+	if name == "" {
+		return corev1.PodSpec{}, nil
+	}
+	var revision appsv1.ControllerRevision
+	err := api.Get(ctx, client.ObjectKey{Namespace: pod.Namespace, Name: name}, &revision)
+	if apierrors.IsNotFound(err) || apierrors.IsForbidden(err) {
+		return corev1.PodSpec{}, nil
+	}
+	var set appsv1.StatefulSet
+	if err == nil {
+		err = json.Unmarshal(revision.Data.Raw, &set)
+	}
+	if err != nil {
+		return corev1.PodSpec{}, fmt.Errorf("reading ControllerRevision %s: %w", name, err)
+	}
+	return set.Spec.Template.Spec, nil
+}
+
+func containerNamed(containers []corev1.Container, name string) *corev1.Container {
+	at := slices.IndexFunc(containers, func(c corev1.Container) bool { return c.Name == name })
+	if at < 0 {
+		return nil
+	}
+	return &containers[at]
+}
+
+// statedRequests returns the requests of a template's container. A request defaults to its limit.
+func statedRequests(resources corev1.ResourceRequirements) corev1.ResourceList {
+	stated := corev1.ResourceList{}
+	maps.Copy(stated, resources.Limits)
+	maps.Copy(stated, resources.Requests)
+	return stated
+}
+
+// withDefaults returns next with those amounts of admitted that neither template states.
+func withDefaults(next, previous, admitted corev1.ResourceList) corev1.ResourceList {
+	all := corev1.ResourceList{}
+	for name, amount := range admitted {
+		if _, stated := previous[name]; !stated {
+			all[name] = amount
+		}
+	}
+	maps.Copy(all, next)
+	return all
+}

@@ -16,9 +16,25 @@ import (
 	"time"
 )
 
-// chart packages the chart with the release's version.
+const chartDir = "charts/wamp-operator"
+
+// chart packages the chart with the release's version and addresses.
 func (r *release) chart() error {
-	if _, err := output(r.helm, "package", "charts/wamp-operator", "--version", r.version, "--app-version", r.version, "--destination", r.temp); err != nil {
+	sources, err := r.stage(chartDir)
+	if err != nil {
+		return err
+	}
+	// Chart.yaml lists the images for Artifact Hub.
+	metadata := filepath.Join(sources, "Chart.yaml")
+	text, err := os.ReadFile(metadata)
+	if err != nil {
+		return err
+	}
+	err = os.WriteFile(metadata, []byte(r.withImageTags(string(text))), 0o644)
+	if err != nil {
+		return err
+	}
+	if _, err := output(r.helm, "package", sources, "--version", r.version, "--app-version", r.version, "--destination", r.temp); err != nil {
 		return err
 	}
 	name := "wamp-operator-" + r.version + ".tgz"
@@ -88,8 +104,11 @@ func timeless(packed []byte, at time.Time) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// imageTag finds the images of the project and their tags in manifests.
-var imageTag = regexp.MustCompile(regexp.QuoteMeta(repository) + `/(wamp-operator|wamp-router):[0-9A-Za-z._-]+`)
+// withImageTags returns a text in which the project's images have the release's version.
+func (r *release) withImageTags(text string) string {
+	image := regexp.MustCompile(`(` + regexp.QuoteMeta(r.home.Registry) + `/wamp-(?:operator|router)):[0-9A-Za-z._-]+`)
+	return image.ReplaceAllString(text, "$1:"+r.version)
+}
 
 // manifests writes what is there for kubectl: crds.yaml, and install.yaml with those as well.
 func (r *release) manifests() error {
@@ -98,7 +117,7 @@ func (r *release) manifests() error {
 		if err != nil {
 			return err
 		}
-		text = imageTag.ReplaceAllString(text, repository+"/$1:"+r.version)
+		text = r.withImageTags(r.home.Rewrite(text))
 		if err := os.WriteFile(filepath.Join(r.out, name), []byte(text+"\n"), 0o644); err != nil {
 			return err
 		}

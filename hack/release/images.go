@@ -18,7 +18,7 @@ func (r *release) images() error {
 		for _, arch := range architectures {
 			in := "/usr/local/bin/" + program
 			images = append(images, archive.Image{
-				Ref: repository + "/" + program + ":" + r.version, Arch: arch, Created: r.created,
+				Ref: r.home.Registry + "/" + program + ":" + r.version, Arch: arch, Created: r.created,
 				Files: map[string]string{in: r.binary(program, "linux", arch)}, Entrypoint: []string{in},
 				Documents: map[string]string{
 					"/usr/share/doc/wamp-operator/LICENSE":         "LICENSE",
@@ -29,7 +29,7 @@ func (r *release) images() error {
 					"org.opencontainers.image.version":  r.version,
 					"org.opencontainers.image.revision": r.revision,
 					"org.opencontainers.image.created":  r.created.Format(time.RFC3339),
-					"org.opencontainers.image.source":   homepage,
+					"org.opencontainers.image.source":   r.home.URL,
 					"org.opencontainers.image.licenses": "Apache-2.0",
 				},
 			})

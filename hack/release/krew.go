@@ -9,9 +9,6 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// homepage is the project's repository, which also has the files of its releases.
-const homepage = "https://github.com/wamp-operator/wamp-operator"
-
 // krewFile is the manifest for krew, which requires the plugin's name as that of the file.
 const krewFile = "wamp.yaml"
 
@@ -27,7 +24,7 @@ func (r *release) krew() error {
 			}
 			platforms = append(platforms, map[string]any{
 				"selector": map[string]any{"matchLabels": map[string]string{"os": system, "arch": arch}},
-				"uri":      homepage + "/releases/download/v" + r.version + "/" + archive,
+				"uri":      r.downloads() + archive,
 				"sha256":   fmt.Sprintf("%x", sha256.Sum256(data)),
 				"bin":      executableName("kubectl-wamp", system),
 			})
@@ -39,7 +36,7 @@ func (r *release) krew() error {
 		"metadata":   map[string]string{"name": "wamp"},
 		"spec": map[string]any{
 			"version":          "v" + r.version,
-			"homepage":         homepage,
+			"homepage":         r.home.URL,
 			"shortDescription": "Inspect and call WAMP routers of wamp-operator",
 			"description":      "Shows the routers, procedures and callees of a WampCluster, calls procedures,\nand switches the active callee. Requires wamp-operator in the cluster.\n",
 			"platforms":        platforms,

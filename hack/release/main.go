@@ -1,13 +1,15 @@
 // Command release makes all that a release consists of, in a folder. With -push it makes nothing, and uploads the
-// images in that folder.
+// images and the chart in that folder. With -check it only compares the version with the chart and the changelog. The
+// addresses in a release are those of package home.
 //
 //	release -version v1.2.3 -out dist -helm HELM -kubectl KUBECTL
-//	release -push -out dist
+//	release -push -out dist -helm HELM
+//	release -check -version v1.2.3
 //
 // The folder gets an OCI archive of each image for all architectures, kubectl-wamp, wamp and wamp-router for the machines that
 // people have, the wheel and the npm archive of wamp-service, a manifest for krew, the packaged chart,
 // crds.yaml and install.yaml for kubectl, a CycloneDX list of what each program is built from, the licenses of that,
-// the images' digests, and SHA256SUMS. The same commit gives the same bytes, with the same Go and helm.
+// the images' digests, the notes, and SHA256SUMS. The same commit gives the same bytes, with the same Go and helm.
 package main
 
 import (
@@ -24,10 +26,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
-)
 
-// repository is where the images of releases are.
-const repository = "ghcr.io/wamp-operator"
+	"github.com/wamp-operator/wamp-operator/hack/internal/home"
+)
 
 // tools are the programs that a release has as archives, for people's own machines.
 var tools = []string{"kubectl-wamp", "wamp", "wamp-router"}
@@ -57,6 +58,8 @@ type release struct {
 	version  string // without v, as images and charts have it
 	revision string // of the commit
 	created  time.Time
+	home     home.Home
+	changes  string // the section of the changelog
 	out      string
 	temp     string // for what is not part of it
 	helm     string
@@ -70,13 +73,22 @@ func main() {
 	flag.StringVar(&r.helm, "helm", "helm", "the helm program")
 	flag.StringVar(&r.kubectl, "kubectl", "kubectl", "the kubectl program")
 	systems := flag.String("systems", strings.Join(toolSystems, ","), "systems that kubectl-wamp, wamp and wamp-router are built for")
-	pushImages := flag.Bool("push", false, "upload the images of the release in the folder, and print their digests")
+	pushImages := flag.Bool("push", false, "upload the images and the chart of the release in the folder, and print their digests")
+	checkOnly := flag.Bool("check", false, "only check that the chart and the changelog are ready for the version")
 	flag.Parse()
 	toolSystems = strings.Split(*systems, ",")
 	var err error
-	if *pushImages {
+	r.home, err = home.FromEnvironment()
+	switch {
+	case err != nil:
+	case *checkOnly:
+		err = r.check(*version)
+	case *pushImages:
 		err = push(context.Background(), r.out, os.Stdout)
-	} else {
+		if err == nil {
+			err = r.pushChart(os.Stdout)
+		}
+	default:
 		err = r.make(*version)
 	}
 	if err != nil {
@@ -88,10 +100,9 @@ func main() {
 var semantic = regexp.MustCompile(`^v[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?$`)
 
 func (r *release) make(version string) error {
-	if !semantic.MatchString(version) {
-		return fmt.Errorf("version %q: write one such as v1.2.3 or v1.2.3-rc.1", version)
+	if err := r.check(version); err != nil {
+		return err
 	}
-	r.version = version[1:]
 	if err := r.commit(); err != nil {
 		return err
 	}
@@ -106,7 +117,17 @@ func (r *release) make(version string) error {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(r.temp) }()
-	for _, step := range []func() error{r.binaries, r.bills, r.licenses, r.images, r.archives, r.packages, r.krew, r.chart, r.manifests, r.sums} {
+	for _, step := range []func() error{r.binaries, r.bills, r.licenses, r.assemble} {
+		if err := step(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// assemble makes all files that remain once the programs and their licenses are there.
+func (r *release) assemble() error {
+	for _, step := range []func() error{r.images, r.archives, r.packages, r.krew, r.chart, r.manifests, r.notes, r.sums} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -138,10 +159,11 @@ func (r *release) commit() error {
 
 // binaries builds every program for every system and architecture.
 func (r *release) binaries() error {
+	ldflags := "-ldflags=-s -w -X main.version=v" + r.version + " -X main.routerRepository=" + r.home.Registry + "/wamp-router"
 	for _, program := range programs {
 		for _, system := range systems(program) {
 			for _, arch := range architectures {
-				cmd := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w -X main.version=v"+r.version, "-o", r.binary(program, system, arch), "./cmd/"+program)
+				cmd := exec.Command("go", "build", "-trimpath", "-buildvcs=false", ldflags, "-o", r.binary(program, system, arch), "./cmd/"+program)
 				// What a shell exports must not be in a release, nor which tags a checkout happens to have.
 				cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+system, "GOARCH="+arch, "GOAMD64=v1", "GOARM64=v8.0", "GOFLAGS=", "GOWORK=off", "GOEXPERIMENT=")
 				cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr

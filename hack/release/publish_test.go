@@ -19,6 +19,8 @@ import (
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"sigs.k8s.io/yaml"
+
+	"github.com/wamp-operator/wamp-operator/hack/internal/home"
 )
 
 func must(t *testing.T, err error) {
@@ -31,10 +33,17 @@ func must(t *testing.T, err error) {
 // placeholder is the content of a program in a test release. Its length is no multiple of a tar block.
 func placeholder(program, system, arch string) string { return program + " for " + system + "/" + arch }
 
+func anotherHome(t *testing.T) home.Home {
+	t.Helper()
+	another, err := home.Of("Another-Owner/routers")
+	must(t, err)
+	return another
+}
+
 // testRelease returns a release with placeholders for its programs.
 func testRelease(t *testing.T) *release {
 	t.Chdir("../..")
-	r := &release{version: "1.2.3", created: moment, out: t.TempDir(), temp: t.TempDir()}
+	r := &release{version: "1.2.3", created: moment, home: anotherHome(t), out: t.TempDir(), temp: t.TempDir()}
 	for _, program := range programs {
 		for _, system := range systems(program) {
 			for _, arch := range architectures {
@@ -70,12 +79,10 @@ func TestPush(t *testing.T) {
 	defer server.Close()
 	local := strings.TrimPrefix(server.URL, "http://") + "/wamp"
 	r := testRelease(t)
+	r.home.Registry = local
 	must(t, r.images())
-	listFile := filepath.Join(r.out, "IMAGES")
-	list, err := os.ReadFile(listFile)
+	list, err := os.ReadFile(filepath.Join(r.out, "IMAGES"))
 	must(t, err)
-	list = bytes.ReplaceAll(list, []byte(repository), []byte(local))
-	must(t, os.WriteFile(listFile, list, 0o644))
 
 	var outputs strings.Builder
 	must(t, push(t.Context(), r.out, &outputs))

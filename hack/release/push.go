@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"path"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"github.com/google/go-containerregistry/pkg/authn"
@@ -20,7 +22,7 @@ import (
 
 // push uploads the images of the release in dir to the names in its file IMAGES, with the credentials of docker login.
 // For each image it writes a line PROGRAM=DIGEST to outputs, the format of a GitHub workflow's outputs.
-func push(ctx context.Context, dir string, outputs io.Writer) error {
+func push(ctx context.Context, dir string, outputs io.Writer, options ...remote.Option) error {
 	list, err := os.ReadFile(filepath.Join(dir, "IMAGES"))
 	if err != nil {
 		return fmt.Errorf("%w: run make release first", err)
@@ -36,7 +38,7 @@ func push(ctx context.Context, dir string, outputs io.Writer) error {
 			return fmt.Errorf("reading IMAGES: the digest of %s: %w", tag, err)
 		}
 		program := path.Base(tag.RepositoryStr())
-		err = pushArchive(ctx, filepath.Join(dir, program+".oci.tar"), tag, digest)
+		err = pushArchive(ctx, filepath.Join(dir, program+".oci.tar"), tag, digest, options)
 		if err != nil {
 			return fmt.Errorf("pushing %s: %w", tag, err)
 		}
@@ -48,8 +50,30 @@ func push(ctx context.Context, dir string, outputs io.Writer) error {
 	return nil
 }
 
+// pushedDigest matches the line in which helm push reports its result.
+var pushedDigest = regexp.MustCompile(`(?m)^Digest: (\S+)$`)
+
+// pushChart uploads the chart of the release, with the credentials of helm registry login. It writes the lines
+// chart=DIGEST and registry=PREFIX to outputs.
+func (r *release) pushChart(outputs io.Writer) error {
+	chart, err := onlyFile(r.out, "wamp-operator-*.tgz")
+	if err != nil {
+		return err
+	}
+	out, err := exec.Command(r.helm, "push", chart, "oci://"+r.home.Registry+"/charts").CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("pushing the chart: %w\n%s", err, out)
+	}
+	digest := pushedDigest.FindSubmatch(out)
+	if digest == nil {
+		return fmt.Errorf("helm push printed no digest:\n%s", out)
+	}
+	_, err = fmt.Fprintf(outputs, "chart=%s\nregistry=%s\n", digest[1], r.home.Registry)
+	return err
+}
+
 // pushArchive uploads the index with a digest from an OCI archive, and checks that the tag then has that digest.
-func pushArchive(ctx context.Context, archive string, tag name.Tag, digest v1.Hash) error {
+func pushArchive(ctx context.Context, archive string, tag name.Tag, digest v1.Hash, options []remote.Option) error {
 	dir, err := os.MkdirTemp("", "oci-")
 	if err != nil {
 		return err
@@ -67,7 +91,7 @@ func pushArchive(ctx context.Context, archive string, tag name.Tag, digest v1.Ha
 	if err != nil {
 		return fmt.Errorf("%s does not have the image in IMAGES: %w", archive, err)
 	}
-	options := []remote.Option{remote.WithContext(ctx), remote.WithAuthFromKeychain(authn.DefaultKeychain)}
+	options = append(options, remote.WithContext(ctx), remote.WithAuthFromKeychain(authn.DefaultKeychain))
 	err = remote.WriteIndex(tag, index, options...)
 	if err != nil {
 		return err

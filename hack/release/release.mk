@@ -1,4 +1,4 @@
-# What a release consists of. Nothing is pushed from here.
+# What a release consists of. Only the rehearsal pushes, to a registry of its own.
 
 RELEASE_SRC := $(patsubst %/,%,$(dir $(lastword $(MAKEFILE_LIST))))
 DIST ?= dist
@@ -14,7 +14,7 @@ release: kube-tool ## Make images, programs, chart, manifests, SBOMs and checksu
 	go run ./$(RELEASE_SRC) -version '$(VERSION)' -out $(DIST) -helm "$$bin/helm" -kubectl "$$bin/kubectl"
 
 # A version that no release has.
-REHEARSAL := v0.0.0-rehearsal
+REHEARSAL = v$(CHART_TAG)-rehearsal
 
 # What the tools are built for in release-check. The others take ten minutes on a machine where nothing is built yet.
 SYSTEMS ?= linux
@@ -38,3 +38,5 @@ release-check: kube-tool
 	"$$bin/helm" template wamp-operator wamp-operator-*.tgz | grep -q 'wamp-operator:$(REHEARSAL:v%=%)'; \
 	if grep -nE 'wamp-(operator|router):[^"]*' install.yaml | grep -v '$(REHEARSAL:v%=%)' | grep image; then echo "install.yaml has images of another version"; exit 1; fi; \
 	echo "two releases of one commit are the same"
+	@$(WITH_KUBERNETES) at=$$(mktemp -d) && trap 'rm -rf "$$at"' EXIT && git clone --quiet --no-local --no-tags . "$$at" && \
+	go test -C "$$at" -count=1 -timeout=1h ./$(RELEASE_SRC) -run TestRehearsal -args -rehearsal.programs

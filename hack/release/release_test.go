@@ -6,16 +6,10 @@ import (
 	"compress/gzip"
 	"encoding/json"
 	"io"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"runtime/debug"
-	"slices"
 	"strings"
 	"testing"
 	"time"
-
-	"sigs.k8s.io/yaml"
 )
 
 var moment = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
@@ -100,41 +94,6 @@ func TestVersion(t *testing.T) {
 	for _, version := range []string{"", "1.2.3", "v1.2", "v1.2.3 ", "latest"} {
 		if err := (&release{out: "/nonexistent"}).make(version); err == nil || !strings.Contains(err.Error(), "write one such as") {
 			t.Errorf("%q: %v", version, err)
-		}
-	}
-}
-
-// A release ends before it is published when its images are private, and says how they become public.
-func TestPrivatePackages(t *testing.T) {
-	data, err := os.ReadFile("../../.github/workflows/release.yml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var workflow struct {
-		Jobs map[string]struct{ Steps []struct{ Name, Run string } }
-	}
-	if err := yaml.Unmarshal(data, &workflow); err != nil {
-		t.Fatal(err)
-	}
-	steps := workflow.Jobs["release"].Steps
-	check := slices.IndexFunc(steps, func(s struct{ Name, Run string }) bool { return strings.Contains(s.Run, "--no-creds") })
-	publish := slices.IndexFunc(steps, func(s struct{ Name, Run string }) bool { return strings.Contains(s.Run, "gh release create") })
-	if check < 0 || check > publish {
-		t.Fatalf("step %d checks whether everybody can pull, step %d publishes", check, publish)
-	}
-	for private, says := range map[string]string{
-		"nothing": "", "/wamp-router:1.2.3": "packages/container/wamp-router/settings", "/charts/wamp-operator:1.2.3": "packages/container/charts%2Fwamp-operator/settings",
-	} {
-		bin := t.TempDir()
-		skopeo := "#!/bin/sh\ncase \"$*\" in *" + private + ") exit 1;; esac\n"
-		if err := os.WriteFile(filepath.Join(bin, "skopeo"), []byte(skopeo), 0o700); err != nil {
-			t.Fatal(err)
-		}
-		command := exec.CommandContext(t.Context(), "bash", "-e", "-c", steps[check].Run)
-		command.Env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "GITHUB_REF_NAME=v1.2.3")
-		out, err := command.CombinedOutput()
-		if (err == nil) != (says == "") || !strings.Contains(string(out), says) || strings.Count(string(out), "::error::") > 1 {
-			t.Errorf("%s is private: %v\n%s", private, err, out)
 		}
 	}
 }

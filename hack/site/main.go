@@ -4,7 +4,7 @@
 //
 // The site has the README and the pages that docs/README.md lists, in the order and the sections of that list. Pages
 // keep their paths, so a link between two pages is the same as in the repository. A link to any other file becomes a
-// link to the repository. The command fails on a link to a file that does not exist.
+// link to the repository. The command fails on a link to a file that does not exist. Addresses are those of package home.
 package main
 
 import (
@@ -15,6 +15,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/wamp-operator/wamp-operator/hack/internal/home"
 )
 
 // settings is the configuration of MkDocs without the navigation.
@@ -33,6 +35,10 @@ func main() {
 
 // prepare writes out/mkdocs.yml, and replaces out/pages with the pages of a repository and their pictures.
 func prepare(repository fs.FS, out string) error {
+	published, err := home.FromEnvironment()
+	if err != nil {
+		return err
+	}
 	sections, err := readSections(repository)
 	if err != nil {
 		return err
@@ -46,6 +52,9 @@ func prepare(repository fs.FS, out string) error {
 		return err
 	}
 	for name, content := range s.files {
+		if filepath.Ext(name) == ".md" {
+			content = []byte(published.Rewrite(string(content)))
+		}
 		file := filepath.Join(pages, filepath.FromSlash(name))
 		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 			return err
@@ -54,5 +63,5 @@ func prepare(repository fs.FS, out string) error {
 			return err
 		}
 	}
-	return os.WriteFile(filepath.Join(out, "mkdocs.yml"), []byte(settings+navigation(sections)), 0o644)
+	return os.WriteFile(filepath.Join(out, "mkdocs.yml"), []byte(published.Rewrite(settings)+navigation(sections)), 0o644)
 }

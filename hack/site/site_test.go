@@ -23,6 +23,7 @@ func repositoryWith(start string) fstest.MapFS {
 
 func prepared(t *testing.T, start, file string) string {
 	t.Helper()
+	t.Setenv("GITHUB_REPOSITORY", "team/routers")
 	out := t.TempDir()
 	if err := prepare(repositoryWith(start), out); err != nil {
 		t.Fatal(err)
@@ -40,7 +41,7 @@ func TestLinks(t *testing.T) {
 		"[a](#here)":                   "[a](#here)",
 		"[a](https://example.com/)":    "[a](https://example.com/)",
 		"[a](../examples#examples)":    "[a](../examples/README.md#examples)",
-		"[a](../examples/a.py#L3)":     "[a](" + repositoryURL + "examples/a.py#L3)",
+		"[a](../examples/a.py#L3)":     "[a](https://github.com/team/routers/blob/main/examples/a.py#L3)",
 		"```js\nhandlers[a](b)\n```\n": "```js\nhandlers[a](b)\n```\n",
 	} {
 		if got := prepared(t, text, "pages/docs/start.md"); got != want {

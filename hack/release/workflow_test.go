@@ -1,0 +1,79 @@
+package main
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"sigs.k8s.io/yaml"
+)
+
+const workflowFile = "../../.github/workflows/release.yml"
+
+type step struct{ Run string }
+
+type job struct {
+	Needs    []string
+	If, Uses string
+	Steps    []step
+}
+
+func readJobs(t *testing.T) map[string]job {
+	t.Helper()
+	data, err := os.ReadFile(workflowFile)
+	must(t, err)
+	if strings.Contains(string(data), "ghcr.io/") {
+		t.Error("the workflow names the registry of an owner")
+	}
+	var workflow struct{ Jobs map[string]job }
+	must(t, yaml.Unmarshal(data, &workflow))
+	return workflow.Jobs
+}
+
+func TestNothingIsPublishedBeforeTheGate(t *testing.T) {
+	jobs := readJobs(t)
+	for name, needed := range map[string]string{"gate": "tag", "build": "gate", "publish": "build", "pypi": "publish", "npm": "publish"} {
+		if !slices.Contains(jobs[name].Needs, needed) {
+			t.Errorf("the job %s does not wait for %s", name, needed)
+		}
+	}
+	if jobs["gate"].Uses != "./.github/workflows/ci.yml" || !strings.Contains(jobs["pypi"].If, "vars.") || !strings.Contains(jobs["npm"].If, "vars.") {
+		t.Errorf("the gate is %q, and the packages are published if %q and %q", jobs["gate"].Uses, jobs["pypi"].If, jobs["npm"].If)
+	}
+}
+
+// A release is not published while its images are private. It says how they become public, and waits for that.
+func TestPrivatePackages(t *testing.T) {
+	steps := readJobs(t)["publish"].Steps
+	check := slices.IndexFunc(steps, func(s step) bool { return strings.Contains(s.Run, "--no-creds") })
+	publish := slices.IndexFunc(steps, func(s step) bool { return strings.Contains(s.Run, "gh release create") })
+	if check < 0 || check > publish {
+		t.Fatalf("step %d checks whether everybody can pull, step %d publishes", check, publish)
+	}
+	for _, test := range []struct {
+		private, says string
+		// opened makes the package public during the first pause.
+		opened, fails bool
+	}{
+		{private: "nothing"},
+		{private: "/wamp-router:1.2.3", says: "team/routers/pkgs/container/wamp-router", opened: true},
+		{private: "/charts/wamp-operator:1.2.3", says: "team/routers/pkgs/container/charts%2Fwamp-operator", fails: true},
+	} {
+		bin := t.TempDir()
+		skopeo := filepath.Join(bin, "skopeo")
+		must(t, os.WriteFile(skopeo, []byte("#!/bin/sh\ncase \"$*\" in *"+test.private+") exit 1;; esac\n"), 0o700))
+		sleep := "sleep() { :; }\n"
+		if test.opened {
+			sleep = "sleep() { echo '#!/bin/sh' >" + skopeo + "; }\n"
+		}
+		command := exec.CommandContext(t.Context(), "bash", "-e", "-c", sleep+steps[check].Run)
+		command.Env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "GITHUB_REF_NAME=v1.2.3", "GITHUB_REPOSITORY=team/routers", "REGISTRY=example.com/team")
+		out, err := command.CombinedOutput()
+		if (err != nil) != test.fails || !strings.Contains(string(out), test.says) || strings.Count(string(out), "::warning::") > 1 {
+			t.Errorf("%s is private: %v\n%s", test.private, err, out)
+		}
+	}
+}

@@ -89,7 +89,7 @@ func (r *Reconciler) replacePods(ctx context.Context, s *scope) error {
 	if !isReady(pod) || isForced(s, set) {
 		return r.replace(ctx, s, set, pod)
 	}
-	untried, err := r.isUntried(ctx, s)
+	untried, err := r.isUntried(ctx, s, set)
 	if err != nil {
 		return err
 	}

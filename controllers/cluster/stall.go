@@ -39,7 +39,7 @@ func holdOf(s *scope, outdated int, lost *conditions.State) *hold {
 		return &hold{reason: d.reason, message: d.message}
 	case updating && lost != nil:
 		return &hold{reason: lost.Reason, message: "The update waits for a lost router. " + lost.Message, patience: stallTimeout}
-	case updating && !d.ordinary() && d.reason != reasonImageTrial:
+	case updating && !d.ordinary() && d.reason != reasonImageTrial && d.reason != ReasonReplacingKey:
 		return &hold{reason: d.reason, message: d.message, patience: stallTimeout}
 	}
 	for i := range s.pods {

@@ -41,6 +41,7 @@ func TestWhenAHoldStalls(t *testing.T) {
 		"a router is not heard":   {decision: wait(ReasonRouterNotHeard, false), after: stallTimeout, reason: "RouterNotHeard"},
 		"a failed trial":          {decision: wait(reasonImageTrialFailed, true), reason: "ImageTrialFailed"},
 		"a running trial":         {decision: wait(reasonImageTrial, false), after: never},
+		"a new gossip key":        {decision: wait(ReasonReplacingKey, false), after: never},
 		"a lost node":             {decision: wait(ReasonRouterStopping, false), lost: &conditions.State{Reason: ReasonRouterLost}, after: stallTimeout, reason: "RouterLost"},
 		"a lost node, no update":  {lost: &conditions.State{Reason: ReasonRouterLost}, after: never},
 		"a pod does not end":      {decision: wait(ReasonRouterStopping, false), pods: []corev1.Pod{terminating}, after: stallTimeout, reason: "RouterStopping"},

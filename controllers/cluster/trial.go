@@ -109,8 +109,8 @@ func imageOf(set *appsv1.StatefulSet) string {
 }
 
 // isUntried reports whether a WampCluster is to run the default image, and no router has become ready with that yet.
-func (r *Reconciler) isUntried(ctx context.Context, s *scope) (bool, error) {
-	if s.cluster.Spec.Image != "" {
+func (r *Reconciler) isUntried(ctx context.Context, s *scope, set *appsv1.StatefulSet) (bool, error) {
+	if s.cluster.Spec.Image != "" || imageOf(set) != r.Image {
 		return false, nil
 	}
 	var sets appsv1.StatefulSetList
@@ -118,8 +118,8 @@ func (r *Reconciler) isUntried(ctx context.Context, s *scope) (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("listing StatefulSets: %w", err)
 	}
-	served := func(set appsv1.StatefulSet) bool {
-		return slices.Contains(trial.Parse(set.Annotations).Served, r.Image)
+	served := func(each appsv1.StatefulSet) bool {
+		return slices.Contains(trial.Parse(each.Annotations).Served, r.Image)
 	}
 	return !slices.ContainsFunc(sets.Items, served), nil
 }

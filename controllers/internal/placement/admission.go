@@ -77,16 +77,18 @@ func admit(ctx context.Context, api API, set *appsv1.StatefulSet, router *corev1
 		}
 		if name := overdrawn(quota, usage, freed); name != "" && inScope(quota, pod) {
 			return admission{obstacle: Obstacle{Message: fmt.Sprintf(
-				"ResourceQuota %s has no room for the successor of %s, which needs %s=%s: raise the quota, or lower spec.pod.resources.",
+				"ResourceQuota %s has no room for the successor of %s, which needs %s=%s: raise the quota, or let the namespace use less.",
 				quota.Name, router.Name, name, new(usage[name]))}}, nil
 		}
 	}
 	return admission{pod: pod}, nil
 }
 
-// isRefusal reports whether the API server has judged a pod, or the operator's right to create it.
+// isRefusal reports whether the API server has judged a pod, or the operator's right to create it. A webhook with
+// side effects makes it refuse every dry run, which says nothing about the pod.
 func isRefusal(err error) bool {
-	return apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err)
+	denied := apierrors.IsBadRequest(err) && !strings.Contains(err.Error(), "does not support dry run")
+	return denied || apierrors.IsForbidden(err) || apierrors.IsInvalid(err)
 }
 
 // mayCreatePods reports whether the operator is known to have the right to a dry run.

@@ -58,7 +58,7 @@ router would misread it, such as a fraction in place of a whole number.`,
 					fmt.Fprintf(cmd.OutOrStdout(), "note: realm %s: %s\n", realm.Spec.Realm, narrowed)
 				}
 			}
-			for _, note := range slices.Concat(idlePlaceholders(docs), undeclaredNames(docs), docs.Ignored) {
+			for _, note := range slices.Concat(idlePlaceholders(docs), undeclaredNames(docs), hangingCalls(docs), docs.Ignored) {
 				fmt.Fprintln(cmd.OutOrStdout(), "note:", note)
 			}
 			if docs.Refused > 0 {

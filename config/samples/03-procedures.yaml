@@ -1,4 +1,5 @@
 # The five invocation policies. Callees register these URIs with the same policy.
+# failover: {} disconnects a callee whose node is lost within seconds, so that its open calls do not hang.
 
 # Every call goes to the callee that registered next after the one before.
 apiVersion: wamp-operator.io/v1alpha1
@@ -11,6 +12,7 @@ spec:
   realm: realm1
   uri: com.example.rotate
   invoke: roundrobin
+  failover: {}
   rotation: Cluster # one for all replicas; with Replica each has its own, which is a hop less
 ---
 # The callee that registered first gets all calls; the others are hot standbys.
@@ -24,8 +26,9 @@ spec:
   realm: realm1
   uri: com.example.primary
   invoke: first
+  failover: {}
   standbys: 2
-  timeout: 30s # ends a call that was sent to a callee whose node has just failed
+  timeout: 30s # ends a call that its callee does not answer
 ---
 # The callee that registered last takes over from the others.
 apiVersion: wamp-operator.io/v1alpha1
@@ -38,6 +41,7 @@ spec:
   realm: realm1
   uri: com.example.latest
   invoke: last
+  failover: {}
 ---
 # Any callee will do, and a call may be executed twice: when its callee dies it goes to another one.
 apiVersion: wamp-operator.io/v1alpha1
@@ -50,6 +54,7 @@ spec:
   realm: realm1
   uri: com.example.any
   invoke: random
+  failover: {}
   idempotent: true
 ---
 # One callee in the whole cluster; a second one is refused. While it restarts, calls wait for it.

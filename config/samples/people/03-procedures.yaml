@@ -13,6 +13,7 @@ spec:
   uri: com.example.page.
   match: prefix
   invoke: roundrobin
+  failover: {}
 ---
 # com.example.article.17.print, and article.18, but not article.17.draft.print.
 apiVersion: wamp-operator.io/v1alpha1
@@ -26,3 +27,4 @@ spec:
   uri: com.example.article..print
   match: wildcard
   invoke: first
+  failover: {}

@@ -1,0 +1,25 @@
+package main
+
+import (
+	"fmt"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/services"
+	"github.com/wamp-operator/wamp-operator/router/config"
+)
+
+// hangingCalls returns a note for each shared procedure whose open calls would wait for the keep-alive if the node of
+// their callee were lost. That is no warning, because callees on weak links rely on it.
+func hangingCalls(docs *config.Documents) (notes []string) {
+	index := services.NewIndex(docs.Services, nil, v1alpha1.PartitionAvailable)
+	for _, p := range docs.Procedures {
+		spec := &p.Spec
+		shared := spec.Invoke != "" && spec.Invoke != v1alpha1.InvokeSingle && spec.HTTP == nil
+		service, _ := index.Lookup(spec.Realm, spec.Match, spec.URI)
+		if shared && service == nil && spec.Failover == nil && spec.Timeout == nil {
+			notes = append(notes, fmt.Sprintf(
+				"WampProcedure %s: if a callee's node is lost, its open calls hang until the keep-alive ends its session: add failover: {}, or a timeout", p.Name))
+		}
+	}
+	return notes
+}

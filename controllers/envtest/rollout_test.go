@@ -51,7 +51,15 @@ func (w *world) ready(cluster *v1alpha1.WampCluster) {
 			return metav1.Condition{}
 		}
 		return c
-	}).Should(be(metav1.ConditionTrue, "Ready"))
+	}).Should(be(metav1.ConditionTrue, "Ready"), w.statusOf(cluster))
+}
+
+// statusOf returns the description of a failed assertion, with the conditions of a cluster.
+func (w *world) statusOf(cluster *v1alpha1.WampCluster) func() string {
+	return func() string {
+		err := admin.Get(w.ctx, w.key(cluster.Name), cluster)
+		return fmt.Sprintf("WampCluster %s (read error: %v) has the conditions %+v", cluster.Name, err, cluster.Status.Conditions)
+	}
 }
 
 // The operator replaces the pods one after the other, the last one first; not while the routers do not

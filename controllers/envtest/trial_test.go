@@ -35,7 +35,7 @@ func (w *world) awaitImage(image string, clusters ...*v1alpha1.WampCluster) {
 	w.t.Helper()
 	for _, cluster := range clusters {
 		replicas := int(*cluster.Spec.Replicas)
-		w.Eventually(w.imagesOf(cluster.Name, replicas)).Should(And(HaveLen(replicas), HaveEach(image)))
+		w.Eventually(w.imagesOf(cluster.Name, replicas)).Should(And(HaveLen(replicas), HaveEach(image)), w.statusOf(cluster))
 		w.ready(cluster)
 	}
 }

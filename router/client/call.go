@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -22,10 +23,14 @@ func newResult(m *wamp.Message) *Result {
 // Call calls a procedure and waits for its result. When the context ends before that, the call is canceled. An error of
 // the callee or the router is an [*Error]. Nothing is sent if the context has already ended.
 // With [CallOptions] among the arguments, the call can be repeated where that is safe.
-func (c *Client) Call(ctx context.Context, procedure string, args ...any) (*Result, error) {
+func (c *Client) Call(ctx context.Context, procedure string, args ...any) (_ *Result, err error) {
 	what, err := sortedForCall(args)
 	if err != nil {
 		return nil, err
+	}
+	if c.cfg.Tracer != nil {
+		end := c.startSending(ctx, Operation{URI: procedure}, &what)
+		defer func() { end(err) }()
 	}
 	if what.call != nil {
 		return c.callWithOptions(ctx, procedure, what)
@@ -50,6 +55,9 @@ func (c *Client) Go(ctx context.Context, done func(*Result, error), procedure st
 		return
 	}
 	what.progress = nil
+	if c.cfg.Tracer != nil {
+		done = endingSpan(c.startSending(ctx, Operation{URI: procedure}, &what), done)
+	}
 	if what.call != nil {
 		go c.finishWithOptions(ctx, done, procedure, what)
 		return
@@ -57,6 +65,14 @@ func (c *Client) Go(ctx context.Context, done func(*Result, error), procedure st
 	a := asyncs.Get().(*async)
 	a.c, a.ctx, a.then, a.procedure, a.what = c, ctx, done, procedure, what
 	a.start()
+}
+
+// endingSpan returns a function that ends the span of a call, and then calls done.
+func endingSpan(end func(error), done func(*Result, error)) func(*Result, error) {
+	return func(result *Result, err error) {
+		end(err)
+		done(result, err)
+	}
 }
 
 func (c *Client) finishWithOptions(ctx context.Context, done func(*Result, error), procedure string, what content) {
@@ -233,7 +249,7 @@ func (s *session) ship(ctx context.Context, o order, what *content, r receiver) 
 	if err := ctx.Err(); err != nil {
 		return 0, err
 	}
-	if s.conn.Full() && o.uri != takeLease { // a stream may keep the connection full for longer than the lease lasts
+	if s.conn.Full() && o.uri != takeLease && o.uri != contract.RenewTokenProcedure { // a stream may keep it full for longer than these last
 		if err := s.conn.WaitRoom(ctx); err != nil {
 			return 0, s.refused(err)
 		}

@@ -79,6 +79,9 @@ type Config struct {
 	// OnError is called with what goes wrong while nobody waits for it: a connection was lost, or could not be made
 	// again; a registration was not restored yet. The client goes on trying.
 	OnError func(error)
+
+	// Tracer records calls, publications and handlers as spans. Without one, a handler's context only passes its trace on.
+	Tracer Tracer
 }
 
 // Session is what the router says of a connection.
@@ -104,6 +107,8 @@ type Client struct {
 	waiters     sync.Pool
 	// jobFailed is set from the failure of a Service's job until the next request about the lease reports it.
 	jobFailed atomic.Bool
+	// loginMu is held while the program is asked for a ticket, which a log-in and a renewal may need at the same time.
+	loginMu sync.Mutex
 
 	mu       sync.Mutex
 	changed  chan struct{} // closed when there is another session

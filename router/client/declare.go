@@ -38,12 +38,15 @@ func (s *Service) declare(add func()) {
 }
 
 // Procedure declares a procedure. An error of the handler fails that call alone, and is logged unless it is an [*Error].
+// Arguments that do not decode are logged at most every 10 s.
 // The jobs take the lease of the first procedure that belongs to a WampService, and wait while that one is refused.
 func (s *Service) Procedure(uri string, handler Handler, options ...RegisterOptions) {
 	var all Options
 	for _, o := range options {
 		all = merged(all, o.Options())
 	}
+	signature, typed := signatureOf(handler)
+	signature.URI = uri
 	handler = serviceHandler(handler)
 	s.declare(func() {
 		anchor := s.anchors.add()
@@ -58,12 +61,16 @@ func (s *Service) Procedure(uri string, handler Handler, options ...RegisterOpti
 		s.procedures = append(s.procedures, declaration{"procedure " + uri, bind})
 		if match := all["match"]; match == nil || match == string(MatchExact) {
 			s.handlers[uri] = handler
+			if typed {
+				s.signatures = append(s.signatures, signature)
+			}
 		}
 	})
 }
 
 // serviceHandler adds the invocation to a handler's context, and logs the errors that the handler has not chosen as its answer.
 func serviceHandler(handler Handler) Handler {
+	var refused refusalLog
 	return func(ctx context.Context, call *Invocation) (any, error) {
 		result, err := handler(context.WithValue(ctx, invocationKey{}, call), call)
 		if err == nil || ctx.Err() != nil {
@@ -71,21 +78,12 @@ func serviceHandler(handler Handler) Handler {
 		}
 		answer, chosen := errors.AsType[*Error](err)
 		_, invalid := errors.AsType[argumentError](err)
-		if !invalid && (!chosen || answer != nil && (answer.notExecuted || answer.blamesCallee)) {
+		if invalid {
+			refused.write(call.Procedure, err)
+		} else if !chosen || answer != nil && (answer.notExecuted || answer.blamesCallee) {
 			slog.Error("WAMP handler failed", "uri", call.Procedure, "error", err)
 		}
 		return result, err
-	}
-}
-
-// Func returns a [Handler] for a function with one argument and one result. The argument is read with [Invocation.Decode].
-func Func[In, Out any](f func(ctx context.Context, call *Invocation, argument In) (Out, error)) Handler {
-	return func(ctx context.Context, call *Invocation) (any, error) {
-		var argument In
-		if err := call.Decode(&argument); err != nil {
-			return nil, err
-		}
-		return f(ctx, call, argument)
 	}
 }
 

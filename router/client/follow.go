@@ -18,6 +18,10 @@ type following struct {
 	position string
 	sessions int  // in which it was subscribed
 	resuming bool // the router has not confirmed the position yet
+	// overflow is nil except in a subscription of Service.Events. Its handler also gets notices, and the details keep their
+	// positions. When the queue is full, it gets this event as the last one, and overflowed is set.
+	overflow   *Event
+	overflowed bool
 }
 
 // Follow is Subscribe for events that must not be missed unnoticed. After a reconnect, the handler gets the events
@@ -84,9 +88,12 @@ func (sub *Subscription) giveUpResuming(session int) {
 	}
 }
 
-// track records the position of an event, and reports whether it is a publication. Called with queue held.
+// track records the position of an event, and reports whether the handler gets it. Called with queue held.
 func (sub *Subscription) track(e *Event) bool {
 	f := sub.following
+	if f.overflowed {
+		return false
+	}
 	notice, isNotice := e.details.Str(cursor.NoticeKey)
 	if f.resuming && !isNotice { // the router has ignored the position
 		f.position, notice = "", cursor.Gap
@@ -94,12 +101,26 @@ func (sub *Subscription) track(e *Event) bool {
 	f.resuming = false
 	if at, ok := e.details.Str(cursor.Key); ok {
 		f.position = strings.Clone(at)
-		e.details = cursor.Without(e.details)
+		if f.overflow == nil {
+			e.details = cursor.Without(e.details)
+		}
 	}
 	if notice == cursor.Gap {
 		sub.queueGap()
 	}
-	return !isNotice
+	return !isNotice || f.overflow != nil
+}
+
+// overflows handles a full queue in a subscription of Service.Events, and reports false for any other. Called with queue held.
+func (sub *Subscription) overflows() bool {
+	f := sub.following
+	if f == nil || f.overflow == nil {
+		return false
+	}
+	f.overflowed = true
+	sub.unhandled.Add(1)
+	sub.enqueue(f.overflow)
+	return true
 }
 
 // queueGap queues a call of onGap, as a nil event. Called with queue held.

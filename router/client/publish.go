@@ -8,7 +8,7 @@ import (
 
 // Publish publishes an event. With [PublishOptions].Acknowledge among the arguments it waits until the router has
 // accepted the event; without, an event that the router refuses, or that is on its way when the connection ends, is lost.
-func (c *Client) Publish(ctx context.Context, topic string, args ...any) error {
+func (c *Client) Publish(ctx context.Context, topic string, args ...any) (err error) {
 	what, err := sorted(args)
 	if err != nil {
 		return err
@@ -18,6 +18,10 @@ func (c *Client) Publish(ctx context.Context, topic string, args ...any) error {
 	}
 	if what.publish != nil {
 		what.options = merged(what.publish.options(), what.options)
+	}
+	if c.cfg.Tracer != nil {
+		end := c.startSending(ctx, Operation{URI: topic, IsEvent: true}, &what)
+		defer func() { end(err) }()
 	}
 	o := order{what: wamp.Publish, uri: topic}
 	if acknowledged, _ := what.options["acknowledge"].(bool); acknowledged {
@@ -32,7 +36,7 @@ func (c *Client) Publish(ctx context.Context, topic string, args ...any) error {
 		if err != nil {
 			return err
 		}
-		if _, err = s.ship(ctx, o, &what, nil); err != errGone { //nolint:errorlint // it is never wrapped
+		if _, err := s.ship(ctx, o, &what, nil); err != errGone { //nolint:errorlint // it is never wrapped
 			return err
 		}
 	}

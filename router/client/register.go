@@ -151,13 +151,19 @@ func (s *session) invoked(m *wamp.Message) bool {
 }
 
 func (i *Invocation) do() {
+	var ctx context.Context = &i.ctx
+	if tracer := i.s.c.cfg.Tracer; tracer != nil {
+		var end func(error)
+		ctx, end = tracer.StartHandling(ctx, Operation{URI: i.Procedure, Declared: i.of.uri}, i.traceContext())
+		defer func() { end(i.err) }()
+	}
 	defer func() {
 		if value := recover(); value != nil {
 			logPanic(i.Procedure, value)
 			i.err = errPanic
 		}
 	}()
-	i.value, i.err = i.of.handler(&i.ctx, i)
+	i.value, i.err = i.of.handler(ctx, i)
 }
 
 func (i *Invocation) serve() {

@@ -30,6 +30,8 @@ type Service struct {
 	anchors anchors
 	// unregistered is set when the service begins to unregister.
 	unregistered atomic.Bool
+	// readings has the *Subscription of each loop over Events as a key.
+	readings sync.Map
 
 	mu sync.Mutex
 	// started is set by Run. Declarations do not change from then on.
@@ -40,7 +42,8 @@ type Service struct {
 	subscribed []*atomic.Pointer[Subscription]
 	jobs       []*job
 	// handlers are those of the procedures that are no pattern, by URI.
-	handlers map[string]Handler
+	handlers   map[string]Handler
+	signatures []Signature
 	// closing is set when the handlers have finished. No call is added to calls from then on.
 	closing bool
 	calls   sync.WaitGroup
@@ -86,6 +89,9 @@ func checkAddresses(addresses []string) error {
 // Instance returns the name of this process among the instances of its WampService.
 func (s *Service) Instance() string { return s.client.cfg.Instance }
 
+// Realm returns the name of the service's realm.
+func (s *Service) Realm() string { return s.client.cfg.Realm }
+
 // Client returns the client of the service. Its requests wait until Run has connected. Run closes it.
 func (s *Service) Client() *Client { return s.client }
 
@@ -94,7 +100,7 @@ func (s *Service) Ready() <-chan struct{} { return s.ready }
 
 // Call is [Client.Call] with [CallOptions].Retry: it repeats a call that was not executed. A service that stops waits for it.
 // In a handler, pass the handler's context: a call to the service's own procedure then stays in this instance while it stops.
-func (s *Service) Call(ctx context.Context, procedure string, args ...any) (*Result, error) {
+func (s *Service) Call(ctx context.Context, procedure string, args ...any) (_ *Result, err error) {
 	what, err := sortedForCall(args)
 	if err != nil {
 		return nil, err
@@ -103,6 +109,10 @@ func (s *Service) Call(ctx context.Context, procedure string, args ...any) (*Res
 		what.call = &CallOptions{}
 	}
 	what.call.Retry = true
+	if s.client.cfg.Tracer != nil {
+		end := s.client.startSending(ctx, Operation{URI: procedure}, &what)
+		defer func() { end(err) }()
+	}
 	handler, outer := s.localHandler(ctx, procedure, &what)
 	if handler != nil {
 		return callLocally(ctx, handler, outer, procedure, &what)

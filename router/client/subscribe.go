@@ -23,6 +23,8 @@ type Event struct {
 	Topic string
 	// Publication is the id that all subscribers see.
 	Publication uint64
+
+	ctx context.Context // nil without a Tracer
 }
 
 // Subscription is a topic whose events this client takes.
@@ -145,6 +147,9 @@ func (sub *Subscription) add(e *Event) {
 		return
 	}
 	if len(sub.events) >= mostEvents || sub.bytes >= mostEventBytes {
+		if sub.overflows() {
+			return
+		}
 		if sub.dropped == sub.logged {
 			slog.Warn("dropping WAMP events because their handler is too slow", "topic", sub.uri, "waiting", sub.unhandled.Load())
 		}
@@ -199,7 +204,22 @@ func (sub *Subscription) deliver(e *Event) {
 		return
 	}
 	defer sub.unhandled.Add(-1)
+	if sub.c.cfg.Tracer != nil {
+		sub.handleInSpan(e)
+		return
+	}
 	sub.handler(e)
+}
+
+func (sub *Subscription) handleInSpan(e *Event) {
+	traced := *e // other subscriptions may still be copying it
+	operation := Operation{URI: e.Topic, Declared: sub.uri, IsEvent: true}
+	ctx, end := sub.c.cfg.Tracer.StartHandling(e.Context(), operation, e.traceContext())
+	traced.ctx = ctx
+	err := errPanic
+	defer func() { end(err) }()
+	sub.handler(&traced)
+	err = nil
 }
 
 // logDropped logs the number of the events that were dropped since the last time. Called with queue held.

@@ -2,23 +2,66 @@ package client
 
 import "context"
 
-// callKey is the key of the invocation's *Message in the context of a handler.
+// Tracer records spans. Package clientotel has the one for OpenTelemetry. Each method returns the function that ends the span.
+type Tracer interface {
+	// StartSending begins the span of a call or publication, and returns the trace context that is sent with it.
+	StartSending(ctx context.Context, operation Operation) (TraceContext, func(error))
+	// StartHandling begins the span of a handler, below the trace context of its message, and returns the handler's context.
+	StartHandling(ctx context.Context, operation Operation, parent TraceContext) (context.Context, func(error))
+}
+
+// Operation describes a span.
+type Operation struct {
+	// URI is that of the call or event.
+	URI string
+	// Declared is the URI or pattern of the handler's registration or subscription.
+	Declared string
+	IsEvent  bool
+}
+
+// TraceContext has the values of the headers traceparent and tracestate of W3C Trace Context. Each may be empty.
+type TraceContext struct{ Parent, State string }
+
+// callKey is the key of the *Message of the invocation or event in the context of a handler.
 type callKey struct{}
 
+// Context returns a context with which calls and publications continue the event's trace. It never ends.
+func (e *Event) Context() context.Context {
+	if e.ctx != nil {
+		return e.ctx
+	}
+	return context.WithValue(context.Background(), callKey{}, &e.Message)
+}
+
+// startSending begins the span of a request, and adds its trace context to the options. The client must have a Tracer.
+func (c *Client) startSending(ctx context.Context, operation Operation, what *content) (end func(error)) {
+	trace, end := c.cfg.Tracer.StartSending(ctx, operation)
+	what.options = trace.addTo(what.options)
+	return end
+}
+
 // withTrace returns the options of a call or publication with the W3C Trace Context of the handler that makes it.
-// Options that name a trace already are returned unchanged. Routers accept the names with and without the underscore.
 func withTrace(ctx context.Context, options Options) Options {
 	call, _ := ctx.Value(callKey{}).(*Message)
-	if call == nil || call.details.Raw == nil || options["_traceparent"] != nil || options["traceparent"] != nil {
+	if call == nil || call.details.Raw == nil {
 		return options
 	}
-	parent := traceDetail(call, "traceparent")
-	if parent == "" {
+	return call.traceContext().addTo(options)
+}
+
+// addTo returns the options with the trace context. Options that name a trace already are returned unchanged. Routers
+// accept the names with and without the underscore.
+func (t TraceContext) addTo(options Options) Options {
+	if t.Parent == "" || options["_traceparent"] != nil || options["traceparent"] != nil {
 		return options
 	}
-	trace := Options{"_traceparent": parent}
-	setOption(trace, "_tracestate", traceDetail(call, "tracestate"))
+	trace := Options{"_traceparent": t.Parent}
+	setOption(trace, "_tracestate", t.State)
 	return merged(trace, options)
+}
+
+func (m *Message) traceContext() TraceContext {
+	return TraceContext{Parent: traceDetail(m, "traceparent"), State: traceDetail(m, "tracestate")}
 }
 
 func traceDetail(call *Message, name string) string {

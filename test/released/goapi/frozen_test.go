@@ -18,7 +18,7 @@ const compatibilityNote = "This package is importable only for compatibility"
 // forUsers reports whether a package may gain exported names. All other importable packages are frozen.
 func forUsers(importPath string) bool {
 	path := strings.TrimPrefix(importPath, module+"/")
-	return strings.HasPrefix(path+"/", "api/") || slices.Contains([]string{"router", "router/client", "router/wamp"}, path)
+	return strings.HasPrefix(path+"/", "api/") || strings.HasPrefix(path+"/", "router/client/") || path == "router" || path == "router/wamp"
 }
 
 func TestFrozenPackages(t *testing.T) {

@@ -1,0 +1,81 @@
+package clientotel_test
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"testing"
+	"testing/synctest"
+
+	sdk "go.opentelemetry.io/otel/sdk/trace"
+	"go.opentelemetry.io/otel/sdk/trace/tracetest"
+	"go.opentelemetry.io/otel/trace"
+	"go.opentelemetry.io/otel/trace/noop"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/client/clientotel"
+	"github.com/wamp-operator/wamp-operator/router/client/clienttest"
+)
+
+func newService(provider trace.TracerProvider) *client.Service {
+	return client.NewService(func(cfg *client.Config) { cfg.Tracer = clientotel.NewTracer(provider) })
+}
+
+func TestSpansFormOneTrace(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		recorder := tracetest.NewSpanRecorder()
+		provider := sdk.NewTracerProvider(sdk.WithSpanProcessor(recorder))
+		service := newService(provider)
+		service.Procedure("com.devices.", func(ctx context.Context, _ *client.Invocation) (any, error) {
+			if err := service.Publish(ctx, "com.news.17", client.PublishOptions{IncludeMe: true}); err != nil {
+				return nil, err
+			}
+			return nil, &client.Error{URI: "com.error.offline", Args: []any{"secret"}}
+		}, client.RegisterOptions{Match: client.MatchPrefix})
+		service.Subscribe("com.news.", func(e *client.Event) {
+			service.Client().Go(e.Context(), func(*client.Result, error) {}, "com.missing")
+		}, client.SubscribeOptions{Match: client.MatchPrefix})
+		clienttest.New(t, service)
+
+		ctx, request := provider.Tracer("").Start(t.Context(), "GET /")
+		if _, err := service.Call(ctx, "com.devices.17.reboot"); err == nil {
+			t.Error("the call has not failed")
+		}
+		request.End()
+		synctest.Wait()
+
+		var chain []string
+		for parent := request.SpanContext().SpanID(); ; {
+			spans := recorder.Ended()
+			at := slices.IndexFunc(spans, func(s sdk.ReadOnlySpan) bool { return s.Parent().SpanID() == parent })
+			if at < 0 {
+				break
+			}
+			s := spans[at]
+			chain = append(chain, fmt.Sprintf("%v %s %s (%s)", s.SpanKind(), s.Name(), s.Attributes()[1].Value.AsString(), s.Status().Description))
+			parent = s.SpanContext().SpanID()
+		}
+		want := []string{
+			"client call com.devices.17.reboot (com.error.offline)",
+			"server com.devices. com.devices.17.reboot (com.error.offline)",
+			"producer publish com.news.17 ()",
+			"consumer com.news. com.news.17 ()",
+			"client call com.missing (wamp.error.no_such_procedure)",
+		}
+		if !slices.Equal(chain, want) || len(recorder.Ended()) != len(want)+1 {
+			t.Errorf("%d spans, with the chain %q", len(recorder.Ended()), chain)
+		}
+	})
+}
+
+func TestTraceIsPassedOnWithoutAProvider(t *testing.T) {
+	for _, service := range []*client.Service{client.NewService(), newService(noop.NewTracerProvider())} {
+		service.Subscribe("com.news", func(e *client.Event) { _ = service.Publish(e.Context(), "com.seen") })
+		c := clienttest.New(t, service)
+		const parent = "00-aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa-bbbbbbbbbbbbbbbb-01"
+		c.Publish("com.news", client.Options{"_traceparent": parent, "_tracestate": "vendor=1"})
+		if details := c.Published()[0].Details(); details["_traceparent"] != parent || details["_tracestate"] != "vendor=1" {
+			t.Errorf("the event has the options %v", details)
+		}
+	}
+}

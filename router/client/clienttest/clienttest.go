@@ -1,0 +1,215 @@
+// Package clienttest tests the handlers and jobs of a Service in the process, without a router or a network:
+//
+//	c := clienttest.New(t, service)
+//	c.StandIn("com.example.rate", func(context.Context, *client.Invocation) (any, error) { return 3, nil })
+//	result, err := c.Call("com.example.price", "lamp")
+//
+// Values are encoded and decoded as they are with a router. Permissions, the audience of events and retained events are not
+// imitated.
+package clienttest
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/client/internal/inside"
+)
+
+const (
+	// patience bounds each wait, so that a test fails instead of hanging.
+	patience = time.Minute
+	poll     = time.Millisecond
+)
+
+// Client plays the callers, publishers, callees and routers of one Service.
+type Client struct {
+	t       testing.TB
+	router  *router
+	service inside.Service
+	// others makes the test's calls and events, has the stand-ins, and records the service's events.
+	others       *client.Service
+	othersInside inside.Service
+
+	mu        sync.Mutex
+	published []*client.Event
+}
+
+// New runs a service until the test ends. The service must have all its declarations. Its addresses and log-in are not
+// used, and its jobs run only after [Client.StartJobs].
+func New(t testing.TB, service *client.Service) *Client {
+	t.Helper()
+	c := &Client{t: t, router: newRouter(), others: client.NewService()}
+	t.Cleanup(c.router.wait)
+	c.others.Subscribe("", c.record, client.SubscribeOptions{Match: client.MatchPrefix})
+	c.othersInside = c.run(c.others, true)
+	c.service = c.run(service, false)
+	t.Cleanup(c.router.interruptCalls) // the service would wait for an endless stream
+	return c
+}
+
+func (c *Client) run(service *client.Service, isTest bool) inside.Service {
+	c.t.Helper()
+	attached, err := inside.Attach(service, c.router.dialer(isTest))
+	c.must(err)
+	ctx, stop := context.WithCancel(context.Background())
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		err = service.Run(ctx)
+	}()
+	c.t.Cleanup(func() {
+		stop()
+		<-ended
+	})
+	select {
+	case <-service.Ready():
+	case <-ended:
+		c.t.Fatalf("the service has failed: %v", err)
+	case <-time.After(patience):
+		c.t.Fatalf("the service is not ready after %v", patience)
+	}
+	return attached
+}
+
+func (c *Client) must(err error) {
+	c.t.Helper()
+	if err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+// SetCaller sets who makes the following calls and events. By default the service is not told.
+func (c *Client) SetCaller(who client.Identity) {
+	c.router.mu.Lock()
+	defer c.router.mu.Unlock()
+	c.router.caller = who
+}
+
+// SetTerm sets the term of the following calls and leases. The default is 1.
+func (c *Client) SetTerm(term uint64) {
+	c.router.mu.Lock()
+	defer c.router.mu.Unlock()
+	c.router.term = term
+}
+
+// StandIn answers the service's calls of a procedure, in place of an earlier stand-in. Without one, such a call fails at
+// once with wamp.error.no_such_procedure.
+func (c *Client) StandIn(uri string, handler client.Handler, options ...client.RegisterOptions) {
+	c.t.Helper()
+	var all []client.Options
+	for _, o := range options {
+		all = append(all, o.Options())
+	}
+	_, err := c.others.Client().Register(c.t.Context(), uri, handler, all...)
+	c.must(err)
+}
+
+// Call calls a procedure, with the arguments of [client.Client.Call].
+func (c *Client) Call(procedure string, args ...any) (*client.Result, error) {
+	return c.CallContext(c.t.Context(), procedure, args...)
+}
+
+// CallContext is Call with a context, whose end cancels the call.
+func (c *Client) CallContext(ctx context.Context, procedure string, args ...any) (*client.Result, error) {
+	return c.others.Client().Call(ctx, procedure, args...)
+}
+
+// Publish publishes an event, and waits until the service's handlers and loops over Events have processed it.
+func (c *Client) Publish(topic string, args ...any) {
+	c.t.Helper()
+	c.must(c.others.Publish(c.t.Context(), topic, append(slices.Clip(args), client.PublishOptions{Acknowledge: true})...))
+	c.awaitIdle(c.service)
+}
+
+// Published returns the events that the service has published, the oldest first. Their details are the options of PUBLISH.
+func (c *Client) Published() []*client.Event {
+	c.t.Helper()
+	c.service.Idle(c.t.Context()) // the router has the service's events afterwards
+	c.awaitIdle(c.othersInside)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clone(c.published)
+}
+
+func (c *Client) record(e *client.Event) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.published = append(c.published, e)
+}
+
+// AwaitReading waits until a job reads a topic with Events, and has processed the events since its position. Each topic
+// has a complete history. A position that the test client has not given causes a gap.
+func (c *Client) AwaitReading(topic string) {
+	c.t.Helper()
+	c.await("no job reads "+topic, func() bool { return c.service.Reads(topic) })
+	c.awaitIdle(c.service)
+}
+
+func (c *Client) awaitIdle(service inside.Service) {
+	c.t.Helper()
+	c.await("an event is still being handled", func() bool { return service.Idle(c.t.Context()) })
+}
+
+func (c *Client) await(failure string, done func() bool) {
+	c.t.Helper()
+	for deadline := time.Now().Add(patience); !done(); time.Sleep(poll) {
+		if time.Now().After(deadline) {
+			c.t.Fatalf("%s after %v", failure, patience)
+		}
+	}
+}
+
+// Jobs are the jobs of a service with one lease.
+type Jobs struct {
+	finish, lose context.CancelFunc
+	returned     chan struct{}
+	err          error
+	// reported is set once the test has got err.
+	reported bool
+}
+
+// StartJobs runs each job of the service once, with a lease that lasts until Finish, Lose or the end of the test. An error
+// that neither has returned fails the test.
+func (c *Client) StartJobs() *Jobs {
+	c.router.mu.Lock()
+	term := c.router.term
+	c.router.mu.Unlock()
+	valid, lose := context.WithCancel(context.Background())
+	wanted, finish := context.WithCancel(valid)
+	jobs := &Jobs{finish: finish, lose: lose, returned: make(chan struct{})}
+	go func() {
+		defer close(jobs.returned)
+		jobs.err = c.service.RunJobs(wanted, valid, term)
+	}()
+	c.t.Cleanup(func() {
+		reported := jobs.reported
+		if err := jobs.Lose(); err != nil && !reported {
+			c.t.Errorf("a job has failed: %v", err)
+		}
+	})
+	return jobs
+}
+
+// Finish tells the jobs to return, as a planned handover does. It waits for them, and returns their errors.
+func (j *Jobs) Finish() error {
+	defer j.lose()
+	j.finish()
+	j.reported = true
+	select {
+	case <-j.returned:
+		return j.err
+	case <-time.After(patience):
+		return errors.New("a job has not returned although its context has ended")
+	}
+}
+
+// Lose is Finish for a lease that is lost: the lease's context ends too.
+func (j *Jobs) Lose() error {
+	j.lose()
+	return j.Finish()
+}

@@ -1,0 +1,77 @@
+package clienttest
+
+import (
+	"maps"
+	"strconv"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// event is one of the history.
+type event struct {
+	topic   string
+	details map[string]any
+	payload wamp.Payload
+}
+
+func (r *router) subscribe(p *peer, m *wamp.Message) {
+	b := r.bind(&r.subscriptions, p, m, wamp.Subscribed)
+	position, follows := m.Dict.Str(cursor.Key)
+	if b == nil || !follows {
+		return
+	}
+	b.follows = true
+	notice := cursor.Start
+	read, err := strconv.Atoi(position)
+	if err != nil || read < 0 || read > len(r.history) {
+		read = len(r.history)
+		if position != "" {
+			notice = cursor.Gap
+		}
+	}
+	r.deliver(b, event{topic: b.uri, details: map[string]any{cursor.NoticeKey: notice}}, read)
+	for i := read; i < len(r.history); i++ {
+		if b.matches(r.history[i].topic) {
+			r.deliver(b, r.history[i], i+1)
+		}
+	}
+}
+
+func (r *router) publish(from *peer, m *wamp.Message) {
+	acknowledge, _ := m.Dict.Bool("acknowledge")
+	if err := wamp.ValidURI(m.URI, false); err != nil {
+		if acknowledge {
+			from.refuse(m, wamp.ErrInvalidURI, err.Error())
+		}
+		return
+	}
+	e := event{topic: m.URI, details: r.details(from, m, "publisher"), payload: m.Payload}
+	r.history = append(r.history, e)
+	recorded := e
+	recorded.details, _ = m.Dict.Decode()
+	excludeMe, given := m.Dict.Bool("exclude_me")
+	for _, b := range r.subscriptions {
+		switch {
+		case !b.matches(e.topic):
+		case b.peer == from && !b.follows && (excludeMe || !given):
+		case b.peer.isTest:
+			r.deliver(b, recorded, 0)
+		default:
+			r.deliver(b, e, len(r.history))
+		}
+	}
+	if acknowledge {
+		from.send(wamp.Message{Type: wamp.Published, Request: m.Request, ID: r.newID()}, nil)
+	}
+}
+
+// deliver sends an event or notice. position is the one behind it.
+func (r *router) deliver(b *binding, e event, position int) {
+	details := map[string]any{"topic": e.topic}
+	maps.Copy(details, e.details)
+	if b.follows {
+		details[cursor.Key] = strconv.Itoa(position)
+	}
+	b.peer.send(wamp.Message{Type: wamp.Event, ID: b.id, Publication: r.newID(), Payload: e.payload}, details)
+}

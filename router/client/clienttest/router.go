@@ -1,0 +1,154 @@
+package clienttest
+
+import (
+	"context"
+	"maps"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/client/internal/inside"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/abilities"
+	"github.com/wamp-operator/wamp-operator/router/pattern"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// router passes messages between the sessions of the service and that of the test.
+type router struct {
+	running sync.WaitGroup
+
+	mu     sync.Mutex
+	lastID wamp.ID
+	caller client.Identity
+	term   uint64
+
+	registrations, subscriptions []*binding
+	// calls are the open ones, by the id of their invocation.
+	calls map[wamp.ID]call
+	// history has all events. A position is the number of those that were read.
+	history []event
+}
+
+// binding is a registration or subscription.
+type binding struct {
+	id    wamp.ID
+	peer  *peer
+	uri   string
+	match wamp.Match
+	// follows reports that a subscription has asked for positions.
+	follows bool
+}
+
+func (b *binding) matches(uri string) bool { return pattern.Matches(b.match, b.uri, uri) }
+
+func newRouter() *router { return &router{term: 1, calls: map[wamp.ID]call{}} }
+
+func (r *router) dialer(isTest bool) inside.Dial {
+	return func(context.Context, string, string) (net.Conn, error) {
+		near, far := net.Pipe()
+		p := &peer{conn: far, isTest: isTest, writing: &r.running}
+		r.running.Go(func() {
+			p.serve(r.handle)
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			r.subscriptions = slices.DeleteFunc(r.subscriptions, func(b *binding) bool { return b.peer == p })
+		})
+		return near, nil
+	}
+}
+
+// wait returns when all connections have ended.
+func (r *router) wait() { r.running.Wait() }
+
+func (r *router) newID() wamp.ID {
+	r.lastID++
+	return r.lastID
+}
+
+func (r *router) handle(p *peer, m *wamp.Message) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	switch m.Type {
+	case wamp.Hello:
+		details := map[string]any{}
+		abilities.Abilities{MarksRefusals: true}.Announce(details) // and none is marked, so no call is repeated
+		p.send(wamp.Message{Type: wamp.Welcome, ID: r.newID()}, details)
+	case wamp.Goodbye:
+		p.send(wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseGoodbyeAndOut}, nil)
+	case wamp.Register:
+		r.bind(&r.registrations, p, m, wamp.Registered)
+	case wamp.Unregister:
+		unbind(&r.registrations, p, m, wamp.Unregistered, wamp.ErrNoSuchRegistration)
+	case wamp.Subscribe:
+		r.subscribe(p, m)
+	case wamp.Unsubscribe:
+		unbind(&r.subscriptions, p, m, wamp.Unsubscribed, wamp.ErrNoSuchSubscription)
+	case wamp.Call:
+		r.call(p, m)
+	case wamp.Yield, wamp.Error:
+		r.answer(m)
+	case wamp.Cancel:
+		r.interrupt(func(c call) bool { return c.caller == p && c.request == m.Request })
+	case wamp.Publish:
+		r.publish(p, m)
+	}
+}
+
+// bind answers a REGISTER or SUBSCRIBE. It returns nil if the request is invalid.
+func (r *router) bind(to *[]*binding, p *peer, m *wamp.Message, answer wamp.MessageType) *binding {
+	name, _ := m.Dict.Str("match")
+	match, err := wamp.ParseMatch(name)
+	if err != nil {
+		p.refuse(m, wamp.ErrInvalidArgument, err.Error())
+		return nil
+	}
+	if err := wamp.ValidPattern(m.URI, match, false); err != nil && (m.URI != "" || match != wamp.Prefix) {
+		p.refuse(m, wamp.ErrInvalidURI, err.Error())
+		return nil
+	}
+	b := &binding{id: r.newID(), peer: p, uri: m.URI, match: match}
+	*to = append(*to, b)
+	p.send(wamp.Message{Type: answer, Request: m.Request, ID: b.id}, nil)
+	return b
+}
+
+func unbind(from *[]*binding, p *peer, m *wamp.Message, answer wamp.MessageType, refusal string) {
+	at := slices.IndexFunc(*from, func(b *binding) bool { return b.id == m.ID })
+	if at < 0 {
+		p.refuse(m, refusal, "the session has nothing with this id")
+		return
+	}
+	*from = slices.Delete(*from, at, at+1)
+	p.send(wamp.Message{Type: answer, Request: m.Request}, nil)
+}
+
+// details returns those of the INVOCATION or EVENT for a request. role is caller or publisher.
+func (r *router) details(from *peer, m *wamp.Message, role string) map[string]any {
+	details, _ := m.Dict.Decode()
+	if details == nil {
+		details = map[string]any{}
+	}
+	maps.DeleteFunc(details, func(name string, _ any) bool {
+		return !strings.HasPrefix(name, "_") && name != "receive_progress" && name != "transaction_hash"
+	})
+	if !from.isTest {
+		return details
+	}
+	if r.caller.Session != 0 {
+		details[role] = r.caller.Session
+	}
+	if r.caller.AuthID != "" || r.caller.AuthRole != "" {
+		details[role+"_authid"] = r.caller.AuthID
+		details[role+"_authrole"] = r.caller.AuthRole
+	}
+	if len(r.caller.Attributes) > 0 {
+		attributes := map[string]any{}
+		for name, value := range r.caller.Attributes {
+			attributes[name] = value
+		}
+		details[role+"_attributes"] = attributes
+	}
+	return details
+}

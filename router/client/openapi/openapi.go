@@ -1,0 +1,72 @@
+// Package openapi describes the procedures of a Service in OpenAPI 3.1, as the routers' HTTP API serves them. Generators
+// make types for callers in other languages from the description.
+//
+// It has the procedures that are no pattern and whose handler was made by client.Func. Other handlers have no types. They
+// are left out, and so are progressive results and topics.
+//
+// Types are described as encoding/json writes them. A field is required unless it has omitempty or omitzero, and the tag
+// jsonschema is its description. A type with its own MarshalJSON may be any value, except for time.Time.
+package openapi
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"net/url"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// Info is the head of a description. The defaults are the realm and "1".
+type Info struct{ Title, Version string }
+
+type object = map[string]any
+
+// Describe returns the description as JSON. It needs no router, and the service need not run. It fails for a type that
+// encoding/json cannot write.
+func Describe(service *client.Service, info Info) ([]byte, error) {
+	types := newSchemas()
+	paths := object{}
+	for _, procedure := range service.Signatures() {
+		argument, err := types.of(procedure.Argument)
+		if err != nil {
+			return nil, fmt.Errorf("describing the argument of %s: %w", procedure.URI, err)
+		}
+		answer, err := types.answerWith(procedure.Result)
+		if err != nil {
+			return nil, fmt.Errorf("describing the result of %s: %w", procedure.URI, err)
+		}
+		path := "/" + url.PathEscape(service.Realm()) + "/call/" + url.PathEscape(procedure.URI)
+		paths[path] = object{"post": operation(procedure.URI, listOf(argument), answer)}
+	}
+	text, err := json.MarshalIndent(object{
+		"openapi":    "3.1.0",
+		"info":       object{"title": cmp.Or(info.Title, service.Realm()), "version": cmp.Or(info.Version, "1")},
+		"paths":      paths,
+		"components": object{"schemas": types.components},
+	}, "", "  ")
+	return append(text, '\n'), err
+}
+
+func operation(uri string, arguments, answer object) object {
+	failure := object{
+		"type":       "object",
+		"required":   []string{"error"},
+		"properties": object{"error": object{"type": "string"}, "args": object{"type": "array"}, "kwargs": object{"type": "object"}},
+	}
+	return object{
+		"operationId": uri,
+		"requestBody": object{"required": true, "content": content(arguments)},
+		"responses": object{
+			"200":     object{"description": "The result.", "content": content(answer)},
+			"default": object{"description": "The call has failed.", "content": content(failure)},
+		},
+	}
+}
+
+func content(schema object) object { return object{"application/json": object{"schema": schema}} }
+
+// listOf returns the schema of a list with one value.
+func listOf(value any) object {
+	return object{"type": "array", "prefixItems": []any{value}, "minItems": 1, "maxItems": 1}
+}

@@ -1,0 +1,156 @@
+package openapi_test
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/jsonschema-go/jsonschema"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/client/clienttest"
+	"github.com/wamp-operator/wamp-operator/router/client/openapi"
+)
+
+type Audit struct{ By string }
+
+type stamped struct{ At time.Time }
+
+type order struct {
+	stamped
+	Audit    `json:"audit"`
+	Item     string `json:"item"`
+	Note     string `json:"note,omitempty"`
+	Serial   int64  `json:"serial,string"`
+	Secret   string `json:"-"`
+	Photo    []byte
+	From     netip.Addr
+	Extra    *json.RawMessage
+	Parts    []order
+	Replaces *order
+	ByShelf  map[int]*Audit
+}
+
+type description struct {
+	Paths map[string]struct {
+		Post struct {
+			OperationID string
+			RequestBody body
+			Responses   map[string]body
+		}
+	}
+	Components struct{ Schemas json.RawMessage }
+}
+
+type body struct {
+	Content map[string]struct{ Schema json.RawMessage }
+}
+
+func newService() *client.Service {
+	return client.NewService(func(cfg *client.Config) { cfg.Realm = "shop" })
+}
+
+func describe(t *testing.T, service *client.Service) (d description) {
+	t.Helper()
+	text, err := openapi.Describe(service, openapi.Info{})
+	must(t, err)
+	must(t, json.Unmarshal(text, &d))
+	return d
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// validate checks a JSON text against the schema of a body.
+func (d description) validate(t *testing.T, b body, text string) error {
+	t.Helper()
+	root := `{"allOf": [` + string(b.Content["application/json"].Schema) + `], "$defs": ` + string(d.Components.Schemas) + `}`
+	var schema jsonschema.Schema
+	must(t, json.Unmarshal([]byte(strings.ReplaceAll(root, "#/components/schemas/", "#/$defs/")), &schema))
+	resolved, err := schema.Resolve(nil)
+	must(t, err)
+	var value any
+	must(t, json.Unmarshal([]byte(text), &value))
+	return resolved.Validate(value)
+}
+
+func echo[T any]() client.Handler {
+	return client.Func(func(_ context.Context, _ *client.Invocation, value T) (T, error) { return value, nil })
+}
+
+// expectTrue checks that a description allows the values and the handler's answers to them, and refuses other requests.
+func expectTrue[T any](t *testing.T, values []T, wrong ...string) {
+	t.Helper()
+	service := newService()
+	service.Procedure("com.example.echo", echo[T]())
+	d := describe(t, service)
+	operation := d.Paths["/shop/call/com.example.echo"].Post
+	c := clienttest.New(t, service)
+	for _, value := range values {
+		request, err := json.Marshal([]any{value})
+		must(t, err)
+		must(t, d.validate(t, operation.RequestBody, string(request)))
+		result, err := c.Call(operation.OperationID, value)
+		must(t, err)
+		response, err := result.MarshalJSON()
+		must(t, err)
+		must(t, d.validate(t, operation.Responses["200"], string(response)))
+	}
+	for _, request := range append(wrong, `[]`) {
+		if d.validate(t, operation.RequestBody, request) == nil {
+			t.Errorf("%T allows %s", values, request)
+		}
+	}
+}
+
+func TestDescriptionIsTrue(t *testing.T) {
+	expectTrue(t, []int{0, -1}, `["1"]`, `[1.5]`, `[null]`)
+	expectTrue(t, []*string{nil, new("a")}, `[1]`)
+	expectTrue(t, [][]byte{{1, 2}}, `[[1, 2]]`)
+	expectTrue(t, []time.Time{time.Now()}, `[{}]`)
+	expectTrue(t, []map[string][]int{nil, {"a": {1}, "b": nil}}, `[{"a": 1}]`)
+	expectTrue(t, []any{nil, 1, "a"})
+	expectTrue(t, []struct{ A *Audit }{{}, {&Audit{"ann"}}}, `[{"A": {"By": 1}}]`, `[{}]`)
+
+	full := order{
+		Note: "a", Serial: 7, Photo: []byte{1}, From: netip.MustParseAddr("10.0.0.1"), Extra: new(json.RawMessage(`[1]`)),
+		Parts: []order{{}}, Replaces: &order{}, ByShelf: map[int]*Audit{1: nil, 2: {}},
+	}
+	text, err := json.Marshal([]order{full})
+	must(t, err)
+	changed := func(old, replacement string) string { return strings.Replace(string(text), old, replacement, 1) }
+	expectTrue(t, []order{{}, full},
+		changed(`"item":"",`, ``), changed(`"At"`, `"at"`), changed(`"serial":"7"`, `"serial":7`), changed(`"Parts":[{`, `"Parts":[1,{`))
+}
+
+func TestOnlyExactTypedProceduresAreDescribed(t *testing.T) {
+	service := newService()
+	service.Procedure("com.example.typed", echo[int]())
+	service.Procedure("com.example.a/b", echo[client.Args]())
+	service.Procedure("com.example.", echo[int](), client.RegisterOptions{Match: client.MatchPrefix})
+	service.Procedure("com.example.untyped", func(context.Context, *client.Invocation) (any, error) {
+		t.Error("a handler was called")
+		return nil, nil
+	})
+	paths := slices.Sorted(maps.Keys(describe(t, service).Paths))
+	if !slices.Equal(paths, []string{"/shop/call/com.example.a%2Fb", "/shop/call/com.example.typed"}) {
+		t.Error(paths)
+	}
+}
+
+func TestImpossibleTypeNamesItsProcedure(t *testing.T) {
+	service := newService()
+	service.Procedure("com.example.wrong", echo[struct{ C chan int }]())
+	if _, err := openapi.Describe(service, openapi.Info{}); err == nil || !strings.Contains(err.Error(), "com.example.wrong") {
+		t.Error(err)
+	}
+}

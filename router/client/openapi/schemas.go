@@ -1,0 +1,193 @@
+package openapi
+
+import (
+	"encoding"
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/google/jsonschema-go/jsonschema"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// schemas derives JSON Schemas with package jsonschema. It supplies the schemas of the types for which that package
+// differs from encoding/json, and makes a component of each named struct, so that types can be recursive.
+type schemas struct {
+	// components are the schemas of named structs, by name.
+	components map[string]*jsonschema.Schema
+	// supplied replace what package jsonschema would derive.
+	supplied map[reflect.Type]*jsonschema.Schema
+	visited  map[reflect.Type]bool
+}
+
+// anyValue marks a supplied schema that allows every value. Otherwise it would be taken for null behind a pointer.
+const anyValue = "any"
+
+var notInName = regexp.MustCompile(`[^A-Za-z0-9._-]+`)
+
+func newSchemas() *schemas {
+	return &schemas{
+		components: map[string]*jsonschema.Schema{},
+		visited:    map[reflect.Type]bool{},
+		supplied: map[reflect.Type]*jsonschema.Schema{
+			reflect.TypeFor[time.Time]():   {Type: "string", Format: "date-time"},
+			reflect.TypeFor[json.Number](): {Type: "number"},
+		},
+	}
+}
+
+// answerWith returns the schema of the response of a handler with a type of result.
+func (s *schemas) answerWith(result reflect.Type) (object, error) {
+	several := []reflect.Type{
+		reflect.TypeFor[client.Args](), reflect.TypeFor[client.Kwargs](), reflect.TypeFor[*client.Message](),
+		reflect.TypeFor[*client.Result](), reflect.TypeFor[*client.Invocation](), reflect.TypeFor[*client.Event](), reflect.TypeFor[any](),
+	}
+	if slices.Contains(several, result) {
+		return object{"type": "object", "properties": object{"args": object{"type": "array"}, "kwargs": object{"type": "object"}}}, nil
+	}
+	schema, err := s.of(result)
+	return object{"type": "object", "required": []string{"args"}, "properties": object{"args": listOf(schema)}}, err
+}
+
+// of returns the schema of a type.
+func (s *schemas) of(t reflect.Type) (*jsonschema.Schema, error) {
+	if err := s.supply(t); err != nil {
+		return nil, err
+	}
+	return s.derive(t)
+}
+
+func (s *schemas) derive(t reflect.Type) (*jsonschema.Schema, error) {
+	schema, err := jsonschema.ForType(t, &jsonschema.ForOptions{TypeSchemas: s.supplied})
+	if err != nil {
+		return nil, err
+	}
+	correct(schema)
+	return schema, nil
+}
+
+// supply adds the schemas that a type and its parts need.
+func (s *schemas) supply(t reflect.Type) error {
+	if s.visited[t] || s.supplied[t] != nil {
+		return nil
+	}
+	s.visited[t] = true
+	kind := t.Kind()
+	switch {
+	case implements[json.Marshaler](t):
+		s.supplied[t] = &jsonschema.Schema{Type: anyValue}
+	case implements[encoding.TextMarshaler](t):
+		s.supplied[t] = &jsonschema.Schema{Type: "string"}
+	case kind == reflect.Slice && t.Elem().Kind() == reflect.Uint8:
+		s.supplied[t] = &jsonschema.Schema{Types: []string{"null", "string"}}
+	case kind == reflect.Struct:
+		return s.supplyStruct(t)
+	case kind == reflect.Map:
+		values, err := s.of(t.Elem())
+		s.supplied[t] = &jsonschema.Schema{Types: []string{"null", "object"}, AdditionalProperties: values}
+		return err
+	case kind == reflect.Pointer || kind == reflect.Slice || kind == reflect.Array:
+		return s.supply(t.Elem())
+	}
+	return nil
+}
+
+func implements[Interface any](t reflect.Type) bool {
+	return reflect.PointerTo(t).Implements(reflect.TypeFor[Interface]())
+}
+
+func (s *schemas) supplyStruct(t reflect.Type) error {
+	schema := &jsonschema.Schema{}
+	if t.Name() != "" {
+		name := s.freeName(t)
+		s.components[name] = schema
+		s.supplied[t] = &jsonschema.Schema{Ref: "#/components/schemas/" + name}
+	}
+	fields := jsonFields(t)
+	for _, field := range fields {
+		if err := s.supply(field.Type); err != nil {
+			return err
+		}
+	}
+	derived, err := s.derive(reflect.StructOf(fields))
+	if err != nil {
+		return fmt.Errorf("%v: %w", t, err)
+	}
+	*schema = *derived
+	schema.AdditionalProperties = nil // handlers ignore unknown fields, and a new field of a result must break no caller
+	if t.Name() == "" {
+		s.supplied[t] = schema
+	}
+	return nil
+}
+
+// freeName returns the name of a new component. Types of different packages can have the same name.
+func (s *schemas) freeName(t reflect.Type) string {
+	base := strings.Trim(notInName.ReplaceAllString(t.Name(), "_"), "_")
+	name := base
+	for n := 2; s.components[name] != nil; n++ {
+		name = base + strconv.Itoa(n)
+	}
+	return name
+}
+
+// jsonFields returns the fields that encoding/json writes of a struct, with those of embedded structs, for reflect.StructOf.
+func jsonFields(t reflect.Type) []reflect.StructField {
+	var fields []reflect.StructField
+	// named are the embedded fields with a name in JSON. Their own fields are not promoted.
+	var named [][]int
+	for _, field := range reflect.VisibleFields(t) {
+		within := func(outer []int) bool {
+			return len(field.Index) > len(outer) && slices.Equal(field.Index[:len(outer)], outer)
+		}
+		if slices.ContainsFunc(named, within) {
+			continue
+		}
+		tag := field.Tag.Get("json")
+		name, options, _ := strings.Cut(tag, ",")
+		if field.Anonymous && name == "" && isStruct(field.Type) {
+			continue
+		}
+		if field.Anonymous {
+			named = append(named, field.Index)
+		}
+		if !field.IsExported() || tag == "-" {
+			continue
+		}
+		if slices.Contains(strings.Split(options, ","), "string") {
+			field.Type = reflect.TypeFor[string]()
+		}
+		fields = append(fields, reflect.StructField{Name: field.Name, Type: field.Type, Tag: field.Tag})
+	}
+	return fields
+}
+
+func isStruct(t reflect.Type) bool {
+	return t.Kind() == reflect.Struct || t.Kind() == reflect.Pointer && t.Elem().Kind() == reflect.Struct
+}
+
+// correct rewrites what package jsonschema makes of supplied schemas behind pointers.
+func correct(schema *jsonschema.Schema) {
+	if schema == nil {
+		return
+	}
+	switch {
+	case schema.Type == anyValue || slices.Contains(schema.Types, anyValue):
+		schema.Type = ""
+		schema.Types = nil
+	case schema.Ref != "" && len(schema.Types) > 0:
+		schema.AnyOf = []*jsonschema.Schema{{Ref: schema.Ref}, {Type: "null"}}
+		schema.Ref = ""
+		schema.Types = nil
+	}
+	correct(schema.Items)
+	for _, property := range schema.Properties {
+		correct(property)
+	}
+}

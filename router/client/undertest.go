@@ -1,0 +1,96 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"github.com/wamp-operator/wamp-operator/router/client/internal/inside"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+func init() {
+	inside.Attach = func(service any, dial inside.Dial) (inside.Service, error) { return service.(*Service).attach(dial) }
+}
+
+// underTest implements inside.Service.
+type underTest struct {
+	service *Service
+	jobs    []*job
+}
+
+func (s *Service) attach(dial inside.Dial) (inside.Service, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.started {
+		return nil, errors.New("the service has been run before")
+	}
+	cfg := &s.client.cfg
+	cfg.Addresses = []string{"tcp://clienttest.invalid:1"}
+	cfg.NetDial = dial
+	cfg.Login = nil
+	s.invalid = nil // it is about the settings of the environment
+	attached := &underTest{service: s, jobs: s.jobs}
+	s.jobs = nil
+	return attached, nil
+}
+
+func (u *underTest) RunJobs(wanted, valid context.Context, term uint64) error {
+	failures := make([]error, len(u.jobs))
+	var running sync.WaitGroup
+	for i, j := range u.jobs {
+		running.Go(func() {
+			err := j.recovering(wanted, &Lease{Term: term, valid: valid})
+			if wanted.Err() == nil || !errors.Is(err, context.Canceled) {
+				failures[i] = err
+			}
+		})
+	}
+	running.Wait()
+	return errors.Join(failures...)
+}
+
+func (u *underTest) Reads(topic string) bool {
+	for key := range u.service.readings.Range {
+		if key.(*Subscription).uri == topic {
+			return true
+		}
+	}
+	return false
+}
+
+func (u *underTest) Idle(ctx context.Context) bool {
+	clients := []*Client{u.service.client}
+	for key := range u.service.readings.Range {
+		clients = append(clients, key.(*Subscription).c)
+	}
+	for _, c := range clients {
+		// The router's answer, an error, follows the events that it has sent.
+		_, _ = c.ask(ctx, order{what: wamp.Unsubscribe, id: wamp.MaxID}, &content{}, nil)
+		if !c.hasHandledEvents() {
+			return false
+		}
+	}
+	return true
+}
+
+// hasHandledEvents reports whether no event waits for a handler or is being handled.
+func (c *Client) hasHandledEvents() bool {
+	s := c.live.Load()
+	if s == nil {
+		return true
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, subs := range s.topics {
+		for _, sub := range subs {
+			sub.queue.Lock()
+			running := sub.running
+			sub.queue.Unlock()
+			if running {
+				return false
+			}
+		}
+	}
+	return true
+}

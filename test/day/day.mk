@@ -12,10 +12,20 @@ day-libraries: python-client clients/node_modules/.package-lock.json
 .PHONY: day-tools
 day-tools: tested-programs day-libraries
 	@cd test && go build -o '$(CURDIR)/bin/day' ./cmd/day
+	@cd test && go build -o '$(CURDIR)/bin/day-matrix' ./cmd/day-matrix
 
 .PHONY: day
 day: day-tools ## Run the example shop through releases, edits and faults, and judge what its clients see (SEEDS=1 FIRST=1 STEPS= SETTINGS= PREVIOUS=)
 	@$(DAY) -steps '$(STEPS)'
+
+# make day-matrix CELLS='streams/*,*/drain' SEEDS=1 SETTINGS=declared MATRIX_FLAGS=-keep
+CELLS ?= */*
+MATRIX_SEEDS = $(if $(filter file,$(origin SEEDS)),3,$(SEEDS))
+MATRIX = bin/day-matrix -python '$(OLDEST_PYTHON)'
+
+.PHONY: day-matrix
+day-matrix: day-tools ## Measure each handover beside each kind of long work, and compare with the releases (CELLS='*/*' SEEDS=3 FIRST=1 SETTINGS=)
+	@$(MATRIX) -cells '$(CELLS)' -seeds $(MATRIX_SEEDS) -first $(FIRST) -settings '$(SETTINGS)' $(MATRIX_FLAGS)
 
 .PHONY: day-short
 day-short: day-tools ## Run a part of the day within four minutes, without judging how long take-overs take

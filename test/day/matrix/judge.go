@@ -1,0 +1,94 @@
+package matrix
+
+import (
+	"fmt"
+	"time"
+)
+
+// The limits for each trial in which the long work is declared.
+const (
+	declaredWait     = time.Second
+	declaredJobPause = 2 * time.Second
+)
+
+// Verdict judges one cell with one of the two settings.
+type Verdict struct {
+	Cell     Cell
+	Declared bool
+	// Timed also judges times, and compares with the releases. That needs a machine that is not overloaded.
+	Timed   bool
+	Figures Figures
+	// Releases are the figures of the same seeds with each release, the oldest first.
+	Releases []Baseline
+}
+
+// Baseline is what a cell does with a release.
+type Baseline struct {
+	Release string
+	Figures Figures
+}
+
+// Misses returns the promises that the cell breaks.
+func (v Verdict) Misses() []string {
+	var misses []string
+	check := func(missed bool, format string, args ...any) {
+		if missed {
+			misses = append(misses, fmt.Sprintf(format, args...))
+		}
+	}
+	f := v.Figures
+	// A failback ends no call unless the service allows that.
+	check(f.Kept > 0 && (v.Declared || v.Cell.Step != stepFailback), "the endless stream did not end")
+	// No declaration helps an instance whose short calls hang.
+	if v.Declared && !v.Cell.traffic().hung {
+		trials := time.Duration(f.Trials)
+		check(f.Failed > f.Drained, "%d calls failed", f.Failed-f.Drained)
+		check(f.Killed > 0, "the instance was killed")
+		check(f.Unfinished > 0, "the step did not finish")
+		check(f.Misreported > 0, "the endless stream did not end with %s as an executed call", canceled)
+		check(v.Timed && f.Wait > trials*declaredWait, "a call waited more than %v", declaredWait)
+		check(v.Timed && f.WithoutJob > trials*declaredJobPause, "the job paused for more than %v", declaredJobPause)
+		check(v.Timed && f.Lingered > 0, "the instance did not exit with its last call")
+		return misses
+	}
+	check(v.Cell.Traffic == "import" && !v.Cell.stopsRouter() && f.LongFailed > 0, "the import did not finish")
+	if v.Timed {
+		for _, r := range v.Releases {
+			figure := worse(f, r.Figures)
+			check(figure != "", "worse than %s in %s", r.Release, figure)
+		}
+	}
+	return misses
+}
+
+// worse returns the name of the figure in which f is worse than g, or "". The first figure in which they differ beyond
+// noise decides.
+//
+// Two equal trials differ in how many calls an outage meets, and in when routers and clients look again. So noise is
+// a quarter of the lower value, and a constant for each trial. Where no call has failed, one failure is no noise.
+func worse(f, g Figures) string {
+	trials := float64(f.Trials)
+	failedNoise := 2 * trials
+	if min(f.Failed, g.Failed) == 0 {
+		failedNoise = 0
+	}
+	for _, figure := range []struct {
+		name        string
+		f, g, noise float64
+	}{
+		{"failed calls", float64(f.Failed), float64(g.Failed), failedNoise},
+		{"kills", float64(f.Killed), float64(g.Killed), 0},
+		{"time without a job", f.WithoutJob.Seconds(), g.WithoutJob.Seconds(), trials},
+		{"longest wait", f.Wait.Seconds(), g.Wait.Seconds(), trials},
+		{"time until the step is over", f.Took.Seconds(), g.Took.Seconds(), 3 * trials},
+	} {
+		noise := min(figure.f, figure.g)/4 + figure.noise
+		if figure.f > figure.g+noise {
+			return figure.name
+		}
+		if figure.g > figure.f+noise {
+			return ""
+		}
+	}
+	return ""
+}

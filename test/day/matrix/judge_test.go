@@ -1,0 +1,144 @@
+package matrix
+
+import (
+	"maps"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+)
+
+const second = time.Second
+
+func TestMisses(t *testing.T) {
+	streams := Cell{"streams", stepSigterm}
+	for _, c := range []struct {
+		name     string
+		cell     Cell
+		declared bool
+		// now and the releases are sums over three trials.
+		now      Figures
+		releases []Figures
+		// want is a part of the only miss, or empty. It is missed without Timed too if always is set.
+		want   string
+		always bool
+	}{
+		{name: "declared, at the limits", cell: streams, declared: true, now: Figures{Wait: 3 * second, WithoutJob: 6 * second}},
+		{name: "declared, a failed call", cell: streams, declared: true, now: Figures{Failed: 1}, want: "1 calls failed", always: true},
+		{name: "declared, cut by drainTimeout", cell: Cell{"import", stepRouter}, declared: true, now: Figures{Failed: 1, Drained: 1}},
+		{name: "declared, killed", cell: streams, declared: true, now: Figures{Killed: 1}, want: "killed", always: true},
+		{name: "declared, never over", cell: streams, declared: true, now: Figures{Unfinished: 1}, want: "did not finish", always: true},
+		{name: "declared, a wrong error", cell: streams, declared: true, now: Figures{Misreported: 1}, want: canceled, always: true},
+		{name: "declared, a wait", cell: streams, declared: true, now: Figures{Wait: 4 * second}, want: "waited"},
+		{name: "declared, a pause", cell: streams, declared: true, now: Figures{WithoutJob: 7 * second}, want: "paused"},
+		{name: "declared, a late exit", cell: streams, declared: true, now: Figures{Lingered: 1}, want: "last call"},
+		{name: "hung, as before", cell: Cell{"hung", stepDrain}, declared: true, now: Figures{Failed: 60}, releases: []Figures{{Failed: 55}}},
+		{name: "hung, worse", cell: Cell{"hung", stepDrain}, declared: true, now: Figures{Failed: 90}, releases: []Figures{{Failed: 55}}, want: "failed calls"},
+		{name: "an aborted import", cell: Cell{"import", stepDrain}, now: Figures{Failed: 1, LongFailed: 1}, want: "import", always: true},
+		{name: "a stream that stays", cell: Cell{"endless", stepDrain}, now: Figures{Kept: 1}, want: "did not end", always: true},
+		{name: "a failback waits for a stream", cell: Cell{"endless", stepFailback}, now: Figures{Kept: 1}},
+		{name: "the first failure", cell: streams, now: Figures{Failed: 1}, releases: []Figures{{}}, want: "failed calls"},
+		{name: "the better release counts", cell: streams, now: Figures{Killed: 3}, releases: []Figures{{}, {Killed: 3}}, want: "kills"},
+		{name: "failures count before a kill", cell: streams, now: Figures{Killed: 3}, releases: []Figures{{Failed: 3}}},
+		{name: "a kill counts before the job", cell: streams, now: Figures{WithoutJob: 60 * second}, releases: []Figures{{Killed: 1}}},
+		{name: "the job counts before a wait", cell: streams, now: Figures{WithoutJob: 9 * second}, releases: []Figures{{Wait: 60 * second}}, want: "job"},
+		{name: "a longer wait", cell: streams, now: Figures{Wait: 9 * second}, releases: []Figures{{}}, want: "wait"},
+		{name: "a longer step", cell: streams, now: Figures{Took: 60 * second}, releases: []Figures{{Took: 30 * second}}, want: "over"},
+		{name: "noise", cell: streams, now: Figures{Failed: 12, Wait: 2 * second, Took: 40 * second}, releases: []Figures{{Failed: 9, Took: 30 * second}}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			v := Verdict{Cell: c.cell, Declared: c.declared, Timed: true, Figures: c.now}
+			v.Figures.Trials = 3
+			for _, figures := range c.releases {
+				v.Releases = append(v.Releases, Baseline{Figures: figures})
+			}
+			misses := v.Misses()
+			if c.want == "" && len(misses) > 0 || c.want != "" && (len(misses) != 1 || !strings.Contains(misses[0], c.want)) {
+				t.Errorf("misses: %q, want %q", misses, c.want)
+			}
+			v.Timed = false
+			if misses := v.Misses(); (len(misses) > 0) != c.always {
+				t.Errorf("misses without Timed: %q", misses)
+			}
+		})
+	}
+}
+
+func TestMeasure(t *testing.T) {
+	const open = -1
+	at := func(s int) time.Time {
+		if s == open {
+			return time.Time{}
+		}
+		return time.Unix(int64(1000+s), 0)
+	}
+	op := func(by string, k kind, id string, from, to int, failure string) operation {
+		return operation{record: record{Kind: k, ID: id, outcome: outcome{Error: failure}}, by: by, from: at(from), to: at(to)}
+	}
+	call := func(id string, from, to int, failure string) operation {
+		return op(callerProcess, kindCall, id, from, to, failure)
+	}
+	job := op(oldInstance, kindJob, "job", 0, open, "")
+	stream := op(oldInstance, kindHandler, "watch-0", 0, 11, "")
+	stopped := op(oldInstance, kindStopped, "", 12, 12, "")
+	// The step begins at 10 s, and is over at 15 s.
+	for _, c := range []struct {
+		name, step string
+		operations []operation
+		want       Figures
+	}{
+		{"a failure before the step", stepDrain, []operation{job, call("short-0", 1, 9, "timeout")}, Figures{}},
+		{"a call without a handler", stepDrain, []operation{job, call("short-0", 9, 19, "timeout")}, Figures{Failed: 1, Wait: 10 * second}},
+		{"a call without an end", stepDrain, []operation{job, call("work-0", 35, open, "")}, Figures{Failed: 1, LongFailed: 1, Wait: 5 * second}},
+		{"a long call waits until its handler", stepDrain,
+			[]operation{job, call("work-0", 11, 28, ""), op(standbyInstance, kindHandler, "work-0", 13, 28, "")}, Figures{Wait: 2 * second}},
+		{"probation is no wait", stepRelease,
+			[]operation{job, call("added-0", 10, 16, ""), op(newInstance, kindHandler, "added-0", 16, 16, "")}, Figures{Wait: second}},
+		{"pauses of the job add up", stepDrain,
+			[]operation{op(oldInstance, kindJob, "job", 0, 12, ""), op(standbyInstance, kindJob, "job", 15, 38, "")}, Figures{WithoutJob: 5 * second}},
+		{"an endless stream ends", stepDrain, []operation{job, call("watch-0", 0, 11, canceled), stream}, Figures{}},
+		{"an endless stream is lost", stepDrain, []operation{job, call("watch-0", 0, 11, "lost"), stream}, Figures{Misreported: 1}},
+		{"an endless stream stays", stepDrain, []operation{job, op(oldInstance, kindHandler, "watch-0", 0, open, "")}, Figures{Kept: 1}},
+		{"drainTimeout cuts a call", stepRouter,
+			[]operation{job, call("stream-0", 5, 30, canceled), op(oldInstance, kindHandler, "stream-0", 5, 30, "")}, Figures{Failed: 1, LongFailed: 1, Drained: 1}},
+		{"an exit with the last call", stepSigterm, []operation{job, stream, stopped, op(oldInstance, kindExit, "", 12, 12, "")}, Figures{}},
+		{"a late exit", stepSigterm, []operation{job, stream, stopped, op(oldInstance, kindExit, "", 14, 14, "")}, Figures{Lingered: 1}},
+		{"a crash", stepSigterm, []operation{job, stream, op(oldInstance, kindExit, "", 11, 11, "")}, Figures{Lingered: 1}},
+	} {
+		c.want.Trials = 1
+		c.want.Took = 5 * second
+		if got := measure(Cell{Step: c.step}, course{begin: at(10), over: at(15), end: at(40)}, c.operations); got != c.want {
+			t.Errorf("%s:\n got %+v\nwant %+v", c.name, got, c.want)
+		}
+	}
+}
+
+func TestResultsAreStored(t *testing.T) {
+	c := Cell{"streams", stepDrain}
+	figures := Figures{Trials: 1, Failed: 2, Killed: 1, WithoutJob: 300 * time.Millisecond, Wait: 4 * second, Took: stepLimit, Unfinished: 1}
+	written := Results{{"0.5.0", c, 1}: figures, {"0.5.0", c, 2}: figures}
+	path := filepath.Join(t.TempDir(), "results")
+	if err := written.Write(path); err != nil {
+		t.Fatal(err)
+	}
+	read, err := ReadResults(path)
+	if err != nil || !maps.Equal(read, written) {
+		t.Fatalf("read %v, %v; want %v", read, err, written)
+	}
+	if sum, complete := read.Sum("0.5.0", c, []uint64{1, 2}); !complete || sum.Failed != 4 {
+		t.Errorf("the sum of both seeds is %+v, complete: %t", sum, complete)
+	}
+	if _, complete := read.Sum("0.5.0", c, []uint64{1, 3}); complete {
+		t.Error("a sum that lacks a seed is complete")
+	}
+}
+
+func TestSelect(t *testing.T) {
+	for patterns, want := range map[string]int{
+		"*/*": len(traffics) * len(steps), "hung/*,*/drain": len(traffics) + len(steps) - 1, "import/drain": 1, "import": 0, "hung/*,[": 0,
+	} {
+		if cells, err := Select(patterns); len(cells) != want || (err != nil) != (want == 0) {
+			t.Errorf("%s: %d cells, %v; want %d", patterns, len(cells), err, want)
+		}
+	}
+}

@@ -5,38 +5,51 @@ import (
 	"slices"
 )
 
-// Regression is a step that has failed more calls than in a day of the previous release.
-type Regression struct {
-	Before Row
-	// Now is nil if the step was not reached.
-	Now *Row
+// Sum is what a step has failed in the days that reached it.
+type Sum struct {
+	Scenario, Step        string
+	Days, Failed, Excused int
 }
+
+// Regression is a step that has failed more calls than with the previous release, or was reached less often.
+type Regression struct{ Before, Now Sum }
 
 func (r Regression) String() string {
-	if r.Now == nil {
-		return r.Before.Step + ": the step was not reached"
+	if r.Now.Days < r.Before.Days {
+		return fmt.Sprintf("%s: the step was reached in %d days, and with the previous release in %d", r.Before.Step, r.Now.Days, r.Before.Days)
 	}
-	return fmt.Sprintf("%s: %d calls failed, %d of them excused; with the previous release, %d and %d",
-		r.Now.Step, r.Now.Failed, r.Now.Excused, r.Before.Failed, r.Before.Excused)
+	return fmt.Sprintf("%s: %d calls failed in %d days, %d of them excused; with the previous release, %d and %d",
+		r.Now.Step, r.Now.Failed, r.Now.Days, r.Now.Excused, r.Before.Failed, r.Before.Excused)
 }
 
-// Regressions returns the steps that fail more calls than they did in a day of the previous release.
+// Regressions returns the steps that fail more calls than with the previous release. Each argument has the rows of the
+// same number of days, whose sums are compared. So a fault counts even if it shows in only some of the days.
 //
-// Two equal days differ in how many calls an outage meets. So a step may exceed an earlier count by a quarter and five
-// calls. If the previous release failed no call beyond the exceptions, the step may fail no further one.
+// Two equal days differ in how many calls an outage meets. So a step may exceed an earlier sum by a quarter, and five
+// calls a day. If the previous release failed no call beyond the exceptions, the step may fail no further one.
 func Regressions(previous, current []Row) []Regression {
 	var found []Regression
-	for _, before := range previous {
-		i := slices.IndexFunc(current, func(r Row) bool { return r.Step == before.Step })
-		if i < 0 {
-			found = append(found, Regression{Before: before})
-			continue
-		}
-		now := current[i]
+	for _, row := range previous {
+		before := sum(previous, row)
+		now := sum(current, row)
 		newlyBroken := before.Failed == before.Excused && now.Failed > max(now.Excused, before.Failed)
-		if newlyBroken || now.Failed > before.Failed+before.Failed/4+5 {
-			found = append(found, Regression{Before: before, Now: &now})
+		worse := now.Days < before.Days || newlyBroken || now.Failed > before.Failed+before.Failed/4+5*before.Days
+		if r := (Regression{Before: before, Now: now}); worse && !slices.Contains(found, r) {
+			found = append(found, r)
 		}
 	}
 	return found
+}
+
+// sum adds up the rows that belong to the same step as one row.
+func sum(rows []Row, like Row) Sum {
+	s := Sum{Scenario: like.Scenario, Step: like.Step}
+	for _, row := range rows {
+		if row.Scenario == like.Scenario && row.Step == like.Step {
+			s.Days++
+			s.Failed += row.Failed
+			s.Excused += row.Excused
+		}
+	}
+	return s
 }

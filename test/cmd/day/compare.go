@@ -10,66 +10,75 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/day"
 )
 
-// repetitions is how often a regression has to show again. Some outages of the previous release depend on chance, such as on a
-// nested call that is open at SIGTERM. Its routers and packages bring these outages into a mixture, at other steps in each day.
+// repetitions is how often a scenario is repeated if its first day looks like a regression. Some outages depend on
+// chance, such as on a nested call that is open at SIGTERM, so one day of each side says little.
 const repetitions = 4
 
-// comparison is a day of a mixture, and the same day with the previous release.
-type comparison struct{ mixed, previous *run }
+// comparison is days of a mixture, and as many with the previous release. The first of each is a whole day.
+type comparison struct {
+	mixed, previous []*run
+	// scenarios are those that are repeated.
+	scenarios []string
+}
 
-// findRegressions sets the regressions of the days that have been performed. It repeats the scenarios that have some.
+// findRegressions sets the regressions of the days that have been performed. It repeats the scenarios that seem to have
+// some, and compares the sums over all their days.
 func findRegressions(ctx context.Context, runs []*run) {
 	var comparisons []comparison
+	var repeated []*run
 	for _, r := range runs {
 		i := slices.IndexFunc(runs, func(other *run) bool {
 			return other.mixture == previousRelease && other.options.Seed == r.options.Seed && other.options.Settings == r.options.Settings
 		})
-		r.regressions = day.Regressions(runs[i].rows, r.rows)
-		comparisons = append(comparisons, comparison{mixed: r, previous: runs[i]})
+		c := newComparison(r, runs[i])
+		comparisons = append(comparisons, c)
+		repeated = slices.Concat(repeated, c.mixed[1:], c.previous[1:])
 	}
-	for round := 1; round <= repetitions && ctx.Err() == nil; round++ {
-		comparisons = slices.DeleteFunc(comparisons, func(c comparison) bool { return len(c.mixed.regressions) == 0 })
-		var repeated []comparison
-		var all []*run
-		for _, c := range comparisons {
-			again := c.repetition(round)
-			repeated = append(repeated, again)
-			all = append(all, again.mixed, again.previous)
-		}
-		perform(ctx, all)
-		for i, again := range repeated {
-			comparisons[i].mixed.keepRepeatedRegressions(again)
-		}
+	perform(ctx, repeated)
+	for _, c := range comparisons {
+		c.conclude()
 	}
 }
 
-// repetition returns new days with the scenarios that have regressions.
-func (c comparison) repetition(round int) comparison {
-	var scenarios []string
-	for _, r := range c.mixed.regressions {
-		scenarios = append(scenarios, r.Before.Scenario)
+// newComparison returns the comparison of two performed days, with the repetitions that it needs.
+func newComparison(mixed, previous *run) comparison {
+	c := comparison{mixed: []*run{mixed}, previous: []*run{previous}}
+	for _, r := range day.Regressions(previous.rows, mixed.rows) {
+		c.scenarios = append(c.scenarios, r.Before.Scenario)
 	}
-	again := func(r *run) *run {
+	again := func(r *run, round int) *run {
 		options := r.options
-		options.Scenarios = scenarios
-		options.Dir = fmt.Sprintf("%s.%d.%s", c.mixed.options.Dir, round, r.mixture.name)
+		options.Scenarios = c.scenarios
+		options.Dir = fmt.Sprintf("%s.%d.%s", mixed.options.Dir, round, r.mixture.name)
 		return &run{mixture: r.mixture, options: options}
 	}
-	return comparison{mixed: again(c.mixed), previous: again(c.previous)}
+	for round := 1; round <= repetitions && len(c.scenarios) > 0; round++ {
+		c.mixed = append(c.mixed, again(mixed, round))
+		c.previous = append(c.previous, again(previous, round))
+	}
+	return c
 }
 
-// keepRepeatedRegressions drops the regressions that a repetition does not have. It keeps the logs of a repetition that failed to run.
-func (r *run) keepRepeatedRegressions(again comparison) {
-	if err := errors.Join(again.mixed.err, again.previous.err); err != nil {
-		r.err = errors.Join(r.err, err)
+// conclude sets the regressions of the mixture's first day. The logs of the repetitions stay if that day has failed.
+func (c comparison) conclude() {
+	whole := c.mixed[0]
+	whole.regressions = day.Regressions(rowsOf(c.previous), rowsOf(c.mixed))
+	repeated := slices.Concat(c.mixed[1:], c.previous[1:])
+	for _, r := range repeated {
+		whole.err = errors.Join(whole.err, r.err)
+	}
+	if *keep || whole.err != nil || len(whole.regressions) > 0 {
 		return
 	}
-	repeated := day.Regressions(again.previous.rows, again.mixed.rows)
-	r.regressions = slices.DeleteFunc(r.regressions, func(first day.Regression) bool {
-		return !slices.ContainsFunc(repeated, func(next day.Regression) bool { return next.Before.Step == first.Before.Step })
-	})
-	if !*keep {
-		_ = os.RemoveAll(again.mixed.options.Dir) // temporary folders
-		_ = os.RemoveAll(again.previous.options.Dir)
+	for _, r := range repeated {
+		_ = os.RemoveAll(r.options.Dir) // a temporary folder
 	}
+}
+
+func rowsOf(runs []*run) []day.Row {
+	var rows []day.Row
+	for _, r := range runs {
+		rows = append(rows, r.rows...)
+	}
+	return rows
 }

@@ -21,11 +21,16 @@ type Programs struct {
 	Packages string
 }
 
-// BuildPackages fills dir with the packages of the checkout at source, and with the shop's stock on its Go client.
-// source can be the repository itself, or an earlier release.
+// BuildPackages fills dir with the packages of the checkout at source, with its shop's orders, and with the shop's stock
+// on its Go client. source can be the repository itself, or an earlier release.
 func BuildPackages(ctx context.Context, repo, source, dir string) error {
 	// A copy of the JavaScript package finds Autobahn in NODE_PATH.
-	for from, to := range map[string]string{"clients/python/wamp_service": "python/wamp_service", "clients/javascript": "modules/wamp-service"} {
+	copies := map[string]string{
+		"clients/python/wamp_service": "python/wamp_service",
+		"clients/javascript":          "modules/wamp-service",
+		"examples/shop/orders":        orders,
+	}
+	for from, to := range copies {
 		if err := os.CopyFS(filepath.Join(dir, to), os.DirFS(filepath.Join(source, from))); err != nil {
 			return err
 		}
@@ -54,7 +59,7 @@ func BuildPackages(ctx context.Context, repo, source, dir string) error {
 func (p Programs) command(program string) []string {
 	switch program {
 	case orders:
-		return []string{p.Python, "-B", filepath.Join(p.Repo, "test/day/programs/orders_release.py"), filepath.Join(p.Repo, "examples/shop/orders/orders.py")}
+		return []string{p.Python, "-B", filepath.Join(p.Repo, "test/day/programs/orders_release.py"), filepath.Join(p.Packages, orders, "orders.py")}
 	case front:
 		return []string{"node", filepath.Join(p.Repo, "test/day/programs/front.js")}
 	default:
@@ -64,7 +69,7 @@ func (p Programs) command(program string) []string {
 
 func (p Programs) env() []string {
 	return []string{
-		"PYTHONPATH=" + filepath.Join(p.Packages, "python") + ":" + filepath.Join(p.Repo, "examples/shop/orders"),
+		"PYTHONPATH=" + filepath.Join(p.Packages, "python") + ":" + filepath.Join(p.Packages, orders),
 		"NODE_PATH=" + filepath.Join(p.Packages, "modules") + ":" + filepath.Join(p.Repo, "clients/node_modules"),
 	}
 }

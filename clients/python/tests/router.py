@@ -21,6 +21,8 @@ PUBLISH = 16
 PUBLISHED = 17
 SUBSCRIBE = 32
 SUBSCRIBED = 33
+UNSUBSCRIBE = 34
+UNSUBSCRIBED = 35
 EVENT = 36
 CALL = 48
 CANCEL = 49
@@ -43,6 +45,8 @@ async def soon(awaitable: Awaitable[T]) -> T:
 
 class Peer(WebSocketServerProtocol):
     """The router's side of one connection."""
+
+    hello: dict[str, Any]  # its details
 
     def onConnect(self, request: Any) -> str:
         self.inbox: asyncio.Queue[list[Any]] = asyncio.Queue()
@@ -107,7 +111,7 @@ class RouterTest(unittest.IsolatedAsyncioTestCase):
 
     async def welcome(self, **abilities: Any) -> Peer:
         self.peer = await soon(self.factory.peers.get())
-        await self.peer.expect(HELLO)
+        self.peer.hello = (await self.peer.expect(HELLO))[2]
         self.peer.send(WELCOME, 1, {"roles": {"dealer": {}, "broker": {}}, "x_marks_refusals": True, **abilities})
         return self.peer
 

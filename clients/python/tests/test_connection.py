@@ -9,7 +9,7 @@ from .router import RouterTest, soon
 
 class ConnectionTest(RouterTest):
     async def test_connection_that_closes_before_on_connect_raises_nothing(self) -> None:
-        session = Session(mock.Mock(realm="realm1"))
+        session = Session(mock.Mock(realm="realm1"), "ws://router")
         session.onConnect()  # Autobahn has taken the transport away again
         self.assertFalse(session.connected.is_set())
 

@@ -64,6 +64,36 @@ class JobsTest(RouterTest):
         peer.send(REGISTERED, (await peer.expect(REGISTER))[1], 2)
         self.assertEqual((await peer.expect_call(LEASE))[4], ["com.p"])
 
+    async def refuse_first(self, details: dict[str, bool]) -> Peer:
+        """Refuses com.p, and accepts com.q."""
+        self.service.procedure("com.q")(lambda: 2)
+        self.service.job(self.wait_forever)
+        peer = await self.join()
+        peer.send(ERROR, REGISTER, (await peer.expect(REGISTER))[1], details, "wamp.error.procedure_already_exists")
+        await peer.accept_registration(2)
+        return peer
+
+    async def test_job_waits_for_a_refused_procedure_that_may_have_a_lease(self) -> None:
+        peer = await self.refuse_first({})
+        await peer.accept_registration(1)  # and no request for the lease of com.q before it
+        self.assertEqual((await peer.expect_call(LEASE))[4], ["com.p"])
+
+    async def test_refused_procedure_without_a_lease_is_passed_over(self) -> None:
+        peer = await self.refuse_first({"x_no_lease": True})
+        self.assertEqual((await peer.expect_call(LEASE))[4], ["com.q"])
+
+    async def test_registered_procedure_is_passed_over_only_if_it_has_no_lease(self) -> None:
+        self.service.procedure("com.q")(lambda: 2)
+        self.service.job(self.wait_forever)
+        peer = await self.join()
+        await peer.accept_registration(1)
+        await peer.accept_registration(2)
+        for error in "no_such_registration", "invalid_argument":
+            request = await peer.expect_call(LEASE)
+            self.assertEqual(request[4], ["com.p"])
+            peer.send(ERROR, CALL, request[1], {}, "wamp.error." + error)
+        self.assertEqual((await peer.expect_call(LEASE))[4], ["com.q"])
+
     async def test_job_is_canceled_when_the_term_changes(self) -> None:
         self.service.job(self.wait_forever)
         peer = await self.hold()

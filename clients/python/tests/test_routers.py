@@ -90,7 +90,8 @@ class RoutersTest(RouterTest):
             await lease.sleep()
 
         peer = await self.join()
-        peer.send(ERROR, REGISTER, (await peer.expect(REGISTER))[1], {}, "wamp.error.procedure_already_exists")
+        no_lease = {"x_no_lease": True}
+        peer.send(ERROR, REGISTER, (await peer.expect(REGISTER))[1], no_lease, "wamp.error.procedure_already_exists")
         await peer.accept_registration(1)
         await peer.accept_registration(2)
 

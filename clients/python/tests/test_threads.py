@@ -1,19 +1,40 @@
 """The package in programs with threads, and with more than one event loop."""
 
 import asyncio
+import importlib.util
 import pickle
 import sqlite3
 import subprocess
 import sys
 import threading
+import unittest
 from collections.abc import Iterator
 from typing import Any
 
 from wamp_service import CallError, Lease, Service
 from wamp_service._errors import SessionLostError
 
-from .router import CALL, CANCEL, GOODBYE, INVOCATION, PUBLISH, PUBLISHED, RESULT, YIELD, RouterTest, soon
+from .router import (
+    CALL,
+    CANCEL,
+    GOODBYE,
+    INVOCATION,
+    PUBLISH,
+    PUBLISHED,
+    REGISTER,
+    REGISTERED,
+    RESULT,
+    UNREGISTER,
+    YIELD,
+    RouterTest,
+    soon,
+)
 from .test_jobs import LEASE, RELEASE, grant
+
+
+def start_python(program: str) -> "asyncio.Task[subprocess.CompletedProcess[str]]":
+    command = [sys.executable, "-B", "-c", program]
+    return asyncio.create_task(asyncio.to_thread(subprocess.run, command, capture_output=True, text=True, timeout=120))
 
 
 class ThreadsTest(RouterTest):
@@ -62,32 +83,34 @@ class ThreadsTest(RouterTest):
         for _ in range(10):
             self.assertEqual((await peer.expect(YIELD))[3], [[1, 2, 3]])
 
-    async def test_handlers_learn_of_the_end_of_their_session(self) -> None:
-        seen: list[Any] = []
-
-        @self.service.procedure("com.p")
-        def in_thread() -> None:
-            seen.append(self.service.invocation)
-
-            while not self.service.invocation.canceled:
-                threading.Event().wait(0.005)
-            seen.append("thread")
-
-        @self.service.procedure("com.q")
-        async def on_loop() -> None:
-            seen.append(self.service.invocation)
-            try:
-                await asyncio.Event().wait()
-            finally:
-                seen.append("loop")
-
+    async def test_thread_that_a_handler_starts_is_no_daemon(self) -> None:
+        self.service.procedure("com.p")(lambda: threading.Thread().daemon)
         peer = await self.join()
-        for registration in 1, 2:
-            await peer.accept_registration(registration)
-            peer.send(INVOCATION, registration, registration, {})
-        await self.until(lambda: len(seen) == 2)
+        await peer.accept_registration()
+        peer.send(INVOCATION, 1, 1, {})
+        self.assertEqual((await peer.expect(YIELD))[3], [False])
+
+    async def test_exit_waits_for_the_threads_of_a_handler_and_not_for_idle_ones(self) -> None:
+        program = f"""
+import threading, wamp_service
+service = wamp_service.Service({self.address!r}, redial_after=60, silence_timeout=600)
+def mail():
+    threading.main_thread().join()
+    threading.Event().wait(0.1)
+    print("sent")
+service.procedure("com.p")(lambda: threading.Thread(target=mail).start())
+service.sync.call("com.first", timeout=600)
+"""
+        running = start_python(program)
+        peer = await self.welcome()
+        first = {msg[0]: msg[1] for msg in [await soon(peer.inbox.get()), await soon(peer.inbox.get())]}
+        peer.send(REGISTERED, first[REGISTER], 1)
+        peer.send(INVOCATION, 1, 1, {})
+        await peer.expect(YIELD)
+        peer.send(RESULT, first[CALL], {})
+        await peer.expect(UNREGISTER)
         peer.drop()
-        await self.until(lambda: "thread" in seen and "loop" in seen)
+        self.assertEqual((await soon(running)).stdout, "sent\n")
 
     async def test_synchronous_job_sleeps_until_it_has_to_return(self) -> None:
         steps: list[bool] = []
@@ -145,21 +168,23 @@ class ThreadsTest(RouterTest):
             peer.drop()
             self.assertEqual(await soon(using), result)
 
-    async def test_blocking_calls_start_the_service_in_each_process_and_stop_it_at_exit(self) -> None:
+    async def use_in_parent_and_child(self, setup: str) -> None:
         program = f"""
-import os, wamp_service
+{setup}
+import asyncio, os, time, wamp_service
 service = wamp_service.Service({self.address!r}, redial_after=60, silence_timeout=600)
-service.sync.call("com.first")
-if os.fork():
-    assert os.wait()[1] == 0
-    service.sync.call("com.parent")
+service.sync.call("com.first", timeout=600)
+assert asyncio._get_running_loop() is None
+assert asyncio.run(asyncio.sleep(0.01, "own loop")) == "own loop"
+child = os.fork()
+if child:
+    assert os.waitpid(child, 0)[1] == 0
+    service.sync.call("com.parent", timeout=600)
 else:
+    service.sync.call("com.child", timeout=600)
     assert service.instance.endswith(str(os.getpid()))
-    service.sync.call("com.child")
 """
-        running = asyncio.create_task(
-            asyncio.to_thread(subprocess.run, [sys.executable, "-B", "-c", program], capture_output=True, timeout=120)
-        )
+        running = start_python(program)
         parent = await self.welcome()
         parent.send(RESULT, (await parent.expect_call("com.first"))[1], {})
         for peer, uri in [(await self.welcome(), "com.child"), (parent, "com.parent")]:
@@ -168,6 +193,21 @@ else:
             peer.send(GOODBYE, {}, "wamp.close.goodbye_and_out")
         ended = await soon(running)
         self.assertEqual(ended.returncode, 0, ended.stderr)
+        self.assertTrue(self.factory.peers.empty())
+
+    async def test_blocking_calls_start_the_service_in_each_process_and_stop_it_at_exit(self) -> None:
+        await self.use_in_parent_and_child("")
+
+    async def test_blocking_calls_after_a_fork_without_hooks_as_in_uwsgi(self) -> None:
+        await self.use_in_parent_and_child("import autobahn.asyncio.wamp, os; os.register_at_fork = lambda **_: None")
+
+    @unittest.skipUnless(importlib.util.find_spec("gevent"), "gevent is not installed")
+    async def test_blocking_calls_under_gevent(self) -> None:
+        await self.use_in_parent_and_child("import gevent.monkey; gevent.monkey.patch_all()")
+
+    @unittest.skipUnless(importlib.util.find_spec("eventlet"), "eventlet is not installed")
+    async def test_blocking_calls_under_eventlet(self) -> None:
+        await self.use_in_parent_and_child("import eventlet; eventlet.monkey_patch()")
 
     async def test_errors_survive_pickle(self) -> None:
         for error in CallError("com.e"), CallError("com.e", [1], {"a": 2}, True), SessionLostError("lost", True):

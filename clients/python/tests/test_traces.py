@@ -13,14 +13,14 @@ class TracesTest(RouterTest):
     async def pass_through(self, details: dict[str, Any]) -> list[dict[str, Any]]:
         """Returns the options of a publication and of a failing call that a synchronous handler makes."""
 
-        @self.service.procedure("com.outer")
+        @self.service.procedure("com.outer.", match="prefix")
         def handler() -> None:
             self.service.sync.publish("com.t")
             self.service.sync.call("com.inner")
 
         peer = await self.join()
         await peer.accept_registration()
-        peer.send(INVOCATION, 1, 1, details)
+        peer.send(INVOCATION, 1, 1, {"procedure": "com.outer.d1", **details})
         publish = await peer.expect(PUBLISH)
         peer.send(PUBLISHED, publish[1], 1)
         call = await peer.expect(CALL)
@@ -49,9 +49,10 @@ class TracesTest(RouterTest):
             [
                 ("com.t", "PRODUCER", None),
                 ("com.inner", "CLIENT", "com.sold_out"),
-                ("com.outer", "SERVER", "com.sold_out"),
+                ("com.outer.", "SERVER", "com.sold_out"),
             ],
         )
+        self.assertEqual(spans[2].attributes["rpc.method"], "com.outer.d1")
         self.assertEqual(f"{spans[2].parent.span_id:x}", "b" * 16)
         for span, options in zip(spans, sent, strict=False):
             self.assertEqual(span.parent.span_id, spans[2].context.span_id)

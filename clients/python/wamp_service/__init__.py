@@ -15,6 +15,22 @@ from ._errors import CallError
 from ._events import Event
 from ._jobs import Lease
 from ._procedures import Invocation
-from ._service import Service, run
+from ._publications import PublishOptions
+from ._readers import Events
+from ._service import Service, Subscription, run
+from ._state import State
 
-__all__ = ["ApplicationError", "CallError", "CallResult", "Event", "Invocation", "Lease", "Service", "run"]
+__all__ = [
+    "ApplicationError",
+    "CallError",
+    "CallResult",
+    "Event",
+    "Events",
+    "Invocation",
+    "Lease",
+    "PublishOptions",
+    "Service",
+    "State",
+    "Subscription",
+    "run",
+]

@@ -3,18 +3,25 @@
 from collections import deque
 from typing import Generic, TypeVar
 
-Item = TypeVar("Item")
+from . import _json
+from ._json import Message
 
-LIMIT = 64 << 20
+Tag = TypeVar("Tag")
+
+DEFAULT_LIMIT = 64 << 20
 # What an item costs besides its message, so that the number of tiny messages has a bound too.
 _OVERHEAD = 256
+# A decoded message can take 30 times its size. So only this share of the limit is kept decoded, which spares a reader
+# that keeps up the second decoding.
+_DECODED_SHARE = 1 / 64
 
 
-class Backlog(Generic[Item]):
-    """Items that wait for the program, with the sum of their sizes in bytes."""
+class Backlog(Generic[Tag]):
+    """Messages that wait for the program, each with a tag. The limit is for the sum of their sizes in bytes."""
 
-    def __init__(self) -> None:
-        self._items: deque[tuple[Item, int]] = deque()
+    def __init__(self, limit: int) -> None:
+        self.limit = limit
+        self._items: deque[tuple[Tag, Message | bytes, int]] = deque()
         self._size = 0
 
     def __len__(self) -> int:
@@ -22,17 +29,26 @@ class Backlog(Generic[Item]):
 
     @property
     def half_full(self) -> bool:
-        return self._size >= LIMIT // 2
+        return 2 * self._size >= self.limit
 
     @property
     def full(self) -> bool:
-        return self._size >= LIMIT
+        return self._size >= self.limit
 
-    def push(self, item: Item, size: int) -> None:
-        self._items.append((item, size + _OVERHEAD))
-        self._size += size + _OVERHEAD
+    def push(self, tag: Tag, data: bytes, decoded: Message | None = None) -> None:
+        size = len(data) + _OVERHEAD
+        self._size += size
+        small = not self._items or self._size <= self.limit * _DECODED_SHARE
+        self._items.append((tag, decoded if decoded and small else data, size))
 
-    def pop(self) -> Item:
-        item, size = self._items.popleft()
+    def pop(self) -> tuple[Tag, Message]:
+        tag, item, size = self._items.popleft()
         self._size -= size
-        return item
+        return tag, item if isinstance(item, list) else _json.decode(item)
+
+    def clear(self) -> None:
+        self._items.clear()
+        self._size = 0
+
+    def describe_limit(self) -> str:
+        return f"{self.limit / (1 << 20):.3g} MiB behind (max_backlog)"

@@ -12,11 +12,11 @@ from autobahn.wamp.types import CallResult
 
 from . import _json, _traces
 from ._connection import Connection
-from ._errors import CANCELED, NOT_CONNECTED, PAYLOAD_SIZE_EXCEEDED, TIMEOUT, CallError, PayloadError, SessionLostError
+from ._errors import CANCELED, PAYLOAD_SIZE_EXCEEDED, TIMEOUT, CallError, PayloadError, SessionLostError
 from ._json import Message
 from ._local import LocalSession
-from ._session import REFUSALS, Request, Session
-from ._threads import waiting_for
+from ._places import waiting_for
+from ._session import REFUSALS, Receiver, Request, Session
 from ._uris import check_uri
 
 DEFAULT_TIMEOUT = 10.0
@@ -51,7 +51,7 @@ class Call:
         except PayloadError as error:
             raise error.for_caller() from None
         self.uri = uri
-        self.on_progress: Callable[[Any, int], None] | None = None  # gets a partial result and its size in bytes
+        self.on_progress: Receiver | None = None  # gets each partial result
         self._idempotent = idempotent
         self._timeout = timeout
         self._transaction_hash = transaction_hash or secrets.token_hex(16)
@@ -91,9 +91,9 @@ class Call:
         failure = None
         while True:
             patience = repeat_until - time.monotonic() if repeat_until else DEFAULT_TIMEOUT
-            session = local(self.uri) or connection.session or await connection.wait(patience)
+            session = local(self.uri) or await connection.wait(patience)
             if not session:
-                raise failure or CallError(NOT_CONNECTED, [connection.failure], not_executed=True)
+                raise failure or connection.not_connected()
             try:
                 return await self._attempt(session, options)
             except CallError as error:
@@ -124,7 +124,7 @@ class Call:
             request = session.request(_json.CALL, _json.fields(options, self.uri) + self._payload, self._on_answer)
             self._open = (session, request)
             try:
-                return _value(await request.answer)
+                return value_of(await request.answer)
             except asyncio.CancelledError:
                 session.cancel(request)
                 raise
@@ -142,17 +142,17 @@ class Call:
     def _time_out(self) -> None:
         self.abort(CallError(TIMEOUT, [f"no result from {self.uri} within {self._timeout:g} s"]))
 
-    def _on_answer(self, result: Message, size: int) -> None:
+    def _on_answer(self, result: Message, data: bytes) -> None:
         if not self.on_progress or not result[2].get("progress"):
             return
         if not self._progressed and self._timer and self._deadline:  # the router has nothing to add to a timeout now
             self._timer.cancel()
             self._timer = asyncio.get_running_loop().call_later(self._deadline - time.monotonic(), self._time_out)
         self._progressed = True
-        self.on_progress(_value(result), size)
+        self.on_progress(result, data)
 
 
-def _value(result: Message) -> Any:
+def value_of(result: Message) -> Any:
     """Returns the only value of a RESULT, or a CallResult if it has several, as Autobahn does."""
     args, kwargs = _json.arguments(result, 3)
     if len(args) <= 1 and not kwargs:

@@ -1,4 +1,9 @@
-"""Keeps a session open with one of the routers."""
+"""Keeps a session open with one of the routers.
+
+One session is current: it gets all new requests, and has the registrations, subscriptions and leases. A router that
+stops announces that to a session with open calls. The connection then moves: it opens a successor at another router,
+and makes it current when the old router agrees. The old session stays open for the answers to its calls.
+"""
 
 import asyncio
 import contextlib
@@ -9,9 +14,11 @@ from typing import Any
 
 from autobahn.exception import Disconnected
 
+from ._errors import NOT_CONNECTED, CallError
 from ._session import Session
 from ._settings import Settings
 from ._tasks import cancel, log, wait_any
+from ._tokens import renew_token
 from ._transport import Protocol, dial
 
 _MAX_CONNECT_TIMEOUT = 10.0
@@ -25,105 +32,197 @@ _SILENCE_WITHOUT_HEARTBEATS = 30.0
 _FIRST_BACKOFF = 0.05
 _MAX_BACKOFF = 1.0
 
+Serve = Callable[[Session], Coroutine[Any, Any, None]]
+# Called when a session is lost or an attempt fails, with the URI with which routers refuse the log-in, or None.
+OnDown = Callable[[str | None], None]
+Connect = Callable[[Settings, Serve, OnDown], "Connection"]
+
 
 class Connection:
-    """Connects and reconnects. It runs serve in each session, and cancels it when the session ends."""
+    """Connects and reconnects. It runs serve in each session, and cancels it when that is no longer current."""
 
-    def __init__(self, settings: Settings, serve: Callable[[Session], Coroutine[Any, Any, None]]) -> None:
+    def __init__(self, settings: Settings, serve: Serve, on_down: OnDown) -> None:
         self._settings = settings
         self._serve = serve
+        self._on_down = on_down
         # In order, a slow address is waited for, so that a later one does not overtake it.
         hurry = settings.spread or len(settings.addresses) == 1
         self._first_timeout = settings.redial_after if hurry else max(settings.redial_after, _MAX_CONNECT_TIMEOUT)
         self._connect_timeout = self._first_timeout
-        self._session: Session | None = None
-        self._joined = asyncio.Event()
-        self._finishing = asyncio.Event()
+        self._backoff = _FIRST_BACKOFF
+        self._lost: str | None = None  # the address of the last session that was stable or has moved
+        self._round: list[str] = []  # the addresses that this round has yet to try
+        self._session: Session | None = None  # the latest current one
+        self._successor: Session | None = None  # open, and not yet current
+        self._holding = False  # new requests wait, because the current session has sent its last one
+        self._watched: dict[Session, asyncio.Task[None]] = {}  # all open sessions
+        self._waiting: dict[object, asyncio.Future[None]] = {}  # the requests in wait, oldest first
+        self._finishing = False
         self._leaving = False
         self._logged: dict[str, str] = {}  # the last failure of each address since the last session
-        self.failure = "no router has answered yet"
+        self._refusals: dict[str, str] = {}  # the addresses whose last answer was a refusal of the log-in, with its URI
+        self._failure = "no router has answered yet"
 
     @property
     def session(self) -> Session | None:
-        """The open session, if there is one."""
-        return self._session if self._session and not self._session.ended.is_set() else None
+        """The current session, if there is one."""
+        return self._session if self._session and not self._session.retired.is_set() else None
 
     @property
     def max_message_size(self) -> int:
         """The limit in the latest session."""
         return (self._session or self._settings).max_message_size
 
+    def not_connected(self) -> CallError:
+        """Returns the error for a request that has found no session."""
+        refusal = self._refusal()
+        return CallError(NOT_CONNECTED, [self._failure], {"cause": refusal} if refusal else None, not_executed=True)
+
     async def wait(self, timeout: float) -> Session | None:
-        """Returns the open session, or None if there is none within the timeout."""
-        if self.session:
-            return self.session
+        """Returns the session for a new request, or None if there is none within the timeout. It keeps their order."""
+        session = self._usable()
+        if session and not self._waiting:
+            return session
         deadline = time.monotonic() + timeout
-        await self._wait_until(deadline, self._finishing)
-        await self._wait_until(min(deadline, time.monotonic() + _FINISHING_TIMEOUT))
-        return self.session
+        ticket = object()
+        try:
+            while True:
+                if self._finishing:
+                    deadline = min(deadline, time.monotonic() + _FINISHING_TIMEOUT)
+                await self._sleep(ticket, deadline)
+                session = self._usable()
+                if session or time.monotonic() >= deadline:
+                    return session
+        finally:
+            del self._waiting[ticket]
 
     def shorten_waits(self) -> None:
         """Limits each wait for a session, so that a service without a router stops soon."""
-        self._finishing.set()
+        self._finishing = True
+        self._wake()
 
-    async def _wait_until(self, deadline: float, *interrupts: asyncio.Event) -> None:
-        while not self.session and time.monotonic() < deadline and not any(event.is_set() for event in interrupts):
-            self._joined.clear()
-            await wait_any(self._joined, *interrupts, timeout=deadline - time.monotonic())
+    def disown(self) -> None:
+        """Closes a forked process's copies of the sockets."""
+        for session in self._watched:
+            session.protocol.disown()
 
     async def run(self) -> None:
         """Runs until it is canceled, or until leave has ended the session."""
-        backoff = _FIRST_BACKOFF
-        lost = None
-        while True:
-            for address in attempt_order(self._settings.addresses, self._settings.spread, lost):
-                lasted = await self._attempt(address)
+        self._round = attempt_order(self._settings.addresses, self._settings.spread, None)
+        try:
+            while True:
+                session = self._open_successor() or await self._connect(None)
+                joined = time.monotonic()
+                await self._keep(session)
                 if self._leaving:
                     return
-                if lasted > _MAX_BACKOFF:
-                    self._connect_timeout = self._first_timeout
-                    backoff = _FIRST_BACKOFF
-                    lost = address
-                    break
-                await asyncio.sleep(random.uniform(0, backoff))
-            else:
-                backoff = min(2 * backoff, _MAX_BACKOFF)
+                if self._open_successor():
+                    continue
+                self._report(session.address, f"{session.address}: {session.cause or 'the router is stopping'}")
+                if time.monotonic() - joined > _MAX_BACKOFF:
+                    self._begin_round(session.address)
+                else:
+                    await asyncio.sleep(random.uniform(0, self._backoff))
+        finally:
+            for session in self._watched:
+                session.end("the service has stopped")
+                session.protocol.drop()
+            await cancel(*self._watched.values())
 
     async def leave(self) -> None:
-        """Ends the session with GOODBYE, whose answer shows that the router has read all results."""
+        """Ends the sessions with GOODBYE, whose answer shows that the router has read all results."""
         self._leaving = True
-        session = self.session
-        if session:
+        sessions = [session for session in self._watched if not session.ended.is_set()]
+        for session in sessions:
             with contextlib.suppress(Disconnected):
                 session.leave()
-            await wait_any(session.ended, timeout=_LEAVE_TIMEOUT)
+        await asyncio.gather(*(wait_any(session.ended, timeout=_LEAVE_TIMEOUT) for session in sessions))
 
-    async def _attempt(self, address: str) -> float:
-        """Runs one session to its end, and returns for how many seconds it was open."""
-        lasted = 0.0
+    def _usable(self) -> Session | None:
+        return None if self._holding else self.session
+
+    def _open_successor(self) -> Session | None:
+        return self._successor if self._successor and not self._successor.ended.is_set() else None
+
+    def _refusal(self) -> str | None:
+        return next(iter(self._refusals.values()), None)
+
+    async def _sleep(self, ticket: object, deadline: float) -> None:
+        """Returns after _wake or at the deadline, and not before the requests that were woken earlier."""
+        loop = asyncio.get_running_loop()
+        woken = loop.create_future()
+        self._waiting[ticket] = woken  # a ticket keeps its place
+        timer = loop.call_later(deadline - time.monotonic(), _resolve, woken)
         try:
-            session = Session(self._settings)
-            began = time.monotonic()
-            protocol = await asyncio.wait_for(self._open(address, session), self._connect_timeout)
-            try:
-                lasted = await self._keep(address, session, time.monotonic() - began)
-            finally:
-                session.end("the service has stopped")
-                protocol.drop()
-            self.failure = f"{address}: {session.cause}"
-        except asyncio.TimeoutError:
-            self.failure = f"no answer from {address}"
-            longer = min(1.5 * self._connect_timeout, _MAX_CONNECT_TIMEOUT)  # so that a slow line connects too
-            self._connect_timeout = max(self._connect_timeout, longer)
-        except Exception as error:
-            self.failure = f"{address}: {str(error) or type(error).__name__}"
-        if not self._leaving and self._logged.get(address) != self.failure:
-            log.warning("not connected: %s", self.failure)
-            self._logged[address] = self.failure
-        return lasted
+            await (asyncio.sleep(0) if self._usable() else woken)
+        finally:
+            timer.cancel()
 
-    async def _open(self, address: str, session: Session) -> Protocol:
-        protocol = await dial(address, self._settings, session)
+    def _wake(self) -> None:
+        for woken in self._waiting.values():
+            _resolve(woken)
+
+    def _begin_round(self, lost: str) -> None:
+        self._connect_timeout = self._first_timeout
+        self._backoff = _FIRST_BACKOFF
+        self._lost = lost
+        self._round = attempt_order(self._settings.addresses, self._settings.spread, lost)
+
+    def _report(self, address: str, failure: str) -> None:
+        self._failure = failure
+        if not self._leaving and self._logged.get(address) != failure:
+            log.warning("not connected: %s", failure)
+            self._logged[address] = failure
+        self._on_down(self._refusal())
+
+    async def _connect(self, old: Session | None) -> Session:
+        """Returns a new session. The failures of a successor are not reported, because the old session still works."""
+        while True:
+            if not self._round:
+                self._backoff = min(2 * self._backoff, _MAX_BACKOFF)
+                self._round = attempt_order(self._settings.addresses, self._settings.spread, self._lost)
+            address = self._round.pop(0)
+            refusal = None
+            try:
+                session = await self._join(address, old)
+                if not session.ended.is_set():
+                    self._watched[session] = asyncio.create_task(self._watch(session))
+                    return session
+                session.protocol.drop()
+                failure = f"{address}: {session.cause}"
+                refusal = session.refusal
+            except asyncio.TimeoutError:
+                failure = f"no answer from {address}"
+                longer = min(1.5 * self._connect_timeout, _MAX_CONNECT_TIMEOUT)  # so that a slow line connects too
+                self._connect_timeout = max(self._connect_timeout, longer)
+            except Exception as error:
+                failure = f"{address}: {str(error) or type(error).__name__}"
+            if not old:
+                self._refusals.pop(address, None)
+                if refusal:
+                    self._refusals[address] = refusal
+                self._report(address, failure)
+            if self._leaving or (old and old.retired.is_set()):  # wait_for can swallow the cancellation
+                raise asyncio.CancelledError
+            await asyncio.sleep(random.uniform(0, self._backoff))
+
+    async def _join(self, address: str, old: Session | None) -> Session:
+        """Returns a session that has joined or ended."""
+        session = Session(self._settings, address, old.session_id if old else None)
+        began = time.monotonic()
+        protocol = await asyncio.wait_for(self._open(session), self._connect_timeout)
+        session.connecting_took = time.monotonic() - began
+        try:
+            await wait_any(session.joined, session.ended, timeout=_JOIN_TIMEOUT)
+        except asyncio.CancelledError:
+            protocol.drop()
+            raise
+        if not session.joined.is_set():
+            session.end(f"no answer to HELLO within {_JOIN_TIMEOUT:.0f} s")
+        return session
+
+    async def _open(self, session: Session) -> Protocol:
+        protocol = await dial(session.address, self._settings, session)
         try:
             await wait_any(session.connected, protocol.closed)
         except asyncio.CancelledError:
@@ -133,29 +232,56 @@ class Connection:
             raise ConnectionError(protocol.wasNotCleanReason or "the WebSocket handshake failed")
         return protocol
 
-    async def _keep(self, address: str, session: Session, connecting: float) -> float:
-        await wait_any(session.joined, session.ended, timeout=_JOIN_TIMEOUT)
-        if not session.joined.is_set():
-            session.end(f"no answer to HELLO within {_JOIN_TIMEOUT:.0f} s")
-        if session.ended.is_set():
-            return 0
-        log.info("connected to %s", address)
+    async def _keep(self, session: Session) -> None:
+        """Makes a session current, and returns when it has ended or moved."""
+        if self._leaving:
+            return
+        log.info("connected to %s", session.address)
         self._logged.clear()
-        joined = time.monotonic()
+        self._refusals.clear()
         self._session = session
-        self._joined.set()
-        tasks = [asyncio.create_task(self._watch(session, connecting)), asyncio.create_task(self._serve(session))]
+        self._successor = None
+        self._wake()
+        work = [self._serve(session), self._move(session), renew_token(session, self._settings.login)]
+        tasks = [asyncio.create_task(coroutine) for coroutine in work]
+        try:
+            await session.retired.wait()
+        finally:
+            await cancel(*tasks)
+
+    async def _move(self, old: Session) -> None:
+        await old.router_stops.wait()
+        self._begin_round(old.address)
+        self._successor = await self._connect(old)
+        try:
+            await old.ask("wamp.session.prepare_move")
+            self._holding = True
+            self._failure = f"{old.address}: the router is stopping"
+            await old.ask("wamp.session.move")
+            old.retire()
+        except CallError:
+            pass  # the successor is kept for the end of the old session
+        finally:
+            self._holding = False
+            self._wake()
+
+    async def _watch(self, session: Session) -> None:
+        """Ends a session whose router is silent, and closes the socket of one that has ended."""
+        default = _SILENCE_WITH_HEARTBEATS if session.abilities.get("x_heartbeats") else _SILENCE_WITHOUT_HEARTBEATS
+        timeout = (self._settings.silence_timeout or default) + session.connecting_took  # longer on a slow line
+        silence = asyncio.create_task(session.protocol.wait_for_silence(timeout))
+        silence.add_done_callback(lambda _: session.end(f"the router sent nothing for {timeout:.1f} s"))
         try:
             await session.ended.wait()
         finally:
-            await cancel(*tasks)
-        return time.monotonic() - joined
+            silence.cancel()
+            session.protocol.drop()
+            del self._watched[session]
 
-    async def _watch(self, session: Session, connecting: float) -> None:
-        default = _SILENCE_WITH_HEARTBEATS if session.abilities.get("x_heartbeats") else _SILENCE_WITHOUT_HEARTBEATS
-        timeout = (self._settings.silence_timeout or default) + connecting  # longer on a slow line
-        await session.protocol.wait_for_silence(timeout)
-        session.end(f"the router sent nothing for {timeout:.1f} s")
+
+def _resolve(future: "asyncio.Future[None]") -> None:
+    if not future.done():
+        future.set_result(None)
 
 
 def attempt_order(addresses: list[str], spread: bool, lost: str | None) -> list[str]:

@@ -28,8 +28,6 @@ _FIRST_BACKOFF = 0.5
 _MAX_BACKOFF = 30.0
 _REFUSED_PAUSE = 0.5  # after a request for the lease has failed
 _RECALLED_PAUSE = 0.05  # after a grant that had to be released at once
-# The answers to a request for the lease of a procedure that belongs to no WampService.
-_NO_LEASE = (INVALID_ARGUMENT, "wamp.error.no_such_registration")
 
 
 class Lease:
@@ -112,24 +110,28 @@ class _Grant:
 class Jobs:
     """Runs jobs whenever this instance is active. It outlives sessions, so that no job runs twice in this process."""
 
-    def __init__(self, jobs: list[Job], current: ContextVar[Any], stopping: asyncio.Event) -> None:
+    def __init__(
+        self, jobs: list[Job], procedures: list[Procedure], current: ContextVar[Any], stopping: asyncio.Event
+    ) -> None:
         self._jobs = jobs
-        # The procedures that may have a lease. The first one names the service in requests for the lease.
-        self._anchors: list[Procedure] = []
+        self._procedures = procedures  # in the order of their declaration
+        # The procedure whose request the router has last accepted. It stays while it is unregistered, because another
+        # one may belong to another WampService, and the job would then run twice.
+        self._chosen: Procedure | None = None
         self._current = current
         self._stopping = stopping
         self._threads = Threads(len(jobs), "wamp-job")  # busy handlers do not delay a job
         self._session: Session | None = None
         self._offered = asyncio.Event()
-        self._leaseless: dict[Procedure, CallError] = {}  # the anchors that the router has refused in this round
+        self._leaseless: dict[Procedure, CallError] = {}  # the router's answers that a procedure has no lease
         self._failed = False  # a job has failed since the last request, which the next one reports for the status
         self._refusal = ""  # the last one that was logged
 
-    def offer(self, session: Session | None, registered: list[Procedure]) -> None:
-        """Sets the session, and the procedures that it has registered in the order of their declaration."""
-        self._session = session if registered else None
-        self._anchors = registered
-        self._leaseless.clear()
+    def offer(self, session: Session | None) -> None:
+        """Sets the session, after the router has answered its registrations."""
+        if session is not self._session:
+            self._leaseless.clear()
+        self._session = session
         self._offered.set()
 
     async def run(self) -> None:
@@ -137,29 +139,40 @@ class Jobs:
         while not self._stopping.is_set():
             session = self._session
             pause = min(job.due for job in self._jobs) - time.monotonic()
-            if not session or session.ended.is_set():
+            anchor = self._anchor(session) if session and not session.retired.is_set() else None
+            if not session or not anchor:
                 self._offered.clear()
                 await wait_any(self._offered, self._stopping)
             elif pause > 0:
                 await wait_any(self._stopping, timeout=pause)
             else:
-                await self._turn(session, self._anchors[0])
+                await self._turn(session, anchor)
         self._threads.close()
+
+    def _candidates(self, session: Session) -> list[Procedure]:
+        """Returns the procedures that may have a lease. Only the router's word passes one over."""
+        procedures = [self._chosen, *self._procedures] if self._chosen else self._procedures
+        return [p for p in procedures if p not in self._leaseless and not p.can_have_no_lease(session)]
+
+    def _anchor(self, session: Session) -> Procedure | None:
+        """Returns the procedure that names the service in requests for the lease, or None while it is unregistered."""
+        candidates = self._candidates(session)
+        return candidates[0] if candidates and candidates[0].is_open(session) else None
 
     async def _turn(self, session: Session, anchor: Procedure) -> None:
         """Asks for the lease once, and runs the jobs if it is granted."""
         answered = asyncio.Event()
         asking = asyncio.create_task(self._request(session, anchor))
         asking.add_done_callback(lambda _: answered.set())
-        await wait_any(answered, self._stopping)
+        await wait_any(answered, self._stopping, session.retired)
         if not asking.done():
             await cancel(asking)
             await self._release(session, anchor)  # the grant may be under way
             return
         grant = asking.result()
         if not grant:
-            if not self._try_next(anchor):
-                await wait_any(self._stopping, session.ended, timeout=_REFUSED_PAUSE)
+            if not self._has_next(session, anchor):
+                await wait_any(self._stopping, session.retired, timeout=_REFUSED_PAUSE)
         elif grant.held:
             usable = not grant.recalled and time.monotonic() < grant.until
             if usable:
@@ -168,16 +181,15 @@ class Jobs:
             if not usable:
                 await wait_any(self._stopping, timeout=_RECALLED_PAUSE)
 
-    def _try_next(self, anchor: Procedure) -> bool:
-        """Moves a procedure without a lease to the end, and reports whether another one is yet to be tried."""
-        if anchor not in self._leaseless or anchor not in self._anchors:
+    def _has_next(self, session: Session, anchor: Procedure) -> bool:
+        """Reports whether the router has just said that a procedure has no lease, and another one may have one."""
+        if anchor not in self._leaseless:
             return False
-        self._anchors.remove(anchor)
-        self._anchors.append(anchor)
-        if self._anchors[0] not in self._leaseless:
+        candidates = self._candidates(session)
+        if candidates and candidates[0].is_open(session):
             return True
-        self._log_refusal(self._leaseless[self._anchors[0]])
-        self._leaseless.clear()
+        self._log_refusal(next(iter(self._leaseless.values())))
+        self._leaseless.clear()  # a WampService may be declared later
         return False
 
     async def _hold(self, session: Session, anchor: Procedure, lease: Lease) -> None:
@@ -257,12 +269,14 @@ class Jobs:
         except SessionLostError:
             return None
         except CallError as error:
-            if error.error in _NO_LEASE:
+            if error.error == INVALID_ARGUMENT:
                 self._leaseless[anchor] = error
-            else:
+                self._chosen = None
+            elif not session.router_stops.is_set():  # a move ends the registrations
                 self._log_refusal(error)
             return None
         self._refusal = ""
+        self._chosen = anchor
         self._leaseless.clear()
         answer = result[3][0]
         return _Grant(answer["held"], answer["term"], answer["release"], sent + _USABLE * answer["duration"] / 1000)
@@ -273,6 +287,8 @@ class Jobs:
         self._refusal = error.error
 
     async def _release(self, session: Session, anchor: Procedure) -> None:
+        if session.retired.is_set():
+            return
         with contextlib.suppress(CallError):  # a lease that is not released expires
             await self._call(session, anchor, "wamp.service.release")
 

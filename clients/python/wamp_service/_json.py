@@ -10,12 +10,12 @@ import datetime
 import decimal
 import enum
 import json
-import sys
 import uuid
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from ._errors import INVALID_PAYLOAD, PAYLOAD_SIZE_EXCEEDED, PayloadError
+from ._models import BINARY, dump, is_model
 
 WELCOME = 2
 GOODBYE = 6
@@ -24,6 +24,7 @@ PUBLISH = 16
 PUBLISHED = 17
 SUBSCRIBE = 32
 SUBSCRIBED = 33
+UNSUBSCRIBE = 34
 UNSUBSCRIBED = 35
 EVENT = 36
 CALL = 48
@@ -39,12 +40,11 @@ YIELD = 70
 
 # A Message is the list of its fields, beginning with its type.
 Message = list[Any]
-_BINARY = (bytes, bytearray, memoryview)
 
 
 def _to_json(value: Any) -> Any:
     """Returns what is sent for a value that JSON does not have."""
-    if isinstance(value, _BINARY):
+    if isinstance(value, BINARY):
         return "\0" + base64.b64encode(value).decode()
     if isinstance(value, enum.Enum):
         return value.value
@@ -52,36 +52,11 @@ def _to_json(value: Any) -> Any:
         return value.isoformat()
     if isinstance(value, uuid.UUID | decimal.Decimal):
         return str(value)
+    if is_model(value):
+        return dump(value)
     if dataclasses.is_dataclass(value) and not isinstance(value, type):
         return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
-    pydantic = sys.modules.get("pydantic")  # a program that has a model has imported it
-    if pydantic and isinstance(value, pydantic.BaseModel):
-        return _model_to_json(value)
     raise TypeError(f"a value of type {type(value).__name__} cannot be sent")
-
-
-def _model_to_json(model: Any) -> Any:
-    """Returns what pydantic writes for a model, except that binary data stays binary. pydantic writes it as text."""
-    from pydantic_core import to_jsonable_python
-
-    dumped = model.model_dump(by_alias=True)
-    if not _has_bytes(dumped):
-        return model.model_dump(mode="json", by_alias=True)
-
-    def convert(value: Any) -> Any:
-        if isinstance(value, set | frozenset):
-            return list(value)
-        return _to_json(value) if isinstance(value, _BINARY) else to_jsonable_python(value)
-
-    return _converted(dumped, convert)
-
-
-def _has_bytes(value: Any) -> bool:
-    if isinstance(value, dict):
-        return any(map(_has_bytes, value.values()))
-    if isinstance(value, list | tuple | set | frozenset):
-        return any(map(_has_bytes, value))
-    return isinstance(value, _BINARY)
 
 
 def _converted(value: Any, convert: Callable[[Any], Any]) -> Any:

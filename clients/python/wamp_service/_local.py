@@ -22,7 +22,7 @@ class LocalSession:
 
     def __init__(self, begin: Callable[["LocalSession", Message], None], term: int, max_message_size: int) -> None:
         self.abilities: dict[str, Any] = {"x_marks_refusals": True}  # no error of the handler is a refusal
-        self.interrupts: dict[int, Callable[[], object]] = {}
+        self.interrupts: dict[int, Callable[[bool], object]] = {}
         self._begin = begin
         self._term = term
         self._max_message_size = max_message_size
@@ -43,7 +43,7 @@ class LocalSession:
 
     def cancel(self, request: Request) -> None:
         if request.id in self.interrupts:
-            self.interrupts[request.id]()
+            self.interrupts[request.id](False)
 
     def send(self, kind: int, request: int, rest: bytes) -> bool:
         """Delivers the handler's YIELD or ERROR. It raises PayloadError."""
@@ -57,7 +57,7 @@ class LocalSession:
         elif not msg[2].get("progress"):
             answer.set_result(msg)  # YIELD has the fields of RESULT
         elif self._request.on_answer:
-            self._request.on_answer(msg, len(data))
+            self._request.on_answer(msg, data)
         return True
 
     def set_behind(self, _: Request, behind: bool) -> None:

@@ -35,16 +35,21 @@ class Login:
         try:
             for module in _WITH_SECRET[self.method][1]:
                 importlib.import_module(module)
-            self.authenticator()  # imports what this version of Autobahn needs besides
+            self.authenticator(self.secret())  # imports what this version of Autobahn needs besides
         except ImportError as error:
             raise ValueError(f"WAMP_AUTHMETHOD {self.method} needs autobahn[encryption,scram]: {error}") from None
         except ValueError:
             raise ValueError(f"WAMP_SECRET_FILE: {self.secret_file} has no valid secret for {self.method}") from None
 
-    def authenticator(self) -> Any:
-        """Returns Autobahn's authenticator, or None. It reads the secret each time, because tokens are rotated."""
+    def secret(self) -> str | None:
+        """Returns the ticket or secret, or None. It reads the file each time, because tokens are rotated."""
         if self.method in _WITHOUT_SECRET or not self.secret_file:
             return None
-        secret = Path(self.secret_file).read_text().strip()
+        return Path(self.secret_file).read_text().strip()
+
+    def authenticator(self, secret: str | None) -> Any:
+        """Returns Autobahn's authenticator, or None."""
+        if secret is None:
+            return None
         arguments = {_WITH_SECRET[self.method][0]: secret, "authid": self.authid or ""}
         return auth.create_authenticator(self.method.removeprefix("wamp-"), **arguments)

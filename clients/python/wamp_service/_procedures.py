@@ -3,8 +3,8 @@
 import asyncio
 import contextlib
 import inspect
+import logging
 from collections.abc import AsyncGenerator, Callable, Mapping, Sequence
-from contextvars import ContextVar
 from dataclasses import dataclass
 from typing import Any
 
@@ -12,12 +12,14 @@ from autobahn.wamp.exception import ApplicationError
 from autobahn.wamp.types import CallResult
 
 from . import _json, _traces
-from ._errors import CANCELED, INVALID_ARGUMENT, CallError, PayloadError
+from ._errors import CANCELED, INVALID_ARGUMENT, INVALID_PAYLOAD, PAYLOAD_SIZE_EXCEEDED, CallError, PayloadError
 from ._json import Message
 from ._local import LocalSession
-from ._session import Session
+from ._refusals import RefusalLog
+from ._runtime import Runtime
+from ._session import Request, Session
 from ._tasks import log
-from ._threads import Threads, Worker
+from ._threads import Worker
 from ._types import MismatchError, Parameters
 from ._uris import is_uri
 
@@ -40,7 +42,25 @@ class Invocation:
     details: dict[str, Any]
     """All details of the INVOCATION, such as caller_authid."""
     canceled: bool = False
-    """Becomes true when the caller gives up or the session ends. An async handler is also canceled."""
+    """Becomes true when the caller gives up or the session ends.
+
+    An async handler is also canceled: at once if the caller gives up, and after the grace period if the session ends.
+    """
+
+    @property
+    def authid(self) -> str | None:
+        """The caller's authid, if the router discloses it."""
+        return self.details.get("caller_authid")
+
+    @property
+    def authrole(self) -> str | None:
+        """The caller's role, if the router discloses it."""
+        return self.details.get("caller_authrole")
+
+    @property
+    def attributes(self) -> dict[str, str]:
+        """What the router has verified about the caller. It is empty unless the caller is disclosed."""
+        return dict(self.details.get("caller_attributes") or {})
 
 
 @dataclass(frozen=True)
@@ -51,23 +71,47 @@ class ProcedureDeclaration:
     options: dict[str, Any]  # of REGISTER
 
 
-class Procedure:
-    """A handler, with its registration in the current session and its open calls in all sessions."""
+class _Execution:
+    """A handler's work on one invocation."""
 
-    def __init__(
-        self, declaration: ProcedureDeclaration, validate: bool, threads: Threads, current: ContextVar[Any]
-    ) -> None:
+    def __init__(self, invocation: Invocation, grace_period: float) -> None:
+        self.invocation = invocation
+        self.task: asyncio.Task[None]
+        self.worker: Worker | None = None  # set when the handler begins
+        self.streaming = False
+        self.timer: asyncio.TimerHandle | None = None  # ends the grace period
+        self._grace_period = grace_period
+
+    def interrupt(self, session_ended: bool) -> None:
+        """Cancels the task. At the end of a session, a handler that has begun gets time to finish its work."""
+        if self.invocation.canceled:  # a second cancellation would interrupt the handler's cleanup
+            return
+        object.__setattr__(self.invocation, "canceled", True)
+        if session_ended and self.worker and not self.worker.queued and not self.streaming:
+            self.timer = asyncio.get_running_loop().call_later(self._grace_period, self.task.cancel)
+        else:
+            self.task.cancel()
+
+
+class Procedure:
+    """A handler, with its registration in the current session."""
+
+    def __init__(self, declaration: ProcedureDeclaration, runtime: Runtime) -> None:
         self.uri = declaration.uri
         self.match = declaration.match
-        self.running: set[asyncio.Task[None]] = set()
         self._handler = declaration.handler
         self._options = declaration.options
-        self._parameters = Parameters(self.uri, self._handler) if validate else None
-        self._threads = threads
-        self._current = current
+        self._parameters = Parameters(self.uri, self._handler) if runtime.validate else None
+        self._runtime = runtime
         self._session: Session | None = None  # to which _registration belongs
         self._registration = 0
-        self._opening: asyncio.Future[Any] | None = None  # the answer to the latest REGISTER
+        self._opening: Request | None = None  # the latest REGISTER
+        self._refused_without_lease: Session | None = None
+        self._refusals = {
+            INVALID_ARGUMENT: RefusalLog(logging.WARNING),
+            INVALID_PAYLOAD: RefusalLog(logging.ERROR),
+            PAYLOAD_SIZE_EXCEEDED: RefusalLog(logging.ERROR),
+        }
 
     def __str__(self) -> str:
         return f"register {self.uri}"
@@ -75,18 +119,30 @@ class Procedure:
     def is_open(self, session: Session) -> bool:
         return self._session is session and self._registration in session.callees
 
-    async def open(self, session: Session) -> None:
-        def on_registered(registered: Message, _: int) -> None:
-            self._session = session
-            self._registration = registered[2]
-            session.callees[self._registration] = lambda msg, _: self.begin(session, msg)
+    def can_have_no_lease(self, session: Session) -> bool:
+        """Reports whether the router has said so, when it refused the latest REGISTER of the session."""
+        return self._refused_without_lease is session
 
-        self._opening = session.request(_json.REGISTER, _json.fields(self._options, self.uri), on_registered).answer
-        await self._opening
+    def attach(self, session: Session, registration: int) -> None:
+        self._session = session
+        self._registration = registration
+        self._refused_without_lease = None
+        session.callees[registration] = lambda msg, _: self.begin(session, msg)
+
+    async def open(self, session: Session) -> None:
+        fields = _json.fields(self._options, self.uri)
+        request = session.request(_json.REGISTER, fields, lambda registered, _: self.attach(session, registered[2]))
+        self._opening = request
+        try:
+            await request.answer
+        except CallError:
+            no_lease = (request.error_details or {}).get("x_no_lease") is True
+            self._refused_without_lease = session if no_lease else None
+            raise
 
     async def close(self, session: Session) -> None:
         if self._opening:
-            await asyncio.wait([self._opening])
+            await asyncio.wait([self._opening.answer])
         if self.is_open(session):
             with contextlib.suppress(CallError):
                 await session.request(_json.UNREGISTER, _json.fields(self._registration)).answer
@@ -97,18 +153,14 @@ class Procedure:
         details = msg[3]
         procedure = details.get("procedure") or self.uri
         invocation = Invocation(procedure, details.get("_term", 0), details.get("transaction_hash"), details)
-        task = asyncio.create_task(self._answer(session, msg, invocation))
-        self.running.add(task)
-
-        def interrupt() -> None:
-            if not invocation.canceled:  # a second cancellation would interrupt the handler's cleanup
-                object.__setattr__(invocation, "canceled", True)
-                task.cancel()
-
-        session.interrupts[request] = interrupt
+        execution = _Execution(invocation, self._runtime.grace_period)
+        task = self._runtime.spawn(self._answer(session, msg, execution))
+        execution.task = task
+        session.interrupts[request] = execution.interrupt
 
         def on_done(_: object) -> None:
-            self.running.discard(task)
+            if execution.timer:
+                execution.timer.cancel()
             del session.interrupts[request]
             try:
                 task.result()
@@ -126,27 +178,31 @@ class Procedure:
 
         task.add_done_callback(on_done)
 
-    async def _answer(self, session: Session | LocalSession, msg: Message, invocation: Invocation) -> None:
-        self._current.set(invocation)
+    async def _answer(self, session: Session | LocalSession, msg: Message, execution: _Execution) -> None:
+        invocation = execution.invocation
+        self._runtime.current.set(invocation)
         try:
-            with _traces.handling(invocation.procedure, "SERVER", invocation.details):
-                session.send(_json.YIELD, msg[1], await self._result(session, msg, invocation))
+            with _traces.handling(invocation.procedure, "SERVER", invocation.details, self.uri):
+                session.send(_json.YIELD, msg[1], await self._result(session, msg, execution))
         except Exception as error:
             try:
                 session.send(_json.ERROR, msg[1], self._failure(msg, invocation, error))
             except PayloadError as unsendable:
                 session.send(_json.ERROR, msg[1], self._failure(msg, invocation, unsendable))
 
-    async def _result(self, session: Session | LocalSession, msg: Message, invocation: Invocation) -> bytes:
+    async def _result(self, session: Session | LocalSession, msg: Message, execution: _Execution) -> bytes:
         """Runs the handler, and returns the fields of its final YIELD."""
+        invocation = execution.invocation
         args, kwargs = _json.arguments(msg, 4)
         if self._parameters:
             args, kwargs = self._parameters.convert(args, kwargs)
-        with contextlib.closing(Worker(self._threads, self, invocation.transaction_hash)) as worker:
+        with contextlib.closing(Worker(self._runtime.threads, self, invocation.transaction_hash)) as worker:
+            execution.worker = worker
             result = await worker.invoke(self._handler, args, kwargs)
             if inspect.isgenerator(result):
                 result = _in_thread(worker, result)
             if inspect.isasyncgen(result):
+                execution.streaming = True
                 return await _stream(session, msg[1], invocation, result)
             return b",{}" + _payload(result)
 
@@ -154,7 +210,7 @@ class Procedure:
         """Returns the fields of the ERROR for an exception. It raises PayloadError."""
         if isinstance(error, PayloadError):
             text = f"the answer of {invocation.procedure} cannot be sent: {error}"
-            log.error("%s", text)
+            self._refusals[error.error].write(text)
             return _error(error.error, [text[:_MAX_TEXT]])
         if isinstance(error, CallError) and error.error.startswith("wamp."):
             # The URI describes the handler's own call. The caller must not take it for the fate of this one.
@@ -163,7 +219,9 @@ class Procedure:
         if isinstance(error, ApplicationError) and is_uri(error.error):
             return _error(error.error, error.args, error.kwargs)
         if isinstance(error, MismatchError) or (isinstance(error, TypeError) and not self._accepts(msg)):
-            return _error(INVALID_ARGUMENT, [str(error)[:_MAX_TEXT]])
+            text = str(error)[:_MAX_TEXT]
+            self._refusals[INVALID_ARGUMENT].write(f"refused the arguments of {invocation.procedure}: {text}")
+            return _error(INVALID_ARGUMENT, [text])
         log.error("the handler of %s failed", invocation.procedure, exc_info=error)
         return _error(_RUNTIME_ERROR, [f"{type(error).__name__}: {error}"])
 
@@ -186,6 +244,8 @@ async def _stream(
     progressive = invocation.details.get("receive_progress")
     collected = []
     async with contextlib.aclosing(items):
+        if invocation.canceled:  # the session ended while the handler was preparing the generator
+            raise asyncio.CancelledError
         async for item in items:
             if invocation.canceled:  # the generator has caught its cancellation
                 raise asyncio.CancelledError

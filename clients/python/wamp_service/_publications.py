@@ -1,6 +1,7 @@
 """Publishes events, and repeats those that no router has published."""
 
 import asyncio
+import dataclasses
 import time
 from collections.abc import Mapping, Sequence
 from typing import Any
@@ -8,11 +9,66 @@ from typing import Any
 from . import _json, _traces
 from ._calls import DEFAULT_TIMEOUT
 from ._connection import Connection
-from ._errors import NOT_CONNECTED, CallError, PayloadError, SessionLostError
+from ._errors import PayloadError, SessionLostError
 from ._json import Message
 from ._session import Session
-from ._tasks import wait_any
+from ._tasks import log, wait_any
 from ._uris import check_uri
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class PublishOptions:
+    """WAMP's options for an event. Pass it to publish beside the arguments, as in `options=PublishOptions(...)`."""
+
+    retain: bool | None = None
+    """Routers keep the event for later subscribers that ask for retained events."""
+    exclude_me: bool | None = None
+    """With False, the publishing Service gets the event too."""
+    eligible: Sequence[int] | None = None
+    """Only these sessions get the event."""
+    eligible_authid: Sequence[str] | None = None
+    eligible_authrole: Sequence[str] | None = None
+    exclude: Sequence[int] | None = None
+    """These sessions do not get the event."""
+    exclude_authid: Sequence[str] | None = None
+    exclude_authrole: Sequence[str] | None = None
+
+    def __post_init__(self) -> None:
+        for name, value in _given(self).items():
+            if name in ("retain", "exclude_me"):
+                if not isinstance(value, bool):
+                    raise TypeError(f"{name}: {value!r} is not True or False")
+                continue
+            kind = int if name in ("eligible", "exclude") else str
+            if not isinstance(value, list | tuple) or not all(isinstance(item, kind) for item in value):
+                raise TypeError(f"{name}: {value!r} is not a list of {kind.__name__}")
+            object.__setattr__(self, name, list(value))
+
+
+_OPTIONS = frozenset(field.name for field in dataclasses.fields(PublishOptions))
+_warned: set[str] = set()  # the keywords with the name of an option that this process has published
+
+
+def _given(options: PublishOptions) -> dict[str, Any]:
+    return {name: value for name, value in vars(options).items() if value is not None}
+
+
+def _take_options(
+    topic: str, args: Sequence[Any], kwargs: Mapping[str, Any]
+) -> tuple[Sequence[Any], Mapping[str, Any], dict[str, Any]]:
+    """Returns the arguments and the options. Options are known by their type, so that no keyword is reserved."""
+    for name in (kwargs.keys() & _OPTIONS) - _warned:
+        if not isinstance(kwargs[name], PublishOptions):
+            _warned.add(name)
+            log.warning("%s is sent as data of %s; for the option, pass PublishOptions(%s=...)", name, topic, name)
+    found = [value for value in (*args, *kwargs.values()) if isinstance(value, PublishOptions)]
+    if not found:
+        return args, kwargs, {}
+    if len(found) > 1:
+        raise TypeError("publish takes only one PublishOptions")
+    options = found[0]
+    args = [value for value in args if value is not options]
+    return args, {name: value for name, value in kwargs.items() if value is not options}, _given(options)
 
 
 class Publication:
@@ -20,12 +76,13 @@ class Publication:
 
     def __init__(self, topic: str, args: Sequence[Any], kwargs: Mapping[str, Any]) -> None:
         check_uri(topic)
+        args, kwargs, options = _take_options(topic, args, kwargs)
         try:
             self._payload = _json.payload(args, kwargs)
         except PayloadError as error:
             raise error.for_caller() from None
         self.topic = topic
-        self.options: dict[str, Any] = {"acknowledge": True}
+        self.options: dict[str, Any] = {"acknowledge": True, **options}
         self.session: Session | None = None
         self.answer: asyncio.Future[Message] | None = None
 
@@ -85,4 +142,4 @@ class Publisher:
                 waiting.send(session)
             self._session = session
         elif publication.unsent:
-            raise CallError(NOT_CONNECTED, [self._connection.failure], not_executed=True)
+            raise self._connection.not_connected()

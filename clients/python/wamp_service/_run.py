@@ -2,30 +2,35 @@
 
 import asyncio
 import contextlib
+import dataclasses
 from collections.abc import Callable, Iterator
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import Any
 
-from . import _json
 from ._calls import Call
-from ._connection import Connection
-from ._errors import NOT_CONNECTED, CallError, SessionLostError
-from ._events import Subscription, SubscriptionDeclaration
+from ._connection import Connect, Connection
+from ._errors import NOT_CONNECTED, UNAVAILABLE, CallError, SessionLostError
+from ._events import EventHandler, SubscriptionDeclaration
 from ._jobs import Job, Jobs, Lease
 from ._local import LocalSession
 from ._procedures import Invocation, Procedure, ProcedureDeclaration
 from ._publications import Publication, Publisher
+from ._readers import Reader
+from ._runtime import Runtime
 from ._session import Session
 from ._settings import Settings
-from ._tasks import cancel, log, wait_any
-from ._threads import Threads
+from ._state import Listener, Status
+from ._subscriptions import Subscriptions
+from ._tasks import cancel, log, running_loop, wait_any
+from ._threads import Threads, Worker
+from ._topics import Topic
 
 _FIRST_BACKOFF = 0.1
 _MAX_BACKOFF = 2.0
+_MAX_STEP_BACKOFF = 30.0
 # A stopped service refuses a call after this pause, so that a loop of calls cannot block the event loop.
 _STOPPED_PAUSE = 0.1
-_UNAVAILABLE = "wamp.error.unavailable"
 
 
 @dataclass
@@ -34,27 +39,41 @@ class Declarations:
 
     validate: bool
     threads: int
+    max_backlog: int
+    grace_period: float
     procedures: dict[tuple[str, str], ProcedureDeclaration] = field(default_factory=dict)  # by URI and match
-    subscriptions: dict[tuple[str, str], SubscriptionDeclaration] = field(default_factory=dict)
+    subscriptions: dict[tuple[str, str], list[SubscriptionDeclaration]] = field(default_factory=dict)
     jobs: list[Callable[[Lease], Any]] = field(default_factory=list)
+    steps: list[Callable[[], Any]] = field(default_factory=list)  # for each new session
+    listeners: list[Listener] = field(default_factory=list)
+
+    def without_handlers(self) -> "Declarations":
+        return Declarations(self.validate, self.threads, self.max_backlog, self.grace_period)
 
 
 class Run:
     """All state that belongs to an event loop. A Service has a new Run for each start."""
 
-    def __init__(self, settings: Settings, declarations: Declarations, current: ContextVar[Any]) -> None:
-        self.connection = Connection(settings, self._serve)
+    def __init__(
+        self, settings: Settings, declared: Declarations, current: ContextVar[Any], connect: Connect = Connection
+    ) -> None:
+        # Not the loop's default executor: that one resolves host names, which busy handlers must not delay.
+        threads = Threads(declared.threads, "wamp-handler")
+        self.runtime = Runtime(declared.validate, declared.max_backlog, declared.grace_period, threads, current)
+        self.status = Status(declared.listeners, self.runtime)
+        self.connection = connect(settings, self._serve, self.status.set_down)
         self.loop: asyncio.AbstractEventLoop | None = None  # set by start
         self.task: asyncio.Task[None] | None = None  # set by start, and done when the service has stopped
         self.ready = asyncio.Event()
         self.stopping = asyncio.Event()
-        self._declarations = declarations
-        self._current = current
+        self.readers: dict[asyncio.Task[None], Reader] = {}
+        self._settings = settings
+        self._declarations = declared
+        self._connect = connect
         self._publisher = Publisher(self.connection)
-        # Not the loop's default executor: that one resolves host names, which busy handlers must not delay.
-        self._threads = Threads(declarations.threads, "wamp-handler")
         self._procedures: dict[tuple[str, str], Procedure] = {}
-        self._subscriptions: list[Subscription] = []
+        self._changed = asyncio.Event()  # a topic needs a SUBSCRIBE or UNSUBSCRIBE
+        self.subscriptions = Subscriptions(self._changed.set)
         self._jobs: Jobs | None = None
         self._requests = 0  # the open calls, streams and publications
         self._requests_ended = asyncio.Event()  # set when the last one ends after _closed
@@ -70,11 +89,14 @@ class Run:
         declared = self._declarations
         if declared.jobs and not declared.procedures:
             raise ValueError("a job needs a procedure, which names the WampService whose lease it takes")
-        shared = (declared.validate, self._threads, self._current)
-        self._procedures = {key: Procedure(procedure, *shared) for key, procedure in declared.procedures.items()}
-        self._subscriptions = [Subscription(subscription, *shared) for subscription in declared.subscriptions.values()]
+        self._procedures = {key: Procedure(procedure, self.runtime) for key, procedure in declared.procedures.items()}
+        handlers = [EventHandler(each, self.runtime) for shared in declared.subscriptions.values() for each in shared]
+        for handler in handlers:
+            self.subscriptions.add(handler)
         if declared.jobs:
-            self._jobs = Jobs([Job(function) for function in declared.jobs], self._current, self.stopping)
+            jobs = [Job(function) for function in declared.jobs]
+            self._jobs = Jobs(jobs, list(self._procedures.values()), self.runtime.current, self.stopping)
+        self.status.state = "connecting"  # the listeners are called on the loop
         self.loop = loop
         self.task = loop.create_task(self._run())
 
@@ -82,6 +104,38 @@ class Run:
         self.stopping.set()
         if self.task and self.active:
             await asyncio.shield(self.task)
+
+    def disown(self) -> None:
+        """Closes a forked process's copies of the sockets."""
+        self.connection.disown()
+        for reader in self.readers.values():
+            if reader.connection:
+                reader.connection.disown()
+
+    def soon(self, function: Callable[[], None]) -> None:
+        """Calls a function on the run's loop, from any thread. It does nothing without a loop."""
+        if self.loop and self.loop is running_loop():
+            function()
+        elif self.loop:
+            with contextlib.suppress(RuntimeError):  # the loop is closed
+                self.loop.call_soon_threadsafe(function)
+
+    def subscribe(self, declaration: SubscriptionDeclaration) -> None:
+        """Adds a handler to the running service, from any thread."""
+        handler = EventHandler(declaration, self.runtime)
+        self.soon(self.ready.clear)
+        self.soon(lambda: self.subscriptions.add(handler))
+        self.soon(self._changed.set)
+
+    def unsubscribe(self, declaration: SubscriptionDeclaration) -> None:
+        """Removes a handler, from any thread."""
+        self.soon(lambda: self.subscriptions.remove(declaration))
+
+    def read(self, reader: Reader) -> None:
+        settings = dataclasses.replace(self._settings, instance=f"{self._settings.instance}-events")
+        task = asyncio.create_task(reader.run(lambda serve, on_down: self._connect(settings, serve, on_down)))
+        self.readers[task] = reader
+        task.add_done_callback(self.readers.pop)
 
     async def call(self, call: Call) -> Any:
         await self._check_running()
@@ -112,6 +166,7 @@ class Run:
                 self._requests_ended.set()
 
     async def _run(self) -> None:
+        self.status.set("connecting")
         connecting = asyncio.create_task(self.connection.run())
         try:
             # Calls are served until the jobs have returned, because no standby takes over before then.
@@ -122,24 +177,26 @@ class Run:
             self.connection.shorten_waits()
             if self._requests:
                 await self._requests_ended.wait()
-            await self.connection.leave()
+            await asyncio.gather(self.connection.leave(), *self.readers)
         finally:
             self._closed = True
-            await cancel(connecting)
-            self._threads.close()
+            await cancel(connecting, *self.readers)
+            self.runtime.threads.close()
+            self.status.set("stopped")
+        await self._wait_for_handlers()  # async listeners
 
     async def _hand_over(self) -> None:
         """Serves on until a standby has taken over. Without one, the router answers at once."""
         session = self.connection.session
         if session and session.callees and session.dealer_has("service_leave"):
             with contextlib.suppress(CallError):  # unregistering hands over too, with a longer pause
-                await session.request(_json.CALL, _json.fields({}, "wamp.service.leave")).answer
+                await session.ask("wamp.service.leave")
 
     def _local_session(self, uri: str) -> LocalSession | None:
         """Returns a session for a handler's call to a procedure that this service has unregistered, or None."""
         if not self._unregistered:
             return None
-        outer = self._current.get()
+        outer = self.runtime.current.get()
         procedure = self._procedures.get((uri, "exact"))
         if not procedure or not isinstance(outer, Invocation):
             return None
@@ -147,55 +204,90 @@ class Run:
 
     async def _finish_handlers(self) -> None:
         self._unregistered = True
-        for subscription in self._subscriptions:
-            subscription.close()
+        self.subscriptions.close()
         session = self.connection.session
         if session:
             await asyncio.gather(*(procedure.close(session) for procedure in self._procedures.values()))
-        while True:
-            running = [task for handler in self._handlers() for task in handler.running]
-            if not running:
-                return
-            await asyncio.wait(running)
+        await self._wait_for_handlers()
+
+    async def _wait_for_handlers(self) -> None:
+        while self.runtime.running:
+            await asyncio.wait(self.runtime.running)
 
     async def _serve(self, session: Session) -> None:
         """Registers and subscribes everything, and again what the router has refused or removed."""
         backoff = _FIRST_BACKOFF
-        refusals: dict[object, str] = {}  # the URI of each handler's last refusal
+        refusals: dict[Procedure | Topic, str] = {}  # the URI of each handler's last refusal
+        stepping = None
+        announced = False
         try:
             while not self.stopping.is_set():
                 session.revoked.clear()
-                missing = [handler for handler in self._handlers() if not handler.is_open(session)]
+                self._changed.clear()
+                missing = self._missing(session)
+                refusals = {handler: refusals[handler] for handler in missing if handler in refusals}
                 await asyncio.gather(*(_open(handler, session, refusals) for handler in missing))
+                if session.retired.is_set():
+                    return
                 self._offer(session, refusals)
-                if all(handler.is_open(session) for handler in missing):
-                    if missing:
-                        log.info("ready (procedures: %d, topics: %d)", len(self._procedures), len(self._subscriptions))
+                if not stepping:
+                    self.status.set("ready")
+                    stepping = self.runtime.spawn(self._run_steps())
+                if not self._missing(session):
+                    if missing and not announced:
+                        topics = len(self.subscriptions.topics(session))
+                        log.info("ready (procedures: %d, topics: %d)", len(self._procedures), topics)
+                    announced = True
                     self.ready.set()
-                    await session.revoked.wait()
+                    await wait_any(session.revoked, self._changed)
+                if session.revoked.is_set():
                     log.warning("the router has removed a registration or subscription")
+                    announced = False
                     self._withdraw()
-                await wait_any(self.stopping, timeout=backoff)
+                elif self._changed.is_set():
+                    continue
+                await wait_any(self.stopping, self._changed, timeout=backoff)
                 backoff = min(2 * backoff, _MAX_BACKOFF)
+            await session.retired.wait()
         finally:
             self._withdraw()
+            if stepping:
+                stepping.cancel()  # not awaited: a step in a thread must not delay the next session
 
-    def _offer(self, session: Session, refusals: dict[object, str]) -> None:
-        """Lets the jobs ask for the lease, unless a registration is only delayed: it may be the one with the lease."""
-        procedures = self._procedures.values()
-        if self._jobs and all(p.is_open(session) or refusals.get(p) != _UNAVAILABLE for p in procedures):
-            self._jobs.offer(session, [procedure for procedure in procedures if procedure.is_open(session)])
+    async def _run_steps(self) -> None:
+        """Runs the steps of on_session in their order, and repeats one that fails."""
+        for step in self._declarations.steps:
+            backoff = _FIRST_BACKOFF
+            while not self.stopping.is_set() and not await self._try_step(step):
+                await wait_any(self.stopping, timeout=backoff)
+                backoff = min(2 * backoff, _MAX_STEP_BACKOFF)
+
+    async def _try_step(self, step: Callable[[], Any]) -> bool:
+        try:
+            with contextlib.closing(Worker(self.runtime.threads, step)) as worker:
+                await worker.invoke(step, (), {})
+        except Exception as error:
+            log.exception("on_session failed, and will be repeated")
+            self.runtime.on_failure(error)
+            return False
+        return True
+
+    def _offer(self, session: Session, refusals: dict[Procedure | Topic, str]) -> None:
+        """Lets the jobs ask for the lease, unless a registration is only delayed."""
+        if self._jobs and all(p.is_open(session) or refusals.get(p) != UNAVAILABLE for p in self._procedures.values()):
+            self._jobs.offer(session)
 
     def _withdraw(self) -> None:
         self.ready.clear()
         if self._jobs:
-            self._jobs.offer(None, [])
+            self._jobs.offer(None)
 
-    def _handlers(self) -> list[Procedure | Subscription]:
-        return [*self._subscriptions, *self._procedures.values()]
+    def _missing(self, session: Session) -> list[Procedure | Topic]:
+        handlers: list[Procedure | Topic] = [*self.subscriptions.topics(session), *self._procedures.values()]
+        return [handler for handler in handlers if not handler.is_open(session)]
 
 
-async def _open(handler: Procedure | Subscription, session: Session, refusals: dict[object, str]) -> None:
+async def _open(handler: Procedure | Topic, session: Session, refusals: dict[Procedure | Topic, str]) -> None:
     try:
         await handler.open(session)
     except SessionLostError:

@@ -10,18 +10,22 @@ import threading
 import weakref
 from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine, Mapping, Sequence
 from contextvars import ContextVar
-from typing import Any, Literal, TypeVar, overload
+from typing import Any, Generic, Literal, TypeVar, cast, overload
 
 from autobahn.asyncio.wamp import ApplicationSession
 
 from . import _settings
+from ._backlog import DEFAULT_LIMIT
 from ._calls import DEFAULT_TIMEOUT, Call
+from ._description import describe
 from ._events import Event, SubscriptionDeclaration
 from ._jobs import Lease
 from ._main import run_until_signal
 from ._procedures import Invocation, ProcedureDeclaration
 from ._publications import Publication
+from ._readers import Events
 from ._run import Declarations, Run
+from ._state import Listener, State
 from ._streams import END, Stream
 from ._sync import Sync, start_in_thread
 from ._tasks import block_on, on_loop, running_loop, wait_any
@@ -33,10 +37,44 @@ Policy = Literal["single", "first", "last", "roundrobin", "random"]
 Handler = TypeVar("Handler", bound=Callable[..., Any])
 JobFunction = TypeVar("JobFunction", bound=Callable[[Lease], Any])
 Result = TypeVar("Result")
+Step = TypeVar("Step", bound=Callable[[], Any])
+StateListener = TypeVar("StateListener", bound=Listener)
 
 _services: "weakref.WeakSet[Service]" = weakref.WeakSet()
 # The runs of a parent process. They are kept, because their finalizers would use the parent's event loop.
 _inherited: list[Run] = []
+_forking = threading.Lock()
+
+
+class Subscription:
+    """What Service.subscribe returns: a decorator for the handler, and the way to end the subscription."""
+
+    def __init__(self, service: "Service", declare: Callable[[Callable[..., Any]], SubscriptionDeclaration]) -> None:
+        self._service = service
+        self._declare = declare
+        self._declarations: list[SubscriptionDeclaration] = []
+
+    def __call__(self, handler: Handler) -> Handler:
+        declaration = self._declare(handler)
+        self._service._subscribe(declaration)
+        self._declarations.append(declaration)
+        return handler
+
+    def unsubscribe(self) -> None:
+        """Ends the subscription, from any thread. A running handler finishes, and waiting events are dropped."""
+        while self._declarations:
+            self._service._unsubscribe(self._declarations.pop())
+
+
+class _Computed(Generic[Result]):
+    """A property without a setter that an attribute can hide. Programs keep their own data in `service.state`."""
+
+    def __init__(self, get: Callable[[Any], Result]) -> None:
+        self._get = get
+        self.__doc__ = get.__doc__
+
+    def __get__(self, instance: object, owner: type | None = None) -> Result:
+        return cast(Result, self) if instance is None else self._get(instance)
 
 
 class Service:
@@ -47,6 +85,8 @@ class Service:
     `tls` replaces the three files of TLS. `threads` is the number of synchronous handlers that can run at once.
     `max_message_size` is the size in bytes of the largest message that is sent, unless the router announces less.
     With `validate`, arguments are converted and checked by their handler's annotations, which needs pydantic.
+    `max_backlog` is the number of bytes that can wait for each event handler, and for the reader of each stream.
+    `grace_period` is the time for which an async handler may go on after its session has ended.
 
     The jobs of a Service share one lease, so create a Service for each WampService that has jobs.
     """
@@ -72,6 +112,8 @@ class Service:
         threads: int = 32,
         max_message_size: int = 16 << 20,
         validate: bool = False,
+        max_backlog: int = DEFAULT_LIMIT,
+        grace_period: float = 30,
     ) -> None:
         settings = _settings.Settings(
             addresses=_settings.addresses(address),
@@ -95,11 +137,17 @@ class Service:
             require_pydantic("validate")
         self._settings = settings
         self._given_instance = instance
-        self._declared = Declarations(validate, _settings.positive_integer(threads, "threads"))
+        self._declared = Declarations(
+            validate,
+            _settings.positive_integer(threads, "threads"),
+            _settings.positive_integer(max_backlog, "max_backlog"),
+            _settings.duration(grace_period, "grace_period"),
+        )
         self._current: ContextVar[Invocation | Event | Lease | None] = ContextVar("wamp_service", default=None)
         self._run = Run(settings, self._declared, self._current)  # the latest one, which may be yet to start
         self._starting = threading.Lock()
         self._in_thread = False  # sync has started _run
+        self._process = os.getpid()  # to which _run belongs
         _services.add(self)
 
     def procedure(
@@ -120,7 +168,10 @@ class Service:
         def declare(handler: Handler) -> Handler:
             options = {"match": None if match == "exact" else match, "invoke": invoke, "concurrency": concurrency}
             given = {name: value for name, value in options.items() if value is not None}
-            self._declare(self._declared.procedures, ProcedureDeclaration(uri, match, handler, given))
+            self._check_not_started()
+            if (uri, match) in self._declared.procedures:
+                raise ValueError(f"{uri} already has a handler")
+            self._declared.procedures[uri, match] = ProcedureDeclaration(uri, match, handler, given)
             return handler
 
         return declare
@@ -132,24 +183,65 @@ class Service:
         match: Match = "exact",
         resume: bool | str = False,
         on_gap: Callable[[], Any] | None = None,
-    ) -> Callable[[Handler], Handler]:
+        retained: bool = False,
+    ) -> Subscription:
         """Returns a decorator that subscribes a handler in each session. The handler gets one event at a time.
 
-        With resume, it also gets the events of the topic's history that it has missed during a reconnect. Pass a saved
-        Event.position instead of True to begin there. on_gap is called if events may be missing.
+        It works at any time, and ready waits until the router has accepted it. Every instance gets every event.
+        With resume, the handler also gets the events of the topic's history that it has missed during a reconnect. Pass
+        a saved Event.position instead of True to begin there. on_gap is called if events may be missing. With retained,
+        it first gets the retained events, in each session.
         """
         check_uri(topic, match)
         position = resume if isinstance(resume, str) else "" if resume else None
         if on_gap and position is None:
             raise ValueError("on_gap needs resume")
 
-        def declare(handler: Handler) -> Handler:
-            self._declare(
-                self._declared.subscriptions, SubscriptionDeclaration(topic, match, handler, on_gap, position)
-            )
-            return handler
+        def declare(handler: Callable[..., Any]) -> SubscriptionDeclaration:
+            return SubscriptionDeclaration(topic, match, handler, on_gap, position, retained, alone=bool(position))
 
-        return declare
+        return Subscription(self, declare)
+
+    def events(
+        self,
+        topic: str,
+        *,
+        match: Match = "exact",
+        resume: str | None = None,
+        on_gap: Callable[[], Any] | None = None,
+        on_position: Callable[[str], Any] | None = None,
+    ) -> Events:
+        """Returns the events of a topic for a job to iterate over. They end when the job has to return.
+
+        They begin behind the saved position in resume, or else now. Save Event.position together with the effect of
+        each event. on_position gets the positions that come without an event, such as the first; save them too. on_gap
+        is called if events may be missing. The iteration raises CallError if the router refuses it.
+        """
+        check_uri(topic, match)
+        if resume is not None and not isinstance(resume, str):
+            raise TypeError(f"resume: {resume!r} is not a position")
+        lease = self._current.get()
+        if not isinstance(lease, Lease):
+            raise RuntimeError("events is available only in a job of this Service; elsewhere, use subscribe")
+        return Events(self._run, lease, topic, match, resume or "", on_gap, on_position)
+
+    def on_session(self, step: Step) -> Step:
+        """Runs step() in each new session, after its registrations and subscriptions. A step that fails is repeated."""
+        self._check_not_started()
+        self._declared.steps.append(step)
+        return step
+
+    def on_state(self, listener: StateListener) -> StateListener:
+        """Calls listener(state, refusal) at each change of the state. It runs on the event loop, and must not block."""
+        self._declared.listeners.append(listener)
+        return listener
+
+    def describe(self, *, title: str = "WAMP procedures", version: str = "0") -> dict[str, Any]:
+        """Returns an OpenAPI 3.1 document for the HTTP routes of the procedures. It needs pydantic, and no router.
+
+        The types come from the handlers' annotations. Streams, patterns and topics are left out.
+        """
+        return describe(self._settings.realm, self._declared.procedures.values(), title, version)
 
     def job(self, function: JobFunction) -> JobFunction:
         """Runs function(lease) while this instance is active in the WampService of its procedures.
@@ -256,7 +348,7 @@ class Service:
         convert = take_converter(uri, more)
         call = Call(uri, args, {**(kwargs or {}), **more}, idempotent, timeout, transaction_hash)
         loop = self._run.loop
-        stream = Stream(call, self._run.call)
+        stream = Stream(call, self._run.call, self._declared.max_backlog)
         try:
             while True:
                 item = await on_loop(loop, stream.next())
@@ -269,7 +361,8 @@ class Service:
     async def publish(self, topic: str, /, *args: Any, **kwargs: Any) -> None:
         """Publishes an event and waits until a router has accepted it, or raises CallError.
 
-        It is repeated only if it has certainly reached nobody.
+        It is repeated only if it has certainly reached nobody. An argument of the type PublishOptions has the options,
+        and all others are data.
         """
         publication = Publication(topic, args, kwargs)
         await on_loop(self._run.loop, self._run.publish(publication))
@@ -315,6 +408,16 @@ class Service:
         """Autobahn's session, or None while there is none. What you register with it ends with it."""
         return self._run.connection.session
 
+    @_Computed
+    def state(self) -> State:
+        """connecting, ready, refused (the log-in) or stopped. A Service that is refused keeps trying."""
+        return self._run.status.state
+
+    @_Computed
+    def refusal(self) -> str | None:
+        """The URI of the error in the state refused, such as wamp.error.authentication_denied, or else None."""
+        return self._run.status.refusal
+
     @property
     def stopping(self) -> bool:
         """Whether the service has begun to stop."""
@@ -330,6 +433,7 @@ class Service:
 
     async def start(self) -> None:
         """Starts the service in the running event loop, also after a stop. It does not wait for a router."""
+        self._notice_fork()
         if self._in_thread:
             await self.stop()
         with self._starting:
@@ -353,43 +457,66 @@ class Service:
 
     def _block(self, coroutine: Coroutine[Any, Any, Result]) -> Result:
         """Runs a request of sync."""
+        self._notice_fork()
         try:
+            start = None
             with self._starting:
                 if not self._run.task:
-                    start_in_thread(self._run)
+                    start = start_in_thread(self._run)
                     self._in_thread = True
+            if start:
+                start()
         except BaseException:
             coroutine.close()
             raise
         return self.from_thread(coroutine)
 
+    def _notice_fork(self) -> None:
+        """Makes the copy in a forked process a Service that has not started. uWSGI forks without Python's hooks."""
+        if self._process == os.getpid():
+            return
+        with _forking:
+            if self._process != os.getpid():
+                self._leave_parent()
+                self._process = os.getpid()
+
     def _leave_parent(self) -> None:
-        """Makes the copy in a forked process a Service that has not started."""
         parent = self._run
         if parent.task:
             _inherited.append(parent)
-            if parent.connection.session:
-                parent.connection.session.protocol.disown()
+            parent.disown()
             if not self._in_thread:  # a helper process of a running instance is no further instance
-                self._declared = Declarations(self._declared.validate, self._declared.threads)
+                self._declared = self._declared.without_handlers()
         self.instance = _settings.instance(self._given_instance)
         self._settings = dataclasses.replace(self._settings, instance=self.instance)
         self._run = Run(self._settings, self._declared, self._current)
         self._starting = threading.Lock()
         self._in_thread = False
 
-    def _declare(
-        self, declared: dict[tuple[str, str], Any], declaration: ProcedureDeclaration | SubscriptionDeclaration
-    ) -> None:
-        self._check_not_started()
+    def _subscribe(self, declaration: SubscriptionDeclaration) -> None:
+        self._notice_fork()
         key = (declaration.uri, declaration.match)
-        if key in declared:
-            raise ValueError(f"{declaration.uri} already has a handler")
-        declared[key] = declaration
+        with self._starting:
+            others = self._declared.subscriptions.get(key, [])
+            if others and (declaration.alone or others[0].alone):
+                raise ValueError(f"{declaration.uri} already has a handler, and a saved position cannot be shared")
+            if self._run.active:
+                self._run.subscribe(declaration)
+            self._declared.subscriptions[key] = [*others, declaration]
+
+    def _unsubscribe(self, declaration: SubscriptionDeclaration) -> None:
+        self._notice_fork()
+        declaration.ended = True
+        key = (declaration.uri, declaration.match)
+        with self._starting:
+            others = [other for other in self._declared.subscriptions.pop(key, []) if other is not declaration]
+            if others:
+                self._declared.subscriptions[key] = others
+            self._run.unsubscribe(declaration)
 
     def _check_not_started(self) -> None:
         if self._run.active:
-            raise RuntimeError("declare procedures, subscriptions and jobs before the Service is started")
+            raise RuntimeError("declare procedures, jobs and on_session before the Service is started")
 
 
 def run(*services: Service, main: Callable[[], Awaitable[Any]] | None = None) -> None:
@@ -404,13 +531,16 @@ def run(*services: Service, main: Callable[[], Awaitable[Any]] | None = None) ->
 @atexit.register
 def _stop_threads() -> None:
     for service in list(_services):
+        service._notice_fork()
         if service._in_thread and service._run.active:
             service.from_thread(service.stop())
 
 
 def _after_fork() -> None:
+    global _forking
+    _forking = threading.Lock()  # a thread of the parent may have held it
     for service in list(_services):
-        service._leave_parent()
+        service._notice_fork()
 
 
 if hasattr(os, "register_at_fork"):

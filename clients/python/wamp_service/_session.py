@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import math
+import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
@@ -13,18 +14,19 @@ from autobahn.wamp import message
 from autobahn.wamp.types import ComponentConfig
 
 from . import _json
-from ._errors import TIMEOUT, CallError, PayloadError, SessionLostError
+from ._errors import AUTHENTICATION_FAILED, TIMEOUT, UNAVAILABLE, CallError, PayloadError, SessionLostError
 from ._json import Message
 from ._settings import Settings
 from ._transport import Protocol
 
-REFUSALS = ("wamp.error.no_such_procedure", "wamp.error.no_available_callee", "wamp.error.unavailable")
+REFUSALS = ("wamp.error.no_such_procedure", "wamp.error.no_available_callee", UNAVAILABLE)
 DRAINED = "wamp.close.drained"
 
-_ANSWERS = (_json.RESULT, _json.PUBLISHED, _json.REGISTERED, _json.UNREGISTERED, _json.SUBSCRIBED)
+_ANSWERS = (_json.RESULT, _json.PUBLISHED, _json.REGISTERED, _json.UNREGISTERED, _json.SUBSCRIBED, _json.UNSUBSCRIBED)
+_NOTICES = 1 << 53  # the subscription of the router's own notices
 
-# A Receiver gets a message and its size in bytes.
-Receiver = Callable[[Message, int], None]
+# A Receiver gets a message, decoded and as it has arrived.
+Receiver = Callable[[Message, bytes], None]
 
 
 @dataclass(slots=True)
@@ -34,6 +36,7 @@ class Request:
     answer: "asyncio.Future[Message]"
     # Called with each answer but an error, before the next message is dispatched.
     on_answer: Receiver | None
+    error_details: dict[str, Any] | None = None  # of the ERROR that has answered it
 
 
 class Session(ApplicationSession):
@@ -43,10 +46,15 @@ class Session(ApplicationSession):
     register and subscribe hide details such as _term, and reserve names of keyword arguments. They remain usable.
     """
 
-    def __init__(self, settings: Settings) -> None:
+    def __init__(self, settings: Settings, address: str, succeeds: int | None = None) -> None:
         super().__init__(ComponentConfig(settings.realm))
         self._settings = settings
-        self._authenticator = settings.login.authenticator()
+        self._succeeds = succeeds  # the session at a stopping router that this one is to replace
+        self.address = address
+        self.secret = settings.login.secret()
+        self._authenticator = settings.login.authenticator(self.secret)
+        self.token_expiry: float | None = None  # in monotonic time; None unless the router can renew the token
+        self.connecting_took = 0.0
         self._requests: dict[int, Request] = {}
         self._behind: set[int] = set()  # the open streams whose readers are far behind
         self._shared = False  # the program has used this session through Autobahn
@@ -58,16 +66,24 @@ class Session(ApplicationSession):
         self.protocol: Protocol  # set when connected is
         self.connected = asyncio.Event()
         self.joined = asyncio.Event()
+        self.router_stops = asyncio.Event()  # the router has asked the session to move
+        self.retired = asyncio.Event()  # the session has moved or ended, and takes no more requests
         self.ended = asyncio.Event()
+        self.refusal: str | None = None  # the URI with which the router has refused the log-in
         self.cause = ""  # why the session has ended
         self.abilities: dict[str, Any] = {}  # the details of WELCOME
         self.callees: dict[int, Receiver] = {}  # by registration
         self.subscribers: dict[int, Receiver] = {}  # by subscription
-        self.interrupts: dict[int, Callable[[], object]] = {}  # by open invocation
+        # By open invocation. The argument is true at the end of the session, and false for an INTERRUPT.
+        self.interrupts: dict[int, Callable[[bool], object]] = {}
         self.revoked = asyncio.Event()  # the router has removed an entry of callees or subscribers
 
     def dealer_has(self, feature: str) -> bool:
         return self.abilities["roles"].get("dealer", {}).get("features", {}).get(feature) is True
+
+    def autobahn_has(self, subscription: int) -> bool:
+        """Reports whether the program has made a subscription through Autobahn too."""
+        return bool(self._subscriptions.get(subscription))
 
     def onConnect(self) -> None:
         if self.transport is None:
@@ -75,7 +91,9 @@ class Session(ApplicationSession):
         self.protocol = self.transport
         self.protocol.intercept = self._intercept
         self.connected.set()
-        extra = {"instance": self._settings.instance, "repeats_calls": True}
+        extra = {"instance": self._settings.instance, "repeats_calls": True, "moves": True}
+        if self._succeeds:
+            extra["succeeds"] = self._succeeds
         if self._authenticator:
             extra.update(self._authenticator.authextra)
         login = self._settings.login
@@ -107,10 +125,18 @@ class Session(ApplicationSession):
         if isinstance(msg, message.Goodbye) and self.session_id is None:
             self.end(msg.reason)  # it has arrived together with WELCOME, which Autobahn handles later
         elif isinstance(msg, message.Abort):
+            if not self.abilities and _is_lasting(msg.reason):
+                self.refusal = msg.reason
             self.end(_cause(msg))  # Autobahn expects ABORT only before WELCOME
         elif not self.ended.is_set():
             with contextlib.suppress(Disconnected):
                 super().onMessage(msg)
+
+    def retire(self) -> None:
+        """Marks the session as moved. It gets only the answers to its open calls from now on."""
+        self.callees.clear()
+        self.subscribers.clear()
+        self.retired.set()
 
     def end(self, cause: str) -> None:
         """Marks the session as ended, fails the open requests and interrupts the handlers."""
@@ -118,6 +144,7 @@ class Session(ApplicationSession):
             return
         self.cause = cause
         self.ended.set()
+        self.retired.set()
         last_executed = {_json.CALL: self._last_call, _json.PUBLISH: self._last_publication}
         for request in self._requests.values():
             if not request.answer.done():
@@ -125,7 +152,7 @@ class Session(ApplicationSession):
                 request.answer.set_exception(SessionLostError(cause, not_executed))
         self._requests.clear()
         for interrupt in list(self.interrupts.values()):
-            interrupt()
+            interrupt(True)
 
     def send(self, kind: int, request: int, rest: bytes) -> bool:
         """Sends a message, and reports false if the session has ended. It raises PayloadError."""
@@ -158,6 +185,10 @@ class Session(ApplicationSession):
             request.answer.set_exception(SessionLostError(self.cause or "the connection is closing", not_executed=True))
         return request
 
+    def ask(self, uri: str, *args: Any) -> "asyncio.Future[Message]":
+        """Calls a procedure of the router that concerns this session. Such a call is never repeated or traced."""
+        return self.request(_json.CALL, _json.fields({}, uri) + _json.payload(args)).answer
+
     def cancel(self, request: Request) -> None:
         """Gives up a call, unless it has ended. What the router still sends for it is dropped."""
         if request.id in self._requests:
@@ -187,25 +218,29 @@ class Session(ApplicationSession):
 
     def _intercept(self, data: bytes) -> bool:
         try:
-            return self.ended.is_set() or self._receive(_json.decode(data), len(data))
+            return self.ended.is_set() or self._receive(_json.decode(data), data)
         except Exception as error:
             self.end(f"invalid message from the router: {error!r}")
             return True
 
-    def _receive(self, msg: Message, size: int) -> bool:
+    def _receive(self, msg: Message, data: bytes) -> bool:
         """Handles a message for the package, and reports false for one that Autobahn needs."""
         kind = msg[0]
         if kind in _ANSWERS and msg[1] in self._requests:
-            self._answer(self._requests[msg[1]], msg, size)
+            self._answer(self._requests[msg[1]], msg, data)
         elif kind == _json.INVOCATION and msg[2] in self.callees:
-            self.callees[msg[2]](msg, size)
+            self.callees[msg[2]](msg, data)
         elif kind == _json.EVENT and msg[1] in self.subscribers:
-            self.subscribers[msg[1]](msg, size)
+            self.subscribers[msg[1]](msg, data)
             return msg[1] not in self._subscriptions  # the user may have subscribed through Autobahn too
+        elif kind == _json.EVENT and msg[1] == _NOTICES:
+            if msg[3].get("topic") == "wamp.session.on_stop":
+                self.router_stops.set()
         elif kind == _json.ERROR and msg[2] in self._requests:
-            self._answer(self._requests[msg[2]], msg, size)
+            self._answer(self._requests[msg[2]], msg, data)
         elif kind == _json.INTERRUPT and (msg[1] in self.interrupts or not self._shared):
-            self.interrupts.get(msg[1], lambda: None)()
+            if msg[1] in self.interrupts:
+                self.interrupts[msg[1]](False)
         elif kind == _json.UNREGISTERED and msg[1] == 0:
             return self._revoke(self.callees, msg[2].get("registration"))
         elif kind == _json.UNSUBSCRIBED and msg[1] == 0:
@@ -227,6 +262,8 @@ class Session(ApplicationSession):
 
     def _read_welcome(self, details: dict[str, Any]) -> None:
         self.abilities = details
+        if "x_token_expires_in" in details:
+            self.token_expiry = time.monotonic() + details["x_token_expires_in"] / 1000
         self.max_message_size = min(self.max_message_size, details.get("x_max_message_size") or self.max_message_size)
 
     def _read_goodbye(self, details: dict[str, Any], reason: str) -> None:
@@ -238,10 +275,10 @@ class Session(ApplicationSession):
             self._last_call = details["x_last_request"]
             self._last_publication = details["x_last_request"]
 
-    def _answer(self, request: Request, msg: Message, size: int) -> None:
+    def _answer(self, request: Request, msg: Message, data: bytes) -> None:
         failed = msg[0] == _json.ERROR
         if request.on_answer and not failed:
-            request.on_answer(msg, size)
+            request.on_answer(msg, data)
         if msg[0] == _json.RESULT and msg[2].get("progress"):
             return
         del self._requests[request.id]
@@ -250,6 +287,7 @@ class Session(ApplicationSession):
         if request.answer.done():  # given up
             return
         if failed:
+            request.error_details = msg[3]
             args, kwargs = _json.arguments(msg, 5)
             request.answer.set_exception(CallError(msg[4], args, kwargs, self._is_refusal(msg[4], kwargs)))
         else:
@@ -262,6 +300,11 @@ class Session(ApplicationSession):
         if uri == TIMEOUT:
             return self.abilities.get("x_marks_timeouts") is True
         return uri in REFUSALS and self.abilities.get("x_marks_refusals") is True
+
+
+def _is_lasting(reason: str) -> bool:
+    """Reports whether the reason of an ABORT is about the client, and not about a passing state of the router."""
+    return reason not in (AUTHENTICATION_FAILED, UNAVAILABLE) and not reason.startswith("wamp.close.")
 
 
 def _cause(end: Any) -> str:

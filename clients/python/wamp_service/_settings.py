@@ -69,6 +69,12 @@ def seconds(given: float | None, argument: str, name: str) -> float | None:
     return number
 
 
+def duration(given: float, argument: str) -> float:
+    if type(given) not in (int, float) or not 0 <= given < math.inf:
+        raise ValueError(f"{argument}: {given!r} is not a number of seconds")
+    return given
+
+
 def positive_integer(given: int, argument: str) -> int:
     if type(given) is not int or given <= 0:
         raise ValueError(f"{argument}: {given!r} is not a positive integer")

@@ -4,9 +4,10 @@ import asyncio
 from collections.abc import Callable, Coroutine
 from typing import Any
 
-from ._backlog import LIMIT, Backlog
-from ._calls import Call
+from ._backlog import Backlog
+from ._calls import Call, value_of
 from ._errors import CANCELED, CallError
+from ._json import Message
 from ._tasks import cancel
 
 END = object()
@@ -18,11 +19,11 @@ class Stream:
     With half of the backlog in use, the session stops reading if it can. A full backlog fails the call.
     """
 
-    def __init__(self, call: Call, perform: Callable[[Call], Coroutine[Any, Any, Any]]) -> None:
+    def __init__(self, call: Call, perform: Callable[[Call], Coroutine[Any, Any, Any]], limit: int) -> None:
         call.on_progress = self._receive
         self._call = call
         self._perform = perform
-        self._items: Backlog[Any] = Backlog()
+        self._items: Backlog[None] = Backlog(limit)
         self._changed = asyncio.Event()
         self._calling: asyncio.Task[Any] | None = None
         self._ended = False  # the reader has got the final result
@@ -36,12 +37,12 @@ class Stream:
             self._changed.clear()
             await self._changed.wait()
         if self._items:
-            item = self._items.pop()
+            _, result = self._items.pop()
             self._call.set_behind(self._items.half_full)
-            return item
-        result = None if self._ended else self._calling.result()
+            return value_of(result)
+        final = None if self._ended else self._calling.result()
         self._ended = True
-        return END if result is None else result
+        return END if final is None else final
 
     async def close(self) -> None:
         if self._calling and self._calling.done() and not self._calling.cancelled():
@@ -49,11 +50,11 @@ class Stream:
         elif self._calling:
             await cancel(self._calling)
 
-    def _receive(self, item: Any, size: int) -> None:
+    def _receive(self, result: Message, data: bytes) -> None:
         if self._items.full:
-            self._call.abort(CallError(CANCELED, [f"the reader of {self._call.uri} is {LIMIT >> 20} MiB behind"]))
+            self._call.abort(CallError(CANCELED, [f"the reader of {self._call.uri} is {self._items.describe_limit()}"]))
             return
-        self._items.push(item, size)
+        self._items.push(None, data, result)
         self._changed.set()
         if self._items.half_full:
             self._call.set_behind(True)

@@ -1,13 +1,17 @@
 """Blocking calls, for programs without an event loop."""
 
 import asyncio
+import contextlib
 import contextvars
+import os
 import selectors
+import sys
 import threading
-from collections.abc import Callable, Coroutine, Mapping
+from collections.abc import Callable, Coroutine, Iterator, Mapping
 from typing import TYPE_CHECKING, Any, TypeVar, overload
 
 from ._run import Run
+from ._tasks import running_loop
 
 if TYPE_CHECKING:
     from ._service import Service
@@ -62,8 +66,11 @@ class Sync:
         self._block(self._service.publish(topic, *args, **kwargs))
 
 
-def start_in_thread(run: Run) -> None:
-    """Starts a run on an event loop in a daemon thread, which ends with the run."""
+def start_in_thread(run: Run) -> Callable[[], None]:
+    """Starts a run on a new event loop, and returns the function that starts the loop's thread.
+
+    The thread is a daemon, and ends with the run. Starting it can switch greenlets, so no lock may be held then.
+    """
     # An epoll instance would be shared with forked processes, whose exit could remove this process's sockets from it.
     loop = asyncio.SelectorEventLoop(getattr(selectors, "PollSelector", selectors.SelectSelector)())
     try:
@@ -71,16 +78,61 @@ def start_in_thread(run: Run) -> None:
     except BaseException:
         loop.close()
         raise
-    threading.Thread(target=_serve, args=[run, loop], name="wamp-service", daemon=True).start()
+    return threading.Thread(target=_serve, args=[run, loop], name="wamp-service", daemon=True).start
 
 
 def _serve(run: Run, loop: asyncio.AbstractEventLoop) -> None:
     assert run.task
-    asyncio.set_event_loop(loop)
     try:
-        loop.run_until_complete(run.task)
-        remaining = asyncio.all_tasks(loop)
-        if remaining:
-            loop.run_until_complete(asyncio.wait(remaining, timeout=_LINGER))
+        with _own_thread(loop):
+            loop.run_until_complete(run.task)
+            remaining = asyncio.all_tasks(loop)
+            if remaining:
+                loop.run_until_complete(asyncio.wait(remaining, timeout=_LINGER))
     finally:
         loop.close()
+
+
+@contextlib.contextmanager
+def _own_thread(loop: asyncio.AbstractEventLoop) -> Iterator[None]:
+    """Gives the loop a thread to itself, also where gevent or eventlet have made that thread a greenlet.
+
+    asyncio keeps the running loop for each real thread. Other greenlets must not see this one: they would take
+    themselves for async code, in which blocking calls are refused, by Django's database layer too.
+    """
+    greenlet = sys.modules.get("greenlet")
+    own = greenlet.getcurrent() if greenlet else None
+    if not greenlet or own is None or own.parent is None:
+        asyncio.set_event_loop(loop)
+        yield
+        return
+    process = os.getpid()
+    other = running_loop()  # the running loop of the side that is switched out
+
+    def trace(event: str, switch: tuple[object, object]) -> None:
+        nonlocal other
+        if own in switch and switch[0] is not switch[1]:
+            running = running_loop()
+            asyncio.events._set_running_loop(other)
+            other = running
+        if previous:
+            previous(event, switch)
+
+    def select(timeout: float | None = None) -> Any:
+        ready = plain_select(timeout)
+        if os.getpid() != process:  # unlike a thread, a greenlet survives a fork
+            threading.Event().wait()
+        return ready
+
+    selector = loop._selector  # type: ignore[attr-defined]
+    plain_select = selector.select
+    selector.select = select
+    asyncio.events._set_running_loop(None)
+    previous = greenlet.settrace(trace)
+    try:
+        yield
+    finally:
+        own = None
+        asyncio.events._set_running_loop(other)
+        if greenlet.gettrace() is trace:
+            greenlet.settrace(previous)

@@ -1,67 +1,67 @@
-"""Runs synchronous handlers and jobs in threads.
-
-At most `limit` functions run at once. A function that calls a procedure gives up its place, because the callee may be
-a handler of this process that needs one. So that waiting functions do not pile up, each handler also has at most
-`limit` calls in threads, not counting those for which a thread of this process waits.
-"""
+"""Runs synchronous handlers and jobs in threads."""
 
 import asyncio
-import collections
 import contextlib
 import contextvars
 import functools
 import inspect
 import queue
 import threading
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import AbstractContextManager
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-# The worker in whose thread the asking code runs, or from whose thread it was submitted to an event loop.
-_worker: contextvars.ContextVar["Worker | None"] = contextvars.ContextVar("wamp_service_worker", default=None)
-# One entry for each open call that a worker has made: its transaction hash.
-_awaited: list[str] = []
+from ._places import Places, Turn, inherit
 
-# A thread runs the functions in its inbox, and ends at None.
-_Inbox = queue.SimpleQueue[Callable[[], None] | None]
+
+class _Thread(threading.Thread):
+    """Runs the functions in its inbox, and ends at None.
+
+    It starts as a daemon, so that an idle thread does not keep Python from exiting, and a service can still finish its
+    handlers at exit. Then it claims to be none, because the threads that a handler starts inherit that flag.
+    """
+
+    def __init__(self, name: str) -> None:
+        self._serving = False
+        super().__init__(name=name, daemon=True)
+        self.inbox: queue.Queue[Callable[[], None] | None] = queue.Queue()  # eventlet does not patch SimpleQueue
+
+    @property
+    def daemon(self) -> bool:  # type: ignore[override]
+        return not self._serving
+
+    def run(self) -> None:
+        self._serving = True
+        while work := self.inbox.get():
+            work()
+            del work  # an idle thread keeps no arguments alive
 
 
 class Threads:
-    """A pool of threads. They are daemons, so that a service can still finish its handlers while Python exits."""
+    """A pool of threads."""
 
     def __init__(self, limit: int, name: str) -> None:
-        self.places = asyncio.Semaphore(limit)
-        self.places_of: dict[object, asyncio.Semaphore] = collections.defaultdict(lambda: asyncio.Semaphore(limit))
+        self.places = Places(limit)
         self._limit = limit
         self._name = name
-        self._idle: list[_Inbox] = []
+        self._idle: list[_Thread] = []
 
-    def take(self) -> _Inbox:
+    def take(self) -> _Thread:
         if self._idle:
             return self._idle.pop()
-        inbox = _Inbox()
-        threading.Thread(target=_serve, args=[inbox], name=self._name, daemon=True).start()
-        return inbox
+        thread = _Thread(self._name)
+        thread.start()
+        return thread
 
-    def put_back(self, inbox: _Inbox) -> None:
+    def put_back(self, thread: _Thread) -> None:
         if len(self._idle) < self._limit:
-            self._idle.append(inbox)
+            self._idle.append(thread)
         else:
-            inbox.put(None)
+            thread.inbox.put(None)
 
     def close(self) -> None:
         self._limit = 0
         while self._idle:
-            self._idle.pop().put(None)
-
-
-def _serve(inbox: _Inbox) -> None:
-    while True:
-        work = inbox.get()
-        if work is None:
-            return
-        work()
-        del work  # an idle thread keeps no arguments alive
+            self._idle.pop().inbox.put(None)
 
 
 class Worker:
@@ -73,11 +73,10 @@ class Worker:
     def __init__(self, threads: Threads, owner: object, transaction_hash: str | None = None) -> None:
         self._threads = threads
         self._owner = owner
-        self._transaction_hash = transaction_hash
-        self._loop = asyncio.get_running_loop()
-        self._inbox: _Inbox | None = None
+        self._outer = inherit(transaction_hash)
+        self._thread: _Thread | None = None
         self._context: contextvars.Context | None = None
-        self._has_place = False
+        self.queued = False  # a step waits for a place
 
     async def invoke(self, function: Callable[..., Any], args: Sequence[Any], kwargs: Mapping[str, Any]) -> Any:
         """Calls a user's function: a coroutine function on the event loop, and any other in the thread."""
@@ -93,43 +92,29 @@ class Worker:
 
     async def run(self, function: Callable[[], Any]) -> Any:
         """Runs a function in the thread. A thread cannot be interrupted, so a cancellation waits for its end."""
-        nested = self._transaction_hash in _awaited
-        async with contextlib.nullcontext() if nested else self._threads.places_of[self._owner]:
-            await self._threads.places.acquire()
-            self._has_place = True
-            try:
-                return await _uninterrupted(self._submit(function))
-            finally:
-                self._give_up_place()
+        turn = self._threads.places.request(self._owner, self._outer)
+        try:
+            self.queued = True
+            await turn.admitted.wait()
+            self.queued = False
+            return await _uninterrupted(self._submit(turn, function))
+        finally:
+            turn.end()
 
     def close(self) -> None:
-        if self._inbox:
-            self._threads.put_back(self._inbox)
-            self._inbox = None
+        if self._thread:
+            self._threads.put_back(self._thread)
+            self._thread = None
             self._context = None
 
-    @contextlib.contextmanager
-    def waiting_for(self, transaction_hash: str) -> Iterator[None]:
-        with contextlib.suppress(RuntimeError):  # the worker's loop is closed
-            self._loop.call_soon_threadsafe(self._give_up_place)
-        _awaited.append(transaction_hash)
-        try:
-            yield
-        finally:
-            _awaited.remove(transaction_hash)
-
-    def _give_up_place(self) -> None:
-        if self._has_place:
-            self._has_place = False
-            self._threads.places.release()
-
-    def _submit(self, function: Callable[[], Any]) -> "asyncio.Future[Any]":
-        if not self._inbox or self._context is None:
-            self._inbox = self._threads.take()
+    def _submit(self, turn: Turn, function: Callable[[], Any]) -> "asyncio.Future[Any]":
+        if not self._thread or self._context is None:
+            self._thread = self._threads.take()
             self._context = contextvars.copy_context()
-            self._context.run(_worker.set, self)
         context = self._context
-        result = self._loop.create_future()
+        context.run(turn.enter_thread, self._outer)
+        loop = asyncio.get_running_loop()
+        result = loop.create_future()
 
         def work() -> None:
             try:
@@ -137,16 +122,10 @@ class Worker:
             except BaseException as error:
                 settle = functools.partial(result.set_exception, error)
             with contextlib.suppress(RuntimeError):  # the loop is closed
-                self._loop.call_soon_threadsafe(settle)
+                loop.call_soon_threadsafe(settle)
 
-        self._inbox.put(work)
+        self._thread.inbox.put(work)
         return result
-
-
-def waiting_for(transaction_hash: str) -> AbstractContextManager[None]:
-    """Encloses a call. If a synchronous handler has made it, another one can run meanwhile."""
-    worker = _worker.get()
-    return worker.waiting_for(transaction_hash) if worker else contextlib.nullcontext()
 
 
 async def _uninterrupted(result: "asyncio.Future[Any]") -> Any:

@@ -19,16 +19,16 @@ def sending(uri: str, kind: str) -> AbstractContextManager[dict[str, str]]:
     tracer = _tracer()
     if not tracer:
         return contextlib.nullcontext(_as_options(_carrier(_handled.get())))
-    return _span(tracer, uri, kind, None)
+    return _span(tracer, uri, uri, kind, None)
 
 
-def handling(uri: str, kind: str, details: Mapping[str, Any]) -> AbstractContextManager[object]:
-    """Encloses a handler. kind is the name of a SpanKind."""
+def handling(uri: str, kind: str, details: Mapping[str, Any], declared: str) -> AbstractContextManager[object]:
+    """Encloses a handler. The span has the name of the declared URI, because a pattern can match any number."""
     _handled.set(details)
     tracer = _tracer()
     if not tracer:
         return contextlib.nullcontext()
-    return _span(tracer, uri, kind, _propagator().extract(_carrier(details)))
+    return _span(tracer, declared or "*", uri, kind, _propagator().extract(_carrier(details)))
 
 
 def _tracer() -> Any:
@@ -55,14 +55,14 @@ def _propagator() -> Any:
 
 
 @contextlib.contextmanager
-def _span(tracer: Any, uri: str, kind: str, parent: Any) -> Iterator[dict[str, str]]:
+def _span(tracer: Any, name: str, uri: str, kind: str, parent: Any) -> Iterator[dict[str, str]]:
     from opentelemetry.trace import SpanKind
 
     if kind in ("CLIENT", "SERVER"):
         attributes = {"rpc.system.name": "wamp", "rpc.method": uri}
     else:
         attributes = {"messaging.system": "wamp", "messaging.destination.name": uri}
-    with tracer.start_as_current_span(uri, parent, SpanKind[kind], attributes) as span:
+    with tracer.start_as_current_span(name, parent, SpanKind[kind], attributes) as span:
         carrier: dict[str, str] = {}
         _propagator().inject(carrier)
         try:

@@ -7,8 +7,9 @@ import inspect
 import json
 import typing
 from collections.abc import Callable, Iterator
+from dataclasses import dataclass
 from types import ModuleType
-from typing import Any
+from typing import Annotated, Any
 
 from ._errors import INVALID_ARGUMENT, CallError
 
@@ -56,48 +57,106 @@ def _cached_adapter(annotation: Any) -> Any:
     return require_pydantic("returns").TypeAdapter(annotation)
 
 
+@dataclass(frozen=True)
+class Parameter:
+    declared: inspect.Parameter
+    keyword: str  # its name in a call, which is its alias if it has one
+    adapter: Any  # None if it takes any value
+    field: Any  # pydantic's FieldInfo, if that decides whether the parameter has a default
+
+    @property
+    def required(self) -> bool:
+        if self.field:
+            return bool(self.field.is_required())
+        variable = self.declared.kind in (inspect.Parameter.VAR_POSITIONAL, inspect.Parameter.VAR_KEYWORD)
+        return self.declared.default is inspect.Parameter.empty and not variable
+
+
 class Parameters:
-    """The parameters of a handler."""
+    """The parameters of a handler. Fields, their defaults and aliases mean what they do in pydantic.validate_call."""
 
     def __init__(self, uri: str, handler: Callable[..., Any]) -> None:
-        pydantic = require_pydantic("validate")
-        with _blaming(uri):
+        require_pydantic("validate")
+        with blaming(uri):
             self._signature = inspect.signature(handler, eval_str=True)
             annotations = {name: parameter.annotation for name, parameter in self._signature.parameters.items()}
+            annotations["return"] = self._signature.return_annotation
             if inspect.isroutine(handler):  # also resolves list["Order"]
                 annotations.update(typing.get_type_hints(handler, include_extras=True))
-            self._adapters = {
-                name: pydantic.TypeAdapter(annotations[name])
-                for name in self._signature.parameters
-                if annotations[name] is not inspect.Parameter.empty
-            }
+            self.all = {name: _parameter(each, annotations[name]) for name, each in self._signature.parameters.items()}
+        self.returns = annotations["return"]
+        self._aliases = {each.keyword: name for name, each in self.all.items() if each.keyword != name}
 
     def convert(self, args: list[Any], kwargs: dict[str, Any]) -> Arguments:
         """Returns the arguments with the types of their parameters, or raises MismatchError."""
+        if self._aliases:
+            kwargs = {self._aliases.get(keyword, keyword): value for keyword, value in kwargs.items()}
         try:
-            bound = self._signature.bind(*args, **kwargs)
+            bound = self._signature.bind_partial(*args, **kwargs)
         except TypeError as error:
             raise MismatchError(str(error)) from None
-        for name, value in bound.arguments.items():
-            adapter = self._adapters.get(name)
-            if not adapter:
-                continue
-            kind = self._signature.parameters[name].kind
-            if kind is inspect.Parameter.VAR_POSITIONAL:
-                bound.arguments[name] = [_validate(adapter, item, f"{name}.{i}") for i, item in enumerate(value)]
-            elif kind is inspect.Parameter.VAR_KEYWORD:
-                bound.arguments[name] = {key: _validate(adapter, item, key) for key, item in value.items()}
-            else:
-                bound.arguments[name] = _validate(adapter, value, name)
+        filled = False
+        for name, parameter in self.all.items():
+            if name in bound.arguments:
+                bound.arguments[name] = _converted(parameter, bound.arguments[name])
+            elif parameter.required:
+                raise MismatchError(f"missing a required argument: {parameter.keyword!r}")
+            elif parameter.field:
+                default = _default(parameter.field, bound.arguments)
+                bound.arguments[name] = _converted(parameter, default) if parameter.field.validate_default else default
+                filled = True
+        if filled:
+            bound.apply_defaults()  # a positional argument cannot follow an omitted one
         return list(bound.args), bound.kwargs
 
 
+def _parameter(declared: inspect.Parameter, annotation: Any) -> Parameter:
+    from pydantic import Field, TypeAdapter
+    from pydantic.fields import FieldInfo
+
+    plain_default = not isinstance(declared.default, FieldInfo)
+    if plain_default and annotation is inspect.Parameter.empty:
+        return Parameter(declared, declared.name, None, None)
+    if annotation is inspect.Parameter.empty:
+        annotation = Any
+    if plain_default and typing.get_origin(annotation) is not Annotated:
+        return Parameter(declared, declared.name, TypeAdapter(annotation), None)
+    if declared.default is inspect.Parameter.empty:
+        field = FieldInfo.from_annotation(annotation)
+    else:
+        field = FieldInfo.from_annotated_attribute(annotation, declared.default)
+    # A TypeAdapter warns of a Field with a default or an alias, so it gets the rest.
+    described = Field(title=field.title, description=field.description, examples=field.examples)
+    tagged = Field(discriminator=field.discriminator)
+    adapter: Any = TypeAdapter(Annotated[(field.annotation, tagged, *field.metadata, described)])  # type: ignore[arg-type]
+    keyword = field.validation_alias if isinstance(field.validation_alias, str) else declared.name
+    decides = not plain_default or (declared.default is inspect.Parameter.empty and not field.is_required())
+    return Parameter(declared, keyword, adapter, field if decides or field.validate_default else None)
+
+
+def _default(field: Any, earlier: dict[str, Any]) -> Any:
+    if getattr(field, "default_factory_takes_validated_data", False):
+        return field.default_factory(dict(earlier))
+    return field.get_default(call_default_factory=True)
+
+
+def _converted(parameter: Parameter, value: Any) -> Any:
+    adapter = parameter.adapter
+    if not adapter:
+        return value
+    if parameter.declared.kind is inspect.Parameter.VAR_POSITIONAL:
+        return [_validate(adapter, item, f"{parameter.keyword}.{i}") for i, item in enumerate(value)]
+    if parameter.declared.kind is inspect.Parameter.VAR_KEYWORD:
+        return {key: _validate(adapter, item, key) for key, item in value.items()}
+    return _validate(adapter, value, parameter.keyword)
+
+
 @contextlib.contextmanager
-def _blaming(uri: str) -> Iterator[None]:
+def blaming(uri: str) -> Iterator[None]:
     try:
         yield
     except Exception as error:
-        raise TypeError(f"the annotations of the handler of {uri} cannot be used for validation: {error}") from error
+        raise TypeError(f"the annotations of the handler of {uri} cannot be used by pydantic: {error}") from error
 
 
 def _validate(adapter: Any, value: Any, name: str) -> Any:

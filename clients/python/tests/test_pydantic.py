@@ -1,0 +1,225 @@
+"""Compares generated signatures and models with pydantic's own results, and tests describe."""
+
+import datetime
+import importlib.util
+import itertools
+import unittest
+from collections.abc import AsyncIterator, Iterator
+from typing import Annotated, Any
+from unittest import mock
+
+from wamp_service import Service, _json
+from wamp_service._types import MismatchError, Parameters
+
+if not importlib.util.find_spec("pydantic"):
+    raise unittest.SkipTest("pydantic is not installed")
+
+import pydantic
+import pydantic_core
+from pydantic import BaseModel, Field, PlainSerializer
+
+# The annotation and the default of a parameter.
+FORMS: list[str] = [
+    ": int",
+    ": int = 4",
+    "=4",
+    ": int = Field(gt=0)",
+    ": int = Field(default=1, gt=0)",
+    "=Field(default=2)",
+    ": int = Field(default_factory=lambda: 3, le=7)",
+    ": int = Field(default='6', validate_default=True)",
+    ": int = Field(default=1, alias='other')",
+    ": int | None = Field(default=None, gt=0)",
+    ": Annotated[int, Field(gt=0)]",
+    ": Annotated[int, Field(gt=0)] = 1",
+    ": Annotated[int, Field(strict=True)] = Field(default=1, lt=7)",
+    ": Annotated[int, Field(default_factory=lambda: 3)]",
+]
+CALLS: list[tuple[list[Any], dict[str, Any]]] = [
+    ([], {}),
+    ([-5], {}),
+    (["5"], {}),
+    ([5, 8], {}),
+    ([5, -5], {}),
+    ([5, "x"], {}),
+    ([5, 5, 5], {}),
+    ([5], {"b": "5"}),
+    ([], {"b": 5}),
+    ([], {"other": 5}),
+]
+
+
+class SignaturesTest(unittest.TestCase):
+    def test_arguments_are_those_of_validate_call(self) -> None:
+        compared = 0
+        for first, separator, second in itertools.product(FORMS, (", ", ", *, ", ", /, "), FORMS):
+            source = f"def handler(a{first}{separator}b{second}): return a, b"
+            names: dict[str, Any] = {"Annotated": Annotated, "Field": Field}
+            try:
+                exec(source, names)
+                reference = pydantic.validate_call(names["handler"])
+            except Exception:  # Python or pydantic refuse the signature
+                continue
+            parameters = Parameters("com.p", names["handler"])
+            for args, kwargs in CALLS:
+                if "alias" in second and ("b" in kwargs or "alias" in first):  # the package takes the name too
+                    continue
+                try:
+                    want = reference(*args, **kwargs)
+                except pydantic.ValidationError:
+                    want = None
+                try:
+                    converted = parameters.convert(args, kwargs)
+                    got = names["handler"](*converted[0], **converted[1])
+                except MismatchError:
+                    got = None
+                self.assertEqual(got, want, f"{source} with {args}, {kwargs}")
+                compared += 1
+        self.assertGreater(compared, 3000)
+
+
+def as_text(value: Any) -> Any:
+    """Replaces the binary data of a received value with the text that pydantic writes for b"text"."""
+    if isinstance(value, dict):
+        return {key: as_text(item) for key, item in value.items()}
+    if isinstance(value, list):
+        return [as_text(item) for item in value]
+    assert value != "text", "binary data was sent as text"
+    return "text" if isinstance(value, bytes) else value
+
+
+def received(value: Any) -> Any:
+    return _json.decode(b"[0%b]" % _json.fields(value))[1]
+
+
+class ModelsTest(unittest.TestCase):
+    def kinds(self) -> Iterator[Any]:
+        """Yields a model and a dataclass with the same fields."""
+        fields: dict[str, Any] = {
+            "data": (bytes, Field()),
+            "card": (Annotated[str, PlainSerializer(lambda card: card[-2:], when_used="json")], Field("1234")),
+            "key": (Annotated[bytes, PlainSerializer(lambda key: len(key), when_used="json")], Field(b"\xff")),
+            "hidden": (str, Field("hash", exclude=True)),
+            "type": (datetime.timedelta, Field(datetime.timedelta(1), serialization_alias="age")),
+            "secret": (pydantic.SecretStr, Field(pydantic.SecretStr("s"))),
+            "empty": (str, Field("")),
+        }
+        yield pydantic.create_model("Model", **fields)
+        body = {name: default for name, (_, default) in fields.items()}
+        annotations = {name: annotation for name, (annotation, _) in fields.items()}
+        yield pydantic.dataclasses.dataclass(type("Data", (), {**body, "__annotations__": annotations}))
+
+    def nestings(self, kind: Any, value: Any) -> Iterator[Any]:
+        root: Any = pydantic.RootModel
+        as_any: Any = pydantic.SerializeAsAny
+        base = pydantic.create_model("Base", data=(bytes, ...))
+        child = pydantic.create_model("Child", __base__=base, more=(kind, ...))
+        yield value
+        for annotation, content in [
+            (kind, value),
+            (base | child, child(data=value.data, more=value)),
+            (base, child(data=value.data, more=value)),
+            (list[kind], [value, value]),
+            (dict[int, kind | None], {1: value, 2: None}),
+            (tuple[kind, set[bytes]], (value, {value.data})),
+            (Any, {"a": [value, value.data]}),
+            (Annotated[kind, as_any()], value),
+        ]:
+            yield pydantic.create_model("Outer", inner=(annotation, ...))(inner=content)
+            yield root[annotation](content)
+
+    def test_values_are_sent_as_pydantic_writes_them_and_bytes_stay_binary(self) -> None:
+        for kind, data in itertools.product(self.kinds(), (b"text", b"\xff\xfe", b"")):
+            references = self.nestings(kind, kind(data=b"text"))
+            for value, reference in zip(self.nestings(kind, kind(data=data)), references, strict=True):
+                want = pydantic.TypeAdapter(type(reference)).dump_python(reference, mode="json", by_alias=True)
+                got = received(value)
+                self.assertEqual(as_text(got), want, repr(value))
+                self.assertIn(repr(data), repr(got))
+
+    def test_the_same_with_a_pydantic_that_always_reuses_serializers(self) -> None:
+        serializer = pydantic_core.SchemaSerializer
+        with mock.patch.object(pydantic_core, "SchemaSerializer", lambda schema, config: serializer(schema, config)):
+            self.test_values_are_sent_as_pydantic_writes_them_and_bytes_stay_binary()
+
+    def test_own_model_dump_and_model_serializer_are_obeyed(self) -> None:
+        class Own(BaseModel):
+            data: bytes
+            hidden: str = "hash"
+
+            def model_dump(self, **options: Any) -> dict[str, Any]:
+                return super().model_dump(exclude={"hidden"}, **options)
+
+        class Wrapped(BaseModel):
+            data: bytes
+
+            @pydantic.model_serializer(mode="wrap", when_used="json")
+            def add(self, write: Any) -> Any:
+                return {**write(self), "size": len(self.data)}
+
+        self.assertEqual(received(Own(data=b"\xff")), {"data": b"\xff"})
+        self.assertEqual(received(Wrapped(data=b"\xff")), {"data": b"\xff", "size": 1})
+
+
+class Order(BaseModel):
+    quantity: int = Field(1, serialization_alias="count")
+
+
+class DescribeTest(unittest.TestCase):
+    def describe(self, handler: Any) -> tuple[Any, Any, Any]:
+        """Returns the schemas of the request and the response, and the named ones."""
+        service = Service("ws://unused", realm="shop")
+        service.procedure("com.p")(handler)
+        document = service.describe()
+        operation = document["paths"]["/shop/call/com.p"]["post"]
+        self.assertEqual(operation["operationId"], "com.p")
+        parts = operation["requestBody"], operation["responses"]["200"]
+        request, response = (part["content"]["application/json"]["schema"] for part in parts)
+        return request, response, document["components"]["schemas"]
+
+    def test_arguments_are_tuples_and_models_are_named(self) -> None:
+        async def handler(order: Order, days: int = Field(1, gt=0)) -> Order:
+            return order
+
+        request, response, named = self.describe(handler)
+        self.assertEqual([(each["minItems"], each["maxItems"]) for each in request["anyOf"]], [(1, 1), (2, 2)])
+        order, days = request["anyOf"][1]["prefixItems"]
+        self.assertEqual(days, {"title": "days", "type": "integer", "exclusiveMinimum": 0})
+        result = response["properties"]["args"]["prefixItems"][0]
+        fields = [
+            [*named[each["$ref"].removeprefix("#/components/schemas/")]["properties"]] for each in (order, result)
+        ]
+        self.assertEqual(fields, [["quantity"], ["count"]])
+
+    def test_required_keyword_makes_the_body_an_object(self) -> None:
+        def handler(*numbers: int, unit: str, exact=False) -> None: ...  # type: ignore[no-untyped-def]
+
+        request, response, _ = self.describe(handler)
+        self.assertEqual(request["required"], ["kwargs"])
+        self.assertEqual(request["properties"]["args"], {"type": "array", "items": {"type": "integer"}})
+        kwargs = request["properties"]["kwargs"]
+        self.assertEqual(
+            (kwargs["properties"], kwargs["required"]), ({"unit": {"type": "string"}, "exact": {}}, ["unit"])
+        )
+        self.assertEqual(response["properties"]["args"]["prefixItems"], [{"type": "null"}])
+
+    def test_streams_patterns_and_topics_are_left_out(self) -> None:
+        async def stream() -> AsyncIterator[int]:
+            yield 1
+
+        def rows() -> Iterator[int]:
+            return (number for number in [1])
+
+        service = Service("ws://unused")
+        service.procedure("com.stream")(stream)
+        service.procedure("com.rows")(rows)
+        service.procedure("com.", match="prefix")(lambda: 1)
+        service.subscribe("com.t")(lambda: 1)
+        self.assertEqual(service.describe()["paths"], {})
+
+    def test_type_without_a_schema_names_its_procedure(self) -> None:
+        def handler() -> unittest.TestCase:
+            return self
+
+        with self.assertRaisesRegex(TypeError, "handler of com.p"):
+            self.describe(handler)

@@ -1,0 +1,230 @@
+"""The router of the test client: one realm in memory, without permissions, elections or leases."""
+
+import asyncio
+import itertools
+from dataclasses import dataclass
+from typing import Any
+
+from . import _json
+from ._connection import Connection, OnDown, Serve
+from ._errors import CANCELED, INVALID_ARGUMENT
+from ._json import Message
+from ._session import Session
+from ._settings import Settings
+from ._transport import Protocol
+
+_Key = tuple[str, str]  # a URI and its match
+_PRECEDENCE = ("exact", "prefix", "wildcard")
+
+
+@dataclass(frozen=True)
+class Published:
+    """An event that the service under test has published."""
+
+    topic: str
+    args: list[Any]
+    kwargs: dict[str, Any]
+    options: dict[str, Any]
+    """What PublishOptions has set."""
+
+
+@dataclass(frozen=True)
+class _Stored:
+    publisher: Session
+    event: Published
+    details: dict[str, Any]
+
+    @property
+    def addressed(self) -> bool:
+        """Whether the event is for certain subscribers, which keeps it out of the history."""
+        return bool(self.event.options.keys() - {"retain", "exclude_me"})
+
+
+class Router:
+    """Its client is the session of the test. All other sessions belong to the service under test."""
+
+    def __init__(self) -> None:
+        self.client: Session | None = None
+        self.identity: dict[str, Any] = {}  # authid, authrole and attributes of the client
+        self.term = 0
+        self.published: list[Published] = []
+        self.undelivered = 0  # messages that no session has read yet
+        self._ids = itertools.count(1)
+        self._callees: dict[_Key, tuple[Session, int]] = {}
+        self._subscriptions: dict[tuple[Session, _Key], int] = {}
+        self._calls: dict[int, tuple[Session, int, Session]] = {}  # caller, request and callee by invocation
+        self._history: list[_Stored] = []  # a position is the number of events before it
+        self._beginning: int | None = None  # where a subscription without a position begins, if not at the end
+
+    def connect(self, settings: Settings, serve: Serve, on_down: OnDown) -> Connection:
+        return _Connection(self, settings, serve, on_down)
+
+    def set_beginning(self, fixed: bool) -> None:
+        """Lets a job that begins to read a little later get the events from now on, or ends that."""
+        self._beginning = len(self._history) if fixed else None
+
+    def register(self, session: Session, key: _Key) -> int:
+        """Returns a new registration, which replaces an earlier one of the URI."""
+        self._callees[key] = (session, next(self._ids))
+        return self._callees[key][1]
+
+    def cancel_calls_of_client(self) -> None:
+        for caller, request, _ in list(self._calls.values()):
+            if caller is self.client:
+                self._cancel(caller, request)
+
+    def receive(self, session: Session, msg: Message) -> None:
+        kind = msg[0]
+        if kind == _json.REGISTER:
+            key = (msg[3], msg[2].get("match", "exact"))
+            registration = next(self._ids) if key in self._callees else self.register(session, key)  # a stand-in stays
+            self._send(session, _json.REGISTERED, msg[1], registration)
+        elif kind == _json.UNREGISTER:
+            self._callees = {key: callee for key, callee in self._callees.items() if callee[1] != msg[2]}
+            self._send(session, _json.UNREGISTERED, msg[1])
+        elif kind == _json.SUBSCRIBE:
+            self._subscribe(session, msg)
+        elif kind == _json.UNSUBSCRIBE:
+            self._subscriptions = {key: number for key, number in self._subscriptions.items() if number != msg[2]}
+            self._send(session, _json.UNSUBSCRIBED, msg[1])
+        elif kind == _json.PUBLISH:
+            self._publish(session, msg)
+        elif kind == _json.CALL:
+            self._call(session, msg)
+        elif kind == _json.CANCEL:
+            self._cancel(session, msg[1])
+        elif kind == _json.YIELD and msg[1] in self._calls:
+            caller, request, _ = self._calls[msg[1]] if msg[2].get("progress") else self._calls.pop(msg[1])
+            self._send(caller, _json.RESULT, request, *msg[2:])
+        elif kind == _json.ERROR and msg[2] in self._calls:
+            caller, request, _ = self._calls.pop(msg[2])
+            self._send(caller, _json.ERROR, _json.CALL, request, *msg[3:])
+
+    def _call(self, caller: Session, msg: Message) -> None:
+        uri = msg[3]
+        matching = [key for key in self._callees if _matches(key, uri)]
+        if not matching:  # not marked as a refusal, so that the call fails at once
+            text = f"{uri} has no handler and no stand-in"
+            self._send(caller, _json.ERROR, _json.CALL, msg[1], {}, "wamp.error.no_such_procedure", [text])
+            return
+        callee, registration = self._callees[min(matching, key=lambda key: (_PRECEDENCE.index(key[1]), -len(key[0])))]
+        invocation = next(self._ids)
+        self._calls[invocation] = (caller, msg[1], callee)
+        details = {**msg[2], **self._disclosed(caller, "caller"), "procedure": uri, "_term": self.term}
+        self._send(callee, _json.INVOCATION, invocation, registration, details, *msg[4:])
+
+    def _cancel(self, session: Session, request: int) -> None:
+        for invocation, (caller, number, callee) in list(self._calls.items()):
+            if caller is session and number == request:
+                del self._calls[invocation]
+                self._send(callee, _json.INTERRUPT, invocation, {})
+                self._send(caller, _json.ERROR, _json.CALL, request, {}, CANCELED)
+
+    def _subscribe(self, session: Session, msg: Message) -> None:
+        options = msg[2]
+        key = (msg[3], options.get("match", "exact"))
+        position = options.get("_position")
+        if position and not position.isdecimal():
+            text = f"{position!r} is no position of the test client"
+            self._send(session, _json.ERROR, _json.SUBSCRIBE, msg[1], {}, INVALID_ARGUMENT, [text])
+            return
+        is_new = (session, key) not in self._subscriptions
+        subscription = self._subscriptions.setdefault((session, key), next(self._ids))
+        self._send(session, _json.SUBSCRIBED, msg[1], subscription)
+        stored = [(index, each) for index, each in enumerate(self._history, 1) if _matches(key, each.event.topic)]
+        if options.get("get_retained"):
+            for each in {each.event.topic: each for _, each in stored if each.event.options.get("retain")}.values():
+                self._send_event(session, subscription, each, {"retained": True})
+        if position is None or not is_new:
+            return
+        start = int(position) if position else len(self._history) if self._beginning is None else self._beginning
+        if start > len(self._history):  # the position is from an earlier test
+            start = len(self._history) if self._beginning is None else self._beginning
+            self._send(session, _json.EVENT, subscription, 0, {"_notice": "gap", "_position": str(start)})
+        else:
+            self._send(session, _json.EVENT, subscription, 0, {"_notice": "start", "_position": str(start)})
+        for index, each in stored:
+            if index > start and not each.addressed:
+                self._send_event(session, subscription, each, {"_position": str(index)})
+
+    def _publish(self, publisher: Session, msg: Message) -> None:
+        options = {name: value for name, value in msg[2].items() if name != "acknowledge" and name[0] != "_"}
+        event = Published(msg[3], *_json.arguments(msg, 4), options)
+        if publisher is not self.client:
+            self.published.append(event)
+        stored = _Stored(publisher, event, self._disclosed(publisher, "publisher"))
+        self._history.append(stored)
+        position = {} if stored.addressed else {"_position": str(len(self._history))}
+        for (session, key), subscription in self._subscriptions.items():
+            if _matches(key, event.topic):
+                self._send_event(session, subscription, stored, position)
+        self._send(publisher, _json.PUBLISHED, msg[1], next(self._ids))
+
+    def _send_event(self, session: Session, subscription: int, stored: _Stored, details: dict[str, Any]) -> None:
+        event = stored.event
+        if session is not stored.publisher or event.options.get("exclude_me") is False:
+            details = {**details, **stored.details, "topic": event.topic}
+            self._send(session, _json.EVENT, subscription, next(self._ids), details, event.args, event.kwargs)
+
+    def _disclosed(self, session: Session, role: str) -> dict[str, Any]:
+        if session is not self.client:
+            return {}
+        return {f"{role}_{name}": value for name, value in self.identity.items() if value}
+
+    def _send(self, session: Session, *fields: Any) -> None:
+        data = b"[%b]" % _json.fields(*fields)[1:]
+
+        def deliver() -> None:
+            self.undelivered -= 1
+            session.protocol.intercept(data)
+
+        self.undelivered += 1
+        asyncio.get_running_loop().call_soon(deliver)
+
+
+def _matches(key: _Key, uri: str) -> bool:
+    pattern, match = key
+    if match == "wildcard":
+        wanted = pattern.split(".")
+        given = uri.split(".")
+        return len(wanted) == len(given) and all(part in ("", other) for part, other in zip(wanted, given, strict=True))
+    return uri.startswith(pattern) if match == "prefix" else uri == pattern
+
+
+class _Protocol(Protocol):
+    """Hands a session's messages to the router, in place of a WebSocket."""
+
+    def __init__(self, router: Router, session: Session) -> None:
+        super().__init__()
+        self.transport = None
+        self._router = router
+        self._sender = session
+
+    def isOpen(self) -> bool:
+        return True
+
+    def sendMessage(self, payload: bytes) -> None:
+        self._router.receive(self._sender, _json.decode(payload))
+
+    async def wait_for_silence(self, timeout: float) -> None:
+        await self.closed.wait()
+
+
+class _Session(Session):
+    def __init__(self, router: Router, settings: Settings) -> None:
+        super().__init__(settings, "the test client")
+        self.abilities = {"roles": {}, "x_marks_refusals": True}
+        self.protocol = _Protocol(router, self)
+        self.protocol.intercept = self._intercept
+
+    def leave(self) -> None:
+        self.end("the service has stopped")
+
+
+class _Connection(Connection):
+    def __init__(self, router: Router, settings: Settings, serve: Serve, on_down: OnDown) -> None:
+        super().__init__(settings, serve, on_down)
+        self._router = router
+
+    async def _join(self, address: str, old: Session | None) -> Session:
+        return _Session(self._router, self._settings)

@@ -1,0 +1,120 @@
+"""Converts pydantic's models and dataclasses for sending.
+
+The result is what pydantic writes as JSON, except that binary data stays binary. pydantic writes it as text, and fails
+if it is not UTF-8. So a model with binary data is written twice: as Python objects, which shows where that data is,
+and as JSON with base64, which runs all serializers. Where the two agree, the binary data is put back.
+"""
+
+import base64
+import dataclasses
+import functools
+import sys
+from typing import Any
+
+BINARY = (bytes, bytearray, memoryview)
+_COLLECTIONS = (list, tuple, set, frozenset)
+_DATA = ("default", "metadata", "expected", "members")  # the parts of a core schema that hold no schemas
+
+
+def is_model(value: Any) -> bool:
+    pydantic = sys.modules.get("pydantic")  # a program that has a model has imported it
+    if not pydantic:
+        return False
+    if isinstance(value, pydantic.BaseModel):
+        return True
+    return dataclasses.is_dataclass(value) and "__pydantic_serializer__" in vars(type(value))
+
+
+def dump(model: Any) -> Any:
+    """Returns a model as JSON's types and bytes."""
+    kind: type[Any] = type(model)
+    write = getattr(model, "model_dump", None) or functools.partial(kind.__pydantic_serializer__.to_python, model)
+    objects = write(by_alias=True)
+    if not _has_bytes(objects):
+        return write(mode="json", by_alias=True)
+    written = _base64_serializer(kind).to_python(model, mode="json", by_alias=True)  # type: ignore[arg-type]
+    # A model_dump of the program's own may leave fields out, which the serializer does not know.
+    plain = sys.modules["pydantic"].BaseModel.model_dump
+    return _with_bytes(written, objects, getattr(kind, "model_dump", plain) is not plain)
+
+
+def _has_bytes(value: Any) -> bool:
+    if isinstance(value, dict):
+        return any(map(_has_bytes, value.values()))
+    if isinstance(value, _COLLECTIONS):
+        return any(map(_has_bytes, value))
+    return isinstance(value, BINARY)
+
+
+def _with_bytes(written: Any, objects: Any, only_known: bool) -> Any:
+    if isinstance(objects, BINARY):
+        return objects if written == _base64(objects) else written
+    if isinstance(written, dict) and isinstance(objects, dict):
+        if not all(isinstance(key, str) for key in objects) and len(objects) == len(written):
+            keys = [_with_bytes(*pair, False) for pair in zip(written, objects, strict=True)]
+            return dict(zip(keys, _with_bytes(list(written.values()), list(objects.values()), only_known), strict=True))
+        known = [key for key in written if key in objects or not only_known]
+        return {key: _with_bytes(written[key], objects.get(key), only_known) for key in known}
+    if isinstance(written, list) and isinstance(objects, set | frozenset):
+        members = {_base64(member): member for member in objects if isinstance(member, BINARY)}
+        return [members.get(item, item) if isinstance(item, str) else item for item in written]
+    if isinstance(written, list) and isinstance(objects, list | tuple) and len(written) == len(objects):
+        return [_with_bytes(*pair, only_known) for pair in zip(written, objects, strict=True)]
+    return written
+
+
+def _base64(data: bytes | bytearray | memoryview) -> str:
+    return base64.urlsafe_b64encode(data).decode()
+
+
+@functools.lru_cache(256)
+def _base64_serializer(kind: type[Any]) -> Any:
+    from pydantic_core import SchemaSerializer
+
+    schema = kind.__pydantic_core_schema__
+    try:
+        return SchemaSerializer(_with_base64(schema, None), {"ser_json_bytes": "base64"}, _use_prebuilt=False)
+    except TypeError:  # an older pydantic, which reuses the serializer of each class that it recognizes
+        return SchemaSerializer(_with_base64(schema, set()), {"ser_json_bytes": "base64"})
+
+
+class _Twin(type):
+    """Stands for a class in a schema. In a union, it leaves a subclass's values to the twin of that subclass."""
+
+    original: type
+    originals: set[type]  # of all twins in the schema
+
+    def __instancecheck__(cls, value: object) -> bool:
+        return type(value) is cls.original if type(value) in cls.originals else isinstance(value, cls.original)
+
+
+def _with_base64(schema: Any, replaced: set[type] | None) -> Any:
+    """Returns a copy of a core schema, or of a part of one, in which every class writes bytes as base64.
+
+    Unless replaced is None, each class is added to it and replaced with a twin.
+    """
+    if isinstance(schema, list | tuple):
+        return type(schema)(_with_base64(part, replaced) for part in schema)
+    if not isinstance(schema, dict):
+        return schema
+    kind = schema.get("type")
+    if not isinstance(kind, str):  # fields or choices by their names
+        return {name: _with_base64(part, replaced) for name, part in schema.items()}
+    copy = {key: part if key in _DATA else _with_base64(part, replaced) for key, part in schema.items()}
+    if kind in ("model", "dataclass", "typed-dict"):
+        copy["config"] = {**copy.get("config", {}), "ser_json_bytes": "base64"}
+    if kind in ("model", "dataclass") and replaced is not None:
+        replaced.add(schema["cls"])
+        copy["cls"] = _Twin(schema["cls"].__name__, (), {"original": schema["cls"], "originals": replaced})
+    if copy.get("serialization", schema).get("type") == "any":
+        copy["serialization"] = {"type": "function-plain", "function": _with_models_dumped}
+    return copy
+
+
+def _with_models_dumped(value: Any) -> Any:
+    """Converts the models in a value without a declared type, for which pydantic would take their own serializers."""
+    if isinstance(value, dict):
+        return {key: _with_models_dumped(item) for key, item in value.items()}
+    if isinstance(value, list | tuple):
+        return [_with_models_dumped(item) for item in value]
+    return dump(value) if is_model(value) else value

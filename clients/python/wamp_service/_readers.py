@@ -1,0 +1,175 @@
+"""Lets a job read a topic from a position.
+
+Each reading has a session of its own. The service's session could not start a topic at another position than its
+handlers do, and would not get the events that the service itself publishes.
+"""
+
+import asyncio
+import inspect
+from collections.abc import AsyncIterator, Callable, Iterator
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any
+
+from ._connection import Connection, OnDown, Serve
+from ._errors import UNAVAILABLE, CallError, SessionLostError
+from ._events import Event, event_of
+from ._jobs import Lease
+from ._json import Message
+from ._session import Session
+from ._tasks import block_on, cancel, log, on_loop, running_loop, wait_any
+from ._topics import Inbox, Topic
+
+if TYPE_CHECKING:
+    from ._run import Run
+
+_UNAVAILABLE_PAUSE = 0.5
+
+
+class Reader(Inbox):
+    """One reading of a topic. Its methods run on the service's event loop."""
+
+    def __init__(self, uri: str, match: str, position: str, lease: Lease, limit: int) -> None:
+        super().__init__(uri, limit, resumes=True, retained=False, reports_drops=True)
+        self.closed = asyncio.Event()
+        self.connection: Connection | None = None
+        self._lease = lease
+        self._arrived = asyncio.Event()
+        self._changed = asyncio.Event()
+        self._error: CallError | None = None
+        self._heard = False  # the router has sent an event or notice
+        self._settled = False  # the subscription needs no request
+        self._waiting = False  # the job waits for an event
+        self._topic = Topic(uri, match, self._changed.set)
+        self._topic.add(self, position)
+
+    @property
+    def idle(self) -> bool:
+        """Whether the job has processed all that has arrived."""
+        return self._settled and not self._changed.is_set() and self._waiting and not self.queue
+
+    def on_arrival(self) -> None:
+        self._heard = True
+        self._arrived.set()
+
+    def put_event(self, position: str | None, data: bytes, decoded: Message | None) -> None:
+        if not self._heard and decoded and "_position" not in decoded[3]:  # the topic has no history
+            self.put_gap(position)
+        super().put_event(position, data, decoded)
+
+    def put_position(self, position: str | None, data: bytes) -> None:
+        if not self.dropped:
+            self._push(position, data, None)
+
+    async def run(self, connect: Callable[[Serve, OnDown], Connection]) -> None:
+        """Keeps the session open until the reading or the lease ends."""
+        connection = connect(self._serve, self._on_down)
+        self.connection = connection
+        connecting = asyncio.create_task(connection.run())
+        try:
+            await wait_any(self.closed, self._lease._finishing)
+            await connection.leave()
+        finally:
+            await cancel(connecting)
+
+    async def next(self) -> Event | None:
+        """Returns the next event or notice, or None when the job has to return."""
+        await asyncio.sleep(0)  # a backlog must not block renewals of the lease
+        while not self._lease.finishing:
+            if self.queue:
+                return event_of(self.uri, *self.take())
+            if self._error:
+                raise self._error
+            self._arrived.clear()
+            self._waiting = True
+            try:
+                await wait_any(self._arrived, self._lease._finishing)
+            finally:
+                self._waiting = False
+        return None
+
+    async def _serve(self, session: Session) -> None:
+        while True:
+            self._settled = False
+            self._changed.clear()
+            session.revoked.clear()
+            try:
+                await self._topic.open(session)
+            except SessionLostError:
+                return
+            except CallError as error:
+                if error.error != UNAVAILABLE:
+                    self._fail(error)
+                    return
+                await asyncio.sleep(_UNAVAILABLE_PAUSE)
+            else:
+                self._settled = True
+                await wait_any(self._changed, session.revoked)
+
+    def _on_down(self, refusal: str | None) -> None:
+        if refusal:
+            self._fail(CallError(refusal, [f"the session for reading {self.uri} was refused"]))
+
+    def _fail(self, error: CallError) -> None:
+        self._error = error
+        self._arrived.set()
+
+
+@dataclass
+class Events:
+    """The events of a topic, for `async for`, or for `for` in a synchronous job. Service.events returns it."""
+
+    _run: "Run"
+    _lease: Lease
+    _topic: str
+    _match: str
+    _position: str  # behind all that the job has got
+    _on_gap: Callable[[], Any] | None
+    _on_position: Callable[[str], Any] | None
+
+    async def __aiter__(self) -> AsyncIterator[Event]:
+        reader = await on_loop(self._run.loop, self._open())
+        try:
+            while event := await on_loop(self._run.loop, reader.next()):
+                if event.details.get("_notice") is None:
+                    self._position = event.position or ""
+                    yield event
+                    continue
+                for result in self._notify(event):
+                    if inspect.isawaitable(result):
+                        await result
+        finally:
+            self._run.soon(reader.closed.set)
+
+    def __iter__(self) -> Iterator[Event]:
+        loop = self._run.loop
+        if not loop or running_loop():
+            raise RuntimeError("an async job has to read events with async for")
+        reader = block_on(loop, self._open())
+        try:
+            while event := block_on(loop, reader.next()):
+                if event.details.get("_notice") is None:
+                    self._position = event.position or ""
+                    yield event
+                    continue
+                for result in self._notify(event):
+                    if inspect.iscoroutine(result):
+                        block_on(loop, result)
+        finally:
+            self._run.soon(reader.closed.set)
+
+    async def _open(self) -> Reader:
+        reader = Reader(self._topic, self._match, self._position, self._lease, self._run.runtime.max_backlog)
+        self._run.read(reader)
+        return reader
+
+    def _notify(self, notice: Event) -> Iterator[Any]:
+        """Calls the job's functions, and yields their results. A gap comes first, so that no crash can hide it."""
+        if notice.details["_notice"] == "gap":
+            if self._on_gap:
+                yield self._on_gap()
+            else:
+                log.warning("events of %s may be missing", self._topic)
+        if notice.position and notice.position != self._position:
+            self._position = notice.position
+            if self._on_position:
+                yield self._on_position(notice.position)

@@ -1,0 +1,27 @@
+"""Logs the values that a handler refuses, at a bounded rate."""
+
+import math
+import time
+
+from ._tasks import log
+
+_INTERVAL = 10.0
+
+
+class RefusalLog:
+    """Writes at most one line in _INTERVAL seconds. Each line counts the refusals that were left out before it."""
+
+    def __init__(self, level: int) -> None:
+        self._level = level
+        self._next = -math.inf
+        self._omitted = 0
+
+    def write(self, text: str) -> None:
+        now = time.monotonic()
+        if now < self._next:
+            self._omitted += 1
+            return
+        line = text if text.isprintable() else repr(text)  # the sender chooses the names of keyword arguments
+        log.log(self._level, "%s%s", line, f" ({self._omitted} more were not logged)" if self._omitted else "")
+        self._next = now + _INTERVAL
+        self._omitted = 0

@@ -1,0 +1,28 @@
+"""What the handlers of one run of a Service share."""
+
+import asyncio
+from collections.abc import Callable, Coroutine
+from contextvars import ContextVar
+from dataclasses import dataclass, field
+from typing import Any
+
+from ._threads import Threads
+
+
+@dataclass
+class Runtime:
+    validate: bool
+    max_backlog: int
+    grace_period: float
+    threads: Threads
+    current: ContextVar[Any]  # the Invocation, Event or Lease of the asking code
+    # Gets the errors that no caller sees, after they were logged. The test client raises them, so call it from a
+    # coroutine that returns next: assertRaises closes the coroutines in a traceback.
+    on_failure: Callable[[Exception], None] = lambda _: None
+    running: set[asyncio.Task[None]] = field(default_factory=set)  # a stopping service waits for these
+
+    def spawn(self, coroutine: Coroutine[Any, Any, None]) -> "asyncio.Task[None]":
+        task = asyncio.create_task(coroutine)
+        self.running.add(task)
+        task.add_done_callback(self.running.discard)
+        return task

@@ -1,0 +1,64 @@
+"""The subscriptions of one run of a Service."""
+
+from collections.abc import Callable
+
+from ._events import EventHandler, SubscriptionDeclaration
+from ._session import Session
+from ._tasks import log
+from ._topics import Topic
+
+
+class Subscriptions:
+    """Handlers, and the topics that they share. Its methods run on the service's event loop."""
+
+    def __init__(self, on_change: Callable[[], None]) -> None:
+        self._on_change = on_change
+        self._topics: dict[tuple[str, str], Topic] = {}  # by URI and match
+        self._handlers: dict[SubscriptionDeclaration, EventHandler] = {}
+        self._closed = False
+
+    @property
+    def busy(self) -> bool:
+        """Whether a handler has events to process."""
+        return any(handler.delivering for handler in self._handlers.values())
+
+    def add(self, handler: EventHandler) -> None:
+        declaration = handler.declaration
+        if self._closed or declaration.ended:
+            return
+        key = (declaration.uri, declaration.match)
+        if key not in self._topics:
+            self._topics[key] = Topic(*key, self._on_change)
+        self._handlers[declaration] = handler
+        self._topics[key].add(handler, declaration.position)
+
+    def remove(self, declaration: SubscriptionDeclaration) -> None:
+        handler = self._handlers.pop(declaration, None)
+        if handler and handler.topic:
+            handler.queue.clear()
+            handler.topic.remove(handler)
+
+    def topics(self, session: Session) -> list[Topic]:
+        """Returns the topics that have handlers or a subscription in the session, and forgets the others."""
+        self._topics = {
+            key: topic for key, topic in self._topics.items() if topic.inboxes or not topic.is_open(session)
+        }
+        return list(self._topics.values())
+
+    def close(self) -> None:
+        """Drops the events whose handlers have not begun, and records where the next start resumes."""
+        self._closed = True
+        by_topic: dict[Topic, list[EventHandler]] = {}
+        for handler in self._handlers.values():
+            if handler.topic and handler.resumes:
+                by_topic.setdefault(handler.topic, []).append(handler)
+        for topic, handlers in by_topic.items():
+            slowest = max(handlers, key=lambda handler: len(handler.queue))
+            position = slowest.declaration.position if slowest.queue else topic.position
+            for handler in handlers:
+                handler.declaration.position = position
+        for declaration, handler in list(self._handlers.items()):
+            if handler.queue:
+                count = len(handler.queue) + handler.dropped
+                log.warning("dropped %d events of %s: the service is stopping", count, handler.uri)
+            self.remove(declaration)

@@ -1,0 +1,44 @@
+"""Renews the token of a session before it expires."""
+
+import asyncio
+import time
+
+from ._errors import AUTHENTICATION_FAILED, CallError, SessionLostError
+from ._login import Login
+from ._session import Session
+from ._tasks import log
+
+_MIN_PAUSE = 0.1
+_MIN_RETRY_PAUSE = 1.0
+
+
+async def renew_token(session: Session, login: Login) -> None:
+    """Presents each new token of the ticket file in the second half of the current token's life."""
+    expiry = session.token_expiry
+    if expiry is None or login.method != "ticket":
+        return
+    presented = session.secret
+    pause = (expiry - time.monotonic()) / 2
+    while True:
+        await asyncio.sleep(max(_MIN_PAUSE, pause))
+        left = expiry - time.monotonic()
+        if left <= 0:
+            return
+        pause = max(_MIN_RETRY_PAUSE, left / 10)
+        try:
+            token = login.secret()
+            if not token or token == presented:  # the kubelet replaces the file late in the token's life
+                continue
+            result = await session.ask("wamp.session.renew_token", token)
+        except SessionLostError:
+            return
+        except (OSError, UnicodeError, CallError) as error:
+            log.warning("cannot renew the token: %s", error)
+            if isinstance(error, CallError) and error.error != AUTHENTICATION_FAILED:
+                presented = token
+                pause = max(_MIN_RETRY_PAUSE, left / 2)
+        else:
+            presented = token
+            left = result[3][0] / 1000
+            expiry = time.monotonic() + left
+            pause = left / 2

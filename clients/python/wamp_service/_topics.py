@@ -1,0 +1,192 @@
+"""Subscribes to topics, and queues their events.
+
+A session has one subscription for each topic or pattern, so a Topic passes its events on to several inboxes. If an
+inbox that resumes is full, the Topic unsubscribes. When there is room, it subscribes again at its position, and the
+router sends the missed events from the history. Any other full inbox drops events.
+"""
+
+import contextlib
+from collections.abc import Callable
+
+from . import _json
+from ._backlog import Backlog
+from ._errors import CallError
+from ._json import Message
+from ._session import Session
+from ._tasks import log
+
+_GAP = b'[36,0,0,{"_notice":"gap"}]'
+
+
+class Inbox:
+    """The events and notices that wait for one reader. Each has the position behind it, or None without resume."""
+
+    def __init__(self, uri: str, limit: int, resumes: bool, retained: bool, reports_drops: bool) -> None:
+        self.uri = uri
+        self.resumes = resumes
+        self.retained = retained
+        self.queue: Backlog[str | None] = Backlog(limit)
+        self.topic: Topic | None = None  # set while the inbox gets events
+        # Counts the events since the queue was full. While it is not 0, all are dropped, which makes them one gap.
+        self.dropped = 0
+        self._reports_drops = reports_drops
+
+    def on_arrival(self) -> None:
+        raise NotImplementedError
+
+    def put_event(self, position: str | None, data: bytes, decoded: Message | None) -> None:
+        if not self.dropped and not self.queue.full:
+            self._push(position, data, decoded)
+            return
+        if not self.dropped:
+            log.warning("dropping events of %s: its handler is %s", self.uri, self.queue.describe_limit())
+            if self._reports_drops:
+                self.put_gap(position)
+        self.dropped += 1
+
+    def put_gap(self, position: str | None) -> None:
+        if self.resumes and not self.dropped:
+            self._push(position, _GAP, None)
+
+    def put_position(self, position: str | None, data: bytes) -> None:
+        """Gets a notice that moves the position without an event."""
+
+    def take(self) -> tuple[str | None, Message]:
+        item = self.queue.pop()
+        if not self.queue.half_full:
+            if self.dropped:
+                log.warning("dropped %d events of %s", self.dropped, self.uri)
+                self.dropped = 0
+            if self.topic:
+                self.topic.continue_if_room()
+        return item
+
+    def _push(self, position: str | None, data: bytes, decoded: Message | None) -> None:
+        self.queue.push(position if self.resumes else None, data, decoded)
+        self.on_arrival()
+
+
+class Topic:
+    """A topic or pattern, with its subscription in the current session. It calls on_change when open has work to do."""
+
+    def __init__(self, uri: str, match: str, on_change: Callable[[], None]) -> None:
+        self.uri = uri
+        self.inboxes: list[Inbox] = []
+        # Behind the last queued event. It is empty until a router has named one, and None if no inbox resumes.
+        self.position: str | None = None
+        self._match = match
+        self._on_change = on_change
+        self._paused = False  # an inbox was full, and the history has the events behind position
+        self._began = False  # a router has accepted a SUBSCRIBE since the first inbox was added
+        # Counts the moments from which the events of the subscription are ignored. It has to be ended then.
+        self._epoch = 0
+        self._session: Session | None = None  # to which _subscription belongs
+        self._subscription = 0
+        self._subscribed_in = 0  # the epoch of _subscription
+        self._lack_retained: list[Inbox] = []  # added since the last SUBSCRIBE
+        self._get_retained: list[Inbox] = []  # those for which the last SUBSCRIBE has asked
+
+    def __str__(self) -> str:
+        return f"subscribe to {self.uri}"
+
+    def add(self, inbox: Inbox, position: str | None) -> None:
+        if self.position is None:
+            self.position = position
+        inbox.topic = self
+        self.inboxes.append(inbox)
+        if inbox.retained:
+            self._lack_retained.append(inbox)
+        self._on_change()
+
+    def remove(self, inbox: Inbox) -> None:
+        inbox.topic = None
+        for inboxes in self.inboxes, self._lack_retained, self._get_retained:
+            if inbox in inboxes:
+                inboxes.remove(inbox)
+        if not self.inboxes:
+            self.position = None
+            self._began = False
+            self._epoch += 1
+        self.continue_if_room()
+        self._on_change()
+
+    def continue_if_room(self) -> None:
+        if self._paused and not any(inbox.resumes and inbox.queue.half_full for inbox in self.inboxes):
+            self._paused = False
+            self._on_change()
+
+    def is_open(self, session: Session) -> bool:
+        """Reports whether the router has the subscription that the inboxes need, or none if they need none."""
+        if self._is_subscribed(session):
+            return self._subscribed_in == self._epoch and not self._lack_retained
+        return not self.inboxes or self._paused
+
+    async def open(self, session: Session) -> None:
+        while not self.is_open(session):
+            if self._is_subscribed(session) and self._subscribed_in != self._epoch:
+                await self._unsubscribe(session)
+            else:
+                await self._subscribe(session)
+
+    def _is_subscribed(self, session: Session) -> bool:
+        return self._session is session and self._subscription in session.subscribers
+
+    async def _subscribe(self, session: Session) -> None:
+        epoch = self._epoch
+        again = self._is_subscribed(session)  # only to get the retained events
+        asking = [inbox for inbox in (self._lack_retained if again else self.inboxes) if inbox.retained]
+
+        def on_subscribed(subscribed: Message, _: bytes) -> None:
+            missed = not self._is_subscribed(session) and self._began
+            self._session = session
+            self._subscription = subscribed[2]
+            self._subscribed_in = epoch
+            session.subscribers[self._subscription] = self._receive
+            if epoch != self._epoch:
+                return
+            self._began = True
+            self._get_retained = [inbox for inbox in asking if inbox.topic]
+            self._lack_retained = [inbox for inbox in self._lack_retained if inbox not in asking]
+            if missed and self.position == "":  # no router has named a position to resume from
+                for inbox in self.inboxes:
+                    inbox.put_gap("")
+
+        options: dict[str, object] = {} if self._match == "exact" else {"match": self._match}
+        if self.position is not None:
+            options["_position"] = self.position
+        if asking:
+            options["get_retained"] = True
+        await session.request(_json.SUBSCRIBE, _json.fields(options, self.uri), on_subscribed).answer
+
+    async def _unsubscribe(self, session: Session) -> None:
+        if not session.autobahn_has(self._subscription):
+            with contextlib.suppress(CallError):  # the subscription or its session has ended already
+                await session.request(_json.UNSUBSCRIBE, _json.fields(self._subscription)).answer
+        session.subscribers.pop(self._subscription, None)
+
+    def _receive(self, msg: Message, data: bytes) -> None:
+        if self._subscribed_in != self._epoch:
+            return
+        details = msg[3]
+        if "_position" in details and self.position is not None:
+            if self._must_pause():
+                self._paused = True
+                self._epoch += 1
+                self._on_change()
+                return
+            self.position = details["_position"]
+        notice = details.get("_notice")
+        decoded: Message | None = msg
+        for inbox in self._get_retained if details.get("retained") else self.inboxes:
+            if notice is None:
+                inbox.put_event(self.position, data, decoded)
+                decoded = None  # each handler gets its own arguments
+            elif notice == "gap":
+                inbox.put_gap(self.position)
+            else:
+                inbox.put_position(self.position, data)
+
+    def _must_pause(self) -> bool:
+        if not self.position or not any(inbox.resumes and inbox.queue.full for inbox in self.inboxes):
+            return False
+        return self._session is not None and not self._session.autobahn_has(self._subscription)

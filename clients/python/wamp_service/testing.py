@@ -1,0 +1,169 @@
+"""Tests a Service's handlers and jobs in the process, without a router."""
+
+import asyncio
+import contextlib
+import dataclasses
+import math
+from collections.abc import AsyncIterator, Callable, Mapping
+from typing import Any
+
+from ._jobs import Lease
+from ._loopback import Published, Router
+from ._procedures import Procedure, ProcedureDeclaration
+from ._run import Run
+from ._service import Match, Service
+from ._tasks import cancel
+from ._threads import Threads, Worker
+from ._uris import check_uri
+
+__all__ = ["Published", "TestClient"]
+
+_POLL = 0.001
+
+
+class TestClient:
+    """Starts a Service for an `async with` block, and plays its callers, publishers and routers.
+
+    Values are encoded and validated as they are with a router. Jobs run only inside `lease`.
+    """
+
+    __test__ = False  # pytest would collect it by its name
+
+    def __init__(self, service: Service, *, term: int = 1) -> None:
+        self._service = service
+        self._router = Router()
+        self._router.term = term
+        self._client = Service("ws://test-client", authmethod="anonymous")
+        self._stand_ins: list[ProcedureDeclaration] = []  # those that wait for the start
+        self._failures: list[BaseException] = []
+        self._lease: Lease | None = None
+        self._jobs: list[asyncio.Task[None]] = []
+        self.call = self._client.call
+        """Calls a procedure, like Service.call."""
+        self.stream = self._client.stream
+        """Reads a stream, like Service.stream."""
+        self.published: list[Published] = self._router.published
+        """The events that the service has published, oldest first."""
+
+    @property
+    def term(self) -> int:
+        """The term of the following calls and leases."""
+        return self._router.term
+
+    @term.setter
+    def term(self, term: int) -> None:
+        self._router.term = term
+
+    def log_in(self, authid: str | None, authrole: str | None = None, attributes: Mapping[str, str] = {}) -> None:
+        """Sets who makes the following calls and events."""
+        self._router.identity = {"authid": authid, "authrole": authrole, "attributes": dict(attributes)}
+
+    def stand_in(self, uri: str, handler: Callable[..., Any], *, match: Match = "exact") -> None:
+        """Answers the service's calls of a procedure with a handler. Without one, such a call fails at once."""
+        check_uri(uri, match)
+        self._stand_ins.append(ProcedureDeclaration(uri, match, handler, {}))
+        self._register_stand_ins()
+
+    async def deliver(self, topic: str, /, *args: Any, **kwargs: Any) -> None:
+        """Publishes an event, and waits until handlers and reading jobs have processed it. It raises their errors."""
+        await self._service.ready()  # the test may just have subscribed
+        await self._client.publish(topic, *args, **kwargs)
+        await self._settle()
+
+    @contextlib.asynccontextmanager
+    async def lease(self) -> AsyncIterator[Lease]:
+        """Runs each job once. At the end of the block, it tells them to finish, waits, and raises their errors."""
+        if not self._router.client or self._lease:
+            raise RuntimeError("lease needs a TestClient that is started and has no lease")
+        lease = Lease(self.term, math.inf)
+        self._lease = lease
+        self._router.set_beginning(True)
+        jobs = self._service._declared.jobs
+        threads = Threads(max(1, len(jobs)), "wamp-job")
+        self._jobs = [asyncio.create_task(self._run_job(job, lease, threads)) for job in jobs]
+        try:
+            await self._settle()
+            yield lease
+            await self._settle()
+            lease._finish()
+            await asyncio.gather(*self._jobs, return_exceptions=True)
+            self._raise_failure()
+        finally:
+            await self.lose_lease()
+            threads.close()
+            self._router.set_beginning(False)
+            self._lease = None
+
+    async def lose_lease(self) -> None:
+        """Ends the lease at once, as the loss of a router does, and waits until the jobs have stopped."""
+        if not self._lease:
+            raise RuntimeError("lose_lease works only inside lease")
+        self._lease._lose()
+        await cancel(*self._jobs)
+
+    async def __aenter__(self) -> "TestClient":
+        if self._service._run.active:
+            raise RuntimeError("the Service is already started")
+        try:
+            await self._start(self._client)
+            self._router.client = self._client._run.connection.session
+            self._register_stand_ins()
+            await self._start(self._service)
+            while self._service._run.runtime.running:  # the steps of on_session
+                await self._settle()
+            await self._settle()
+        except BaseException:
+            await self._stop()
+            raise
+        return self
+
+    async def __aexit__(self, kind: object, *_: object) -> None:
+        await self._stop()
+        if not kind:
+            self._raise_failure()
+
+    async def _start(self, service: Service) -> None:
+        declared = dataclasses.replace(service._declared, jobs=[])
+        service._run = Run(service._settings, declared, service._current, self._router.connect)
+        service._run.runtime.on_failure = self._failures.append
+        service._in_thread = False
+        service._run.start(asyncio.get_running_loop())
+        while service._run.status.state != "ready":
+            await asyncio.sleep(0)
+
+    async def _stop(self) -> None:
+        self._router.cancel_calls_of_client()  # the service would wait for an endless stream
+        await self._service._run.stop()
+        await self._client.stop()
+        self._router.client = None
+
+    def _register_stand_ins(self) -> None:
+        session = self._router.client
+        while session and self._stand_ins:
+            declaration = self._stand_ins.pop(0)
+            registration = self._router.register(session, (declaration.uri, declaration.match))
+            Procedure(declaration, self._client._run.runtime).attach(session, registration)
+
+    async def _run_job(self, job: Callable[[Lease], Any], lease: Lease, threads: Threads) -> None:
+        self._service._current.set(lease)
+        try:
+            with contextlib.closing(Worker(threads, job)) as worker:
+                await worker.invoke(job, [lease], {})
+        except Exception as error:
+            self._failures.append(error)
+
+    async def _settle(self) -> None:
+        """Waits until all events are processed, or something has failed."""
+        run = self._service._run
+        while True:
+            await asyncio.sleep(_POLL)
+            self._raise_failure()
+            reading = any(not reader.idle for reader in run.readers.values())
+            if not reading and not run.subscriptions.busy and not self._router.undelivered:
+                return
+
+    def _raise_failure(self) -> None:
+        if self._failures:
+            failure = self._failures[0]
+            self._failures.clear()
+            raise failure

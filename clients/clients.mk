@@ -42,6 +42,7 @@ bench-clients: clients-tools tested-programs ## Measure the CPU time of a small 
 test-clients-unit: clients-tools
 	cd clients/python && '$(OLDEST_PYTHON)' -B -m unittest
 	cd clients/python && '$(CLIENTS_ENV)/bin/python' -B -m unittest
+	cd examples/shop/orders && LEDGER=:memory: PYTHONPATH='$(CURDIR)/clients/python' '$(CLIENTS_ENV)/bin/python' -B -m unittest
 	node --test --test-reporter=dot clients/javascript/test/*.test.js
 
 .PHONY: lint-clients

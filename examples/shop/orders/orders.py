@@ -1,11 +1,15 @@
-"""Takes and ships orders. Start it twice with the same LEDGER: one instance is active, the other stands by."""
+"""Takes and ships orders. Start it twice with the same LEDGER: one instance is active, the other stands by.
+
+With the argument --describe, it prints openapi.json. That needs pydantic.
+"""
 
 import asyncio
+import json
 import os
+import sys
 from collections.abc import AsyncIterator
-from typing import Any
 
-from ledger import Ledger
+from ledger import Ledger, Order, Totals
 from wamp_service import ApplicationError, Lease, Service
 
 service = Service()
@@ -25,7 +29,7 @@ async def place(order_id: str, item: str) -> int:
 
 
 @service.procedure("com.shop.orders.get")
-async def get(order_id: str) -> dict[str, Any]:
+async def get(order_id: str) -> Order:
     order = ledger.get(order_id)
     if not order:
         raise ApplicationError("com.shop.error.no_such_order", order_id)
@@ -33,25 +37,24 @@ async def get(order_id: str) -> dict[str, Any]:
 
 
 @service.procedure("com.shop.orders.recent")
-async def recent() -> list[dict[str, Any]]:
+async def recent() -> list[Order]:
     return ledger.recent()
 
 
 @service.procedure("com.shop.orders.report")
-async def report() -> dict[str, int]:
+async def report() -> Totals:
     await asyncio.sleep(15)  # stands for a slow query
     return ledger.totals()
 
 
 @service.procedure("com.shop.orders.watch")
-async def watch() -> AsyncIterator[dict[str, int]]:
+async def watch() -> AsyncIterator[Totals]:
     """Streams the totals. The stream ends when the instance stops, which would otherwise wait for it."""
     while not service.stopping:
         yield ledger.totals()
         await asyncio.sleep(1)
 
 
-@service.job
 async def ship(lease: Lease) -> None:
     while not lease.finishing:
         for order_id in ledger.ship(lease.term):
@@ -59,4 +62,25 @@ async def ship(lease: Lease) -> None:
         await lease.sleep(1)
 
 
-service.run()
+async def confirm(lease: Lease) -> None:
+    """Queues one mail for each placed order. With subscribe, the standby would queue a second one."""
+    placed = service.events(
+        "com.shop.news.placed",
+        resume=ledger.position(),
+        on_position=lambda position: ledger.save_position(lease.term, position),
+        on_gap=lambda: print("some orders may lack their mail", file=sys.stderr),
+    )
+    async for event in placed:
+        ledger.confirm(lease.term, event.args[0], event.position)
+
+
+@service.job
+async def background(lease: Lease) -> None:
+    await asyncio.gather(ship(lease), confirm(lease))
+
+
+if __name__ == "__main__":
+    if "--describe" in sys.argv:
+        print(json.dumps(service.describe(title="orders"), indent=2))
+    else:
+        service.run()

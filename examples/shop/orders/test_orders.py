@@ -1,0 +1,50 @@
+"""Tests the handlers and the job without a router. Run it in this folder: LEDGER=:memory: python -m unittest"""
+
+import importlib.util
+import json
+import unittest
+from pathlib import Path
+
+import orders
+from ledger import Ledger
+from wamp_service import CallError
+from wamp_service.testing import TestClient
+
+
+class OrdersTest(unittest.IsolatedAsyncioTestCase):
+    def setUp(self) -> None:
+        orders.ledger = Ledger(":memory:")
+
+    @unittest.skipUnless(importlib.util.find_spec("pydantic"), "pydantic is not installed")
+    def test_description_is_up_to_date(self) -> None:
+        """After a change of the handlers, run: python orders.py --describe > openapi.json"""
+        written = json.loads(Path(__file__).with_name("openapi.json").read_text())
+        self.assertEqual(orders.service.describe(title="orders"), written)
+
+    async def test_order_gets_its_price_from_stock_and_is_announced(self) -> None:
+        async with TestClient(orders.service) as client:
+            client.stand_in("com.shop.stock.reserve", lambda order_id: 250)
+            self.assertEqual(await client.call("com.shop.orders.place", "o1", "lamp"), 250)
+            self.assertEqual(client.published[0].args, ["o1", "lamp"])
+            with self.assertRaisesRegex(CallError, "order_exists"):
+                await client.call("com.shop.orders.place", "o1", "lamp")
+
+    async def test_replaced_instance_cannot_write(self) -> None:
+        async with TestClient(orders.service, term=2) as client:
+            client.stand_in("com.shop.stock.reserve", lambda order_id: 250)
+            await client.call("com.shop.orders.place", "o1", "lamp")
+            client.term = 1
+            with self.assertLogs("wamp_service"), self.assertRaisesRegex(CallError, "term 1 has ended"):
+                await client.call("com.shop.orders.place", "o2", "lamp")
+
+    async def test_each_order_gets_one_mail_although_the_lease_is_lost(self) -> None:
+        async with TestClient(orders.service) as client:
+            client.stand_in("com.shop.stock.reserve", lambda order_id: 250)
+            for order_id in "o1", "o2":
+                async with client.lease():
+                    await client.lose_lease()
+                await client.call("com.shop.orders.place", order_id, "lamp")  # no job runs
+                client.term += 1
+            async with client.lease():
+                await client.call("com.shop.orders.place", "o3", "lamp")
+            self.assertEqual(orders.ledger.mails(), ["o1", "o2", "o3"])

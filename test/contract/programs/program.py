@@ -7,6 +7,7 @@ import sys
 import threading
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable
+from pathlib import Path
 from typing import Any
 
 from wamp_service import ApplicationError, CallError, Lease, Service, run
@@ -37,6 +38,9 @@ def add_charge(service: Service, uri: str) -> None:
 
 
 def add_procedures(service: Service) -> None:
+    if os.environ.get("LEDGER") == "1":
+        add_charge(service, "com.ledger.book")
+        add_charge(service, "com.search.find")
     if os.environ.get("UNLISTED") == "1":
         add_charge(service, "com.unlisted.charge")
     add_charge(service, "com.billing.charge")
@@ -77,18 +81,44 @@ def add_procedures(service: Service) -> None:
         for i in range(1, n + 1):
             yield i
 
+    @service.procedure("com.billing.whoami")
+    async def whoami() -> dict[str, Any]:
+        return {"authid": service.invocation.authid, "attributes": service.invocation.attributes}
+
     @service.procedure("com.billing.echo")
     async def echo(*args: Any, **kwargs: Any) -> dict[str, Any]:
         return {"args": args, "kwargs": kwargs}
 
 
-def make_job(name: str) -> Callable[[Lease], Awaitable[None]]:
+def load_position() -> str:
+    file = Path(os.environ["POSITION_FILE"])
+    return file.read_text() if file.exists() else ""
+
+
+def save_position(position: str | None) -> None:
+    Path(os.environ["POSITION_FILE"]).write_text(position or "")
+
+
+async def read_news(service: Service) -> None:
+    def on_position(position: str) -> None:
+        save_position(position)
+        emit("position")
+
+    news = service.events("com.news", resume=load_position(), on_gap=lambda: emit("gap"), on_position=on_position)
+    async for event in news:
+        emit("received", args=event.args)
+        save_position(event.position)
+
+
+def make_job(service: Service, name: str) -> Callable[[Lease], Awaitable[None]]:
     async def job(lease: Lease) -> None:
         emit("job_started", job=name, term=lease.term)
         try:
             if name == "failing":
                 raise TimeoutError("database is down")
-            if name != "returning":
+            if name == "reading":
+                await read_news(service)
+            elif name != "returning":
                 await lease.sleep()
             if name == "slow":
                 emit("job_finishing", job=name)
@@ -104,12 +134,12 @@ def serve() -> None:
     services = [billing]
     add_procedures(billing)
     for name in os.environ.get("JOBS", "").replace(",", " ").split():
-        billing.job(make_job(name))
+        billing.job(make_job(billing, name))
     if os.environ.get("MAIL") == "1":
         mail = Service()
         services.append(mail)
         add_charge(mail, "com.mail.send")
-        mail.job(make_job("mail"))
+        mail.job(make_job(mail, "mail"))
 
     async def main() -> None:
         for service in services:

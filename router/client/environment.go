@@ -23,7 +23,7 @@ const maxSeconds = 24 * 60 * 60
 //	WAMP_REALM            default realm1
 //	INSTANCE              the name of this process; default host name and process id
 //	WAMP_AUTHID           the principal to log in as
-//	WAMP_TICKET_FILE      a file with a ticket or token, which is read at each log-in
+//	WAMP_TICKET_FILE      a file with a ticket or token, which is read at each log-in and to renew the token
 //	WAMP_AUTHMETHOD       anonymous, ticket, wampcra, scram, cryptosign or tls; default ticket with WAMP_TICKET_FILE
 //	WAMP_SECRET_FILE      a file with the secret of that method, which is read at each log-in; for cryptosign, 32 bytes in hex
 //	WAMP_CA_FILE          the certificate authorities to trust; default those of the system

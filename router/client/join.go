@@ -50,7 +50,8 @@ func (c *Client) open(ctx context.Context, at int, predecessor uint64) (*session
 	conn := d.conn
 	address := c.cfg.Addresses[d.at]
 	stop := context.AfterFunc(ctx, conn.Abort)
-	welcome, err := c.greet(conn, predecessor)
+	var signature string
+	welcome, err := c.greet(conn, predecessor, &signature)
 	if !stop() {
 		err = ctx.Err()
 	}
@@ -85,6 +86,7 @@ func (c *Client) open(ctx context.Context, at int, predecessor uint64) (*session
 		s.mu.Unlock()
 	}
 	go s.read()
+	s.startRenewal(signature)
 	return s, nil
 }
 
@@ -93,8 +95,9 @@ func text(m *wamp.Message, detail string) string {
 	return strings.Clone(s)
 }
 
-// greet says HELLO, answers a CHALLENGE, and returns WELCOME, which is valid until the next message is read.
-func (c *Client) greet(conn transport.Conn, predecessor uint64) (*wamp.Message, error) {
+// greet says HELLO, answers a CHALLENGE, and returns WELCOME, which is valid until the next message is read. It stores
+// the answer in signature.
+func (c *Client) greet(conn transport.Conn, predecessor uint64, signature *string) (*wamp.Message, error) {
 	l := c.cfg.Login
 	if l == nil {
 		l = &Login{method: "anonymous"}
@@ -148,9 +151,13 @@ func (c *Client) greet(conn transport.Conn, predecessor uint64) (*wamp.Message, 
 				return nil, err
 			}
 			hello = wamp.Message{Type: wamp.Authenticate}
-			if hello.Text, details, err = proof.answer(extra); err != nil {
+			c.loginMu.Lock()
+			hello.Text, details, err = proof.answer(extra)
+			c.loginMu.Unlock()
+			if err != nil {
 				return nil, fmt.Errorf("answering the router's challenge: %w", err)
 			}
+			*signature = hello.Text
 			proof.answer = nil
 		default:
 			return nil, errors.New("the router answered HELLO with " + m.Type.String())

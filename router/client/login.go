@@ -21,6 +21,8 @@ import (
 type Login struct {
 	method, authID string
 	begin          func() proof // nil: HELLO is enough
+	// freshTicket is nil unless the ticket can change.
+	freshTicket func() (string, error)
 }
 
 // A principal's keys are for one of two variants of SCRAM: that of the specification, or that of Autobahn|Python.
@@ -46,12 +48,16 @@ type proof struct {
 
 // Ticket logs in with a secret that is sent as it is: use it over TLS.
 func Ticket(authID, ticket string) *Login {
-	return TicketFunc(authID, func() (string, error) { return ticket, nil })
+	login := TicketFunc(authID, func() (string, error) { return ticket, nil })
+	login.freshTicket = nil
+	return login
 }
 
 // TicketFunc is [Ticket] for secrets that change, such as the token of a Kubernetes ServiceAccount: each log-in asks for it.
+// If the ticket is a token that expires, the client also asks from the middle of its life on, and presents a new one inside
+// the session.
 func TicketFunc(authID string, ticket func() (string, error)) *Login {
-	return &Login{method: "ticket", authID: authID, begin: func() proof {
+	return &Login{method: "ticket", authID: authID, freshTicket: ticket, begin: func() proof {
 		return proof{answer: func(map[string]any) (string, map[string]any, error) {
 			text, err := ticket()
 			return text, nil, err

@@ -3,12 +3,14 @@ package access_test
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"log/slog"
 	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -66,9 +68,16 @@ func TestSessionEndsWithItsToken(t *testing.T) {
 	defer cancel()
 	var mu sync.Mutex
 	sessions := map[uint64]bool{}
+	var dialed atomic.Pointer[client.Client]
+	onlyToLogIn := func() (string, error) {
+		if c := dialed.Load(); c != nil && c.Session().ID != 0 {
+			return "", errors.New("no token for a renewal")
+		}
+		return suite.LoginToken(2 * time.Second)
+	}
 	callee, err := client.Dial(ctx, client.Config{
 		Addresses: []string{suite.WebSocket(dev.Routers[0])}, Realm: "shop",
-		Login: client.TicketFunc("", func() (string, error) { return suite.LoginToken(2 * time.Second) }),
+		Login: client.TicketFunc("", onlyToLogIn),
 		OnConnect: func(s client.Session) {
 			mu.Lock()
 			defer mu.Unlock()
@@ -79,6 +88,7 @@ func TestSessionEndsWithItsToken(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer callee.Close()
+	dialed.Store(callee)
 	slow := func(ctx context.Context, _ *client.Invocation) (any, error) {
 		select {
 		case <-time.After(20 * time.Millisecond): // so that calls are open when the token expires

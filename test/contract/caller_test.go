@@ -16,6 +16,7 @@ const (
 	nested = "com.billing.nested"
 	relay  = "com.billing.relay" // calls the URI in its argument
 	stall  = "com.billing.stall" // opens the stream in its argument, and stops reading after the first item
+	whoami = "com.billing.whoami"
 	send   = "com.mail.send"
 )
 

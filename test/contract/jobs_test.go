@@ -130,3 +130,30 @@ func unlistedProcedure(t *testing.T, w *world) {
 	})
 	two.first("job_started", "")
 }
+
+const ledgerAndSearch = `---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: ledger}
+spec: {clusterRef: {name: contract}, realm: realm1, invoke: single, procedures: [{uri: com.ledger., match: prefix}], failover: {leaseDuration: 5m}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: search}
+spec: {clusterRef: {name: contract}, realm: realm1, invoke: roundrobin, procedures: [{uri: com.search., match: prefix}]}
+`
+
+// An instance that is refused its first procedure does not run the job with the lease of its second one, which is in a pool.
+func refusedProcedure(t *testing.T, w *world) {
+	w.start(setup{documents: ledgerAndSearch})
+	one := w.active("one", "steady", "LEDGER=1")
+	two := w.launch("service", "two", "JOBS=steady", "LEDGER=1")
+	caller := w.caller()
+	eventually(t, "the second instance to serve the pool", func() bool { return caller.probe("com.search.find").Instance == "two" })
+	time.Sleep(2 * time.Second) // for a request for the wrong lease
+	if len(two.all("job_started", "")) > 0 {
+		t.Error("the job runs in both instances")
+	}
+	one.stop()
+	two.first("job_started", "")
+}

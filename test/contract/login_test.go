@@ -8,7 +8,6 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/hex"
-	"encoding/json"
 	"encoding/pem"
 	"fmt"
 	"math/big"
@@ -17,9 +16,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/go-jose/go-jose/v4"
-	"github.com/go-jose/go-jose/v4/jwt"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
@@ -30,49 +26,6 @@ kind: Secret
 metadata: {name: secret}
 stringData: {value: %q}
 `
-
-// Service and caller outlive their tokens: they log in again with the rotated file, and calls and job go on.
-func expiredToken(t *testing.T, w *world) {
-	const issuer = "https://issuer.invalid"
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	must(t, err)
-	keys, err := json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: key.Public(), KeyID: "1"}}})
-	must(t, err)
-	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.ES256, Key: jose.JSONWebKey{Key: key, KeyID: "1"}}, nil)
-	must(t, err)
-	issue := func(lifetime time.Duration) string {
-		claims := jwt.Claims{Issuer: issuer, Subject: "alice", Audience: jwt.Audience{"wamp"}, Expiry: jwt.NewNumericDate(time.Now().Add(lifetime))}
-		token, err := jwt.Signed(signer).Claims(claims).Serialize()
-		must(t, err)
-		return "WAMP_TICKET_FILE=" + w.write("token", token+"\n")
-	}
-	w.start(setup{
-		lease:     "2s", // on a busy machine, a token can expire before the lease is released
-		realm:     fmt.Sprintf("tokens: [{issuer: %q, audience: wamp, role: all, keysRef: {name: secret, key: value}}]", issuer),
-		documents: fmt.Sprintf(secretDocument, keys),
-	})
-
-	const lifetime = 4 * time.Second
-	rotateUntil := func(what string, holds func() bool) {
-		eventually(t, what, func() bool {
-			issue(lifetime)
-			return holds()
-		})
-	}
-	l := w.line(0)
-	service := w.launch("service", "one", "JOBS=steady", issue(lifetime))
-	caller := w.launch("caller", "caller", at(l.address), issue(lifetime))
-	rotateUntil("the first log-ins", func() bool { return len(service.all("job_started", "")) > 0 && len(caller.all("ready", "")) > 0 })
-	starts := len(service.all("job_started", ""))
-	connections := l.accepted.Load()
-	rotateUntil("new sessions", func() bool { return len(service.all("job_started", "")) > starts && l.accepted.Load() > connections })
-	issue(time.Hour)
-	eventually(t, "a call and the job in the same term", func() bool {
-		term := caller.probe(charge).Term
-		started := service.all("job_started", "")
-		return started[len(started)-1].Term == term
-	})
-}
 
 // Each method logs in over TLS, with a name in the certificate that is not the host of the address. A secret is read
 // again for each attempt.

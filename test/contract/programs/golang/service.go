@@ -13,6 +13,10 @@ import (
 
 func billing() *client.Service {
 	service := client.NewService()
+	if os.Getenv("LEDGER") == "1" {
+		service.Procedure("com.ledger.book", timed(service, wait))
+		service.Procedure("com.search.find", timed(service, wait))
+	}
 	if os.Getenv("UNLISTED") == "1" {
 		service.Procedure("com.unlisted.charge", timed(service, wait))
 	}
@@ -35,8 +39,11 @@ func billing() *client.Service {
 	service.Procedure("com.billing.block", timed(service, func(_ context.Context, d time.Duration) { time.Sleep(d) }))
 	service.Procedure("com.billing.count", client.Func(count))
 	service.Procedure("com.billing.echo", echo)
+	service.Procedure("com.billing.whoami", func(_ context.Context, call *client.Invocation) (any, error) {
+		return map[string]any{"authid": call.Caller().AuthID, "attributes": call.Caller().Attributes}, nil
+	})
 	for name := range strings.FieldsSeq(strings.ReplaceAll(os.Getenv("JOBS"), ",", " ")) {
-		service.Job(job(name))
+		service.Job(job(service, name))
 	}
 	return service
 }
@@ -44,7 +51,7 @@ func billing() *client.Service {
 func mail() *client.Service {
 	service := client.NewService()
 	service.Procedure("com.mail.send", timed(service, wait))
-	service.Job(job("mail"))
+	service.Job(job(service, "mail"))
 	return service
 }
 
@@ -110,13 +117,17 @@ func echo(_ context.Context, call *client.Invocation) (any, error) {
 	return map[string]any{"args": append([]any{}, call.Args()...), "kwargs": kwargs}, nil
 }
 
-func job(name string) func(context.Context, *client.Lease) error {
+func job(service *client.Service, name string) func(context.Context, *client.Lease) error {
 	return func(ctx context.Context, lease *client.Lease) error {
 		emit("job_started", fields{"job": name, "term": lease.Term})
 		switch name {
 		case "failing":
 			return errors.New("database is down")
 		case "returning":
+		case "reading":
+			if err := read(ctx, service, os.Getenv("POSITION_FILE")); err != nil {
+				return err
+			}
 		case "slow":
 			<-ctx.Done()
 			emit("job_finishing", fields{"job": name})
@@ -127,4 +138,28 @@ func job(name string) func(context.Context, *client.Lease) error {
 		emit("job_ended", fields{"job": name, "term": lease.Term, "lost": lease.Context().Err() != nil})
 		return nil
 	}
+}
+
+// read reads the news from the position in a file, and keeps that up to date.
+func read(ctx context.Context, service *client.Service, file string) error {
+	saved, _ := os.ReadFile(file) // there is none at first
+	for entry, err := range service.Events(ctx, "com.news", string(saved)) {
+		if err != nil {
+			return err
+		}
+		if entry.Gap {
+			emit("gap", fields{})
+			continue
+		}
+		if entry.Event != nil {
+			emit("received", fields{"args": entry.Event.Args()})
+		}
+		if err := os.WriteFile(file, []byte(entry.Position), 0o600); err != nil {
+			return err
+		}
+		if entry.Event == nil {
+			emit("position", fields{})
+		}
+	}
+	return nil
 }

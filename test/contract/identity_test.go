@@ -1,0 +1,118 @@
+package contract
+
+import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"testing"
+	"time"
+
+	"github.com/go-jose/go-jose/v4"
+	"github.com/go-jose/go-jose/v4/jwt"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// startWithTokens starts a router that accepts tokens. The function that it returns writes a token to the file that its
+// result names.
+func (w *world) startWithTokens(lease string) func(subject string, lifetime time.Duration) string {
+	const issuer = "https://issuer.invalid"
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	must(w.t, err)
+	keys, err := json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: key.Public(), KeyID: "1"}}})
+	must(w.t, err)
+	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.ES256, Key: jose.JSONWebKey{Key: key, KeyID: "1"}}, nil)
+	must(w.t, err)
+	w.start(setup{
+		lease:     lease,
+		realm:     fmt.Sprintf("tokens: [{issuer: %q, audience: wamp, role: all, keysRef: {name: secret, key: value}}]", issuer),
+		documents: fmt.Sprintf(secretDocument, keys),
+	})
+	return func(subject string, lifetime time.Duration) string {
+		claims := jwt.Claims{Issuer: issuer, Subject: subject, Audience: jwt.Audience{"wamp"}, Expiry: jwt.NewNumericDate(time.Now().Add(lifetime))}
+		token, err := jwt.Signed(signer).Claims(claims).Serialize()
+		must(w.t, err)
+		return "WAMP_TICKET_FILE=" + w.write("token", token+"\n")
+	}
+}
+
+// The routers deny each renewal, since it names another subject. Service and caller log in again with the rotated file, and
+// calls and job go on.
+func expiredToken(t *testing.T, w *world) {
+	write := w.startWithTokens("2s") // on a busy machine, a token can expire before the lease is released
+	issue := func(lifetime time.Duration) string { return write(rand.Text(), lifetime) }
+	const lifetime = 4 * time.Second
+	rotateUntil := func(what string, holds func() bool) {
+		eventually(t, what, func() bool {
+			issue(lifetime)
+			return holds()
+		})
+	}
+	l := w.line(0)
+	service := w.launch("service", "one", "JOBS=steady", issue(lifetime))
+	caller := w.launch("caller", "caller", at(l.address), issue(lifetime))
+	rotateUntil("the first log-ins", func() bool { return len(service.all("job_started", "")) > 0 && len(caller.all("ready", "")) > 0 })
+	starts := len(service.all("job_started", ""))
+	connections := l.accepted.Load()
+	rotateUntil("new sessions", func() bool { return len(service.all("job_started", "")) > starts && l.accepted.Load() > connections })
+	issue(time.Hour)
+	eventually(t, "a call and the job in the same term", func() bool {
+		term := caller.probe(charge).Term
+		started := service.all("job_started", "")
+		return started[len(started)-1].Term == term
+	})
+}
+
+// An instance outlives its first token in one session, and its job runs on. A busy machine can be too slow for a
+// short token, so longer ones are tried then.
+func renewedToken(t *testing.T, w *world) {
+	issue := w.startWithTokens("2s")
+	for lifetime := 4 * time.Second; lifetime < patience/2; lifetime *= 3 {
+		l := w.line(0)
+		service := w.launch("service", "one", "JOBS=steady", at(l.address), issue("alice", lifetime))
+		eventually(t, "the job", func() bool {
+			issue("alice", lifetime)
+			return len(service.all("job_started", "")) > 0
+		})
+		issue("alice", time.Hour)
+		time.Sleep(lifetime + time.Second)
+		renewed := l.accepted.Load() == 1 && len(service.all("job_ended", "")) == 0
+		service.stop()
+		if renewed {
+			return
+		}
+	}
+	t.Error("the session or the job has ended with each first token")
+}
+
+// A callee gets the attributes of a caller that has any.
+func attributes(t *testing.T, w *world) {
+	w.start(setup{
+		realm: `- {name: known, permissions: [{uri: com., match: prefix, allow: [call], disclose: Always}]}
+  principals:
+  - {authid: alice, role: known, ticket: {secretRef: {name: secret, key: value}}, attributes: {values: {tenant: acme}}}
+  - {authid: bob, role: known, ticket: {secretRef: {name: secret, key: value}}}`,
+		documents: fmt.Sprintf(secretDocument, "ticket"),
+	})
+	w.service("one")
+	for name, want := range map[string]map[string]string{"alice": {"tenant": "acme"}, "bob": {}} {
+		caller, err := client.Dial(t.Context(), client.Config{
+			Addresses: []string{w.address(0)}, Realm: "realm1", Login: client.Ticket(name, "ticket"), SilenceTimeout: patience,
+		})
+		must(t, err)
+		t.Cleanup(caller.Close)
+		result, err := caller.Call(t.Context(), whoami)
+		must(t, err)
+		var got struct {
+			AuthID     string
+			Attributes map[string]string
+		}
+		must(t, result.Decode(&got))
+		if got.AuthID != name || !maps.Equal(got.Attributes, want) {
+			t.Errorf("the callee took %s for %+v", name, got)
+		}
+	}
+}

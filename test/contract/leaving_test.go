@@ -1,0 +1,62 @@
+package contract
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// A caller always has a call open, since each is answered only when the next one has arrived. It leaves a stopping router
+// without losing one, although its principal may have only one session.
+func busyCaller(t *testing.T, w *world) {
+	w.start(setup{
+		routers:   3,
+		realm:     "principals: [{authid: alice, role: all, ticket: {secretRef: {name: secret, key: value}}}]",
+		documents: fmt.Sprintf(secretDocument, "ticket"),
+		configure: func(c *v1alpha1.RouterConfiguration) { c.Limits.SessionsPerPrincipal = new(int32(1)) },
+	})
+	const slow = "com.other.slow"
+	arrived := make(chan chan struct{}, 1)
+	_, err := w.peer(2).Register(t.Context(), slow, func(ctx context.Context, _ *client.Invocation) (any, error) {
+		release := make(chan struct{})
+		arrived <- release
+		select {
+		case <-release:
+		case <-ctx.Done():
+		}
+		return 1, nil
+	})
+	must(t, err)
+	lines := []*line{w.line(0), w.line(1)}
+	caller := w.caller(at(lines[0].address, lines[1].address), "WAMP_AUTHID=alice", "WAMP_TICKET_FILE="+w.write("ticket", "ticket"))
+	stopping := w.routers[slices.IndexFunc(lines, func(l *line) bool { return l.accepted.Load() > 0 })]
+
+	calls := 0
+	next := func() chan struct{} {
+		calls++
+		caller.begin(callOf(fmt.Sprint("call-", calls), slow))
+		eventually(t, "the call to arrive", func() bool { return len(arrived) > 0 })
+		return <-arrived
+	}
+	open := next()
+	stopped := make(chan error, 1)
+	go func() { stopped <- stopping.Terminate(patience) }()
+	eventually(t, "the router to stop", func() bool {
+		previous := open
+		open = next()
+		close(previous)
+		return len(stopped) > 0
+	})
+	close(open)
+	must(t, <-stopped)
+	caller.nth(calls, "answer", "")
+	for _, answer := range caller.all("answer", "") {
+		if answer.Error != "" {
+			t.Errorf("%s has failed: %s", answer.ID, answer.Error)
+		}
+	}
+}

@@ -1,0 +1,48 @@
+package contract
+
+import (
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// Only the job of the active instance gets an event. Its successor goes on from the saved position, and is told of a gap.
+func readingJob(t *testing.T, w *world) {
+	w.start(setup{})
+	file := filepath.Join(w.dir, "position")
+	one := w.active("one", "reading", "POSITION_FILE="+file)
+	one.first("position", "")
+	two := w.service("two", "JOBS=reading", "POSITION_FILE="+file)
+	peer := w.peer(0)
+	published := 0
+	publish := func(events int) {
+		for range events {
+			published++
+			must(t, peer.Publish(t.Context(), "com.news", published, client.PublishOptions{Acknowledge: true}))
+		}
+	}
+	publish(3)
+	one.nth(3, "received", "")
+	publish(5)
+	one.stop()
+	publish(2)
+	received := func() (numbers []int) {
+		for _, e := range slices.Concat(one.all("received", ""), two.all("received", "")) {
+			numbers = append(numbers, e.Args[0])
+		}
+		return numbers
+	}
+	eventually(t, "the last event", func() bool { return slices.Contains(received(), published) })
+	two.stop()
+	if got := received(); !slices.Equal(got, []int{1, 2, 3, 4, 5, 6, 7, 8, 9, 10}) || len(two.all("gap", "")) > 0 {
+		t.Errorf("the jobs got %v, and %d gaps", got, len(two.all("gap", "")))
+	}
+
+	publish(25) // the history keeps 20
+	three := w.active("three", "reading", "POSITION_FILE="+file)
+	if first := three.first("received", ""); first.Args[0] != 16 || len(three.all("gap", "")) == 0 {
+		t.Errorf("the job went on with event %d, after %d gaps", first.Args[0], len(three.all("gap", "")))
+	}
+}

@@ -10,7 +10,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -427,12 +426,11 @@ func (m *Machine) awaitsPartnerCalls(c *candidate) bool {
 // isBlockedByPartner reports whether a handler of a holder waits for a procedure that a partner has in its scope, but has
 // not registered. Another callee can answer that call only when the partner's tenure has ended.
 func (m *Machine) isBlockedByPartner(c *candidate) bool {
-	callee, ok := c.entry.Handle.(contract.ServiceCallee)
-	if !ok || !m.isOutdated(c) || !m.workOf(c).Calling {
+	if !m.isOutdated(c) || !m.workOf(c).Calling {
 		return false
 	}
 	partners := m.partners(c)
-	work := callee.UnfinishedOf(func(wamp.Match, string) bool { return true }, noTime)
+	work := allWorkOf(c.entry.Handle, noTime)
 	return slices.ContainsFunc(work.Waiting, func(uri string) bool {
 		procedure := Key{Realm: c.key.Realm, Match: registry.Exact, URI: uri}
 		list := m.list(procedure)

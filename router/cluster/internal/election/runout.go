@@ -88,7 +88,7 @@ func (m *Machine) joinRunOut(c *candidate, next change) {
 	if r == nil {
 		r = &runOut{since: m.now, handle: c.entry.Handle, realm: c.key.Realm, paused: pauses{}, reportAt: m.now.Add(maxPause)}
 		m.runOuts[session] = r
-		r.clear = len(longCallsOf(r.handle, noTime)) == 0 // otherwise the next tick decides, when the other elections have joined
+		r.clear = len(allWorkOf(r.handle, noTime).Long) == 0 // otherwise the next tick decides, when the other elections have joined
 	}
 	add(&r.elections, c.key)
 	s := &c.runOut
@@ -246,7 +246,7 @@ func (m *Machine) planPauses(r *runOut, session wamp.ID, open map[contract.Proce
 // awaitedCalls returns the long calls that the handovers of a session wait for.
 func (m *Machine) awaitedCalls(r *runOut, session wamp.ID) (awaited []contract.LongCall) {
 	calls := map[contract.Procedure][]contract.LongCall{}
-	for _, call := range longCallsOf(r.handle, m.now.Add(-r.finishWithin)) {
+	for _, call := range allWorkOf(r.handle, m.now.Add(-r.finishWithin)).Long {
 		calls[call.Procedure] = append(calls[call.Procedure], call)
 	}
 	for procedure, long := range calls {
@@ -287,11 +287,11 @@ func (m *Machine) reportDelays(r *runOut, open map[contract.Procedure]*longCalls
 	}
 }
 
-// longCallsOf returns the long calls of all procedures of a session, except those that ended for their callers before a time.
-func longCallsOf(handle registry.CalleeHandle, ended time.Time) []contract.LongCall {
+// allWorkOf returns the calls of all procedures of a session, except those that ended for their callers before a time.
+func allWorkOf(handle registry.CalleeHandle, ended time.Time) contract.Work {
 	callee, ok := handle.(contract.ServiceCallee)
 	if !ok {
-		return nil
+		return contract.Work{}
 	}
-	return callee.UnfinishedOf(func(wamp.Match, string) bool { return true }, ended).Long
+	return callee.UnfinishedOf(func(wamp.Match, string) bool { return true }, ended)
 }

@@ -47,7 +47,7 @@ func (m *Machine) appointStandIns(c *candidate) {
 // their calls together, so the calls of each count.
 func (m *Machine) mayAwaitCall(c *candidate) bool {
 	if c.phase == Active {
-		return c.next.RunsOut && m.workOf(c).Calling
+		return c.next.RunsOut && allWorkOf(c.entry.Handle, noTime).Calling
 	}
 	return m.awaitsJob(c) || (c.phase == Finishing && m.workOfSession(c).Calling)
 }

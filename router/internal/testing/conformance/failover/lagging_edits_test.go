@@ -124,6 +124,12 @@ func TestProcedureStaysWithItsInstanceWhileTheRestOfAMergeFinishes(t *testing.T)
 // An instance is active in two services. One is renamed, and its handler calls svc.c. The other has no calls, and is merged
 // with the service of svc.c, which loses its active instance meanwhile.
 func TestMergeAppointsAStandInForTheCallsOfAnotherServiceOfTheSession(t *testing.T) {
+	t.Parallel()
+	t.Run("short call", func(t *testing.T) { mergeBesideCall(t, 200*time.Millisecond) })
+	t.Run("long call", func(t *testing.T) { mergeBesideCall(t, 1500*time.Millisecond) })
+}
+
+func mergeBesideCall(t *testing.T, takes time.Duration) {
 	withStandbys(t, "first", "", separateServices+serviceOf("three", "{uri: svc.c}"), func(t *testing.T, s *standbyService) {
 		stopping := s.join(1, "b")
 		s.must(s.register(stopping, "b", "svc.c"))
@@ -132,15 +138,15 @@ func TestMergeAppointsAStandInForTheCallsOfAnotherServiceOfTheSession(t *testing
 
 		caller := s.c.Join(2)
 		began := time.Now()
-		open := caller.StartCall("svc.a", 200, "svc.c")
-		time.Sleep(50 * time.Millisecond)
+		open := caller.StartCall("svc.a", takes.Milliseconds(), "svc.c")
+		time.Sleep(takes / 4)
 		s.c.Declare(routertest.OpenRealm + serviceOf("renamed", "{uri: svc.a}") + serviceOf("merged", "{uri: svc.b}, {uri: svc.c}"))
-		time.Sleep(50 * time.Millisecond)
+		time.Sleep(takes / 4)
 		stopping.Kill()
 		_, err := caller.Await(open)
 		s.must(err)
-		if took := time.Since(began); took > time.Second {
-			t.Errorf("a call of 200 ms took %v", took)
+		if took := time.Since(began); took > takes+800*time.Millisecond {
+			t.Errorf("a call of %v took %v", takes, took)
 		}
 	})
 }

@@ -26,9 +26,12 @@ type callHistory struct {
 	// timeout is that of the last call that has begun, in milliseconds.
 	timeout         uint32
 	finishesStreams bool
+	// unanswered reports for the calls in took whether the callee has sent nothing.
+	unanswered [2]bool
 }
 
-func (h *callHistory) add(took time.Duration) {
+func (h *callHistory) add(took time.Duration, unanswered bool) {
+	h.unanswered = [2]bool{unanswered, h.unanswered[0]}
 	h.took[1] = cmp.Or(h.took[0], took)
 	h.took[0] = took
 }
@@ -39,7 +42,7 @@ func (h *callHistory) summary() contract.CallHistory {
 		return contract.CallHistory{}
 	}
 	return contract.CallHistory{
-		Shorter: min(h.took[0], h.took[1]), Longer: max(h.took[0], h.took[1]),
+		Shorter: min(h.took[0], h.took[1]), Longer: max(h.took[0], h.took[1]), Unanswered: h.unanswered[0] && h.unanswered[1],
 		Timeout: time.Duration(h.timeout) * time.Millisecond, FinishesStreams: h.finishesStreams,
 	}
 }
@@ -62,7 +65,7 @@ func (i *invocation) noteAnswered(took time.Duration, failed bool) {
 	if h == nil || i.policy != callsettings.Wait {
 		return
 	}
-	h.add(took)
+	h.add(took, false)
 	h.newestAnswered = max(h.newestAnswered, i.since)
 	h.finishesStreams = h.finishesStreams || (i.streamed && !failed)
 }
@@ -71,7 +74,7 @@ func (i *invocation) noteAnswered(took time.Duration, failed bool) {
 func (i *invocation) noteInterrupted() {
 	h := i.registration.history
 	if h != nil && i.policy == callsettings.Wait && i.age() >= contract.QuickCall {
-		h.add(i.age())
+		h.add(i.age(), !i.streamed)
 	}
 }
 

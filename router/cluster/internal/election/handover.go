@@ -451,7 +451,8 @@ func (m *Machine) workOfSession(c *candidate) sessionWork {
 		return all
 	}
 	all.callbacks = len(m.sessions[session].callbacks) > 0
-	if !hasInvocations(c.entry) {
+	_, lists := c.entry.Handle.(contract.ServiceCallee)
+	if lists && allWorkOf(c.entry.Handle, noTime).Done() {
 		return all
 	}
 	for key := range m.sessions[session].finishing {
@@ -462,12 +463,6 @@ func (m *Machine) workOfSession(c *candidate) sessionWork {
 	}
 	m.cache.work[session] = all
 	return all
-}
-
-// hasInvocations reports false if the session of a callee is known to work on no call of any procedure.
-func hasInvocations(e *registry.Entry) bool {
-	callee, ok := e.Handle.(contract.ServiceCallee)
-	return !ok || !callee.UnfinishedOf(func(wamp.Match, string) bool { return true }, noTime).Done()
 }
 
 // setCallbacks sets whether a candidate gets calls of other services while it is finishing.

@@ -10,8 +10,8 @@ import (
 //
 // Pausing a procedure always ends its calls, but its callers wait. So the session first serves on for as long as one of
 // its procedures can expect a gap: while a call from before the handover is open, and up to twice finishWithin if the
-// procedure also answers quickly. A crowd of calls leaves no gap. Then the procedures with the longest calls are paused, and
-// those with much shorter calls only after these have ended, so that their callers wait less.
+// procedure also answers quickly. A crowd of calls leaves no gap, though an outlier among them may end first. Then the
+// procedures with the longest calls are paused, and the others only after these have ended, so that their callers wait less.
 //
 // A hurried handover is followed by a kill, so it pauses at once each procedure whose next call would end too late. A failback
 // gains too little to fail calls for, so it pauses only procedures whose callers can afford that.
@@ -37,28 +37,33 @@ type situation struct {
 
 // longCalls sums up the calls of one procedure that keep a handover from pausing all calls.
 type longCalls struct {
-	count   int
-	oldest  contract.LongCall
-	history contract.CallHistory
-	// overtaken reports that the calls differ in length. open reports streams that have never been seen to finish.
-	overtaken, open bool
+	count  int
+	oldest contract.LongCall
+	// open reports streams that have never been seen to finish.
+	open bool
 }
 
 // longest returns the longest time that a recent call has taken.
-func (l *longCalls) longest() time.Duration { return max(l.oldest.Age, l.history.Longer) }
+func (l *longCalls) longest() time.Duration { return max(l.oldest.Age, l.oldest.History.Longer) }
 
-// isAffordable reports whether a call can wait for the open ones and still end within its timeout.
+// isAffordable reports whether a call can wait for the open ones and still end within its timeout, or fails anyway.
 func (l *longCalls) isAffordable(limit time.Duration) bool {
-	fits := l.history.Timeout == 0 || 2*l.longest() <= l.history.Timeout
-	return l.longest() <= affordablePause || (fits && l.longest() <= limit && !l.history.Quick() && !l.open)
+	h := l.oldest.History
+	fits := (h.Timeout == 0 || 2*l.longest() <= h.Timeout) && l.longest() <= limit && !h.Quick() && !l.open
+	return fits || l.longest() <= affordablePause || (h.Unanswered && !l.oldest.Overtaken)
+}
+
+// hasOutlier reports whether a call from before the run-out is far longer than the later calls of its procedure.
+func (l *longCalls) hasOutlier(s situation) bool {
+	call := l.oldest
+	return call.Age >= s.waited && call.Overtaken && (call.History.Quick() || call.Age >= 3*call.History.Longer)
 }
 
 // expectsGap reports whether serving on is likely to end the calls.
 func (l *longCalls) expectsGap(s situation) bool {
-	if l.oldest.Age >= s.waited {
-		return l.count < crowd || l.overtaken || l.open
-	}
-	return !s.hurried && s.waited < 2*s.limit && (l.open || (l.history.Quick() && l.count < crowd))
+	patient := !s.hurried && s.waited < 2*s.limit
+	old := l.oldest.Age >= s.waited
+	return (old || (patient && (l.open || l.oldest.History.Quick()))) && (l.open || l.count < crowd)
 }
 
 // byProcedure sums up calls. It leaves out those that began in the run-out and may yet be quick.
@@ -70,14 +75,13 @@ func byProcedure(calls []contract.LongCall, waited time.Duration) map[contract.P
 		}
 		l := all[call.Procedure]
 		if l == nil {
-			l = &longCalls{oldest: call, history: call.History}
+			l = &longCalls{oldest: call}
 			all[call.Procedure] = l
 		}
 		if call.Age > l.oldest.Age {
 			l.oldest = call
 		}
 		l.count++
-		l.overtaken = l.overtaken || call.Overtaken
 		l.open = l.open || (call.Streamed && !call.History.FinishesStreams)
 	}
 	return all
@@ -91,12 +95,13 @@ func (p pauses) plan(open map[contract.Procedure]*longCalls, s situation) (serve
 	var longest time.Duration
 	for procedure, l := range open {
 		longest = max(longest, l.longest())
-		if s.hurried && !l.history.Quick() && !l.open && l.longest() >= s.limit/2 {
+		if s.hurried && !l.oldest.History.Quick() && !l.open && l.longest() >= s.limit/2 {
 			p[procedure] = true
 		}
 		_, paused := p[procedure]
 		outlasts := min(l.oldest.Age, s.waited) >= s.limit
-		servesOn = servesOn || outlasts || (s.optional && !l.isAffordable(s.limit)) || (!paused && l.expectsGap(s))
+		spared := outlasts || l.hasOutlier(s) || (s.optional && !l.isAffordable(s.limit))
+		servesOn = servesOn || spared || (!paused && l.expectsGap(s))
 	}
 	if servesOn || s.awaitsJob {
 		for procedure, stays := range p {

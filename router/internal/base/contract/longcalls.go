@@ -39,6 +39,8 @@ type CallHistory struct {
 	Shorter, Longer time.Duration
 	// Timeout is that of the last call that has begun, or 0.
 	Timeout time.Duration
+	// Unanswered reports that both have timed out or were given up, without a progressive result.
+	Unanswered bool
 	// FinishesStreams reports that the callee has ever sent the final result of a stream.
 	FinishesStreams bool
 }

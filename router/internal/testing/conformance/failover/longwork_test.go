@@ -263,7 +263,7 @@ func TestUndeclaredWorkRunsOut(t *testing.T) {
 					w.t.Error("two instances had calls at the same time")
 				}
 				limit := work.most + 2*time.Second
-				if work.least != work.most && (step != "leave" || work.besideShort) { // the calls from before the step end first
+				if work.least != work.most && work.besideShort { // the calls from before the step end first
 					limit += work.most
 				}
 				w.atMost("the handover took", took, limit)
@@ -436,15 +436,31 @@ func TestOldStreamIsNotWaitedFor(t *testing.T) {
 }
 
 func TestHungInstanceGetsNoRunOut(t *testing.T) {
-	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
+	eachStep(t, "", "Wait", func(w *workday, _ string, take func() string) {
 		w.expect(w.call(workURI, 0, packageTimeout, false), true)
 		w.running.Go(func() {
 			w.repeat(time.Second, func() { w.call(workURI, forever, packageTimeout, false) })
 		})
 		time.Sleep(12500 * time.Millisecond)
-		w.atMost("the handover took", w.awaitJobAt(plannedSteps["switchover"](w)), packageTimeout+500*time.Millisecond)
+		w.atMost("the handover took", w.awaitJobAt(take()), packageTimeout+500*time.Millisecond)
 		w.end()
 	})
+}
+
+// The usual calls of the procedure would time out if they waited for the outlier, whenever it has begun.
+func TestOutlierAmongSlowCallsPausesThemBriefly(t *testing.T) {
+	t.Parallel()
+	for _, age := range []time.Duration{500 * time.Millisecond, 3 * time.Second, 8 * time.Second} {
+		t.Run(age.String(), func(t *testing.T) {
+			withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
+				w.begin(longWork{every: 500 * time.Millisecond, least: 2 * time.Second, most: 2 * time.Second, timeout: packageTimeout})
+				w.expect(w.call(workURI, 18*time.Second, 0, false), false)
+				time.Sleep(age)
+				w.atMost("the handover took", w.awaitJobAt(plannedSteps["switchover"](w)), 21*time.Second-age)
+				w.end()
+			})
+		})
+	}
 }
 
 // Calls that would time out while they wait are not paused for a failback.

@@ -334,7 +334,7 @@ export class Service<Api = any> {
   ): () => void;
   /**
    * In a job: yields the events of a topic, also those of this Service, until the job has to return. It reads in a session
-   * of its own.
+   * of its own, and throws CallError if a router refuses the subscription.
    */
   events<Args extends any[] = any, Keywords = Kwargs>(topic: string, options?: EventsOptions): AsyncGenerator<ReadEvent<Args, Keywords>, void>;
   /**

@@ -26,8 +26,6 @@ const OUTAGE = /^wamp\.(close\.|error\.(authentication_failed|unavailable|system
 
 class Connection {
   failure = 'no router has answered yet';
-  /** The URI with which a router has refused the latest log-in. @type {string | undefined} */
-  refusal;
 
   #settings;
   #serve;
@@ -44,6 +42,8 @@ class Connection {
   #leaving = new Flag();
   /** The last failure of each address since the last session. @type {Map<string, string>} */
   #logged = new Map();
+  /** The URIs of those failures that are refused log-ins. @type {Map<string, string>} */
+  #refusals = new Map();
 
   /**
    * @param {Settings} settings
@@ -70,6 +70,11 @@ class Connection {
   get usable() {
     const session = this.session;
     return session?.moving || session?.inDoubt ? undefined : session;
+  }
+
+  /** The URI with which a router refuses the log-in. It stays while another address is merely unreachable. */
+  get refusal() {
+    return [...this.#refusals.values()].at(-1);
   }
 
   /** The limit in the latest session. */
@@ -196,7 +201,8 @@ class Connection {
    */
   #fail(address, cause, refusal) {
     this.failure = `${address}: ${cause}`;
-    this.refusal = refusal;
+    this.#refusals.delete(address);
+    if (refusal) this.#refusals.set(address, refusal);
     if (this.#leaving.isSet) return;
     if (this.#logged.get(address) !== this.failure) this.#settings.logger.warn(`not connected: ${this.failure}`);
     this.#logged.set(address, this.failure);
@@ -210,7 +216,7 @@ class Connection {
   async #keep(session) {
     this.#settings.logger.info(`connected to ${session.address}`);
     this.#logged.clear();
-    this.refusal = undefined;
+    this.#refusals.clear();
     this.#session = session;
     this.#joined.set();
     const moving = this.#move(session);

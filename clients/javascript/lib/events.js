@@ -19,6 +19,7 @@ const { handling } = require('./traces');
  * @property {boolean} [retained]
  * @property {boolean} [saved] the program has given the first position, so no other handler may have the topic
  * @property {() => unknown} [onGap]
+ * @property {(error: unknown) => void} [onRefused] gets a router's refusal of the subscription
  * @property {(position: string) => unknown} [onPosition] gets the positions that come without an event
  */
 

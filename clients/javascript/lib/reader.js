@@ -24,6 +24,8 @@ async function* readEvents(uri, { match, resume, onGap, onPosition }, job, follo
   const offered = new Flag();
   const taken = new Flag();
   const ends = [closed, job.finish, job.returned];
+  /** @type {unknown} */
+  let refusal;
   /** @type {Item} */
   let item = {};
   // A router names a position before the first event, unless the topic has no history. That counts as a gap.
@@ -41,6 +43,10 @@ async function* readEvents(uri, { match, resume, onGap, onPosition }, job, follo
     uri,
     match,
     position: resume,
+    onRefused(error) {
+      refusal = error;
+      closed.set();
+    },
     onGap: () => offer({ notify: onGap }),
     onPosition(position) {
       begun = true;
@@ -57,6 +63,7 @@ async function* readEvents(uri, { match, resume, onGap, onPosition }, job, follo
     for (;;) {
       await waitAny([offered, ...ends]);
       if (job.lease.finishing || job.returned.isSet) return;
+      if (refusal) throw refusal;
       offered.clear();
       if (item.event) yield item.event;
       else await item.notify?.();

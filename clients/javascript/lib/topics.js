@@ -4,6 +4,7 @@
 // further SUBSCRIBE only fetches the retained events, which directly follow its answer. No UNSUBSCRIBE is sent while a
 // SUBSCRIBE is open, because the answer would then confirm a subscription that has ended.
 'use strict';
+const { SessionLostError } = require('./errors');
 const { fields } = require('./json');
 const { SUBSCRIBE, UNSUBSCRIBE } = require('./messages');
 
@@ -117,7 +118,11 @@ class Topic {
       if (this.#settle()) this.#confirm(fresh, retained);
     });
     this.#opening = answer;
-    answer.catch(() => this.#settle());
+    answer.catch((error) => {
+      this.#settle();
+      if (error instanceof SessionLostError || error.error === 'wamp.error.unavailable') return;
+      for (const { declaration } of this.subscriptions) declaration.onRefused?.(error);
+    });
     return answer;
   }
 

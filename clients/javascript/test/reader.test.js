@@ -1,7 +1,7 @@
 'use strict';
 const assert = require('node:assert/strict');
 const { test } = require('node:test');
-const { CALL, EVENT, GOODBYE, RESULT, UNSUBSCRIBE, setUp, until } = require('./router');
+const { CALL, ERROR, EVENT, GOODBYE, RESULT, SUBSCRIBE, UNSUBSCRIBE, setUp, until } = require('./router');
 
 const GRANT = { held: true, term: 1, release: false, duration: 600_000 };
 
@@ -60,6 +60,13 @@ for (const [name, answer] of [['recalled', { ...GRANT, release: true }], ['lost'
     assert.deepEqual(got, ['1 b in term 1', 'ended']);
   });
 }
+
+test('a refused subscription fails the job', async (t) => {
+  const { reader, log } = await read(t, 'no position');
+  reader.send(ERROR, SUBSCRIBE, (await reader.expect(SUBSCRIBE))[1], {}, 'wamp.error.invalid_argument');
+  await until(() => /job .* failed.*invalid_argument/.test(log.join()));
+  await reader.expect(GOODBYE);
+});
 
 test('events is refused outside a job', async (t) => {
   const { service } = await setUp(t);

@@ -79,7 +79,8 @@ async function setUp(t, options) {
   const log = [];
   const write = (line) => log.push(line);
   const logger = { info: write, warn: write, error: write };
-  const service = new Service({ address: `ws://127.0.0.1:${server.address().port}`, redialAfter: 60_000, logger, ...options });
+  const address = `ws://127.0.0.1:${server.address().port}`;
+  const service = new Service({ address, redialAfter: 60_000, logger, ...options });
   let started = false;
   t.after(async () => {
     server.close();
@@ -105,7 +106,7 @@ async function setUp(t, options) {
     peer.send(TYPES.WELCOME, 1, { roles: { dealer: {}, broker: {} }, x_marks_refusals: true, ...abilities });
     return peer;
   }
-  return { service, log, join, accept, welcome };
+  return { service, address, log, join, accept, welcome };
 }
 
 module.exports = { ...TYPES, Peer, setUp, until };

@@ -33,6 +33,21 @@ test('the state tells a refused log-in from an outage', async (t) => {
   assert.doesNotMatch(log.join(), /listener/);
 });
 
+test('the state stays refused while another router is unreachable', async (t) => {
+  const routers = [await setUp(t), await setUp(t)];
+  const { service } = await setUp(t, { address: routers.map(({ address }) => address), spread: false });
+  const states = [];
+  service.onState((state) => states.push(state));
+  service.start();
+  for (let round = 0; round < 2; round++) {
+    (await routers[0].accept()).send(ABORT, {}, DENIED);
+    (await routers[1].accept()).socket.terminate();
+  }
+  (await routers[0].accept()).socket.terminate();
+  await until(() => states.length >= 3);
+  assert.deepEqual(states, ['connecting', 'refused', 'connecting']);
+});
+
 test('a subclass keeps a property that is named state', () => {
   const service = new (class extends Service {})();
   service.state = { count: 1 };

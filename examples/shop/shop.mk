@@ -11,3 +11,10 @@ shop: tested-programs python-client ## Run the example shop on three routers, wi
 shop-page: ## Serve the web page of the running shop
 	@rm -rf examples/shop/page/node_modules/wamp-service examples/shop/page/node_modules/.vite # outdated copies
 	@cd examples/shop/page && npm install --no-package-lock --ignore-scripts --no-audit --no-fund --loglevel=error && npm run dev
+
+.PHONY: shop-types
+shop-types: clients/node_modules/.package-lock.json ## Generate the types of the shop's front from the descriptions of its services
+	@for service in orders stock; do \
+		clients/node_modules/.bin/openapi-typescript examples/shop/$$service/openapi.json --default-non-nullable=false \
+			--output examples/shop/front/generated/$$service.d.ts >/dev/null || exit; \
+	done

@@ -47,7 +47,7 @@ func TestBundlers(t *testing.T) {
 	}
 }
 
-// page is the shop's page in Chromium.
+// page is a page in Chromium.
 type page struct {
 	t   *testing.T
 	ctx context.Context
@@ -72,11 +72,20 @@ func (w *world) openPage(bundler string, routers ...int) *page {
 	source = bytes.Replace(source, []byte("new Service({"), []byte("new Service({ spread: false,"), 1)
 	must(t, os.WriteFile(script, source, 0o600))
 	bundlers[bundler](t, project)
+	p := w.browse(project, "")
+	eventually(t, "the page's stream", func() bool { return strings.Contains(p.texts("#totals")[0], "orders so far") })
+	return p
+}
 
+// browse serves the folder dist of a project from the routers' host, and opens it with a query.
+func (w *world) browse(project, query string) *page {
+	t := w.t
+	t.Helper()
 	server := httptest.NewUnstartedServer(http.FileServer(http.Dir(filepath.Join(project, "dist"))))
 	must(t, server.Listener.Close())
-	server.Listener, err = (&net.ListenConfig{}).Listen(t.Context(), "tcp", net.JoinHostPort(w.ip, "0"))
+	listener, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", net.JoinHostPort(w.ip, "0"))
 	must(t, err)
+	server.Listener = listener
 	server.Start()
 	t.Cleanup(server.Close)
 
@@ -89,10 +98,8 @@ func (w *world) openPage(bundler string, routers ...int) *page {
 	t.Cleanup(stop)
 	ctx, closeWindow := chromedp.NewContext(allocated)
 	t.Cleanup(closeWindow)
-	must(t, chromedp.Do(ctx, chromedp.Navigate(server.URL)))
-	p := &page{t: t, ctx: ctx}
-	eventually(t, "the page's stream", func() bool { return strings.Contains(p.texts("#totals")[0], "orders so far") })
-	return p
+	must(t, chromedp.Do(ctx, chromedp.Navigate(server.URL+"/?"+query)))
+	return &page{t: t, ctx: ctx}
 }
 
 func (p *page) texts(selector string) []string {
@@ -105,6 +112,18 @@ func (p *page) texts(selector string) []string {
 func (p *page) click(action string) {
 	p.t.Helper()
 	must(p.t, chromedp.Do(p.ctx, chromedp.Evaluate[chromedp.Void](fmt.Sprintf("document.querySelector('[value=%s]').click()", action))))
+}
+
+// fill sets the value of a form's field.
+func (p *page) fill(name, value string) {
+	p.t.Helper()
+	must(p.t, chromedp.Do(p.ctx, chromedp.Evaluate[chromedp.Void](fmt.Sprintf("void (document.querySelector('[name=%s]').value = %q)", name, value))))
+}
+
+// shows waits until the elements of a selector have exactly these texts.
+func (p *page) shows(selector string, texts ...string) {
+	p.t.Helper()
+	eventually(p.t, fmt.Sprintf("%s to show %q", selector, texts), func() bool { return slices.Equal(p.texts(selector), texts) })
 }
 
 // answers waits for the answers to a number of clicks, and fails the test for each error among them.
@@ -136,6 +155,20 @@ func TestShopPage(t *testing.T) {
 	t.Run("Rollout", func(t *testing.T) {
 		w, p := open(t, "vite")
 		pageThroughRollout(t, w, p)
+	})
+	t.Run("Attributes", func(t *testing.T) {
+		w, p := open(t, "esbuild")
+		_, env := javascript(t, newestModules)
+		front := startProcess(t, "front", []string{"node", shopSource + "/front/front.js"}, append(env, w.settings("front")...)...)
+		eventually(t, "the front", func() bool { return strings.Contains(front.log(), "ready (procedures: 1") })
+		const denied = "failed: wamp.error.authentication_denied"
+		p.fill("customer", "bob")
+		p.fill("ticket", "demo-ticket-of-ann")
+		p.click("discount")
+		p.shows("#answers li", denied)
+		p.fill("ticket", "demo-ticket-of-bob")
+		p.click("discount")
+		p.shows("#answers li", "bob of globex gets 5 % off", denied)
 	})
 	t.Run("FrozenRouter", func(t *testing.T) {
 		w, p := open(t, "esbuild")

@@ -1,12 +1,15 @@
-// Plays the shop's customers, and prints what they see.
+// Plays the shop's customers, prints what they see, and tells the page's customers their discount.
 'use strict';
 const { setTimeout: sleep } = require('node:timers/promises');
 const { Service, run } = require('wamp-service');
 const { browse, download, listOrders, order, report, watch } = require('./customers');
+const { offerDiscounts } = require('./discounts');
 
 const service = new Service();
 // On one connection, the answers of short calls would queue behind the pages of a download.
 const downloads = new Service({ instance: `${service.instance}-downloads` });
+
+offerDiscounts(service);
 
 service.subscribe('com.shop.news.', (args, _, event) => console.log(event.topic, ...args), {
   match: 'prefix',

@@ -4,7 +4,8 @@ import { Service } from 'wamp-service';
 const PORTS = [8080, 8090, 8100];
 const MAX_LINES = 1000;
 
-const service = new Service({ address: PORTS.map((port) => `ws://${location.hostname}:${port}/ws`) });
+const address = PORTS.map((port) => `ws://${location.hostname}:${port}/ws`);
+const service = new Service({ address });
 
 service.subscribe('com.shop.news.', (args, _, event) => show('#news', [event.topic, ...args].join(' ')), {
   match: 'prefix',
@@ -27,6 +28,23 @@ const actions = {
   },
 };
 
+/** The call has no arguments. The callee learns the customer's company from the routers, as an attribute of the log-in. */
+async function discount(authid, ticket) {
+  const account = new Service({ address, authid, token: () => ticket });
+  const refused = new Promise((_, reject) => account.onState((state, refusal) => state === 'refused' && reject(new Error(refusal))));
+  account.start();
+  try {
+    const { tenant, percent } = await Promise.race([account.call('com.shop.front.discount'), refused]);
+    return `${authid} of ${tenant} gets ${percent} % off`;
+  } finally {
+    account.stop();
+  }
+}
+
+function answer(promise) {
+  promise.then((text) => show('#answers', text), (error) => show('#answers', `failed: ${error.message}`));
+}
+
 function show(selector, text) {
   const list = document.querySelector(selector);
   list.prepend(Object.assign(document.createElement('li'), { textContent: text }));
@@ -46,12 +64,14 @@ async function watchTotals() {
   }
 }
 
-document.querySelector('form').addEventListener('submit', (event) => {
+document.querySelector('#items').addEventListener('submit', (event) => {
   event.preventDefault();
-  actions[event.submitter.value](event.target.choice.value).then(
-    (text) => show('#answers', text),
-    (error) => show('#answers', `failed: ${error.message}`),
-  );
+  answer(actions[event.submitter.value](event.target.choice.value));
+});
+
+document.querySelector('#account').addEventListener('submit', (event) => {
+  event.preventDefault();
+  answer(discount(event.target.customer.value, event.target.ticket.value));
 });
 
 watchTotals();

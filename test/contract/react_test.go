@@ -1,0 +1,102 @@
+package contract
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+const annsSecret = `---
+apiVersion: v1
+kind: Secret
+metadata: {name: customers}
+stringData: {ann: sesame}
+`
+
+// A React page in StrictMode, built from the archive, logs in, and opens and closes views through a rollout of routers.
+// It has the package's default timeouts, so the test needs -long.
+func TestReactPage(t *testing.T) {
+	if !*long {
+		t.Skip("make test-clients-long runs this")
+	}
+	w := newWorld(t)
+	w.start(setup{
+		routers: 3, documents: annsSecret,
+		realm: "principals: [{authid: ann, role: all, ticket: {secretRef: {name: customers, key: ann}}}]",
+	})
+	backend := w.peer(2)
+	_, err := backend.Register(t.Context(), "com.greet", client.Func(func(_ context.Context, _ *client.Invocation, name string) (string, error) {
+		return "hello " + name, nil
+	}))
+	must(t, err)
+	p := w.browse(buildReactPage(t), url.Values{"address": {w.address(0), w.address(1)}}.Encode())
+
+	p.shows("form span", "wamp.error.authentication_denied")
+	p.fill("ticket", "sesame")
+	p.click("login")
+	p.shows("#state", "ready")
+	p.shows("form")
+	p.shows("h2", "hello first")
+
+	// announce publishes an event, and expects it once in each open view.
+	var lines []string
+	announce := func(views ...string) {
+		t.Helper()
+		number := len(lines)
+		must(t, backend.Publish(t.Context(), "com.news", number, client.PublishOptions{Acknowledge: true}))
+		for _, view := range views {
+			lines = append(lines, fmt.Sprint(view, " ", number))
+		}
+		p.shows("li", lines...)
+	}
+	restart := func(router int, views ...string) {
+		t.Helper()
+		stopped := make(chan error, 1)
+		go func() { stopped <- w.routers[router].Terminate(patience) }()
+		for len(stopped) == 0 {
+			announce(views...)
+		}
+		must(t, <-stopped)
+		w.startRouter(router)
+		must(t, w.awaitReady(router))
+		announce(views...)
+	}
+	restart(0, "first")
+	p.click("second")
+	p.shows("h2", "hello first", "hello second")
+	restart(1, "first", "second")
+	p.click("first")
+	p.shows("h2", "hello second")
+	restart(0, "second")
+
+	for router := range 2 {
+		must(t, w.routers[router].Terminate(patience))
+	}
+	p.shows("#state", "offline")
+	p.shows("form")
+	w.startRouter(0)
+	p.shows("#state", "ready")
+}
+
+// buildReactPage builds testdata/react outside the checkout. StrictMode has an effect only in React's build for development.
+func buildReactPage(t *testing.T) string {
+	t.Helper()
+	project := javascriptProject(t, "testdata/react")
+	link(t, project, "react", "react-dom")
+	run(t, project, installed(t, ".bin/esbuild"), "--bundle", "--format=esm", "--jsx=automatic", `--define:process.env.NODE_ENV="development"`,
+		"--loader:.html=copy", "--outdir=dist", "app.jsx", "index.html")
+	return project
+}
+
+// link makes some of the newest modules available in a project.
+func link(t *testing.T, project string, modules ...string) {
+	t.Helper()
+	for _, module := range modules {
+		must(t, os.Symlink(installed(t, module), filepath.Join(project, "node_modules", module)))
+	}
+}

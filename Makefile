@@ -55,6 +55,7 @@ include hack/operator.mk
 include hack/kube/kube.mk
 -include test/test.mk
 include clients/clients.mk
+include hack/packages/packages.mk
 include hack/nightly.mk
 include test/bench/bench.mk
 include test/day/day.mk

@@ -21,7 +21,7 @@ func TestCodeIsAnExcerptOfTheExamples(t *testing.T) {
 	var sources strings.Builder
 	for _, pattern := range []string{
 		"../examples/*.sh", "../examples/*/*.py", "../examples/*/*.js", "../examples/*/*.html", "../examples/go/*/*.go",
-		"../examples/shop/orders/*.py",
+		"../examples/shop/orders/*.py", "../test/contract/testdata/described/*.mts",
 		"../test/chaos/ledger/*.py", "../test/contract/testdata/fastapi/*.py", "../test/contract/testdata/typescript/*.mts",
 	} {
 		files, _ := filepath.Glob(pattern)
@@ -30,7 +30,7 @@ func TestCodeIsAnExcerptOfTheExamples(t *testing.T) {
 		}
 	}
 	block := regexp.MustCompile("(?s)```(?:python|js|ts|go|sh)\n(.*?)```")
-	for _, page := range []string{"clients.md", "testing.md"} {
+	for _, page := range []string{"clients.md", "types.md", "testing.md"} {
 		blocks := block.FindAllStringSubmatch(read(page), -1)
 		if len(blocks) == 0 {
 			t.Errorf("%s has no code", page)

@@ -85,7 +85,9 @@ func (p *plan) runs(ctx context.Context) ([]run, error) {
 			if err := os.Mkdir(dir, 0o700); err != nil {
 				return nil, err
 			}
-			options := matrix.Options{Programs: programs, Cells: cells, Declared: name == declaredSettings, Seed: seed, Dir: dir}
+			// These releases refuse a file with duringHandover, so they are judged without it.
+			declared := name == declaredSettings && !slices.Contains(releases, release)
+			options := matrix.Options{Programs: programs, Cells: cells, Declared: declared, Seed: seed, Dir: dir}
 			runs = append(runs, run{subject: name, options: options})
 		}
 	}

@@ -27,6 +27,11 @@ MATRIX = bin/day-matrix -python '$(OLDEST_PYTHON)'
 day-matrix: day-tools ## Measure each handover beside each kind of long work, and compare with the releases (CELLS='*/*' SEEDS=3 FIRST=1 SETTINGS=)
 	@$(MATRIX) -cells '$(CELLS)' -seeds $(MATRIX_SEEDS) -first $(FIRST) -settings '$(SETTINGS)' $(MATRIX_FLAGS)
 
+MATRIX_SAMPLE = calls-6/sigterm,calls-15/release,streams/switchover,import/drain,reopened/drain
+
+# Both mostly wait, so they run side by side.
 .PHONY: day-short
-day-short: day-tools ## Run a part of the day within four minutes, without judging how long take-overs take
-	@$(DAY) -steps add,canary,large,routers,switchover -timed=false
+day-short: day-tools ## Run a part of the day and of its matrix within four minutes, without judging how long take-overs take
+	@$(MATRIX) -cells $(MATRIX_SAMPLE) -seeds 1 -parallel 2 -timed=false & matrix=$$!; \
+		$(DAY) -steps add,canary,large,routers,switchover -timed=false; day=$$?; \
+		wait $$matrix && exit $$day

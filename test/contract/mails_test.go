@@ -1,0 +1,59 @@
+package contract
+
+import (
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// The shop's job queues one mail for each event, although its instances are stopped and killed while events arrive.
+func TestShopMailsEachOrderOnce(t *testing.T) {
+	t.Parallel()
+	_, env := python(t, *pythonOldest)
+	w := newWorld(t)
+	w.start(setup{routers: 3, shop: true})
+	ledger := filepath.Join(w.dir, "ledger.db")
+	launch := func(router int) *process {
+		name := "orders-" + strconv.Itoa(router)
+		settings := slices.Concat(env, w.settings(name), []string{at(w.address(router)), "LEDGER=" + ledger})
+		p := startProcess(t, name, []string{*pythonOldest, "-B", shopSource + "/orders/orders.py"}, settings...)
+		eventually(t, name+" to be ready", func() bool { return strings.Contains(p.log(), "ready (") })
+		return p
+	}
+	query := func(sql string) []string {
+		const program = "import sqlite3, sys; print(*(row[0] for row in sqlite3.connect(sys.argv[1]).execute(sys.argv[2])))"
+		return strings.Fields(run(t, ".", *pythonOldest, "-c", program, ledger, sql))
+	}
+	peer := w.peer(2)
+	var placed []string
+	place := func() {
+		for range 50 {
+			id := strconv.Itoa(len(placed))
+			must(t, peer.Publish(t.Context(), "com.shop.news.placed", id, "lamp", client.PublishOptions{Acknowledge: true}))
+			placed = append(placed, id)
+		}
+	}
+
+	active := launch(0)
+	eventually(t, "the first position", func() bool { return len(query("SELECT position FROM positions")) > 0 })
+	for i, signal := range []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL} {
+		standby := launch(i + 1)
+		place()
+		active.signal(signal)
+		place()
+		var mails []string
+		eventually(t, "the last mail", func() bool {
+			mails = query("SELECT order_id FROM mails ORDER BY rowid")
+			return slices.Contains(mails, placed[len(placed)-1])
+		})
+		if !slices.Equal(mails, placed) {
+			t.Fatalf("after the signal %q, the mails for %d orders are %v", signal, len(placed), mails)
+		}
+		active = standby
+	}
+}

@@ -14,7 +14,7 @@ OLDEST_PYTHON ?= /usr/bin/python3
 CLIENTS_MODULES := clients/node_modules/.package-lock.json $(patsubst %,test/contract/%/node_modules/.package-lock.json,oldest node20)
 
 PYTHON_SOURCES := clients/python/wamp_service clients/python/tests $(wildcard test/contract/programs/*.py) test/chaos/ledger/service.py examples/python \
-	examples/shop/orders test/day/programs/orders_release.py
+	examples/shop/orders $(wildcard test/day/programs/*.py)
 JAVASCRIPT_SOURCES := clients/javascript test/contract/programs test/chaos/ledger examples/javascript examples/shop/page examples/shop/front test/day/programs
 
 CONTRACT = cd test && $(GO_TEST) -timeout 1h ./contract

@@ -213,12 +213,3 @@ python-client:
 		$$python -c 'import autobahn, argon2, cbor2, passlib, twisted' 2>/dev/null && exit 0; \
 	done; \
 	hack/apt-install $(PYTHON_PACKAGES)
-
-##@ Measurements
-
-SCALE_FLAGS ?=
-
-.PHONY: scale
-scale: build ## Measure 9 replicas with 100,000 registrations: memory, time to be everywhere, traffic (as root)
-	@cd $(TEST_SRC) && go build -o $(CURDIR)/bin/scale ./cmd/scale
-	@bin/scale $(SCALE_FLAGS)

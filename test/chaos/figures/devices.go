@@ -17,9 +17,14 @@ import (
 )
 
 const (
-	deviceAuthenticator = "figures.authenticate"
-	authenticatorTakes  = 2 * time.Millisecond
-	deviceProcedures    = 10
+	deviceRealm, device, deviceSecret = "figures.devices", "device", "a secret of many devices"
+	// dialers is how many clients connect at the same time: each of them holds a thread, see lab.Dial.
+	dialers = 200
+	// Clients that find no router wait, twice as long each time, and a random half of it.
+	comebackLeast, comebackMost = 50 * time.Millisecond, time.Second
+	deviceAuthenticator         = "figures.authenticate"
+	authenticatorTakes          = 2 * time.Millisecond
+	deviceProcedures            = 10
 	// presenceSettles is how long the last testaments may take after all devices are back.
 	presenceSettles = 3 * time.Second
 )

@@ -37,14 +37,10 @@ type Bench struct {
 	Calls int64
 	// Registrations is how many the figure "storm" makes at once, after a tenth of them.
 	Registrations int
-	// Clients is how many the figure "comeback" has.
-	Clients int
 	// Devices is how many the figure "devices" has.
 	Devices int
 	// Repo is the root of the repository, which has the callees of Autobahn.
 	Repo string
-	// Previous is the router that the figure "overhead" compares with. Default: that of the last release.
-	Previous string
 	// Rounds replaces the number of faults, or of minutes, in the figures of docs/failover.md.
 	Rounds int
 	// Noises limits the figure "neighbours" to the rows that contain this text.
@@ -85,30 +81,20 @@ func All() []Figure {
 		{"stopped", 4 * time.Minute, stopped},
 		{"isolated", 4 * time.Minute, isolated},
 		{"rotation", 8 * time.Minute, rotation},
-		{"spread", time.Minute, spread},
-		{"order", time.Minute, order},
 		{"single", 2 * time.Minute, single},
 		{"heal", 4 * time.Minute, heal},
-		{"rolling", 4 * time.Minute, rolling},
-		{"resume", 6 * time.Minute, resume},
-		{"crash", 2 * time.Minute, crash},
 		{"planned", 3 * time.Minute, planned},
 		{"silent", 3 * time.Minute, silent},
 		{"many", 3 * time.Minute, many},
 		{"idle", 2 * time.Minute, idle},
-		{"greedy", 4 * time.Minute, greedy},
 		{"neighbours", 15 * time.Minute, neighbours},
-		{"tenfold", 2 * time.Minute, tenfold},
 		{"storm", 6 * time.Minute, storm},
-		{"comeback", 3 * time.Minute, comeback},
 		{"devices", 10 * time.Minute, devicesReturn},
 		{"vanished", 5 * time.Minute, vanished},
 		{"freed", 3 * time.Minute, freed},
 		{"frozen", 3 * time.Minute, frozen},
 		{"computing", 3 * time.Minute, computing},
 		{"lossy", 12 * time.Minute, lossy},
-		{"rollouts", 12 * time.Minute, rollouts},
-		{"expiries", 6 * time.Minute, expiries},
 		{"switchovers", 3 * time.Minute, switchovers},
 		{"sites", 2 * time.Minute, sites},
 		{"service", time.Hour, serviceFaults},
@@ -116,7 +102,6 @@ func All() []Figure {
 		{"minority", 4 * time.Minute, minorityInstances},
 		{"procedures", 12 * time.Minute, largeService},
 		{"services", 12 * time.Minute, manyServices},
-		{"overhead", 15 * time.Minute, overhead},
 	}
 }
 

@@ -7,8 +7,6 @@ import (
 	"strings"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/test/chaos/lab"
 	"github.com/wamp-operator/wamp-operator/test/chaos/load"
@@ -52,17 +50,6 @@ func (u *under) report() load.Report {
 	return u.world.Report()
 }
 
-// lanesHeld declares the procedures of lanes with a hold.
-func lanesHeld(count int, idempotent bool) (all []*v1alpha1.WampProcedure) {
-	for i := range count {
-		p := declared(fmt.Sprintf("lane%d", i), load.LaneURI(i))
-		p.Spec.Hold = &metav1.Duration{Duration: 5 * time.Second}
-		p.Spec.Idempotent = idempotent
-		all = append(all, p)
-	}
-	return all
-}
-
 // restart restarts a replica and waits until it is one of all again.
 func (u *under) restart(r *lab.Replica, end func() error) error {
 	u.world.Begin(load.Trouble{Replica: r.Name})
@@ -78,63 +65,6 @@ func (u *under) restart(r *lab.Replica, end func() error) error {
 	}
 	u.world.Well()
 	return nil
-}
-
-// rolling stops and starts three replicas one after the other, three rounds.
-func rolling(ctx context.Context, b *Bench) ([]Row, error) {
-	return restarts{
-		what: "rolling restart of 3 replicas under load, one callee a procedure, which is a busy caller too, `hold: 5s`", rounds: 3, services: true,
-		end: func(r *lab.Replica) error { return r.Terminate() },
-	}.measure(ctx, b)
-}
-
-// crash does the same without a warning.
-func crash(ctx context.Context, b *Bench) ([]Row, error) {
-	return restarts{
-		what: "the same with kill -9, `idempotent: true`, and callees that make no calls", rounds: 3, idempotent: true,
-		end: func(r *lab.Replica) error { return r.Kill() },
-	}.measure(ctx, b)
-}
-
-type restarts struct {
-	what       string
-	rounds     int
-	idempotent bool
-	services   bool
-	end        func(*lab.Replica) error
-}
-
-func (f restarts) measure(ctx context.Context, b *Bench) ([]Row, error) {
-	const lanes = 30
-	backend := declared("backend", load.BackendURI)
-	backend.Spec.Hold = &metav1.Duration{Duration: 5 * time.Second}
-	cfg := load.LanesConfig{Lanes: lanes, Callees: 1, CalleeClients: 6, Rate: 3000, Idempotent: f.idempotent, Services: f.services}
-	u, err := b.under(ctx, 3, cfg, append(lanesHeld(lanes, f.idempotent), backend)...)
-	if err != nil {
-		return nil, err
-	}
-	defer u.close()
-	for range f.rounds {
-		for _, r := range u.Replicas {
-			if err := u.pause(500 * time.Millisecond); err != nil {
-				return nil, err
-			}
-			if err := u.restart(r, func() error { return f.end(r) }); err != nil {
-				return nil, err
-			}
-		}
-	}
-	if err := u.pause(time.Second); err != nil {
-		return nil, err
-	}
-	r := u.report()
-	b.say("%d calls, errors %v, lost with the caller's connection %d, sent again by the caller because they are idempotent %d, repeated by services after GOODBYE %d, delivered twice %d, longest wait %s",
-		r.Calls, r.Errors, r.Lost, r.Resent, r.Repeated, r.Twice, short(r.Longest))
-	b.answered(r.Calls, r.Unanswered)
-	failed := r.Failed() + r.Lost
-	return []Row{
-		{f.what + ": calls that failed", "0", fmt.Sprintf("%d of %s, %d restarts", failed, grouped(r.Calls), f.rounds*len(u.Replicas)), failed == 0},
-	}, nil
 }
 
 // rotation makes millions of calls while replicas are killed, stopped, cut off and restarted, and

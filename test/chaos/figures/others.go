@@ -2,12 +2,10 @@ package figures
 
 import (
 	"fmt"
-	"os"
 	"sync"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/client"
-	"github.com/wamp-operator/wamp-operator/test/chaos/lab"
 )
 
 // others are clients that go on with their work while somebody asks much of the routers: a callee at each
@@ -94,38 +92,4 @@ func (o *others) halt(c *cluster, b *Bench) (samples, error) {
 		return o.waits, fmt.Errorf("%d calls of others were not answered", o.sent-o.answered)
 	}
 	return o.waits, nil
-}
-
-// peaks is the memory of replicas from some moment on.
-type peaks struct {
-	replicas []*lab.Replica
-	before   []int64
-}
-
-// watchMemory forgets what replicas had at most until now.
-func (c *cluster) watchMemory() (*peaks, error) {
-	p := &peaks{replicas: c.Replicas}
-	for _, r := range c.Replicas {
-		if err := os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", r.PID()), []byte("5"), 0); err != nil { // see proc(5)
-			return nil, err
-		}
-		now, err := status(r, "VmRSS")
-		if err != nil {
-			return nil, err
-		}
-		p.before = append(p.before, now)
-	}
-	return p, nil
-}
-
-// growth returns how much more memory than at first the replica had that grew most.
-func (p *peaks) growth() (most int64, err error) {
-	for i, r := range p.replicas {
-		peak, err := status(r, "VmHWM")
-		if err != nil {
-			return 0, err
-		}
-		most = max(most, peak-p.before[i])
-	}
-	return most, nil
 }

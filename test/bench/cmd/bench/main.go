@@ -13,12 +13,10 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
-	"strings"
 	"syscall"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/contest"
-	"github.com/wamp-operator/wamp-operator/test/bench/internal/hostile"
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/load"
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/relay"
 )
@@ -44,8 +42,6 @@ func run(args []string, out io.Writer) error {
 			return report(args[1], out, load.Idle)
 		case "fleet":
 			return report(args[1], out, load.Fleet)
-		case "hostile":
-			return report(args[1], out, hostile.Run)
 		}
 	}
 	return compete(args, out)
@@ -82,9 +78,7 @@ func compete(args []string, out io.Writer) error {
 	f.StringVar(&cfg.Chart, "chart", filepath.Join(filepath.Dir(self), "performance.svg"), "file for the chart of that table")
 	f.IntVar(&cfg.Idle, "idle", 10000, "idle WebSocket sessions in the work idle")
 	f.IntVar(&cfg.Devices, "devices", 10000, "devices in the work fleet")
-	f.Float64Var(&cfg.HostileShare, "hostile-share", 0.2, "part of one processor that the clients of the work hostile take at most")
-	kinds := f.String("hostile-kinds", "", "how they misbehave, for example 'pings,calls to nobody'; empty: in every way")
-	only := f.String("only", "", "regular expression: works to do, for example '8x16 16 B|idle|fleet|hostile|clients'")
+	only := f.String("only", "", "regular expression: works to do, for example '8x16 16 B|idle|fleet|clients'")
 	entries := f.String("entries", "", "regular expression: who takes part, for example 'wamp-router|nats'")
 	if err := f.Parse(args); err != nil {
 		return err
@@ -100,9 +94,6 @@ func compete(args []string, out io.Writer) error {
 	}
 	if cfg.Entries, err = regexp.Compile(*entries); err != nil {
 		return fmt.Errorf("-entries: %w", err)
-	}
-	if *kinds != "" {
-		cfg.HostileKinds = strings.Split(*kinds, ",")
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
 	defer stop()

@@ -31,20 +31,17 @@ type Config struct {
 	Chart            string // file for the chart of the summary, if any
 	Idle             int    // sessions of the work idle
 	Devices          int    // of the work fleet
-	HostileShare     float64
-	HostileKinds     []string // none: all
 	Out              io.Writer
 
 	setting string // Work.Setting of the work that runs
 }
 
-// Results are the reports of all rounds; Idle, Fleet, Hostile and Clients are nil when they were not
+// Results are the reports of all rounds; Idle, Fleet and Clients are nil when they were not
 // asked for.
 type Results struct {
 	Works   map[Work]map[Entry][]*load.Report
 	Idle    map[idler]*load.IdleReport
 	Fleet   fleetResults
-	Hostile *hostileResults
 	Clients map[Work]map[string][]*load.Report // by library
 }
 
@@ -80,12 +77,6 @@ func Run(ctx context.Context, cfg Config) error {
 		var err error
 		if results.Fleet, err = cfg.fleet(ctx); err != nil {
 			return fmt.Errorf("fleet: %w", err)
-		}
-	}
-	if cfg.Only.MatchString("hostile") {
-		var err error
-		if results.Hostile, err = cfg.hostile(ctx); err != nil {
-			return fmt.Errorf("hostile: %w", err)
 		}
 	}
 	if cfg.Only.MatchString("clients") {

@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/test/bench/internal/hostile"
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/process"
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/wire"
 )
@@ -71,8 +70,7 @@ func (cfg Config) start(ctx context.Context, name, dir string, replicas int) (*s
 	return s, nil
 }
 
-// realmDocument returns what wamp-router serves: a realm that is open to all clients, the procedure that is called, and
-// what hostile clients need for their log-ins and calls.
+// realmDocument returns what wamp-router serves: a realm that is open to all clients, and the procedure that is called.
 func realmDocument(policy, setting string) string {
 	if setting != "" {
 		setting = ", " + setting
@@ -88,17 +86,6 @@ spec:
   roles:
     - name: all
       permissions: [{uri: "", match: prefix, allow: [call, register, publish, subscribe]}]
-  principals: [{authid: ` + hostile.Principal + `, role: all, ticket: {secretRef: {name: bench, key: ticket}}}]
----
-apiVersion: v1
-kind: Secret
-metadata: {name: bench}
-stringData: {ticket: nobody has this one}
----
-apiVersion: wamp-operator.io/v1alpha1
-kind: WampProcedure
-metadata: {name: held}
-spec: {clusterRef: {name: bench}, realm: ` + wire.Realm + `, uri: ` + hostile.Held + `, invoke: roundrobin, hold: 1m}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure

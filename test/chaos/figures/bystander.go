@@ -94,5 +94,5 @@ func (s *bystander) row() Row {
 	if err := s.firstError.Load(); err != nil {
 		measured += fmt.Sprintf(" (%v)", *err)
 	}
-	return Row{"... leases and calls that a service in another realm loses, whose router is not the killed one", "0", measured, s.losses.Load()+s.failed.Load() == 0}
+	return Row{"... leases and calls that a service in another realm loses, whose router is not the killed one", "0", measured, promise(s.losses.Load()+s.failed.Load() == 0)}
 }

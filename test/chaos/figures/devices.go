@@ -95,9 +95,9 @@ func devicesReturn(ctx context.Context, b *Bench) ([]Row, error) {
 	return []Row{
 		{fmt.Sprintf("%s devices with an authenticator of %s, %d procedures and a testament: all are back after a rollout, and after a killed router",
 			grouped(int64(count)), short(authenticatorTakes), deviceProcedures),
-			"0 requests refused", fmt.Sprintf("%s, %s; %d refused", short(rollout), short(killed), refused), refused == 0},
-		{"... calls of the authenticator", "at most 1.1 for a log-in", fmt.Sprintf("%s for %s", grouped(asked), grouped(logins)), 10*asked <= 11*logins},
-		{"... connected devices that are not online for a watcher or a new subscriber", "0", fmt.Sprint(wrong), wrong == 0},
+			"0 requests refused", fmt.Sprintf("%s, %s; %d refused", short(rollout), short(killed), refused), promise(refused == 0)},
+		{"... calls of the authenticator", "at most 1.1 for a log-in", fmt.Sprintf("%s for %s", grouped(asked), grouped(logins)), aim(10*asked <= 11*logins)},
+		{"... connected devices that are not online for a watcher or a new subscriber", "0", fmt.Sprint(wrong), promise(wrong == 0)},
 		service.row(),
 	}, nil
 }

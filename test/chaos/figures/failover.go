@@ -178,7 +178,7 @@ func (f failover) measure(ctx context.Context, b *Bench) ([]Row, error) {
 	b.answered(int64(calls), int64(unanswered))
 	b.say("%d times: %v; longest wait of a call %s; of %d calls %d ended in an error, %d without an answer", f.rounds, took, short(waits.at(1)), calls, failed, unanswered)
 	return []Row{
-		{f.what + " -> a call from another replica answered by the standby", f.aim, took.String(), took.at(.99) < f.limit},
+		{f.what + " -> a call from another replica answered by the standby", f.aim, took.String(), aim(took.at(.99) < f.limit)},
 	}, nil
 }
 
@@ -278,5 +278,5 @@ func closed(ctx context.Context, b *Bench) ([]Row, error) {
 	}
 	b.say("%d sessions closed: %v; %d calls that were in flight ended in an error", rounds, took, failed)
 	return []Row{{"callee's session closed -> last call, from any of 3 replicas, that was not answered by the next callee", "p99 < 5 ms",
-		took.String(), took.at(.99) < 5*time.Millisecond}}, nil
+		took.String(), aim(took.at(.99) < 5*time.Millisecond)}}, nil
 }

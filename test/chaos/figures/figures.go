@@ -6,6 +6,7 @@ package figures
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -24,7 +25,43 @@ type Figure struct {
 // Row is a line of the table.
 type Row struct {
 	What, Aim, Measured string
-	Met                 bool
+	Verdict             Verdict
+}
+
+// Verdict compares a row with its aim. A larger one is worse.
+type Verdict int
+
+const (
+	// Met means that the row is within its aim, or has none.
+	Met Verdict = iota
+	// Missed means that a time or a size is beyond its aim. These depend on the machine, so the run does not fail.
+	Missed
+	// Broken means that something happened that must never happen, such as a lost call. The run fails.
+	Broken
+)
+
+// aim returns the verdict on a time or a size.
+func aim(met bool) Verdict {
+	if met {
+		return Met
+	}
+	return Missed
+}
+
+// promise returns the verdict on a count that must be exact, usually 0.
+func promise(kept bool) Verdict {
+	if kept {
+		return Met
+	}
+	return Broken
+}
+
+// Err returns an error if the row has the verdict Broken.
+func (r Row) Err() error {
+	if r.Verdict != Broken {
+		return nil
+	}
+	return fmt.Errorf("%s: measured %s, want %s", r.What, r.Measured, r.Aim)
 }
 
 // Bench is what figures are measured with.
@@ -64,7 +101,7 @@ func (b *Bench) answered(calls, unanswered int64) {
 
 // Unanswered is the row for the calls of all figures that were measured; false when none was made.
 func (b *Bench) Unanswered() (Row, bool) {
-	return Row{"calls without an answer, in all of the above", "0", fmt.Sprintf("%s of %s", grouped(b.unanswered), grouped(b.calls)), b.unanswered == 0}, b.calls > 0
+	return Row{"calls without an answer, in all of the above", "0", fmt.Sprintf("%s of %s", grouped(b.unanswered), grouped(b.calls)), promise(b.unanswered == 0)}, b.calls > 0
 }
 
 func (b *Bench) say(format string, args ...any) {
@@ -127,7 +164,7 @@ func Find(names ...string) ([]Figure, error) {
 	return found, nil
 }
 
-// Run measures a figure within its limit.
+// Run measures a figure within its limit. It returns the rows and an error if one of them has the verdict Broken.
 func (f Figure) Run(ctx context.Context, b *Bench) ([]Row, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, f.Limit, fmt.Errorf("it took longer than %v", f.Limit))
 	defer cancel()
@@ -135,11 +172,12 @@ func (f Figure) Run(ctx context.Context, b *Bench) ([]Row, error) {
 	if err != nil && ctx.Err() != nil {
 		err = fmt.Errorf("%w: %w", context.Cause(ctx), err)
 	}
-	if err != nil {
-		return rows, fmt.Errorf("%s: %w", f.Name, err)
-	}
 	for i := range rows {
 		rows[i].What = strings.TrimSpace(rows[i].What)
+		err = errors.Join(err, rows[i].Err())
+	}
+	if err != nil {
+		return rows, fmt.Errorf("%s: %w", f.Name, err)
 	}
 	return rows, nil
 }
@@ -158,8 +196,10 @@ func (r Row) line(command string) string {
 	switch {
 	case r.Aim == "":
 		met = ""
-	case !r.Met:
+	case r.Verdict == Missed:
 		met = "**not met**"
+	case r.Verdict == Broken:
+		met = "**broken**"
 	}
 	return fmt.Sprintf("| %s | %s | %s | %s | %s |\n", r.What, r.Aim, r.Measured, met, command)
 }

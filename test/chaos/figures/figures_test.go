@@ -72,9 +72,29 @@ func TestFigureIsBoundedInTime(t *testing.T) {
 	}
 }
 
+func TestOnlyABrokenPromiseFailsAFigure(t *testing.T) {
+	for _, c := range []struct {
+		verdict Verdict
+		fails   bool
+	}{
+		{max(promise(true), aim(true)), false},
+		{max(promise(true), aim(false)), false},
+		{max(promise(false), aim(true)), true},
+		{max(promise(false), aim(false)), true},
+	} {
+		f := Figure{Name: "calls", Limit: time.Minute, Measure: func(context.Context, *Bench) ([]Row, error) {
+			return []Row{{What: "made"}, {"failed", "0", "3", c.verdict}}, nil
+		}}
+		rows, err := f.Run(t.Context(), &Bench{})
+		if len(rows) != 2 || (err != nil) != c.fails {
+			t.Errorf("verdict %d gives %d rows and the error %v", c.verdict, len(rows), err)
+		}
+	}
+}
+
 func TestLine(t *testing.T) {
 	f := Figure{Name: "visible"}
-	if got := f.Line(Row{"visible", "2 ms", "3 ms", false}); got != "| visible | 2 ms | 3 ms | **not met** | `make guarantees ONLY=visible` |\n" {
+	if got := f.Line(Row{"visible", "2 ms", "3 ms", Missed}); got != "| visible | 2 ms | 3 ms | **not met** | `make guarantees ONLY=visible` |\n" {
 		t.Error(got)
 	}
 	if got := f.Line(Row{What: "heap", Measured: "3 MB"}); got != "| heap |  | 3 MB |  | `make guarantees ONLY=visible` |\n" {
@@ -85,7 +105,7 @@ func TestLine(t *testing.T) {
 		t.Error("no call was made")
 	}
 	b.answered(1000, 1)
-	if row, ok := b.Unanswered(); !ok || row.Met || row.Measured != "1 of 1,000" {
+	if row, ok := b.Unanswered(); !ok || row.Err() == nil || row.Measured != "1 of 1,000" {
 		t.Errorf("%+v", row)
 	}
 }

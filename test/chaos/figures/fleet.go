@@ -93,7 +93,7 @@ func (b *Bench) measureFleet(ctx context.Context, title string, perSession int) 
 		return nil, err
 	}
 	rows := []Row{
-		{title + ": processor time of an idle router (the most)", "≤ 15 % of a core", fmt.Sprintf("%.1f %%", 100*share), share <= idleShare},
+		{title + ": processor time of an idle router (the most)", "≤ 15 % of a core", fmt.Sprintf("%.1f %%", 100*share), aim(share <= idleShare)},
 		creating.row("all are created"),
 	}
 	err = f.watch(&renaming, 0, func() error { return f.declare("renamed") })
@@ -108,7 +108,7 @@ func (b *Bench) measureFleet(ctx context.Context, title string, perSession int) 
 		}
 	}
 	lost := f.lost.Load()
-	return append(rows, restarting.row("rolling restart"), Row{"... their own jobs that lost the lease before they had finished", "0", grouped(lost), lost == 0}), nil
+	return append(rows, restarting.row("rolling restart"), Row{"... their own jobs that lost the lease before they had finished", "0", grouped(lost), promise(lost == 0)}), nil
 }
 
 // startInstances starts two instances of each service, at different routers. stop ends them, also after an error.
@@ -241,6 +241,6 @@ func (d *disturbance) row(what string) Row {
 		Aim:  "0; < 250 ms",
 		Measured: fmt.Sprintf("%d; %s, and %s of %s calls failed",
 			d.StoppedJobs, short(d.Longest), grouped(d.Failed), grouped(d.Calls)),
-		Met: d.StoppedJobs == 0 && d.Failed == 0 && d.Longest < untouchedDelay,
+		Verdict: max(promise(d.StoppedJobs == 0 && d.Failed == 0), aim(d.Longest < untouchedDelay)),
 	}
 }

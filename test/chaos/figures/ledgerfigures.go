@@ -181,10 +181,10 @@ func serviceFaults(ctx context.Context, b *Bench) ([]Row, error) {
 		fmt.Sprintf("%d random faults of a service with 50 procedures behind HAProxy: writes in a shared term, of a second job, refused though rightful", count),
 		"0, 0, 0",
 		fmt.Sprintf("%d, %d, %d of %s", v.split, v.twoJobs, v.rightfulRefused, grouped(int64(len(writes)))),
-		v.split+v.twoJobs+v.rightfulRefused == 0,
+		promise(v.split+v.twoJobs+v.rightfulRefused == 0),
 	}, {
-		"writes of paused processes that the fence refused meanwhile", "at least 1 in 200 faults", fmt.Sprint(v.fenced), v.fenced >= count/200,
+		"writes of paused processes that the fence refused meanwhile", "at least 1 in 200 faults", fmt.Sprint(v.fenced), aim(v.fenced >= count/200),
 	}, {
-		"calls of the examples' callers that failed meanwhile", "", fmt.Sprintf("%d of %s", failed, grouped(int64(answered+failed))), true,
+		"calls of the examples' callers that failed meanwhile", "", fmt.Sprintf("%d of %s", failed, grouped(int64(answered+failed))), Met,
 	}}, nil
 }

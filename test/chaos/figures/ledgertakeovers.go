@@ -90,7 +90,7 @@ func leaseHolderCut(ctx context.Context, b *Bench) ([]Row, error) {
 		return nil, err
 	}
 	limit := defaultLease + 1500*time.Millisecond
-	return []Row{{"the holder of a lease of 5 s is cut off behind HAProxy: until the standby serves", "≤ 6.5 s", all.String(), all.at(1) <= limit}}, nil
+	return []Row{{"the holder of a lease of 5 s is cut off behind HAProxy: until the standby serves", "≤ 6.5 s", all.String(), aim(all.at(1) <= limit)}}, nil
 }
 
 // minorityInstances starts a new cluster for each round, so that all instances are at the router that is split off.
@@ -103,7 +103,7 @@ func minorityInstances(ctx context.Context, b *Bench) ([]Row, error) {
 		}
 		all = append(all, took)
 	}
-	return []Row{{"all instances are at the router of the minority: until the majority serves", "≤ 10 s", all.String(), all.at(1) <= 10*time.Second}}, nil
+	return []Row{{"all instances are at the router of the minority: until the majority serves", "≤ 10 s", all.String(), aim(all.at(1) <= 10*time.Second)}}, nil
 }
 
 // splitInstancesOff returns the time from the split until a call is served in a later term. That can be by the same instance.
@@ -155,7 +155,7 @@ func largeService(ctx context.Context, b *Bench) ([]Row, error) {
 		}
 		rows = append(rows, Row{
 			change.name + ": medians with 1,000 procedures, and with one", "≤ 2 times",
-			short(medians[1000]) + ", " + short(medians[1]), medians[1000] <= 2*medians[1],
+			short(medians[1000]) + ", " + short(medians[1]), aim(medians[1000] <= 2*medians[1]),
 		})
 	}
 	return rows, nil

@@ -115,8 +115,8 @@ func rotation(ctx context.Context, b *Bench) ([]Row, error) {
 	enough := r.Calls >= b.Calls
 	return []Row{
 		{fmt.Sprintf("roundrobin: callees passed over or repeated, %d procedures, while replicas are killed, stopped, cut off and restarted", lanes), fmt.Sprintf("0 in %s calls", grouped(b.Calls)),
-			fmt.Sprintf("%d in %s calls, %d faults", r.Rotation.PassedOver, grouped(r.Calls), sum), r.Rotation.PassedOver == 0 && enough},
-		{"... calls that were delivered twice", "0", fmt.Sprint(r.Twice), r.Twice == 0},
+			fmt.Sprintf("%d in %s calls, %d faults", r.Rotation.PassedOver, grouped(r.Calls), sum), max(promise(r.Rotation.PassedOver == 0), aim(enough))},
+		{"... calls that were delivered twice", "0", fmt.Sprint(r.Twice), promise(r.Twice == 0)},
 	}, nil
 }
 

@@ -45,7 +45,7 @@ func neighbours(ctx context.Context, b *Bench) (rows []Row, err error) {
 }
 
 func measureNoise(ctx context.Context, b *Bench, noise, size int) (Row, error) {
-	row := Row{Aim: "no error; calls p99 < 50 ms"}
+	row := Row{Aim: "no error; calls p99 < 50 ms", Verdict: Broken}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	c, err := started(b.prepareLab(ctx, lab.Config{Replicas: 3, Documents: neighbourDocuments(), Limits: noises[noise].limits, Pprof: true}))
@@ -71,11 +71,13 @@ func measureNoise(ctx context.Context, b *Bench, noise, size int) (Row, error) {
 	row.Measured = fmt.Sprintf("calls %s; log-in, REGISTER and SUBSCRIBE at most %s", waits, short(visits.at(1)))
 	if noises[noise].throttled {
 		row.Measured += "; calls between the other two routers " + calls.apart.String()
+		row.Aim += " between the other two routers"
+		waits = calls.apart // the kernel stops the limited router
 	}
 	if cutOff {
 		row.Measured += fmt.Sprintf("; the noise was cut off after %v", noiseTime)
 	}
-	row.Met = waits.at(.99) < neighbourDelay
+	row.Verdict = aim(waits.at(.99) < neighbourDelay)
 	return row, nil
 }
 

@@ -88,8 +88,8 @@ func (o change) measure(ctx context.Context, b *Bench) ([]Row, error) {
 	b.answered(int64(calls), int64(unanswered))
 	b.say("%d changes: longest waits %v, when it left %v; of %d calls %d ended in an error, %d without an answer", len(longest), longest, leaving, calls, failed, unanswered)
 	return []Row{
-		{o.what + ": longest wait of a call", o.aim, longest.String(), longest.at(.99) < o.limit},
-		{"... calls that ended in an error", "0", fmt.Sprintf("%d of %d", failed, calls), failed == 0},
+		{o.what + ": longest wait of a call", o.aim, longest.String(), aim(longest.at(.99) < o.limit)},
+		{"... calls that ended in an error", "0", fmt.Sprintf("%d of %d", failed, calls), promise(failed == 0)},
 	}, nil
 }
 
@@ -158,5 +158,5 @@ func heal(ctx context.Context, b *Bench) ([]Row, error) {
 		took = append(took, time.Since(healed))
 	}
 	b.say("%d splits healed: %v", rounds, took)
-	return []Row{{"split of 3 replicas ends -> equal lists on all (as they tell within 50 ms)", "p99 < 3 s", took.String(), took.at(.99) < 3*time.Second}}, nil
+	return []Row{{"split of 3 replicas ends -> equal lists on all (as they tell within 50 ms)", "p99 < 3 s", took.String(), aim(took.at(.99) < 3*time.Second)}}, nil
 }

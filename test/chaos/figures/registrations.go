@@ -58,8 +58,8 @@ func visible(ctx context.Context, b *Bench) ([]Row, error) {
 	b.say("REGISTER sent to calls from the two other replicas answered: %v", called)
 	return []Row{
 		{"REGISTER sent -> REGISTERED, which says that every replica has it; one at a time, 3 replicas", "p50 2 ms, p99 10 ms", registered.String(),
-			registered.at(.5) <= 2*time.Millisecond && registered.at(.99) <= 10*time.Millisecond},
-		{"calls from the other replicas right after REGISTERED that found nobody", "0", fmt.Sprintf("%d of %d", missed, 2*len(called)), missed == 0},
+			aim(registered.at(.5) <= 2*time.Millisecond && registered.at(.99) <= 10*time.Millisecond)},
+		{"calls from the other replicas right after REGISTERED that found nobody", "0", fmt.Sprintf("%d of %d", missed, 2*len(called)), promise(missed == 0)},
 	}, nil
 }
 
@@ -80,7 +80,7 @@ func burst(ctx context.Context, b *Bench) ([]Row, error) {
 		all = append(all, took)
 	}
 	return []Row{{"10,000 registrations at once over 6 connections to 3 replicas: until the last REGISTERED", "< 1 s",
-		fmt.Sprintf("median %s (n = %d)", short(all.at(.5)), len(all)), all.at(.5) < time.Second}}, nil
+		fmt.Sprintf("median %s (n = %d)", short(all.at(.5)), len(all)), aim(all.at(.5) < time.Second)}}, nil
 }
 
 // burst registers many procedures at once over some connections to each replica that runs, which stay
@@ -186,5 +186,5 @@ func single(ctx context.Context, b *Bench) ([]Row, error) {
 	b.say("%d procedures in %s; won by %s %d, %s %d, %s %d", procedures, short(time.Since(begun)),
 		c.Replicas[0].Name, won[0].Load(), c.Replicas[1].Name, won[1].Load(), c.Replicas[2].Name, won[2].Load())
 	return []Row{{"`single` asked for on 3 replicas at once, 10,000 procedures: with exactly one winner", "10,000",
-		fmt.Sprint(right), right == procedures}}, nil
+		fmt.Sprint(right), promise(right == procedures)}}, nil
 }

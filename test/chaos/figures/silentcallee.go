@@ -84,8 +84,8 @@ func vanished(ctx context.Context, b *Bench) ([]Row, error) {
 	}
 	o, lost := stop(s.streams...), s.sessionsLost()
 	return []Row{
-		{"the active callee's host vanishes, no `failover`: until the standby answers", "p99 ≤ 1.5 s", all.String(), all.at(.99) <= 1500*time.Millisecond},
-		{"... sessions ended, and `idempotent` calls failed", "0, 0", fmt.Sprintf("%d; %s", lost, o), lost == 0 && o.failed == 0},
+		{"the active callee's host vanishes, no `failover`: until the standby answers", "p99 ≤ 1.5 s", all.String(), aim(all.at(.99) <= 1500*time.Millisecond)},
+		{"... sessions ended, and `idempotent` calls failed", "0, 0", fmt.Sprintf("%d; %s", lost, o), promise(lost == 0 && o.failed == 0)},
 	}, nil
 }
 
@@ -119,8 +119,8 @@ func freed(ctx context.Context, b *Bench) ([]Row, error) {
 	o := stop(s.streams...)
 	return []Row{
 		{"the host of the holder of `single` vanishes, `failover: {}`: until another callee answers", "≤ 3.5 s",
-			fmt.Sprintf("%s; %s", all, o), all.at(1) <= 3500*time.Millisecond && o.failed == 0},
-		{"... of an idle callee: until its session ends", "≤ 4.5 s", short(ended), ended <= 4500*time.Millisecond},
+			fmt.Sprintf("%s; %s", all, o), max(promise(o.failed == 0), aim(all.at(1) <= 3500*time.Millisecond))},
+		{"... of an idle callee: until its session ends", "≤ 4.5 s", short(ended), aim(ended <= 4500*time.Millisecond)},
 	}, err
 }
 
@@ -172,7 +172,7 @@ func frozen(ctx context.Context, b *Bench) ([]Row, error) {
 	})
 	o := stop(s.streams...)
 	return []Row{{"the active callee freezes, `unresponsiveAfter: 2s`: until the standby answers", "≤ 2.5 s",
-		fmt.Sprintf("%s; %s", all, o), all.at(1) <= 2500*time.Millisecond && o.failed == 0}}, err
+		fmt.Sprintf("%s; %s", all, o), max(promise(o.failed == 0), aim(all.at(1) <= 2500*time.Millisecond))}}, err
 }
 
 // computing leaves callees idle for longer than limits.keepAlive. Then it blocks them for 20 s, and fills
@@ -220,7 +220,7 @@ func computing(ctx context.Context, b *Bench) ([]Row, error) {
 	}
 	lost := s.sessionsLost()
 	return []Row{{"callees are idle for 35 s, then compute for 20 s with a full receive window, `failover: {}`: sessions ended, and calls that they did not answer",
-		"0, 0", fmt.Sprintf("%d, %d of %d", lost, wrong, cap(replies)), lost+wrong == 0}}, nil
+		"0, 0", fmt.Sprintf("%d, %d of %d", lost, wrong, cap(replies)), promise(lost+wrong == 0)}}, nil
 }
 
 // lossy counts needless take-overs. A lone segment is repeated least often, so the rates of calls differ.
@@ -260,5 +260,5 @@ func lossy(ctx context.Context, b *Bench) ([]Row, error) {
 	}
 	o, taken := stop(s.streams...), len(autobahn.Calls(s.callees[len(s.callees)-1]))
 	return []Row{{fmt.Sprintf("%d minutes with 2 %% loss and 100 ms delay each way and busy processors, no `failover`: calls at the standby", minutes),
-		"0", fmt.Sprintf("%d; %s", taken, o), taken == 0 && o.failed == 0}}, ctx.Err()
+		"0", fmt.Sprintf("%d; %s", taken, o), promise(taken == 0 && o.failed == 0)}}, ctx.Err()
 }

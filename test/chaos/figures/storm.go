@@ -44,20 +44,23 @@ func storm(ctx context.Context, b *Bench) (rows []Row, err error) {
 		}
 		b.say("%s registrations: %s, %.1f µs each; %d refused; calls beside them: %v; %.0f bytes each at a replica",
 			grouped(int64(count)), short(g.took), float64(g.each())/1e3, g.refused, g.waits, g.resident)
-		aim, measured, met := "0 refused", fmt.Sprintf("%s, %d refused", short(g.took), g.refused), g.refused == 0
+		wanted := "0 refused"
+		measured := fmt.Sprintf("%s, %d refused", short(g.took), g.refused)
+		verdict := promise(g.refused == 0)
 		if few != nil {
 			ratio := float64(g.took) / float64(g.count) / (float64(few.took) / float64(few.count))
-			aim += fmt.Sprintf("; time for each at most 1.3 times that of %s", grouped(int64(few.count)))
-			measured, met = measured+fmt.Sprintf("; %.2f times", ratio), met && ratio <= 1.3
+			wanted += fmt.Sprintf("; time for each at most 1.3 times that of %s", grouped(int64(few.count)))
+			measured += fmt.Sprintf("; %.2f times", ratio)
+			verdict = max(verdict, aim(ratio <= 1.3))
 		}
 		calls := g.waits.String()
 		if g.disturbed != nil {
 			calls += "; " + g.disturbed.Error()
 		}
 		rows = append(rows,
-			Row{grouped(int64(count)) + " registrations at once over 60 connections to 3 replicas: until the last REGISTERED", aim, measured, met},
-			Row{"... calls of other clients meanwhile", "p99 < 50 ms", calls, g.disturbed == nil && g.waits.at(.99) < 50*time.Millisecond},
-			Row{"... memory of a replica for each registration (VmRSS)", "", fmt.Sprintf("%.0f bytes", g.resident), true})
+			Row{grouped(int64(count)) + " registrations at once over 60 connections to 3 replicas: until the last REGISTERED", wanted, measured, verdict},
+			Row{"... calls of other clients meanwhile", "p99 < 50 ms", calls, max(promise(g.disturbed == nil), aim(g.waits.at(.99) < 50*time.Millisecond))},
+			Row{"... memory of a replica for each registration (VmRSS)", "", fmt.Sprintf("%.0f bytes", g.resident), Met})
 		few = g
 	}
 	return rows, nil

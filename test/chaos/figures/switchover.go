@@ -58,7 +58,7 @@ func switchovers(ctx context.Context, b *Bench) ([]Row, error) {
 	overlaps := len(autobahn.Overlaps(autobahn.Calls(s.callees...)))
 	return []Row{
 		{fmt.Sprintf("%d switchovers of two procedures at 400 calls/s: calls that overlap at two callees, and failed", len(all)), "0, 0",
-			fmt.Sprintf("%d; %s", overlaps, o), overlaps == 0 && o.failed == 0},
+			fmt.Sprintf("%d; %s", overlaps, o), promise(overlaps == 0 && o.failed == 0)},
 		{What: "... how long one takes, with calls of 50 ms", Measured: all.String()},
 	}, nil
 }
@@ -120,5 +120,5 @@ func sites(ctx context.Context, b *Bench) ([]Row, error) {
 	}
 	failed += stop(west.streams...).failed
 	return []Row{{"two clusters, `unresponsiveAfter` and `failbackAfter` 2s: a site is lost, until the callee of the other answers", "≤ 2.5 s",
-		fmt.Sprintf("%s, failback %s after its return; %d calls failed", short(over[0]), short(back[0]), failed), over[0] <= 2500*time.Millisecond && failed == 0}}, nil
+		fmt.Sprintf("%s, failback %s after its return; %d calls failed", short(over[0]), short(back[0]), failed), max(promise(failed == 0), aim(over[0] <= 2500*time.Millisecond))}}, nil
 }

@@ -1,5 +1,6 @@
 // Command guarantees measures the figures of docs/guarantees.md and prints them as a table in Markdown.
-// It makes network namespaces and TUN devices, for which it has to be root.
+// It makes network namespaces and TUN devices, for which it has to be root. It exits with 1 if a figure cannot be
+// measured, or if a count that must be 0 is not.
 package main
 
 import (
@@ -93,6 +94,7 @@ func run(ctx context.Context, b *figures.Bench, names []string) (failed error) {
 	}
 	if r, ok := b.Unanswered(); ok {
 		table.WriteString(r.Line())
+		failed = errors.Join(failed, r.Err())
 	}
 	fmt.Printf("%d processors, %s, all replicas, clients and the network between them on one machine; %s in all\n\n%s%s",
 		runtime.NumCPU(), runtime.Version(), time.Since(begun).Round(time.Second), figures.Head, table.String())

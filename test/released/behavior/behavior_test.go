@@ -12,7 +12,7 @@ import (
 )
 
 var (
-	scope  = flag.String("behavior", "", "quick or all: which tests of the releases to run")
+	scope  = flag.String("behavior", "", "quick or all: which tests of the releases to run; files only compiles all")
 	only   = flag.String("behavior.tests", "", "run only the tests of the releases that match this expression")
 	commit = flag.String("behavior.commit", "", "test the product of this commit, and not that of the working tree")
 )
@@ -56,9 +56,9 @@ func TestReleases(t *testing.T) {
 		t.Skip("make test-behavior runs this test")
 	case "quick":
 		chosen = releases[len(releases)-1:]
-	case "all":
+	case "all", "files":
 	default:
-		t.Fatalf("-behavior=%s: write quick or all", *scope)
+		t.Fatalf("-behavior=%s: write quick, all or files", *scope)
 	}
 	for _, r := range chosen {
 		t.Run(r.name, func(t *testing.T) { testRelease(t, r) })
@@ -81,6 +81,12 @@ func testRelease(t *testing.T, r release) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := compile(t, filepath.Join(tree.root, dir))
+			for file, message := range unlisted(corrections, name, s.leftOut) {
+				t.Errorf("%s does not compile. Restore what it needs, or list it in %s if that is internal: %s", file, correctionsFile(r), message)
+			}
+			if *scope == "files" {
+				return
+			}
 			for test, output := range s.failures(t, *only, skipped(corrections, name)) {
 				t.Errorf("%s fails. Restore the behavior, or list the test in %s if it demands a wrong result:\n%s",
 					test, correctionsFile(r), strings.TrimSpace(output))

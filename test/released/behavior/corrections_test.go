@@ -1,6 +1,7 @@
 package behavior
 
 import (
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -8,13 +9,26 @@ import (
 	"testing"
 )
 
-// correction is a test of a release that demands a wrong result. test may name a subtest.
+// correction is a test of a release that demands a wrong result. test may name a subtest, or a file that no longer compiles.
 type correction struct{ suite, test string }
+
+func (c correction) isFile() bool { return strings.HasSuffix(c.test, "_test.go") }
+
+// unlisted returns the files that were left out of a suite although no correction names them, with the compiler's message.
+func unlisted(corrections []correction, suite string, leftOut map[string]string) map[string]string {
+	files := maps.Clone(leftOut)
+	for _, c := range corrections {
+		if c.suite == suite {
+			delete(files, c.test)
+		}
+	}
+	return files
+}
 
 func correctionsFile(r release) string { return filepath.Join("testdata", r.name+".txt") }
 
-// correctionLine has the suite, the test, and the result that was corrected.
-var correctionLine = regexp.MustCompile(`^(\S+) (Test\S+): \S.*\.$`)
+// correctionLine has the suite, the test, and the result that was corrected, or the suite, the file and why it is left out.
+var correctionLine = regexp.MustCompile(`^(\S+) (Test\S+|\w+_test\.go): \S.*\.$`)
 
 func readCorrections(t *testing.T, r release) (all []correction) {
 	content, err := os.ReadFile(correctionsFile(r))
@@ -37,7 +51,7 @@ func readCorrections(t *testing.T, r release) (all []correction) {
 func skipped(corrections []correction, suite string) string {
 	var tests []string
 	for _, c := range corrections {
-		if c.suite == suite {
+		if c.suite == suite && !c.isFile() {
 			tests = append(tests, c.test)
 		}
 	}

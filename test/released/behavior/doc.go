@@ -3,13 +3,14 @@
 // A change can rewrite the test that would have noticed it. The tests of a release come from git, so they stay as they
 // were. They run in a temporary tree that has the product and the client packages of this source, and the release's
 // tests, test support, examples and manual. Imports of internal packages that have moved are rewritten. A test file that
-// still does not compile is left out, and logged.
+// still does not compile is left out, which is a failure unless testdata lists the file.
 //
 // A test may fail only if it demands a wrong result. testdata has a file for each release that lists those tests, which
 // are skipped, with the result that was corrected.
 //
 //	make test-behavior        the quick part of the previous release's tests
 //	make test-behavior-long   all tests of all releases
+//	make test-behavior-files  only compile them, and name the files that are missing from the lists
 //
 // To repeat a failure: make test-behavior-long BEHAVIOR_RUN=v0.5.0/failover BEHAVIOR_TESTS=TestName
 package behavior

@@ -15,7 +15,11 @@ import (
 )
 
 // suite is the compiled tests of one folder.
-type suite struct{ dir, program string }
+type suite struct {
+	dir, program string
+	// leftOut has the compiler's message for each file that was removed.
+	leftOut map[string]string
+}
 
 // compileError matches the test file of the compiled folder that a line of the compiler is about.
 var compileError = regexp.MustCompile(`(?m)^\s*(?:\./)?(\w+_test\.go):\d+:.*`)
@@ -23,46 +27,54 @@ var compileError = regexp.MustCompile(`(?m)^\s*(?:\./)?(\w+_test\.go):\d+:.*`)
 // brokenPackage matches the line before the compiler's errors in an imported internal package.
 var brokenPackage = regexp.MustCompile(`(?m)^# (\S+/internal/\S+)$`)
 
-// removeImporters removes the test files that import a package, and returns their number.
-func removeImporters(t *testing.T, dir, broken string) (removed int) {
-	files, err := fs.Glob(os.DirFS(dir), "*_test.go")
-	must(t, err)
-	for _, file := range files {
-		if bytes.Contains(read(t, dir, file), []byte(`"`+broken+`"`)) {
-			must(t, os.Remove(filepath.Join(dir, file)))
-			t.Logf("left out: %s: %s does not compile", file, broken)
-			removed++
-		}
+// leaveOut removes a test file, unless it is gone already.
+func (s *suite) leaveOut(file, message string) {
+	if os.Remove(filepath.Join(s.dir, file)) == nil {
+		s.leftOut[file] = message
 	}
-	return removed
 }
 
-// compile builds the tests of a folder. It removes the files that do not compile, and then those that needed them.
-func compile(t *testing.T, dir string) *suite {
-	s := &suite{dir: dir, program: filepath.Join(t.TempDir(), "suite.test")}
-	for {
-		out, err := s.command(t, "go", "test", "-c", "-vet=off", "-mod=mod", "-ldflags=-s -w", "-o", s.program).CombinedOutput()
-		if err == nil {
-			break
+// leaveOutImporters removes the test files that import a package.
+func (s *suite) leaveOutImporters(t *testing.T, broken string) {
+	files, err := fs.Glob(os.DirFS(s.dir), "*_test.go")
+	must(t, err)
+	for _, file := range files {
+		if bytes.Contains(read(t, s.dir, file), []byte(`"`+broken+`"`)) {
+			s.leaveOut(file, broken+" does not compile")
 		}
-		removed := 0
+	}
+}
+
+// compile compiles the tests of a folder. It removes the files that do not compile, and then those that needed them.
+func compile(t *testing.T, dir string) *suite {
+	s := &suite{dir: dir, program: filepath.Join(t.TempDir(), "suite.test"), leftOut: map[string]string{}}
+	for {
+		out, err := s.command(t, "go", "list", "-test", "-export", "-mod=mod").CombinedOutput()
+		if err == nil {
+			return s
+		}
+		before := len(s.leftOut)
 		for _, found := range compileError.FindAllStringSubmatch(string(out), -1) {
-			if os.Remove(filepath.Join(dir, found[1])) == nil {
-				t.Logf("left out: %s", strings.TrimSpace(found[0]))
-				removed++
-			}
+			s.leaveOut(found[1], strings.TrimSpace(found[0]))
 		}
 		for _, found := range brokenPackage.FindAllStringSubmatch(string(out), -1) {
-			removed += removeImporters(t, dir, found[1])
+			s.leaveOutImporters(t, found[1])
 		}
-		if removed == 0 {
+		if len(s.leftOut) == before {
 			t.Fatalf("the tests do not compile: %v\n%s", err, out)
 		}
+	}
+}
+
+// link builds the program of the compiled tests.
+func (s *suite) link(t *testing.T) {
+	out, err := s.command(t, "go", "test", "-c", "-vet=off", "-mod=mod", "-ldflags=-s -w", "-o", s.program).CombinedOutput()
+	if err != nil {
+		t.Fatalf("building the tests: %v\n%s", err, out)
 	}
 	if _, err := os.Stat(s.program); err != nil {
 		t.Fatal("no test file compiles")
 	}
-	return s
 }
 
 func (s *suite) command(t *testing.T, name string, args ...string) *exec.Cmd {
@@ -79,6 +91,7 @@ const wholeSuite = "The suite"
 // failures runs tests, and returns the output of those that fail twice. The second run is without the others, because
 // a test of a release cannot be mended if it depends on an idle machine.
 func (s *suite) failures(t *testing.T, run, skip string) map[string]string {
+	s.link(t)
 	failed := s.run(t, run, skip)
 	if len(failed) == 0 {
 		return nil
@@ -174,7 +187,13 @@ func TestFails(t *testing.T) {
 	} {
 		write(t, dir, file, []byte(content), 0o644)
 	}
-	failed := compile(t, dir).failures(t, "", skipped([]correction{{"a", "TestFails/listed_(a)"}, {"b", "TestFails"}}, "a"))
+	corrections := []correction{{"a", "TestFails/listed_(a)"}, {"b", "TestFails"}, {"a", "gone_test.go"}, {"b", "dependent_test.go"}}
+	s := compile(t, dir)
+	files := unlisted(corrections, "a", s.leftOut)
+	if len(files) != 1 || !strings.Contains(files["dependent_test.go"], "undefined: helper") {
+		t.Errorf("the unlisted files are %q", files)
+	}
+	failed := s.failures(t, "", skipped(corrections, "a"))
 	if len(failed) != 1 || !strings.Contains(failed["TestFails/other"], "the cause") {
 		t.Errorf("got %q", failed)
 	}

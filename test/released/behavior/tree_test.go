@@ -211,12 +211,12 @@ func (x *tree) linkLibraries(t *testing.T) {
 	}
 }
 
-// hasTest reports whether the release has the function of a listed test.
+// hasTest reports whether the release has the function of a listed test, or a listed file.
 func (x *tree) hasTest(t *testing.T, c correction) bool {
 	at := slices.IndexFunc(x.suites, func(dir string) bool { return path.Base(dir) == c.suite })
 	function, _, _ := strings.Cut(c.test, "/")
 	return at >= 0 && slices.ContainsFunc(filesBelow(t, x.release, x.suites[at]), func(file string) bool {
-		return strings.Contains(string(read(t, x.release, file)), "\nfunc "+function+"(")
+		return path.Base(file) == c.test || strings.Contains(string(read(t, x.release, file)), "\nfunc "+function+"(")
 	})
 }
 

@@ -24,6 +24,9 @@ var swarmMembers = flag.Int("swarm.members", 30, "how many members TestManyMembe
 // within a time that does not get out of hand with the number of members, on the clock of the
 // cluster and on that of the machine that runs it.
 func TestManyMembers(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	members := *swarmMembers
 	lost, procedures := members/10, 20*members

@@ -27,8 +27,12 @@ var (
 // TestSimulation runs clusters of three, five and nine routers through crashes, restarts, pauses, splits and a
 // steady load of calls and registrations, and checks the promises P1 to P7. A seed goes the same way every time.
 func TestSimulation(t *testing.T) {
+	seeds := *simSeeds
+	if testing.Short() {
+		seeds = min(seeds, 8) // make test-slow plays all
+	}
 	var total simStats
-	failed := eachSeed(t, *simSeeds, &total, func(seed uint64, options ...simOption) *simWorld {
+	failed := eachSeed(t, seeds, &total, func(seed uint64, options ...simOption) *simWorld {
 		if *simCalm {
 			options = append(options, available(simTrouble{}))
 		}
@@ -40,7 +44,7 @@ func TestSimulation(t *testing.T) {
 		return w
 	})
 	t.Logf("%v", &total)
-	if !failed && *simSeeds >= 200 && !*simCalm && !*simFocus {
+	if !failed && seeds >= 200 && !*simCalm && !*simFocus {
 		total.check(t)
 	}
 }

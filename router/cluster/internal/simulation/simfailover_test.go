@@ -252,6 +252,9 @@ func (w *simFailover) judgeQuiet() {
 
 // TestSimulationOfFailover checks P8, and that every procedure comes to rest with one active callee.
 func TestSimulationOfFailover(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	seeds := *simSeeds
 	if seeds == simDefaultSeeds {

@@ -25,6 +25,9 @@ var traceLines = flag.Int("oracle.trace", 80, "how many lines TestEditedServices
 // TestEditedServices plays the scenarios of package servicetest on whole routers. Those with nothing but edits run on
 // one replica too, by the same rules.
 func TestEditedServices(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()

@@ -18,7 +18,8 @@ PARTS ?= seeds days long pods weekly
 fresh = 'seeds OF=$(1) MINUTES=$(2) FIRST=$(NIGHTLY_SEED)$(if $(3), $(3))'
 NIGHTLY_seeds = $(call fresh,sim,30) $(call fresh,oracle,20) $(call fresh,starts,5) $(call fresh,search-claims,5) \
 	$(call fresh,test-mixed,10) $(call fresh,properties,7) 'fuzz FUZZTIME=$(call scaled,30)s'
-NIGHTLY_days = $(call fresh,day,45,DAY_FLAGS=-parallel=2) 'day FIRST=$(NIGHTLY_SEED) PREVIOUS=compare DAY_FLAGS=-parallel=4'
+NIGHTLY_days = $(call fresh,day,30,DAY_FLAGS=-parallel=2) 'day FIRST=$(NIGHTLY_SEED) PREVIOUS=compare DAY_FLAGS=-parallel=4' \
+	'day-matrix SEEDS=$(call scaled,3)'
 NIGHTLY_long = test-race-long test-flaws 'search SEARCH_SEEDS=500' test-growth \
 	'flood FLOODTIME=$(call scaled,120)s FLOODSEED=$(NIGHTLY_SEED)' test-chaos chaos interop-previous
 NIGHTLY_pods = e2e-long

@@ -145,6 +145,16 @@ BEHAVIOR = cd $(TEST_SRC) && $(LESS_GC) $(GO_TEST) -timeout 3h -count=1 -v -para
 test-behavior: ## Run a quick part of the previous release's own tests against this source
 	@$(BEHAVIOR) -behavior=quick
 
+# Compile each release's own tests against this source, and name the files that no longer compile (BEHAVIOR_RUN=v0.6.0).
+.PHONY: test-behavior-files
+test-behavior-files:
+	@$(BEHAVIOR) -behavior=files
+
+.PHONY: test-programs
+test-programs: tested-programs day-libraries ## Run ordinary programs with this source and with the release that they come from (PROGRAMS_RUN=Testament)
+	@cd $(TEST_SRC) && $(GO_TEST) -count=1 -parallel 4 ./released/programs -run '$(PROGRAMS_RUN)' \
+		-args -programs.bin='$(CURDIR)/bin' -programs.python='$(OLDEST_PYTHON)'
+
 # Run each release's own black-box tests against this source (BEHAVIOR_RUN=v0.4.0/failover BEHAVIOR_TESTS= BEHAVIOR_COMMIT=).
 .PHONY: test-behavior-long
 test-behavior-long: $(NPM_CLIENTS:%=%/node_modules/.package-lock.json) python-client clients-tools

@@ -1,0 +1,80 @@
+package programs
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// A deployment script rolls back if the check fails. The new release rejects every call.
+func TestCheckFailsForAReleaseThatAnswersNoCall(t *testing.T) {
+	const procedure = `
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: get}
+spec: {clusterRef: {name: test}, realm: realm1, uri: com.shop.get, invoke: roundrobin, standbys: 0}
+`
+	for _, uri := range []string{"wamp.error.invalid_argument", "wamp.error.invalid_payload"} {
+		t.Run(uri, func(t *testing.T) {
+			compare(t, scenario{release: "0.5.0", documents: procedure, outcome: "exit status 0, then 1", play: func(w *world) string {
+				check := func() int {
+					_, status := w.runWamp(nil, "status", "--check", "--address", w.replica.Address, "--admin", w.replica.Admin)
+					return status
+				}
+				rejects := answers(func(*client.Invocation) (any, error) { return nil, &client.Error{URI: uri} })
+				_, err := w.join("shop").Register(w.ctx, "com.shop.get", rejects, client.Options{"invoke": "roundrobin"})
+				must(w.t, err)
+				w.await(func() bool { return check() == 0 })
+				before := check()
+				caller := w.join("caller")
+				after := 0
+				w.await(func() bool {
+					for range 5 {
+						_, _ = caller.Call(w.ctx, "com.shop.get") // each one fails
+						time.Sleep(200 * time.Millisecond)
+					}
+					after = check()
+					return after != 0
+				})
+				return fmt.Sprintf("exit status %d, then %d", before, after)
+			}})
+		})
+	}
+}
+
+// A saved context logs in as admin, and a script sets the variables of another log-in. The release used the variables.
+// Today the context decides, and the command warns.
+func TestVariablesOfALoginAreNotIgnoredSilently(t *testing.T) {
+	const secret = `
+---
+apiVersion: v1
+kind: Secret
+metadata: {name: tickets}
+stringData: {admin: ticket-of-the-admin, reader: ticket-of-the-reader}
+`
+	const principals = `principals:
+  - {authid: admin, role: all, ticket: {secretRef: {name: tickets, key: admin}}}
+  - {authid: reader, role: all, ticket: {secretRef: {name: tickets, key: reader}}}`
+	const expected = "the call is made as reader, or the output names the variable"
+	compare(t, scenario{release: "0.5.0", documents: secret, realm: principals, outcome: expected, play: func(w *world) string {
+		who := answers(func(call *client.Invocation) (any, error) {
+			return fmt.Sprint("called by ", call.Details()["caller_authid"]), nil
+		})
+		_, err := w.join("callee").Register(w.ctx, "com.who", who, client.Options{"disclose_caller": true})
+		must(w.t, err)
+		output, status := w.runWamp(nil, "context", "set", "prod", "--address", w.replica.Address,
+			"--method", "ticket", "--authid", "admin", "--secret-file", w.write("admin", "ticket-of-the-admin"))
+		if status != 0 {
+			return output
+		}
+		output, status = w.runWamp([]string{"WAMP_AUTHID=reader", "WAMP_TICKET_FILE=" + w.write("reader", "ticket-of-the-reader")}, "call", "com.who")
+		if status == 0 && (strings.Contains(output, "called by reader") || strings.Contains(output, "WAMP_AUTHID")) {
+			return expected
+		}
+		return output
+	}})
+}

@@ -1,0 +1,92 @@
+package programs
+
+import (
+	"flag"
+	"path/filepath"
+	"testing"
+
+	"go.uber.org/goleak"
+
+	"github.com/wamp-operator/wamp-operator/test/previous"
+)
+
+var (
+	bin    = flag.String("programs.bin", "", "the folder with wamp-router and wamp of this source")
+	python = flag.String("programs.python", "/usr/bin/python3", "a Python that has Autobahn")
+)
+
+// repository is the root of the repository.
+const repository = "../../.."
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+// product is what a scenario runs with: this source, or a release.
+type product struct {
+	// router and wamp are the paths of the programs.
+	router, wamp string
+	// source is the absolute path of the folder that has clients/.
+	source string
+	// released is false for this source.
+	released bool
+}
+
+// scenario is an ordinary use of a release.
+type scenario struct {
+	// release is the tag of the release that the scenario comes from.
+	release string
+	// documents are served beside an open realm, and realm has further fields of that realm's spec.
+	documents, realm string
+	// play returns what a user sees, which has to equal outcome.
+	play    func(*world) string
+	outcome string
+}
+
+// compare plays a scenario with this source, and with its release as the control.
+func compare(t *testing.T, s scenario) {
+	if *bin == "" {
+		t.Skip("make test-programs runs this test")
+	}
+	t.Parallel()
+	t.Run("today", func(t *testing.T) {
+		t.Parallel()
+		today := product{router: filepath.Join(*bin, "wamp-router"), wamp: filepath.Join(*bin, "wamp"), source: absolute(t, repository)}
+		got := s.play(newWorld(t, today, s))
+		if got != s.outcome {
+			t.Errorf("a program of %s behaves differently:\n got %s\nwant %s", s.release, got, s.outcome)
+		}
+	})
+	t.Run(s.release, func(t *testing.T) {
+		t.Parallel()
+		got := s.play(newWorld(t, productOf(t, s.release), s))
+		if got != s.outcome {
+			t.Errorf("the scenario does not describe its own release:\n got %s\nwant %s", got, s.outcome)
+		}
+	})
+}
+
+// productOf returns a release, which is built once for each cache.
+func productOf(t *testing.T, tag string) product {
+	release, err := previous.Find(tag)
+	must(t, err)
+	p := product{released: true}
+	p.router, err = release.Program(t.Context(), repository, "wamp-router")
+	must(t, err)
+	p.wamp, err = release.Program(t.Context(), repository, "wamp")
+	must(t, err)
+	p.source, err = release.Checkout(t.Context(), repository)
+	must(t, err)
+	return p
+}
+
+func absolute(t *testing.T, path string) string {
+	found, err := filepath.Abs(path)
+	must(t, err)
+	return found
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

@@ -1,0 +1,48 @@
+package programs
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// answers returns a handler that needs no context.
+func answers(f func(*client.Invocation) (any, error)) client.Handler {
+	return func(_ context.Context, call *client.Invocation) (any, error) { return f(call) }
+}
+
+// Two workers log in alike. Each leaves a retained testament on the same topic, and the first one ends.
+func TestTestamentOfAWorkerBesideItsSibling(t *testing.T) {
+	const topic = "com.workers.state"
+	compare(t, scenario{release: "0.5.0", outcome: "one up, two up, one down", play: func(w *world) string {
+		var mu sync.Mutex
+		var events []string
+		seen := func() string {
+			mu.Lock()
+			defer mu.Unlock()
+			return strings.Join(events, ", ")
+		}
+		_, err := w.join("watcher").Subscribe(w.ctx, topic, func(e *client.Event) {
+			mu.Lock()
+			defer mu.Unlock()
+			events = append(events, fmt.Sprint(e.Args()[0]))
+		})
+		must(w.t, err)
+		var workers []*client.Client
+		for _, name := range []string{"one", "two"} {
+			worker := w.join(name)
+			retained := client.Kwargs{"publish_options": map[string]any{"retain": true}}
+			_, err := worker.Call(w.ctx, "wamp.session.add_testament", topic, []any{name + " down"}, map[string]any{}, retained)
+			must(w.t, err)
+			must(w.t, worker.Publish(w.ctx, topic, name+" up", client.PublishOptions{Acknowledge: true, Retain: true}))
+			workers = append(workers, worker)
+		}
+		workers[0].Close()
+		w.await(func() bool { return strings.Contains(seen(), "down") })
+		return seen()
+	}})
+}

@@ -1,0 +1,198 @@
+package programs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// patience bounds each wait. It only ends a test that would otherwise hang.
+const patience = 2 * time.Minute
+
+const openRealm = `
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: realm1}
+spec:
+  clusterRef: {name: test}
+  realm: realm1
+  anonymous: {role: all}
+  roles: [{name: all, permissions: [{uri: "", match: prefix, allow: [call, register, publish, subscribe, disclose]}]}]
+  %s
+`
+
+// service returns a WampService with the procedures below com.NAME.
+func service(name, invoke string) string {
+	return fmt.Sprintf(`
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: %s}
+spec: {clusterRef: {name: test}, realm: realm1, invoke: %s, procedures: [{uri: com.%[1]s., match: prefix}]}
+`, name, invoke)
+}
+
+// world is one router of a product, with its command and its client packages.
+type world struct {
+	product
+	t       *testing.T
+	ctx     context.Context
+	dir     string
+	replica routerproc.Replica
+	process *routerproc.Process
+}
+
+func newWorld(t *testing.T, p product, s scenario) *world {
+	w := &world{product: p, t: t, dir: t.TempDir()}
+	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
+	t.Cleanup(cancel)
+	w.ctx = ctx
+	replicas, err := routerproc.Cluster{
+		Name: "test", Host: routerproc.PrivateHost(), Replicas: []string{"r0"}, Dir: w.dir,
+		Documents: w.write("documents.yaml", fmt.Sprintf(openRealm, s.realm)+s.documents),
+	}.Write()
+	must(t, err)
+	w.replica = replicas[0]
+	w.process, err = routerproc.Start(routerproc.Options{Program: p.router, Configuration: w.replica.Configuration, Log: w.logFile("router")})
+	must(t, err)
+	t.Cleanup(func() { _ = w.process.Kill() }) // the scenario may have killed it
+	must(t, w.process.AwaitReady(w.replica.Admin, patience))
+	return w
+}
+
+// write writes a file into the folder of the world, and returns its path.
+func (w *world) write(name, content string) string {
+	path := filepath.Join(w.dir, name)
+	must(w.t, os.WriteFile(path, []byte(content), 0o600))
+	return path
+}
+
+func (w *world) read(path string) string {
+	content, err := os.ReadFile(path)
+	must(w.t, err)
+	return string(content)
+}
+
+// logFile returns the path of a new file that is shown if the test fails.
+func (w *world) logFile(name string) string {
+	path := w.write(name+".log", "")
+	w.t.Cleanup(func() {
+		if w.t.Failed() {
+			w.t.Logf("%s logged:\n%s", name, w.read(path))
+		}
+	})
+	return path
+}
+
+// await reports whether a condition comes true within patience.
+func (w *world) await(holds func() bool) bool {
+	deadline := time.Now().Add(patience)
+	for !holds() {
+		if time.Now().After(deadline) {
+			return false
+		}
+		time.Sleep(20 * time.Millisecond)
+	}
+	return true
+}
+
+// join opens a session with the Go client of this source, which only drives and watches the scenario.
+func (w *world) join(instance string) *client.Client {
+	c, err := client.Dial(w.ctx, client.Config{Addresses: []string{w.url()}, Realm: "realm1", Instance: instance})
+	must(w.t, err)
+	w.t.Cleanup(c.Close)
+	return c
+}
+
+func (w *world) url() string { return "ws://" + w.replica.Address + "/ws" }
+
+// command returns a command whose environment has no setting of the developer's shell.
+func (w *world) command(env []string, name string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(w.ctx, name, args...)
+	cmd.Env = slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "WAMP_") })
+	cmd.Env = append(cmd.Env, env...)
+	return cmd
+}
+
+// runWamp runs the command wamp, and returns its output of both kinds and its exit status.
+func (w *world) runWamp(env []string, args ...string) (output string, status int) {
+	cmd := w.command(append(env, "WAMP_CONFIG="+filepath.Join(w.dir, "contexts")), w.wamp, args...)
+	out, err := cmd.CombinedOutput()
+	if _, exited := errors.AsType[*exec.ExitError](err); !exited {
+		must(w.t, err)
+	}
+	return string(out), cmd.ProcessState.ExitCode()
+}
+
+// program is a running Python or JavaScript program of testdata.
+type program struct {
+	w              *world
+	cmd            *exec.Cmd
+	stdout, stderr string
+	exited         chan struct{}
+}
+
+// start runs a program of testdata with the packages of the product, until the test ends.
+func (w *world) start(file, instance string, env ...string) *program {
+	env = append(env, "WAMP_ADDRESS="+w.url(), "WAMP_INSTANCE="+instance, "INSTANCE="+instance,
+		"PYTHONPATH="+filepath.Join(w.source, "clients/python"), "PYTHONUNBUFFERED=1", "PYTHONDONTWRITEBYTECODE=1",
+		"PACKAGE="+filepath.Join(w.source, "clients/javascript"), "NODE_PATH="+absolute(w.t, repository+"/clients/node_modules"))
+	interpreter := "node"
+	if filepath.Ext(file) == ".py" {
+		interpreter = *python
+	}
+	p := &program{
+		w: w, cmd: w.command(env, interpreter, filepath.Join("testdata", file)),
+		stdout: w.write(instance+".out", ""), stderr: w.logFile(instance), exited: make(chan struct{}),
+	}
+	stdout, err := os.Create(p.stdout)
+	must(w.t, err)
+	stderr, err := os.Create(p.stderr)
+	must(w.t, err)
+	p.cmd.Stdout = stdout
+	p.cmd.Stderr = stderr
+	must(w.t, errors.Join(p.cmd.Start(), stdout.Close(), stderr.Close()))
+	go func() {
+		_ = p.cmd.Wait() // exitStatus reports the result
+		close(p.exited)
+	}()
+	w.t.Cleanup(func() { <-p.exited })
+	return p
+}
+
+// output returns what the program has printed, on one line.
+func (p *program) output() string { return strings.Join(strings.Fields(p.w.read(p.stdout)), " ") }
+
+// prints reports whether the program prints a text within patience.
+func (p *program) prints(text string) bool {
+	return p.w.await(func() bool { return strings.Contains(p.output(), text) })
+}
+
+// awaitLog fails the test unless the program logs a text within patience.
+func (p *program) awaitLog(text string) {
+	p.w.t.Helper()
+	if !p.w.await(func() bool { return strings.Contains(p.w.read(p.stderr), text) }) {
+		p.w.t.Fatalf("the program did not log %q", text)
+	}
+}
+
+func (p *program) awaitReady() {
+	p.w.t.Helper()
+	p.awaitLog("ready (")
+}
+
+// exitStatus waits for the end of the program.
+func (p *program) exitStatus() int {
+	<-p.exited
+	return p.cmd.ProcessState.ExitCode()
+}

@@ -105,9 +105,3 @@ func (c *cluster) call(p *party, uri string) (reply, error) {
 func number(n int) client.Handler {
 	return func(context.Context, *client.Invocation) (any, error) { return n, nil }
 }
-
-// mute is a handler that answers nothing.
-func mute(ctx context.Context, _ *client.Invocation) (any, error) {
-	<-ctx.Done()
-	return nil, ctx.Err()
-}

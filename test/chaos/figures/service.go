@@ -86,16 +86,6 @@ func (s *service) start(run func(*exec.Cmd) error, cfg autobahn.Config) (*autoba
 	return c, err
 }
 
-// startThree starts the callees 1, 2 and 3, in this order.
-func (s *service) startThree(cfg autobahn.Config) error {
-	for cfg.Number = 1; cfg.Number <= 3; cfg.Number++ {
-		if _, err := s.start(s.Run, cfg); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // streamKeys is the number of keys that the calls of a stream have in turn.
 const streamKeys = 50
 

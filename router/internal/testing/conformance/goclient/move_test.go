@@ -81,7 +81,7 @@ func TestBusyCallerLeavesAStoppingRouter(t *testing.T) {
 	})
 }
 
-// A call and an event follow each other every millisecond, so some are on their way at the move.
+// A call and an event follow each other every millisecond, and the way from the old router is slow during the move.
 func TestMoveKeepsTheOrder(t *testing.T) {
 	for seed, policy := range []string{"single", "roundrobin"} {
 		routertest.Run(t, routertest.Config{Replicas: 4, Seed: uint64(seed)}, func(t *testing.T, c *routertest.Cluster) {
@@ -105,6 +105,8 @@ func TestMoveKeepsTheOrder(t *testing.T) {
 			first := caller.Session().ID
 			stopped := c.Drain(0)
 			time.Sleep(time.Second)
+			time.AfterFunc(150*time.Millisecond, func() { c.Net.Cut(c.IP(0), c.IP(2)) })
+			time.AfterFunc(350*time.Millisecond, c.Net.Heal)
 			for n := 0; n < messages; n += 2 {
 				caller.Go(t.Context(), ignore, "com.example.note", n)
 				if err := caller.Publish(t.Context(), "com.example.noted", n+1); err != nil {

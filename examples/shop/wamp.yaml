@@ -40,6 +40,8 @@ spec:
   procedures:
   - {uri: com.shop.orders., match: prefix}
   - {uri: com.shop.orders.get, idempotent: true}
+  - {uri: com.shop.orders.report, duringHandover: Overlap} # only reads, so it may finish beside the successor
+  - {uri: com.shop.orders.watch, duringHandover: End} # is endless, and callers open it again
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampService

@@ -106,13 +106,21 @@ func (d *day) terminate(i *instance) {
 }
 
 // expectStop notes the exceptions for SIGTERM at the instance with a job. The job ends at once. A standby begins
-// after the open calls, and another instance of a pool without waiting for them.
+// after the open calls that routers wait for, and another instance of a pool without waiting for them.
 func (d *day) expectStop(service string) {
 	if service == stock {
 		d.expectHandover(service, leaseTakeOver)
 		return
 	}
-	d.expectHandover(service, finishWithin)
+	d.expectHandover(service, d.jobPause(service, finishWithin))
+}
+
+// jobPause returns how long a job may rest in a handover. undeclared applies if routers wait for long work.
+func (d *day) jobPause(service string, undeclared time.Duration) time.Duration {
+	if service == orders && !d.Programs.OldRouter {
+		return declaredPause
+	}
+	return undeclared
 }
 
 // expectHandover notes the exceptions of a planned handover that begins now.
@@ -175,7 +183,7 @@ func (d *day) hasWorked(i *instance) bool {
 func (d *day) restartRouter(i int) {
 	d.journal.notef("SIGTERM to %s", routerName(i))
 	for _, service := range services {
-		d.expectHandover(service, drainTimeout)
+		d.expectHandover(service, d.jobPause(service, drainTimeout))
 	}
 	must(d.routers.processes[i].Terminate(patience))
 	d.journal.notef("start %s", routerName(i))

@@ -15,6 +15,8 @@ const (
 	drainTimeout = 20 * time.Second
 	// longestPause is the default hold, before which the pause of a handover has to end.
 	longestPause = 10 * time.Second
+	// declaredPause is how long the job of orders may rest in a handover, because the shop declares its long work.
+	declaredPause = 2 * time.Second
 	// callTimeout is the default timeout of the packages.
 	callTimeout = 10 * time.Second
 	// leaseTakeOver is how long a standby waits for the lease of a lost instance.
@@ -56,7 +58,7 @@ type exceptions struct {
 	jobPause map[string]time.Duration
 	// wait is the documented time of a take-over, or 0. No short call may take longer.
 	wait time.Duration
-	// deadline is the earliest time at which finishWithin or drainTimeout can run out, or 0.
+	// deadline is the earliest time at which finishWithin or drainTimeout can run out. It is 0 in a step without a handover.
 	deadline time.Duration
 }
 
@@ -99,9 +101,17 @@ func (e *exceptions) killedDuring(span judge.Span) bool {
 	return slices.ContainsFunc(e.faults, func(f *fault) bool { return f.kill && f.during.Overlaps(span) })
 }
 
-const errTimeout = "wamp.error.timeout"
+const (
+	errTimeout  = "wamp.error.timeout"
+	errCanceled = "wamp.error.canceled"
+)
 
 var namesDeadline = regexp.MustCompile(`finishWithin|drainTimeout`)
+
+// endedAsDeclared reports whether a handover has ended the endless stream, as the shop's manifest asks. That is no failure.
+func endedAsDeclared(o *operation) bool {
+	return o.URI == uriWatch && o.Error == errCanceled && !o.NotExecuted && strings.Contains(o.Text, "duringHandover")
+}
 
 // excuse reports whether a request was allowed to fail. operations are those of the whole day.
 func (e *exceptions) excuse(failed *operation, operations []*operation) bool {

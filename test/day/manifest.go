@@ -110,6 +110,15 @@ func readManifest(path string) (*manifest, error) {
 	return m, nil
 }
 
+// removeDuringHandover suits the manifest to routers that refuse this field in a file that is not the operator's.
+func (m *manifest) removeDuringHandover() {
+	for _, service := range m.Services {
+		for i := range service.Procedures {
+			service.Procedures[i].DuringHandover = ""
+		}
+	}
+}
+
 func (m *manifest) clone() *manifest {
 	c := &manifest{Cluster: *m.Cluster.DeepCopy(), Realm: *m.Realm.DeepCopy(), Services: map[string]*v1alpha1.WampServiceSpec{}}
 	for name, spec := range m.Services {

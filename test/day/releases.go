@@ -67,7 +67,7 @@ func unlistedProcedure(d *day) {
 			service := m.Services[orders]
 			service.Procedures = slices.DeleteFunc(service.Procedures, func(p v1alpha1.ServiceProcedure) bool { return p.URI == ordersPrefix })
 			for _, uri := range procedures[orders] {
-				if uri != uriGet {
+				if !slices.ContainsFunc(service.Procedures, func(p v1alpha1.ServiceProcedure) bool { return p.URI == uri }) {
 					service.Procedures = append(service.Procedures, v1alpha1.ServiceProcedure{URI: uri})
 				}
 			}

@@ -64,7 +64,7 @@ func switchover(d *day) {
 		former := d.active(orders)
 		standby := d.serving(orders)[0]
 		d.stir()
-		d.expectHandover(orders, longestPause)
+		d.expectHandover(orders, d.jobPause(orders, longestPause))
 		d.journal.notef("switch over to %s", standby.name)
 		if _, err := d.wamp("switchover", uriPlace, "--to", standby.name); err != nil {
 			d.row.violatef("%v", err)
@@ -80,7 +80,7 @@ func drain(d *day) {
 		d.stir()
 		d.edit(func(m *manifest) {
 			for _, i := range drained {
-				d.expectHandover(i.program, longestPause)
+				d.expectHandover(i.program, d.jobPause(i.program, longestPause))
 				m.Services[i.program].Traffic = v1alpha1.Traffic{{Instances: i.name, Percent: 0}}
 			}
 		})

@@ -64,7 +64,7 @@ func (d *day) failuresBetween(from, to time.Duration) (least, most int) {
 		if call.life.To > to {
 			continue
 		}
-		failed := call.Error != ""
+		failed := call.Error != "" && !endedAsDeclared(call)
 		// A mistyped URI and a single large result are no incidents. An incident counts the calls of its own service,
 		// and not those of other services that pass the failure on.
 		passedOn := failed && slices.ContainsFunc(calls, func(o *operation) bool { return isNested(o, call) && !o.succeeded() })

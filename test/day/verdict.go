@@ -71,6 +71,9 @@ func (v *verdict) checkRequests() {
 			v.checkSuccess(request)
 			continue
 		}
+		if endedAsDeclared(request) && (v.exceptions.deadline != 0 || v.exceptions.troubled(v.step)) {
+			continue
+		}
 		v.row.Failed++
 		if v.exceptions.excuse(request, v.operations) {
 			v.row.Excused++
@@ -188,11 +191,12 @@ func (v *verdict) checkTerms() {
 	var current *operation
 	reported := map[string]bool{}
 	// The routers have ended an abandoned call before its handler learns of that. The caller's error is judged.
-	abandoned := map[*judge.Work]bool{}
+	// A report is declared Overlap, which is an exception to P8.
+	mayOutlast := map[*judge.Work]bool{}
 	fence := judge.Fence{
 		FinishWithin: finishWithin,
 		CutOff: func(call *judge.Work) bool {
-			return abandoned[call] || slices.ContainsFunc(v.exceptions.faults, func(f *fault) bool { return f.router && f.during.Overlaps(call.Life) })
+			return mayOutlast[call] || slices.ContainsFunc(v.exceptions.faults, func(f *fault) bool { return f.router && f.during.Overlaps(call.Life) })
 		},
 		Report: func(violation judge.Violation) {
 			if v.inStep(current.life.From) && !reported[violation.Rule] {
@@ -203,7 +207,7 @@ func (v *verdict) checkTerms() {
 	}
 	for _, current = range work {
 		w := &judge.Work{Procedure: current.service(), Callee: current.by, Term: current.Term, Job: current.Kind == kindJob, Life: current.life}
-		abandoned[w] = current.Abandoned
+		mayOutlast[w] = current.Abandoned || current.URI == uriReport
 		fence.Begin(w)
 	}
 }

@@ -145,6 +145,13 @@ func TestVerdict(t *testing.T) {
 			s.exceptions.allowDeadline(10 * time.Second)
 			s.fail(uriWatch, seconds(0, 30), outcome{})
 		}, "1 failed"},
+		{"a handover ends a stream as declared", func(s *story) {
+			s.exceptions.allowDeadline(10 * time.Second)
+			s.fail(uriWatch, seconds(0, 10), outcome{Text: "duringHandover: End"})
+		}, ""},
+		{"a stream is ended without a handover", func(s *story) {
+			s.fail(uriWatch, seconds(0, 10), outcome{Text: "duringHandover: End"})
+		}, "1 failed"},
 		{"a download is short", func(s *story) {
 			s.add("front-1", seconds(10, 11), record{Kind: kindStream, URI: uriCatalog, outcome: outcome{Parts: 3}})
 		}, "3 of 64 parts"},
@@ -155,9 +162,14 @@ func TestVerdict(t *testing.T) {
 		}, "ran nowhere for 20.0 s"},
 		{"a term changes under a call", func(s *story) {
 			s.exceptions.allowJobPause(orders, longestPause)
-			s.execute(uriReport, seconds(5, 20))
+			s.execute(uriPlace, seconds(5, 20))
 			s.moveJob(seconds(10, 11))
 		}, "P8 (open call)"},
+		{"a report finishes beside the successor", func(s *story) {
+			s.exceptions.allowJobPause(orders, longestPause)
+			s.execute(uriReport, seconds(5, 20))
+			s.moveJob(seconds(10, 11))
+		}, ""},
 		{"two jobs run", func(s *story) { s.moveJob(seconds(11, 10)) }, "P8 (two leases)"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -49,15 +49,18 @@ func (s *Session) Refuse(of wamp.MessageType, request wamp.ID, uri, sentence str
 		Type: wamp.Error, Of: of, Request: request, URI: uri,
 		Payload: wamp.MustPayload(s.format, []any{strings.ToValidUTF8(sentence, "?")}, nil),
 	}
-	if errors.Is(s.conn.Send(refusal), transport.ErrTooLarge) {
+	if errors.Is(s.Send(refusal), transport.ErrTooLarge) {
 		refusal.Payload = wamp.Payload{}
-		_ = s.conn.Send(refusal)
+		_ = s.Send(refusal)
 	}
 }
 
 // sendClosing sends an ABORT or GOODBYE. Clients on RawSocket announce a maximum message size. When
 // the text is too long for it, it is shortened or left out.
 func (s *Session) sendClosing(m *wamp.Message) {
+	if !s.Finishes() {
+		s.outlet.close()
+	}
 	for errors.Is(s.conn.Send(m), transport.ErrTooLarge) && !m.Dict.Empty() {
 		text, _ := m.Dict.Str("message")
 		if text = firstHalf(text); text == "" {

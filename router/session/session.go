@@ -137,6 +137,7 @@ type Session struct {
 	ctx       context.Context
 	protocol  Protocol
 	changes   changes
+	outlet    outlet
 	waiting   atomic.Int32                  // requests in the inbox
 	inquiries atomic.Int32                  // open calls of authorizers
 	woken     atomic.Pointer[chan struct{}] // nil while the connection is read
@@ -417,25 +418,31 @@ func (s *Session) Abort(message string) {
 	}
 }
 
-// Send writes a message to the client, in the order of the calls; see transport.Conn.
+// Send writes a message to the client, in the order of the calls; see transport.Conn. It drops one that would follow
+// ABORT or GOODBYE.
 func (s *Session) Send(m *wamp.Message) error {
-	if s.tooLate(m.Type) {
+	if !s.beginSend(m.Type) {
 		return nil
 	}
+	defer s.outlet.leave()
 	return s.conn.Send(m)
 }
 
-// tooLate reports whether a message is an event that would follow the router's GOODBYE, which is a protocol error
-// for Autobahn. Subscriptions end only when the reading goroutine has woken.
-func (s *Session) tooLate(t wamp.MessageType) bool {
-	return t == wamp.Event && s.protocol.phase.Load() == leaving
+// beginSend reports whether a message may be sent. If so, it has entered the outlet. A client for which Finishes holds
+// gets answers after GOODBYE, but no events.
+func (s *Session) beginSend(t wamp.MessageType) bool {
+	if t == wamp.Event && s.protocol.phase.Load() == leaving {
+		return false
+	}
+	return s.outlet.enter()
 }
 
 // SendVia is Send for a message that results from one received through via; see transport.Conn.
 func (s *Session) SendVia(via *backlog.Via, m *wamp.Message) error {
-	if s.tooLate(m.Type) {
+	if !s.beginSend(m.Type) {
 		return nil
 	}
+	defer s.outlet.leave()
 	return s.conn.SendVia(via, m)
 }
 
@@ -444,13 +451,20 @@ func (s *Session) SendVia(via *backlog.Via, m *wamp.Message) error {
 func (s *Session) Via() *backlog.Via { return s.conn.Via() }
 
 // SendEncoded is Send for a message that is already encoded in Format.
-func (s *Session) SendEncoded(message []byte) error { return s.conn.SendEncoded(message) }
+func (s *Session) SendEncoded(message []byte) error {
+	if !s.outlet.enter() {
+		return nil
+	}
+	defer s.outlet.leave()
+	return s.conn.SendEncoded(message)
+}
 
 // SendEncodedVia is SendEncoded for an event that results from a message received through via.
 func (s *Session) SendEncodedVia(via *backlog.Via, message []byte) error {
-	if s.tooLate(wamp.Event) {
+	if !s.beginSend(wamp.Event) {
 		return nil
 	}
+	defer s.outlet.leave()
 	if c, ok := s.conn.(backlog.EncodedSender); ok {
 		return c.SendEncodedVia(via, message)
 	}

@@ -17,6 +17,9 @@ import (
 // Timeout is how long a test waits for what must come.
 const Timeout = time.Minute
 
+// closeWithin is how long the client reads after GOODBYE if the router does not close the connection.
+const closeWithin = 100 * time.Millisecond
+
 // Client is one session. Its methods may be called from any goroutine; those that wait fail the
 // test when nothing comes within Timeout.
 type Client struct {
@@ -25,6 +28,8 @@ type Client struct {
 	ID   wamp.ID
 	// Welcome is WELCOME.Details.
 	Welcome map[string]any
+	// finishes is set for the agent of the project's Go client, which gets answers after GOODBYE.
+	finishes bool
 
 	mu       sync.Mutex
 	next     wamp.ID
@@ -118,6 +123,8 @@ func Enter(t testing.TB, conn transport.Conn, hello *wamp.Message, authenticate 
 		events: map[wamp.ID]func(*Message){}, progress: map[wamp.ID]func(*Message){},
 		aside: map[wamp.MessageType]func(*Message){}, done: make(chan struct{}),
 	}
+	agent, _ := hello.Dict.Str("agent")
+	c.finishes = agent == "wamp-operator-go"
 	go c.read()
 	t.Cleanup(func() {
 		conn.Abort()
@@ -165,6 +172,7 @@ func read(conn transport.Conn) (*Message, error) {
 
 func (c *Client) read() {
 	defer close(c.done)
+	defer c.closeIfEnded()
 	for {
 		m, err := read(c.conn)
 		if err != nil {
@@ -174,8 +182,23 @@ func (c *Client) read() {
 	}
 }
 
+// closeIfEnded closes the connection of a session that has got ABORT or GOODBYE.
+func (c *Client) closeIfEnded() {
+	c.mu.Lock()
+	ended := c.end != nil
+	c.mu.Unlock()
+	if ended {
+		c.conn.Close()
+	}
+}
+
 func (c *Client) dispatch(m *Message) {
 	c.mu.Lock()
+	if c.end != nil && !c.finishes {
+		c.mu.Unlock()
+		c.t.Errorf("%v %s after the router's %v", m.Type, m.URI, c.end.Type)
+		return
+	}
 	var handle func(*Message)
 	switch m.Type {
 	case wamp.Invocation:
@@ -188,7 +211,7 @@ func (c *Client) dispatch(m *Message) {
 		if m.Type == wamp.Goodbye {
 			_ = c.conn.Send(&wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseGoodbyeAndOut})
 		}
-		c.conn.Close()
+		time.AfterFunc(closeWithin, c.conn.Close)
 		return
 	case wamp.Interrupt:
 		if handle = c.aside[m.Type]; handle == nil {

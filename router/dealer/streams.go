@@ -14,6 +14,7 @@ var _ contract.StreamingCallee = (*Client)(nil)
 // EndStreams implements contract.StreamingCallee. It may be called from any goroutine.
 func (cl *Client) EndStreams(invocations []wamp.ID, reason string) {
 	var callers []cluster.Caller
+	var ages []time.Duration
 	var unsent []failedDelivery
 	cl.mu.Lock()
 	for _, id := range invocations {
@@ -22,6 +23,7 @@ func (cl *Client) EndStreams(invocations []wamp.ID, reason string) {
 			continue
 		}
 		callers = append(callers, inv.caller)
+		ages = append(ages, inv.age())
 		if !cl.session.Has(session.CalleeCanceling) {
 			unsent = append(unsent, cl.abandonInvocation(id, inv, wamp.ErrCanceled)...)
 			continue
@@ -35,11 +37,11 @@ func (cl *Client) EndStreams(invocations []wamp.ID, reason string) {
 	}
 	cl.unlock(nil)
 	cl.refuseDeliveries(unsent)
-	for _, caller := range callers {
+	for i, caller := range callers {
 		answer := failure(wamp.ErrCanceled, reason)
 		if reason == contract.EndedByPolicy {
 			answer.Payload.Kwargs = endedByPolicy
-			answer.Served = time.Nanosecond // routers before 0.7.0 would count the call as lost
+			answer.Served = max(ages[i], 1) // with 0, routers before 0.7.0 would count the call as lost
 		}
 		caller.Answer(answer)
 	}

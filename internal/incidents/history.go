@@ -42,12 +42,18 @@ const (
 	// ProblemFound is a problem whose ID is the reason, followed by the router for that of a router, and by how the calls
 	// fail for CallsFail. It lasts until Change.Until.
 	ProblemFound Kind = "Problem"
+	// HandoverDelayed is a procedure whose calls keep a handover waiting until at least Change.Until. Its ID is the URI,
+	// and its Detail the setting that helps.
+	HandoverDelayed Kind = "HandoverDelayed"
 	// ManifestsChanged is a new version of the documents, whose hash is the ID.
 	ManifestsChanged Kind = "ManifestsChanged"
 	// SessionEnded has the Ending of the session with the ID. Only the session's own router knows it, and tells the
 	// others. Merge adds it to the changes that the session caused, and does not list it.
 	SessionEnded Kind = "SessionEnded"
 )
+
+// DelayRepeatsWithin is the time within which a handover that is still delayed is reported again.
+const DelayRepeatsWithin = 75 * time.Second
 
 // Ending is how an instance left. It is empty if that is not known, or if its router ended the session.
 type Ending string
@@ -167,7 +173,7 @@ func (l *Log) Add(c Change) {
 		l.routers = appendBounded(l.routers, c)
 	case c.ofInstance():
 		l.instances = appendBounded(l.instances, c)
-	case c.Kind == ProblemFound:
+	case c.Kind == ProblemFound || c.Kind == HandoverDelayed:
 		l.problems = appendBounded(l.problems, c)
 	case c.Kind == ManifestsChanged:
 		l.manifests = appendBounded(l.manifests, c)

@@ -218,9 +218,14 @@ func (c *Change) isArrival() bool {
 //
 // An event belongs to a recent incident with the same subject or instance, or in which a router has just left. The
 // return of a router and the end of an outage belong to the incident that they end, however old that is. An
-// isolated event belongs to the incident in which its routers were lost.
+// isolated event belongs to the incident in which its routers were lost. An early return counts as if it had followed the
+// departure. A handover belongs to the incident of its delay.
 func group(events []*Event) []*eventGroup {
+	returns := earlyReturns(withoutIsolated(events))
 	order := func(e *Event) time.Time {
+		if left := returns[e]; left != nil {
+			return left.At.Add(time.Nanosecond)
+		}
 		if e.ofRouter() && !e.isArrival() {
 			return e.At.Add(-routerLead)
 		}
@@ -234,6 +239,7 @@ func group(events []*Event) []*eventGroup {
 		subject view.Subject
 	}
 	awaiting := map[absent]*eventGroup{}
+	delays := map[view.Subject]*Event{}
 	groupOf := map[*Event]*eventGroup{}
 	var all, recent []*eventGroup
 	for _, e := range agreed {
@@ -245,6 +251,13 @@ func group(events []*Event) []*eventGroup {
 		var chosen *eventGroup
 		if e.isArrival() {
 			chosen = awaiting[what]
+		}
+		if delay := delays[e.Subject]; delay != nil && e.endsDelay(delay) {
+			chosen = groupOf[delay]
+			delete(delays, e.Subject)
+		}
+		if e.Kind == HandoverDelayed {
+			delays[e.Subject] = e
 		}
 		for _, g := range slices.Backward(recent) {
 			if chosen == nil && g.accepts(e) {
@@ -278,6 +291,41 @@ func group(events []*Event) []*eventGroup {
 	return all
 }
 
+// endsDelay reports whether an event is the handover that was delayed.
+func (e *Event) endsDelay(delay *Event) bool {
+	handedOver := e.Kind == Moved || e.Kind == LeaseMoved
+	return handedOver && !e.isFailure() && e.At.Sub(delay.Until) <= DelayRepeatsWithin
+}
+
+// earlyReturns finds the instances that reconnected before the routers had removed their session at a lost router. It
+// returns the departure of the earlier session for the arrival of each new one. events must be in the order of their times.
+func earlyReturns(events []*Event) map[*Event]*Event {
+	type name struct {
+		subject  view.Subject
+		instance string
+	}
+	losses := ofKind(events, RouterLost)
+	arrivals := map[name][]*Event{}
+	returns := map[*Event]*Event{}
+	for _, e := range events {
+		who := name{e.Subject, e.Instance}
+		if e.Kind == InstanceJoined {
+			arrivals[who] = append(arrivals[who], e)
+		}
+		causesIt := func(loss *Event) bool { return loss.Router == e.Router && e.At.Sub(loss.At).Abs() <= sameChange }
+		if e.Kind != InstanceLeft || !slices.ContainsFunc(losses, causesIt) {
+			continue
+		}
+		for _, arrival := range slices.Backward(arrivals[who]) {
+			if returns[arrival] == nil && arrival.Router != e.Router && e.At.Sub(arrival.At) <= sameChange {
+				returns[arrival] = e
+				break
+			}
+		}
+	}
+	return returns
+}
+
 func withoutIsolated(events []*Event) []*Event {
 	return slices.DeleteFunc(slices.Clone(events), func(e *Event) bool { return e.Isolated })
 }
@@ -287,7 +335,7 @@ func (g *eventGroup) accepts(e *Event) bool {
 	switch {
 	case e.Kind == ManifestsChanged:
 		return false
-	case e.Kind == ProblemFound:
+	case e.Kind == ProblemFound || e.Kind == HandoverDelayed:
 		return g.subjects[e.Subject] || e.At.Sub(g.routerLeft) <= quiet || g.hasCaused(e)
 	case !e.isArrival() && !g.departed:
 		return false // a start is not the beginning of a failure
@@ -319,7 +367,7 @@ func (g *eventGroup) add(e *Event) {
 		g.manifests = e.At
 		return
 	}
-	g.departed = g.departed || !e.isArrival()
+	g.departed = g.departed || !e.isArrival() && e.Kind != HandoverDelayed
 	if e.ofRouter() {
 		g.hasRouter = true
 		if !e.isArrival() {

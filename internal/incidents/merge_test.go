@@ -27,6 +27,10 @@ func instance(seconds float64, kind Kind, subject view.Subject, name string) Cha
 	return Change{At: at(seconds), Kind: kind, Subject: subject, Instance: name, ID: name}
 }
 
+func session(seconds float64, kind Kind, subject view.Subject, name, router string) Change {
+	return Change{At: at(seconds), Kind: kind, Subject: subject, Instance: name, Router: router, ID: name + " at " + router}
+}
+
 func move(seconds float64, subject view.Subject, from, to string, cause v1alpha1.ActiveCause) Change {
 	return Change{At: at(seconds), Kind: Moved, Subject: subject, From: from, Instance: to, Cause: cause, ID: to}
 }
@@ -67,6 +71,12 @@ func TestMerge(t *testing.T) {
 		"a return belongs to its loss, however late": {
 			seenBy("r1 r2", router(0, RouterLost, "r0"), instance(100, InstanceJoined, billing, "b1"), router(600, RouterJoined, "r0")),
 			[]string{"failure: r0 lost for 10 min", "routine: billing gained b1"},
+		},
+		"an instance is back before its router is found lost": {
+			seenBy("r1 r2",
+				session(0.2, InstanceJoined, orders, "o1", "r1"), session(0.3, InstanceJoined, billing, "b2", "r2"), router(5, RouterLost, "r0"),
+				session(6, InstanceLeft, orders, "o1", "r0"), session(6, InstanceLeft, billing, "b1", "r0")),
+			[]string{"failure: r0 lost; orders briefly lost o1; billing lost b1", "routine: billing gained b2"},
 		},
 		"a restart is routine": {
 			seenBy("r1 r2", router(0, RouterStopped, "r0"), instance(1, InstanceLeft, orders, "o1"), instance(2, InstanceJoined, orders, "o1"), router(40, RouterJoined, "r0")),

@@ -73,6 +73,8 @@ func (c *Change) statement() string {
 			return c.Detail
 		}
 		return name + ": " + c.Detail
+	case HandoverDelayed:
+		return fmt.Sprintf("calls of %s delayed a handover (%s)", c.ID, c.Detail)
 	case InstanceLeft:
 		if c.Ending == Crashed {
 			return fmt.Sprintf("%s left %s at %s without GOODBYE", c.Instance, name, c.Router)
@@ -306,7 +308,8 @@ func manifestClauses(events []*Event) []string {
 	return out
 }
 
-// problemClauses states each problem once. Of too many it states the first, which may have caused the others, and the latest.
+// problemClauses states each problem and each delay once. Of too many it states the first, which may have caused the
+// others, and the last ones.
 func problemClauses(events []*Event) []string {
 	type problem struct {
 		subject view.Subject
@@ -314,7 +317,7 @@ func problemClauses(events []*Event) []string {
 	}
 	stated := map[problem]bool{}
 	var out []string
-	for _, e := range ofKind(events, ProblemFound) {
+	for _, e := range slices.Concat(ofKind(events, ProblemFound), ofKind(events, HandoverDelayed)) {
 		key := problem{e.Subject, e.ID}
 		if !stated[key] {
 			stated[key] = true

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -16,8 +17,8 @@ const (
 )
 
 // Notices returns the recent errors that are no problems: those that any client can cause, the application's own
-// errors, and the failures of procedures that nothing declares. The Reason of a notice is the Cause of its calls.
-// Neither alerts nor status --check count notices.
+// errors, the failures of procedures that nothing declares, and calls that have delayed a handover. The Reason of a notice
+// is the Cause of its calls. Neither alerts nor status --check count notices.
 func Notices(ended *EndedCalls, now time.Time) []Problem {
 	byCause := map[Cause][]*CallGroup{}
 	for i := range ended.Groups {
@@ -42,7 +43,7 @@ func Notices(ended *EndedCalls, now time.Time) []Problem {
 
 func (g *CallGroup) isNotice() bool {
 	switch g.Cause {
-	case CauseUnknownURI, CauseDenied, CauseLoginFailed, CauseApplicationError:
+	case CauseUnknownURI, CauseDenied, CauseLoginFailed, CauseApplicationError, CauseHandoverDelayed:
 		return true
 	case CauseSlow, CausePermissionRemoved:
 		return false
@@ -62,6 +63,11 @@ func (g *CallGroup) notice() Problem {
 		if hint := g.Hint(); hint != "" {
 			p.Text += " " + hint
 		}
+		return p
+	}
+	if g.Cause == CauseHandoverDelayed {
+		p.Summary = g.URI + " delayed a handover"
+		p.Text = fmt.Sprintf("Its calls at %s kept a handover waiting, or were ended by it. Set %s.", caller, strings.TrimPrefix(g.Detail, "set "))
 		return p
 	}
 	p.Summary = g.URI + " " + g.Cause.predicate()

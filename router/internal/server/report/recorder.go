@@ -63,6 +63,8 @@ type Recorder struct {
 	ofCallees    []view.Problem
 	listsChanged bool
 	episodes     map[episodeKey]*episode
+	// delays has the latest entry of each procedure that has recently delayed a handover.
+	delays map[view.Subject]*incidents.Change
 	// foundAtStart has the problems that are older than the router, until their episode begins.
 	foundAtStart map[episodeKey]bool
 	// newEpisodes counts those of the current step.
@@ -100,6 +102,7 @@ func NewRecorder(logger *slog.Logger) *Recorder {
 		Jobs:         NewJobs(),
 		stopping:     make(chan chan struct{}),
 		episodes:     map[episodeKey]*episode{},
+		delays:       map[view.Subject]*incidents.Change{},
 		foundAtStart: map[episodeKey]bool{},
 		incidentLog:  incidentLog{logger: logger},
 		wake:         make(chan struct{}, 1),

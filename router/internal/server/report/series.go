@@ -19,6 +19,8 @@ import (
 // countedCalls are the totals of one declared procedure at the last step.
 type countedCalls struct {
 	totals
+	// ended includes the calls that totals leaves out.
+	ended            view.Tally
 	answered, waited v1alpha1.RouterTimes
 	// subject is the one that the procedure belonged to at declaredAt, when it was last found declared.
 	subject    view.Subject
@@ -28,13 +30,30 @@ type countedCalls struct {
 // routerTotals are the totals of the router at a time.
 type routerTotals struct {
 	at            time.Time
-	calls, errors uint64
+	ended         view.Tally
 	processorTime time.Duration
+}
+
+// endedSince returns the calls after earlier totals. The sum over all realms falls when one is removed.
+func (t *routerTotals) endedSince(before *routerTotals) view.Tally {
+	if t.ended.Calls < before.ended.Calls {
+		return view.Tally{}
+	}
+	return t.ended.Since(before.ended)
+}
+
+// tallyOf returns all calls of a procedure that have ended.
+func tallyOf(f *dealer.Figures) view.Tally {
+	ended, _ := f.Ended()
+	if ended == (dealer.FigureCounts{}).Outcomes {
+		return view.Tally{}
+	}
+	return view.TallyOf(outcomes(&dealer.FigureCounts{Outcomes: ended}))
 }
 
 // stepCalls are the calls of one subject that ended in one step.
 type stepCalls struct {
-	errors uint64
+	ended view.Tally
 	// These are the parts of effect.Failed. timeouts includes the calls that were given up.
 	raised, timeouts, lost, refused, unserved, denied uint64
 	answered                                          v1alpha1.RouterTimes
@@ -63,9 +82,7 @@ func (r *Recorder) sample(now time.Time) {
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.router.Points = append(slices.DeleteFunc(r.router.Points, expired), view.Point{
-		At: end, Calls: uint32(r.totals.calls - min(before.calls, r.totals.calls)), Errors: uint32(r.totals.errors - min(before.errors, r.totals.errors)),
-	})
+	r.router.Points = append(slices.DeleteFunc(r.router.Points, expired), r.totals.endedSince(&before).Point(end))
 	r.router.First = r.router.Points[0].At
 	r.router.Latest = end
 	r.router.MemoryBytes = memory
@@ -78,12 +95,13 @@ func (r *Recorder) sample(now time.Time) {
 			series = &subjectSeries{}
 			r.series[subject] = series
 		}
-		series.points = append(series.points, view.Point{
-			At: end, Calls: uint32(step.effect.Calls), Errors: uint32(step.errors), P99: float32(durations.Quantile(step.answered, 0.99)),
-		})
+		point := step.ended.Point(end)
+		point.P99 = float32(durations.Quantile(step.answered, 0.99))
+		series.points = append(series.points, point)
 		series.addBatches(subject, step, rejections[subject], now)
 	}
 	r.recordProblems(found, steps, now)
+	r.recordDelays(now)
 	for subject, series := range r.series {
 		r.attribute(subject, series, now)
 		series.points = slices.DeleteFunc(series.points, expired)
@@ -110,7 +128,8 @@ func (r *Recorder) readCalls(now time.Time) map[view.Subject]*stepCalls {
 	steps := map[view.Subject]*stepCalls{}
 	for figures, last := range r.counted {
 		current := totalsOf(figures)
-		if current == last.totals {
+		ended := tallyOf(figures)
+		if current == last.totals && ended == last.ended {
 			continue
 		}
 		if steps[last.subject] == nil {
@@ -119,6 +138,7 @@ func (r *Recorder) readCalls(now time.Time) map[view.Subject]*stepCalls {
 		counts := figures.Counts()
 		before := *last
 		last.totals = current
+		last.ended = ended
 		last.answered = times(&counts.Answered)
 		last.waited = times(&counts.Waited)
 		steps[last.subject].add(&before, last)
@@ -131,7 +151,7 @@ func (r *Recorder) readCalls(now time.Time) map[view.Subject]*stepCalls {
 func (r *Recorder) findCalled(now time.Time) {
 	for realm := range r.reporter.realms.All {
 		for figures := range realm.Dealer.Figures {
-			if totalsOf(figures).all == 0 {
+			if tallyOf(figures).Calls == 0 {
 				continue
 			}
 			subject, declared := r.reporter.subjectOf(cluster.ProcedureKey{Realm: realm.Name, Match: figures.Match, URI: figures.URI})
@@ -151,7 +171,9 @@ func (r *Recorder) findCalled(now time.Time) {
 // add adds the calls between two readings.
 func (s *stepCalls) add(before, now *countedCalls) {
 	calls := now.since(&before.totals)
-	s.errors += calls.failed() + calls.applicationErrors
+	ended := now.ended.Since(before.ended)
+	s.ended.Calls += ended.Calls
+	s.ended.Errors += ended.Errors
 	s.denied += calls.denied
 	s.unserved += calls.unserved
 	s.lost += calls.lost
@@ -168,7 +190,7 @@ func (s *stepCalls) add(before, now *countedCalls) {
 
 func (r *Recorder) readTotals(now time.Time) routerTotals {
 	activity := r.reporter.Activity(nil)
-	return routerTotals{at: now, calls: activity.Calls, errors: activity.Errors, processorTime: processorTime()}
+	return routerTotals{at: now, ended: view.Tally{Calls: activity.Calls, Errors: activity.Errors}, processorTime: processorTime()}
 }
 
 // memoryInUse returns the memory that the Go runtime has mapped and not released.

@@ -405,10 +405,10 @@ func TestStreamThatARegroupingEndsHasFailed(t *testing.T) {
 		one.On(wamp.Interrupt, func(m *wamptest.Message) { one.Fail(m, wamp.ErrCanceled) })
 		began := settled()
 		s.caller.StartOptions("orders.get", map[string]any{"receive_progress": true}, func(*wamptest.Message) {})
-		time.Sleep(time.Second)
+		time.Sleep(2 * time.Minute) // a younger stream runs on
 		s.Declare(routertest.OpenRealm + strings.Replace(routertest.Service("orders", "standbys: 0"), "{name: orders}", "{name: sales}", 1))
 		settled()
-		s.expectIncidents(began, `failure: sales: routers ended open calls; 1 call failed\n(?s:.*)`)
+		s.expectIncidents(began, `(?s:.*)failure: .*sales: routers ended open calls; .*1 call failed(?s:.*)`)
 	})
 }
 

@@ -117,8 +117,10 @@ func rows(t *testing.T, describe func(chan<- *prometheus.Desc)) string {
 
 var template = regexp.MustCompile(`\{\{ \$(?:labels\.)?(\w+)[^}]* \}\}`)
 
-// filled returns the text of an alert with the names of what Prometheus fills in, in capitals.
+// filled returns the text of an alert with the names of what Prometheus fills in, in capitals. Of two adjacent
+// labels only one is set.
 func filled(text string) string {
+	text = strings.ReplaceAll(text, "}}{{", "}} or {{")
 	return template.ReplaceAllStringFunc(text, func(t string) string {
 		return strings.ToUpper(template.FindStringSubmatch(t)[1])
 	})

@@ -137,8 +137,9 @@ RACE_SAMPLE := StandbyTakesOver ThreeReplicasActAsOne ReplicaLost Relay LinkRepl
 	DeclaredConcurrency SubscriberThatStopsReading
 RACE_WHOLE = $(filter-out $(RACE_SAMPLED) $(ORACLE) $(SIMULATION) $(ELECTION) $(TENURE) $(GROWTH) ./router/config/convert ./router/wamp,$(call packages,./router/... ./cmd/wamp-router/... ./cmd/wamp/...))
 
+# Test router and commands with the race detector; of the slowest packages, a sample.
 .PHONY: test-race
-test-race: ## Test router and commands with the race detector; of the slowest packages, a sample
+test-race:
 	@$(GO_TEST_RACE) -p 3 $(RACE_SAMPLED) -run '^Test($(shell echo $(RACE_SAMPLE) | tr ' ' '|'))$$'
 	@$(GO_TEST_RACE) $(ORACLE) -args -oracle.seeds=2
 	@RAPID_CHECKS=50 $(GO_TEST_RACE) -short -p 3 $(RACE_WHOLE)
@@ -167,8 +168,9 @@ test-long: kube-tool
 GROWTH_ALSO ?=
 GROWTH_RUN ?= .
 
+# Test that the work of routers does not grow with callees, calls, procedures, services and subscribers (GROWTH_RUN=Growth/standbys).
 .PHONY: test-growth
-test-growth: ## Test that the work of routers does not grow with callees, calls, procedures, services and subscribers (GROWTH_RUN=Growth/standbys)
+test-growth:
 	@mkdir -p bin
 	@counted=$$( (go list -deps ./router | grep "^$$(go list -m)/router"; printf '%s\n' $(GROWTH_ALSO)) | grep . | paste -s -d , -) && \
 		$(GO_TEST) -c -o bin/growth.test -covermode=atomic -coverpkg="$$counted" $(GROWTH)

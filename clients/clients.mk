@@ -1,6 +1,6 @@
 # The packages for Python and JavaScript, and the contract suite, which also runs the Go client.
 
-##@ Client packages
+##@ Tests
 
 # Debian has the oldest supported Autobahn|Python. The newest one and the linters come from conda-forge.
 # cryptosign needs pynacl, base58 and ecdsa, and scram needs argon2 and passlib.
@@ -30,12 +30,14 @@ test-clients: ## Lint and test the packages, and run the contract suite in three
 test-contract: clients-tools tested-programs
 	@$(CONTRACT) -count=1 -run '$(CONTRACT_RUN)' -args $(CONTRACT_FLAGS)
 
+# Run the contract suite three times, with each tested Autobahn, and the shop's page in Chromium.
 .PHONY: test-clients-long
-test-clients-long: clients-tools tested-programs chromium ## Run the contract suite three times, with each tested Autobahn, and the shop's page in Chromium
+test-clients-long: clients-tools tested-programs chromium
 	@export CHROMIUM="$(CHROMIUM)" && $(CONTRACT) -count=3 -parallel 6 -run '$(CONTRACT_RUN)' -args $(CONTRACT_FLAGS) -long
 
+# Measure the CPU time of a small call with the packages and with bare Autobahn.
 .PHONY: bench-clients
-bench-clients: clients-tools tested-programs ## Measure the CPU time of a small call with the packages and with bare Autobahn
+bench-clients: clients-tools tested-programs
 	@$(CONTRACT) -count=1 -v -run TestCost -args $(CONTRACT_FLAGS) -cost
 
 .PHONY: test-clients-unit
@@ -45,8 +47,9 @@ test-clients-unit: clients-tools
 	cd examples/shop/orders && LEDGER=:memory: PYTHONPATH='$(CURDIR)/clients/python' '$(CLIENTS_ENV)/bin/python' -B -m unittest
 	node --test --test-reporter=dot clients/javascript/test/*.test.js
 
+# Run Ruff, mypy, ESLint and tsc on the packages and the programs that use them.
 .PHONY: lint-clients
-lint-clients: clients-tools ## Run Ruff, mypy, ESLint and tsc on the packages and the programs that use them
+lint-clients: clients-tools
 	'$(CLIENTS_ENV)/bin/ruff' check --no-cache --config clients/python/pyproject.toml $(PYTHON_SOURCES)
 	'$(CLIENTS_ENV)/bin/ruff' format --no-cache --diff --config clients/python/pyproject.toml $(PYTHON_SOURCES)
 	'$(CLIENTS_ENV)/bin/mypy' --cache-dir .cache/mypy --config-file clients/python/pyproject.toml $(filter-out test/chaos/%,$(PYTHON_SOURCES))

@@ -141,8 +141,9 @@ test-released: ## Check that the interfaces of all releases still work (part of 
 BEHAVIOR = cd $(TEST_SRC) && $(LESS_GC) $(GO_TEST) -timeout 3h -count=1 -v -parallel 3 ./released/behavior -run 'TestReleases/$(BEHAVIOR_RUN)' \
 	-args -behavior.tests='$(BEHAVIOR_TESTS)' -behavior.commit='$(BEHAVIOR_COMMIT)'
 
+# Run a quick part of the previous release's own tests against this source.
 .PHONY: test-behavior
-test-behavior: ## Run a quick part of the previous release's own tests against this source
+test-behavior:
 	@$(BEHAVIOR) -behavior=quick
 
 # Compile each release's own tests against this source, and name the files that no longer compile (BEHAVIOR_RUN=v0.6.0).

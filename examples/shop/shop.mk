@@ -7,8 +7,9 @@ shop: tested-programs python-client ## Run the example shop on three routers, wi
 	@python=$$(/usr/bin/python3 -c 'import autobahn' 2>/dev/null && echo /usr/bin/python3 || echo python3); \
 		PATH='$(CURDIR)/bin':$$PATH PYTHON=$$python PYTHONPATH='$(CURDIR)/clients/python' examples/shop/run.sh
 
+# Serve the web page of the running shop.
 .PHONY: shop-page
-shop-page: ## Serve the web page of the running shop
+shop-page:
 	@rm -rf examples/shop/page/node_modules/wamp-service examples/shop/page/node_modules/.vite # outdated copies
 	@cd examples/shop/page && npm install --no-package-lock --ignore-scripts --no-audit --no-fund --loglevel=error && npm run dev
 

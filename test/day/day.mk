@@ -30,8 +30,9 @@ day-matrix: day-tools ## Measure each handover beside each kind of long work, an
 MATRIX_SAMPLE = calls-6/sigterm,calls-15/release,streams/switchover,import/drain,reopened/drain
 
 # Both mostly wait, so they run side by side.
+# Run a part of the day and of its matrix within four minutes, without judging how long take-overs take.
 .PHONY: day-short
-day-short: day-tools ## Run a part of the day and of its matrix within four minutes, without judging how long take-overs take
+day-short: day-tools
 	@$(MATRIX) -cells $(MATRIX_SAMPLE) -seeds 1 -parallel 2 -timed=false & matrix=$$!; \
 		$(DAY) -steps add,canary,large,routers,switchover -timed=false; day=$$?; \
 		wait $$matrix && exit $$day

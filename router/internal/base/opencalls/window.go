@@ -35,8 +35,9 @@ type window struct {
 	confirmed time.Time
 	// lastLate is when an answer last came late and showed a queue.
 	lastLate time.Time
-	// overloaded is when a call last timed out in a queue. For forgetAfter from then on, equal times raise the limit no
-	// further than to ceiling.
+	// overloaded is when a call last timed out in a queue. For forgetAfter from then on, late answers lower the limit and
+	// prolong that time, and beyond half of ceiling the limit grows by only one a round. An answer that overtakes many
+	// calls still raises it at once. ceiling is the backlog that the procedure could just answer in time.
 	overloaded time.Time
 	ceiling    float64
 	// latest has the time of the last answer for each bit length of a position, or 0.
@@ -62,10 +63,13 @@ func (w *window) size() int { return int(math.Round(w.limit)) }
 func (w *window) measure(m measurement, now time.Time) {
 	queued := w.showsQueue(m)
 	growth := min(maxGrowth, float64(horizon)/float64(max(m.took, 1)))
-	if !queued && !w.afterTimeout && (!w.isOverloaded(now) || w.limit < w.ceiling) {
+	if !queued && !w.afterTimeout && (!w.isOverloaded(now) || w.limit < w.ceiling/2) {
 		growth = maxGrowth
 	}
 	justified := min(growth*float64(m.position), maxLimit)
+	if w.isOverloaded(now) && w.limit >= w.ceiling/2 && m.overtaken < initialLimit {
+		growth = min(growth, 1+1/w.limit)
+	}
 	// An answer stands for itself and the calls that it has overtaken, so the whole growth takes a whole round.
 	raised := w.limit + (growth-1)*float64(1+m.overtaken)
 	w.limit = max(w.limit, min(raised, justified))
@@ -74,6 +78,10 @@ func (w *window) measure(m measurement, now time.Time) {
 	}
 	if queued && m.took > late {
 		w.lastLate = now
+		if w.isOverloaded(now) {
+			w.overloaded = now
+			w.limit = max(w.limit-1, 1)
+		}
 	}
 	if !w.afterTimeout {
 		w.latest[bits.Len(uint(m.position))] = m.took

@@ -160,6 +160,23 @@ class ModelsTest(unittest.TestCase):
         self.assertEqual(received(Own(data=b"\xff")), {"data": b"\xff"})
         self.assertEqual(received(Wrapped(data=b"\xff")), {"data": b"\xff", "size": 1})
 
+    def test_changes_of_an_own_model_dump_are_sent_beside_those_of_serializers(self) -> None:
+        class Line(BaseModel):
+            card: Annotated[str, PlainSerializer(lambda card: card[-2:], when_used="json")] = "1234"
+            note: str | None = None
+
+        class Own(BaseModel):
+            data: bytes
+            password: str = "secret"
+            lines: list[Line] = [Line()]
+
+            def model_dump(self, **options: Any) -> dict[str, Any]:
+                changes = {"password": "***", "age": datetime.timedelta(1)}
+                return {**super().model_dump(exclude_none=True, **options), **changes}
+
+        want = {"data": b"\xff", "password": "***", "lines": [{"card": "34"}], "age": "P1D"}
+        self.assertEqual(received(Own(data=b"\xff")), want)
+
 
 class Order(BaseModel):
     quantity: int = Field(1, serialization_alias="count")

@@ -33,9 +33,40 @@ def dump(model: Any) -> Any:
     if not _has_bytes(objects):
         return write(mode="json", by_alias=True)
     written = _base64_serializer(kind).to_python(model, mode="json", by_alias=True)  # type: ignore[arg-type]
-    # A model_dump of the program's own may leave fields out, which the serializer does not know.
-    plain = sys.modules["pydantic"].BaseModel.model_dump
-    return _with_bytes(written, objects, getattr(kind, "model_dump", plain) is not plain)
+    plain_dump = sys.modules["pydantic"].BaseModel.model_dump
+    if getattr(kind, "model_dump", plain_dump) is plain_dump:
+        return _with_bytes(written, objects)
+    # A model_dump of the program's own may add, change or remove fields, which the serializer does not know.
+    plain = plain_dump(model, by_alias=True)
+    return _with_changes(_with_bytes(written, plain), plain, objects)
+
+
+def _with_changes(written: Any, plain: Any, own: Any) -> Any:
+    """Applies the differences between pydantic's model_dump and the program's own to what the serializer wrote."""
+    if own == plain:
+        return written
+    values = (written, plain, own)
+    if all(isinstance(value, dict) for value in values) and all(isinstance(key, str) for key in plain):
+        changed = {key: item for key, item in written.items() if key in own or key not in plain}
+        for key, item in own.items():
+            if key not in plain:
+                changed[key] = _as_json(item)
+            elif key in written:
+                changed[key] = _with_changes(written[key], plain[key], item)
+        return changed
+    if all(isinstance(value, list | tuple) and len(value) == len(written) for value in values):
+        return [_with_changes(*items) for items in zip(*values, strict=True)]
+    return _as_json(own)
+
+
+def _as_json(value: Any) -> Any:
+    from pydantic_core import to_jsonable_python
+
+    if isinstance(value, dict):
+        return {key: _as_json(item) for key, item in value.items()}
+    if isinstance(value, _COLLECTIONS):
+        return [_as_json(item) for item in value]
+    return value if isinstance(value, BINARY) else to_jsonable_python(value)
 
 
 def _has_bytes(value: Any) -> bool:
@@ -46,20 +77,19 @@ def _has_bytes(value: Any) -> bool:
     return isinstance(value, BINARY)
 
 
-def _with_bytes(written: Any, objects: Any, only_known: bool) -> Any:
+def _with_bytes(written: Any, objects: Any) -> Any:
     if isinstance(objects, BINARY):
         return objects if written == _base64(objects) else written
     if isinstance(written, dict) and isinstance(objects, dict):
         if not all(isinstance(key, str) for key in objects) and len(objects) == len(written):
-            keys = [_with_bytes(*pair, False) for pair in zip(written, objects, strict=True)]
-            return dict(zip(keys, _with_bytes(list(written.values()), list(objects.values()), only_known), strict=True))
-        known = [key for key in written if key in objects or not only_known]
-        return {key: _with_bytes(written[key], objects.get(key), only_known) for key in known}
+            keys = [_with_bytes(*pair) for pair in zip(written, objects, strict=True)]
+            return dict(zip(keys, _with_bytes(list(written.values()), list(objects.values())), strict=True))
+        return {key: _with_bytes(item, objects.get(key)) for key, item in written.items()}
     if isinstance(written, list) and isinstance(objects, set | frozenset):
         members = {_base64(member): member for member in objects if isinstance(member, BINARY)}
         return [members.get(item, item) if isinstance(item, str) else item for item in written]
     if isinstance(written, list) and isinstance(objects, list | tuple) and len(written) == len(objects):
-        return [_with_bytes(*pair, only_known) for pair in zip(written, objects, strict=True)]
+        return [_with_bytes(*pair) for pair in zip(written, objects, strict=True)]
     return written
 
 

@@ -214,6 +214,22 @@ class MoveTest(RouterTest):
         self.assertEqual(self.states, ["connecting", "ready"])
         self.assertNotIn("not connected", "".join(self.log))
 
+    async def test_session_with_a_handler_of_autobahn_stays(self) -> None:
+        old = await self.join()
+        self.old = old
+        await soon(self.service.ready())
+        assert self.service.session
+        subscribing = self.service.session.subscribe(print, "com.t")
+        old.send(SUBSCRIBED, (await old.expect(SUBSCRIBE))[1], 5)
+        await soon(subscribing)
+        old.send(EVENT, 1 << 53, 1, {"topic": "wamp.session.on_stop"})
+        call = asyncio.create_task(self.service.call("com.p", timeout=600))
+        old.send(RESULT, (await old.expect_call("com.p"))[1], {})
+        await soon(call)
+        old.send(GOODBYE, {}, "wamp.close.drained")
+        new = await self.welcome()
+        self.assertNotIn("succeeds", new.hello["authextra"])
+
     async def test_successor_takes_over_when_the_old_session_ends_first(self) -> None:
         old, new = await self.announce()
         old.send(ERROR, CALL, (await old.expect(CALL))[1], {}, "wamp.error.unavailable")

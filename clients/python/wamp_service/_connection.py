@@ -251,6 +251,8 @@ class Connection:
 
     async def _move(self, old: Session) -> None:
         await old.router_stops.wait()
+        if old.autobahn_has_handlers():  # a move would end them long before Autobahn tells the program
+            return
         self._begin_round(old.address)
         self._successor = await self._connect(old)
         try:

@@ -85,6 +85,10 @@ class Session(ApplicationSession):
         """Reports whether the program has made a subscription through Autobahn too."""
         return bool(self._subscriptions.get(subscription))
 
+    def autobahn_has_handlers(self) -> bool:
+        """Reports whether the program has a registration or subscription through Autobahn."""
+        return bool(self._registrations) or any(self._subscriptions.values())
+
     def onConnect(self) -> None:
         if self.transport is None:
             return  # Autobahn calls onConnect after the handshake, even if the connection has closed meanwhile

@@ -60,6 +60,20 @@ class StateTest(RouterTest):
         states = [("connecting", None), ("refused", DENIED), ("ready", None), ("connecting", None), ("stopped", None)]
         self.assertEqual(seen, states)
 
+    async def test_async_listener_can_stop_the_service(self) -> None:
+        seen: list[str] = []
+
+        @self.service.on_state
+        async def give_up(state: str, _: str | None) -> None:
+            if state != "connecting":
+                await self.service.stop()
+                seen.append(state)
+
+        await self.service.start()
+        await self.abort(DENIED)
+        await self.until(lambda: len(seen) == 2)
+        self.assertEqual(seen, ["refused", "stopped"])
+
     async def test_program_can_keep_its_own_attribute_state(self) -> None:
         service: Any = self.service
         service.state = {"count": 1}

@@ -60,7 +60,7 @@ class Run:
         # Not the loop's default executor: that one resolves host names, which busy handlers must not delay.
         threads = Threads(declared.threads, "wamp-handler")
         self.runtime = Runtime(declared.validate, declared.max_backlog, declared.grace_period, threads, current)
-        self.status = Status(declared.listeners, self.runtime)
+        self.status = Status(declared.listeners)
         self.connection = connect(settings, self._serve, self.status.set_down)
         self.loop: asyncio.AbstractEventLoop | None = None  # set by start
         self.task: asyncio.Task[None] | None = None  # set by start, and done when the service has stopped
@@ -102,6 +102,7 @@ class Run:
 
     async def stop(self) -> None:
         self.stopping.set()
+        self.status.running -= {asyncio.current_task()}  # a listener that stops the service waits for the run
         if self.task and self.active:
             await asyncio.shield(self.task)
 
@@ -183,7 +184,10 @@ class Run:
             await cancel(connecting, *self.readers)
             self.runtime.threads.close()
             self.status.set("stopped")
-        await self._wait_for_handlers()  # async listeners
+        await self._wait_for_handlers()
+        await asyncio.sleep(0)  # the listeners begin, and may call stop
+        if self.status.running:
+            await asyncio.wait(self.status.running)
 
     async def _hand_over(self) -> None:
         """Serves on until a standby has taken over. Without one, the router answers at once."""

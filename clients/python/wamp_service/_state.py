@@ -1,10 +1,10 @@
 """The state of a Service's connection."""
 
+import asyncio
 import inspect
 from collections.abc import Awaitable, Callable
 from typing import Any, Literal
 
-from ._runtime import Runtime
 from ._tasks import log
 
 State = Literal["connecting", "ready", "refused", "stopped"]
@@ -14,11 +14,11 @@ Listener = Callable[[State, str | None], Any]
 class Status:
     """The state of one run, which calls the listeners at each change."""
 
-    def __init__(self, listeners: list[Listener], runtime: Runtime) -> None:
+    def __init__(self, listeners: list[Listener]) -> None:
         self.state: State = "stopped"
         self.refusal: str | None = None  # set in the state refused
+        self.running: set[asyncio.Task[None]] = set()  # the async listeners that the end of the run waits for
         self._listeners = listeners
-        self._runtime = runtime
         self._reported: tuple[State, str | None] = (self.state, self.refusal)
 
     def set(self, state: State, refusal: str | None = None) -> None:
@@ -34,7 +34,9 @@ class Status:
                 log.exception("on_state failed")
             else:
                 if inspect.isawaitable(result):
-                    self._runtime.spawn(_finish(result))
+                    task = asyncio.create_task(_finish(result))
+                    self.running.add(task)
+                    task.add_done_callback(self.running.discard)
 
     def set_down(self, refusal: str | None) -> None:
         self.set("refused" if refusal else "connecting", refusal)

@@ -147,8 +147,8 @@ export interface Invocation {
   readonly transactionHash: string | undefined;
   /** Aborted when nobody waits for the answer any more. */
   readonly signal: AbortSignal;
-  /** What the realm has verified about the caller. It is empty unless the caller is disclosed. */
-  readonly attributes: Attributes;
+  /** What the realm has verified about the caller. It is empty unless the caller is disclosed. Only a mock may lack it. */
+  readonly attributes?: Attributes;
   /** All details of the INVOCATION, such as caller_authid. */
   readonly details: Kwargs;
 }
@@ -159,14 +159,14 @@ export interface Event {
   readonly topic: string;
   /** With resume: pass it to subscribe after a restart, to continue behind this event. */
   readonly position: string | undefined;
-  /** What the realm has verified about the publisher. It is empty unless the publisher is disclosed. */
-  readonly attributes: Attributes;
+  /** What the realm has verified about the publisher. It is empty unless the publisher is disclosed. Only a mock may lack it. */
+  readonly attributes?: Attributes;
   /** All details of the EVENT, such as publisher_authid. */
   readonly details: Kwargs;
 }
 
 /** An event that a job has read. */
-export interface ReadEvent<Args extends any[] = any, Keywords = Kwargs> extends Event {
+export interface ReadEvent<Args extends any[] = any, Keywords = Kwargs> extends Required<Event> {
   readonly args: Args;
   readonly kwargs: Keywords;
   /** Save it together with the event's effect, and pass it to events as resume. */
@@ -188,9 +188,10 @@ export interface Lease {
 }
 
 /** A generator function streams its items as partial results. */
-export type Handler<Args extends any[] = any, Keywords = Kwargs, Answer = unknown> =
-  (args: Args, kwargs: Keywords, invocation: Invocation) => Answer;
-export type EventHandler<Args extends any[] = any, Keywords = Kwargs> = (args: Args, kwargs: Keywords, event: Event) => unknown;
+export type Handler<Args extends any[] = any, Keywords = Kwargs, Answer = unknown, Context = Invocation> =
+  (args: Args, kwargs: Keywords, invocation: Context) => Answer;
+export type EventHandler<Args extends any[] = any, Keywords = Kwargs, Context = Event> =
+  (args: Args, kwargs: Keywords, event: Context) => unknown;
 export type Job = (lease: Lease) => unknown;
 
 // Methods have one overload for a Service without an Api, and a last one that fits both kinds. TypeScript 7 reports only
@@ -311,7 +312,7 @@ export class Service<Api = any> {
   /** Registers a handler in each session. */
   procedure<Args extends any[] = any, Keywords = Kwargs>(
     uri: AnyUri<Api>,
-    handler: Handler<Args, Keywords>,
+    handler: Handler<Args, Keywords, unknown, Required<Invocation>>,
     options?: ProcedureOptions<Args, Keywords>,
   ): void;
   procedure<
@@ -320,7 +321,7 @@ export class Service<Api = any> {
     Check extends ArgsSchema<SignatureOf<Api, Name>> = ArgsSchema<SignatureOf<Api, Name>>,
   >(
     uri: Name,
-    handler: Handler<HandlerArgs<SignatureOf<Api, Name>, Check>, Keywords, AnswerOf<ReturnOf<SignatureOf<Api, Name>>>>,
+    handler: Handler<HandlerArgs<SignatureOf<Api, Name>, Check>, Keywords, AnswerOf<ReturnOf<SignatureOf<Api, Name>>>, Required<Invocation>>,
     options?: Omit<ProcedureOptions<any, Keywords>, 'args'> & { args?: Check },
   ): void;
   /**
@@ -329,7 +330,7 @@ export class Service<Api = any> {
    */
   subscribe<Args extends any[] = any, Keywords = Kwargs>(
     topic: string,
-    handler: EventHandler<Args, Keywords>,
+    handler: EventHandler<Args, Keywords, Required<Event>>,
     options?: SubscribeOptions,
   ): () => void;
   /**

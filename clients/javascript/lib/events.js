@@ -13,7 +13,7 @@ const { handling } = require('./traces');
  * @typedef {object} SubscriptionDeclaration
  * @property {string} uri
  * @property {string} match
- * @property {EventHandler} handler
+ * @property {EventHandler<any, Kwargs, Required<Event>>} handler
  * @property {string | undefined} position where the next start of the Service resumes: behind the last event that the
  *   handler has got. It is undefined without resume
  * @property {boolean} [retained]
@@ -156,7 +156,7 @@ class Subscription {
  * @param {string | undefined} position
  */
 function handleEvent({ uri, handler }, [, , , details, args, kwargs], position) {
-  /** @type {Event} */
+  /** @type {Required<Event>} */
   const event = { topic: details.topic ?? uri, position, attributes: toAttributes(details.publisher_attributes), details };
   return handler(args ?? [], kwargs ?? {}, event);
 }

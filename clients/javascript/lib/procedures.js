@@ -17,7 +17,8 @@ const { Throttle } = require('./warnings');
 /** @import { LocalSession } from './local' */
 /** @import { Request, Session } from './session' */
 /** @import { Losses } from './warnings' */
-/** @typedef {{uri: string, match: string, handler: Handler, options: ProcedureOptions}} ProcedureDeclaration */
+/** @typedef {Handler<any, Kwargs, unknown, Required<Invocation>>} CalledHandler */
+/** @typedef {{uri: string, match: string, handler: CalledHandler, options: ProcedureOptions}} ProcedureDeclaration */
 /** @typedef {{handlers: Counter, logger: Logger, losses: Losses, maxBacklog: number}} Owner */
 
 const RUNTIME_ERROR = 'wamp.error.runtime_error';
@@ -123,7 +124,7 @@ class Procedure {
    * @param {number} request
    * @param {any[]} args
    * @param {Kwargs} kwargs
-   * @param {Invocation} invocation
+   * @param {Required<Invocation>} invocation
    */
   async #answer(session, request, args, kwargs, invocation) {
     const schemas = this.#options;
@@ -142,7 +143,7 @@ class Procedure {
    * @param {Session | LocalSession} session
    * @param {number} request
    * @param {unknown} error
-   * @param {Invocation} invocation
+   * @param {Required<Invocation>} invocation
    */
   #fail(session, request, error, invocation) {
     try {

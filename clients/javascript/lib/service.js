@@ -113,7 +113,7 @@ class Service {
 
   /**
    * @param {string} uri
-   * @param {api.Handler<any, any>} handler
+   * @param {api.Handler<any, any, unknown, Required<api.Invocation>>} handler
    * @param {api.ProcedureOptions} options
    */
   procedure(uri, handler, options = {}) {
@@ -135,7 +135,7 @@ class Service {
 
   /**
    * @param {string} topic
-   * @param {api.EventHandler<any, any>} handler
+   * @param {api.EventHandler<any, any, Required<api.Event>>} handler
    * @param {api.SubscribeOptions} options
    */
   subscribe(topic, handler, options = {}) {

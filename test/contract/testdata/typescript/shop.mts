@@ -1,5 +1,5 @@
 // Compiles only if the declarations are exact: each @ts-expect-error needs its error. It then runs against a router.
-import { CallError, Service, run, type Handler } from 'wamp-service';
+import { CallError, Service, run, type EventHandler, type Handler } from 'wamp-service';
 import { TestClient } from 'wamp-service/testing';
 import { z } from 'zod';
 
@@ -58,6 +58,16 @@ export async function neverRuns(typed: Service<Api>, untyped: Service) {
   (await untyped.call<string>('com.any', [1])).toUpperCase();
   // @ts-expect-error: no such option
   await untyped.call('com.any', [], { idempotant: true });
+}
+
+export function onlyMocksLackAttributes(typed: Service<Api>, untyped: Service, handler: Handler, onEvent: EventHandler) {
+  handler([], {}, { procedure: 'com.any', term: 1, transactionHash: undefined, signal: AbortSignal.abort(), details: {} });
+  onEvent([], {}, { topic: 'com.any', position: undefined, details: {} });
+  untyped.procedure('com.any', handler);
+  untyped.subscribe('com.any', onEvent);
+  typed.procedure('com.typed.version', (args, kwargs, { attributes }) => attributes.tenant ?? '');
+  untyped.procedure('com.any', (args, kwargs, { attributes }) => attributes.tenant);
+  untyped.subscribe('com.any', (args, kwargs, { attributes }) => attributes.tenant);
 }
 
 interface Booking {

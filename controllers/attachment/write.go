@@ -12,13 +12,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/oldcrd"
 )
 
 // Write writes the status of a realm or a procedure, and tells of what changed in its conditions. desired has
 // the version that the status was decided from: a transition that was written already is not one any more, so
 // that nothing is told twice.
 func Write(ctx context.Context, c client.Client, recorder events.EventRecorder, kind string, object client.Object, desired runtime.ApplyConfiguration, before, after []metav1.Condition) (ctrl.Result, error) {
-	err := applyStatus(ctx, c, desired)
+	err := oldcrd.ApplyStatus(ctx, c, desired)
 	switch {
 	case apierrors.IsConflict(err):
 		return ctrl.Result{RequeueAfter: CacheLag}, nil

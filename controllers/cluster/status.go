@@ -13,11 +13,11 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	applyconfiguration "github.com/wamp-operator/wamp-operator/api/v1alpha1/applyconfiguration/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/oldcrd"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
@@ -103,7 +103,7 @@ func (r *Reconciler) writeStatus(ctx context.Context, s *scope) error {
 		WithUID(s.cluster.UID).
 		WithResourceVersion(s.cluster.ResourceVersion).
 		WithStatus(ssa.Convert[applyconfiguration.WampClusterStatusApplyConfiguration](next))
-	err := r.Client.Status().Apply(ctx, desired, client.FieldOwner(ssa.StatusFieldOwner), client.ForceOwnership)
+	err := oldcrd.ApplyStatus(ctx, r.Client, desired)
 	switch {
 	case apierrors.IsConflict(err):
 		s.requeueAfter(settle) // the cache is a moment behind

@@ -55,3 +55,23 @@ func TestStatusIsWrittenWithAnOlderCRD(t *testing.T) {
 		return add.Status
 	}).Should(And(HaveField("ActiveCallee", HavePrefix("demo-0/")), HaveField("ActiveName", BeEmpty())))
 }
+
+func TestClusterStatusIsWrittenWithAnOlderCRD(t *testing.T) {
+	t.Parallel()
+	w := newQuietWorld(t)
+	w.transport = func(next http.RoundTripper) http.RoundTripper {
+		older := withoutField("version")(next)
+		return roundTrip(func(request *http.Request) (*http.Response, error) {
+			if strings.HasSuffix(request.URL.Path, "/wampclusters/demo/status") {
+				return older.RoundTrip(request)
+			}
+			return next.RoundTrip(request)
+		})
+	}
+	w.startOperator()
+	w.startKubernetes()
+	cluster := w.cluster("demo", 1)
+	w.startClusters(cluster)
+	w.Expect(admin.Get(w.ctx, w.key("demo"), cluster)).To(Succeed())
+	w.Expect(cluster.Status.Version).To(BeEmpty())
+}

@@ -1,4 +1,5 @@
-package attachment
+// Package oldcrd writes statuses to CRDs that may be older than the operator.
+package oldcrd
 
 import (
 	"context"
@@ -14,9 +15,9 @@ import (
 // undeclaredField matches the API server's refusal of a field of a status.
 var undeclaredField = regexp.MustCompile(`\.status\.(\w+): field not declared in schema`)
 
-// applyStatus applies a status without the fields that the CRD lacks. An operator that was installed with
+// ApplyStatus applies a status without the fields that the CRD lacks. An operator that was installed with
 // crds.install=false can be newer than the CRDs, and server-side apply refuses the whole status for one unknown field.
-func applyStatus(ctx context.Context, c client.Client, desired runtime.ApplyConfiguration) error {
+func ApplyStatus(ctx context.Context, c client.Client, desired runtime.ApplyConfiguration) error {
 	for {
 		err := c.Status().Apply(ctx, desired, client.FieldOwner(ssa.StatusFieldOwner), client.ForceOwnership)
 		if err == nil {

@@ -10,10 +10,12 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
+	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -90,7 +92,13 @@ func (r *Reconciler) recordImages(ctx context.Context, s *scope) error {
 	if reflect.DeepEqual(record, trial.Parse(set.Annotations)) {
 		return nil
 	}
-	return client.IgnoreNotFound(r.writeRecord(ctx, set, trial.Annotation, &record))
+	err = r.writeRecord(ctx, set, trial.Annotation, &record)
+	// A policy may refuse every edit of the StatefulSet but the one that corrects its template, which comes next.
+	if isDenied(err) || apierrors.IsInvalid(err) {
+		ctrl.LoggerFrom(ctx).Error(err, "recording the images that have served")
+		return nil
+	}
+	return client.IgnoreNotFound(err)
 }
 
 // isUpdated reports whether a pod is known to have the StatefulSet's template.

@@ -1,13 +1,16 @@
 package envtest
 
 import (
+	"fmt"
 	"testing"
 
 	. "github.com/onsi/gomega"
+	admissionv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
@@ -125,6 +128,34 @@ func TestRollbackWaitsForNoTrial(t *testing.T) {
 	w.awaitImage(routerImage, alone)
 	w.Expect(w.imagesOf("other", 2)()).To(HaveEach(nextImage))
 	w.Expect(w.notes(alone, "ImageTrial")).NotTo(ContainElement(ContainSubstring(routerImage)))
+}
+
+// A policy that came after the routers refuses their StatefulSet until it has another image.
+func TestRefusedRecordHoldsNoUpdate(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.startKubernetes()
+	cluster := w.cluster("demo", 1)
+	w.startClusters(cluster)
+	// The first image is that of a release whose operator kept no record.
+	w.stop()
+	w.patch(w.set("demo")(), `{"metadata":{"annotations":{"wamp-operator.io/images":null}}}`)
+	policy := parsed[admissionv1.ValidatingAdmissionPolicy](w, fmt.Sprintf(`
+metadata: {name: %[1]s}
+spec:
+  matchConstraints:
+    namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: %[1]s}}
+    resourceRules: [{apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [statefulsets]}]
+  validations: [{expression: "object.spec.template.spec.containers[0].image != '%[2]s'"}]`, w.namespace, routerImage))
+	enforced := parsed[admissionv1.ValidatingAdmissionPolicyBinding](w, fmt.Sprintf(
+		"{metadata: {name: %[1]s}, spec: {policyName: %[1]s, validationActions: [Deny]}}", w.namespace))
+	w.create(&policy, &enforced)
+	w.Eventually(func() error {
+		return admin.Update(w.ctx, w.set("demo")(), client.DryRunAll)
+	}).Should(MatchError(ContainSubstring("ValidatingAdmissionPolicy")))
+
+	w.upgradeTo(nextImage)
+	w.awaitImage(nextImage, cluster)
 }
 
 func TestStatusShowsTheVersions(t *testing.T) {

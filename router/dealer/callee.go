@@ -70,7 +70,7 @@ func (cl *Client) deliver(d *cluster.Delivery, payload wamp.Payload) error {
 	if cl.gone || cl.quiescing || reg == nil {
 		return cluster.ErrGone
 	}
-	if reg.paused {
+	if reg.paused || reg == cl.inGap() {
 		c, ok := d.Caller.(*call)
 		if !ok || c.client != cl {
 			return waiting.ErrPaused
@@ -229,6 +229,7 @@ func (cl *Client) Quiescing() bool {
 func (cl *Client) endInvocation(id wamp.ID) (inv invocation, failed []failedDelivery) {
 	inv, ok := cl.invocations.Take(id)
 	if ok {
+		cl.beginGap(&inv)
 		inv.registration.open--
 		cl.dealer.finished(inv.registration)
 		cl.releaseAbandoned(&inv)

@@ -145,6 +145,7 @@ type Client struct {
 	mu            sync.Mutex
 	gone          bool      // the session has ended
 	quiescing     bool      // no further invocation and REGISTER is accepted
+	gap           *gap      // nil unless a handover waits for long calls; see AwaitGap
 	abandoned     int32     // invocations whose caller is an abandonedCaller
 	unreported    []wamp.ID // see unlock
 	last          wamp.ID   // of the invocations: 1, 2, 3 … (WAMP basic profile, "IDs")

@@ -65,6 +65,9 @@ func (cl *Client) unfinished(selects func(wamp.ID, wamp.Match, string) bool, end
 	work.Ending = ending
 	work.Overlapping = overlapping
 	work.OverlapsLong = overlapsLong
+	if reg := cl.inGap(); reg != nil {
+		work.InGap = &contract.Procedure{Match: reg.match, URI: reg.uri}
+	}
 	if calling && cl.invocations.Len() > 0 {
 		work.Awaited, work.Waiting = cl.awaitedOf(selects)
 	}

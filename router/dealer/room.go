@@ -28,7 +28,7 @@ func (cl *Client) Room(registration wamp.ID) (int, error) {
 	}
 	reg.awaited = true
 	switch {
-	case reg.paused:
+	case reg.paused, reg == cl.inGap():
 		return 0, waiting.ErrPaused
 	case reg.room() <= 0:
 		return 0, cluster.ErrLimit

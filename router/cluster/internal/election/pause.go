@@ -1,6 +1,8 @@
 package election
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
@@ -10,7 +12,8 @@ import (
 //
 // Pausing a procedure always ends its calls, but its callers wait. So the session first serves on for as long as one of
 // its procedures can expect a gap: while a call from before the handover is open, and up to twice finishWithin if the
-// procedure also answers quickly. A crowd of calls leaves no gap, though an outlier among them may end first. Then the
+// procedure also answers quickly; its pause then begins when a long call ends, so that short calls wait least.
+// A crowd of calls leaves no gap, though an outlier among them may end first. Then the
 // procedures with the longest calls are paused, and the others only after these have ended, so that their callers wait less.
 //
 // A hurried handover is followed by a kill, so it pauses at once each procedure whose next call would end too late. A failback
@@ -33,6 +36,8 @@ type situation struct {
 	hurried, optional bool
 	// awaitsJob reports that a job is slow to stop, which paused calls would have to wait for too.
 	awaitsJob bool
+	// inGap reports that a long call has just ended, and that no call has taken its place.
+	inGap bool
 }
 
 // longCalls sums up the calls of one procedure that keep a handover from pausing all calls.
@@ -59,11 +64,11 @@ func (l *longCalls) hasOutlier(s situation) bool {
 	return call.Age >= s.waited && call.Overtaken && (call.History.Quick() || call.Age >= 3*call.History.Longer)
 }
 
-// expectsGap reports whether serving on is likely to end the calls.
-func (l *longCalls) expectsGap(s situation) bool {
-	patient := !s.hurried && s.waited < 2*s.limit
-	old := l.oldest.Age >= s.waited
-	return (old || (patient && (l.open || l.oldest.History.Quick()))) && (l.open || l.count < crowd)
+// expectsGap reports whether serving on is likely to end the calls. pausing reports that the time for pauses has come.
+func (l *longCalls) expectsGap(s situation, pausing bool) bool {
+	quick := l.oldest.History.Quick()
+	patient := !s.hurried && s.waited < 2*s.limit && (l.open || quick)
+	return (l.oldest.Age >= s.waited || patient || (quick && !pausing)) && (l.open || l.count < crowd)
 }
 
 // byProcedure sums up calls. It leaves out those that began in the run-out and may yet be quick.
@@ -93,6 +98,7 @@ type pauses map[contract.Procedure]bool
 // plan updates the pauses, and reports whether the session serves on in the hope of a gap.
 func (p pauses) plan(open map[contract.Procedure]*longCalls, s situation) (servesOn bool) {
 	var longest time.Duration
+	pausing := s.inGap || slices.Contains(slices.Collect(maps.Values(p)), false)
 	for procedure, l := range open {
 		longest = max(longest, l.longest())
 		if s.hurried && !l.oldest.History.Quick() && !l.open && l.longest() >= s.limit/2 {
@@ -101,7 +107,7 @@ func (p pauses) plan(open map[contract.Procedure]*longCalls, s situation) (serve
 		_, paused := p[procedure]
 		outlasts := min(l.oldest.Age, s.waited) >= s.limit
 		spared := outlasts || l.hasOutlier(s) || (s.optional && !l.isAffordable(s.limit))
-		servesOn = servesOn || spared || (!paused && l.expectsGap(s))
+		servesOn = servesOn || spared || (!paused && l.expectsGap(s, pausing))
 	}
 	if servesOn || s.awaitsJob {
 		for procedure, stays := range p {

@@ -88,6 +88,7 @@ func (m *Machine) joinRunOut(c *candidate, next change) {
 	if r == nil {
 		r = &runOut{since: m.now, handle: c.entry.Handle, realm: c.key.Realm, paused: pauses{}, reportAt: m.now.Add(maxPause)}
 		m.runOuts[session] = r
+		m.awaitGap(r, true)
 		r.clear = len(allWorkOf(r.handle, noTime).Long) == 0 // otherwise the next tick decides, when the other elections have joined
 	}
 	add(&r.elections, c.key)
@@ -119,7 +120,14 @@ func (m *Machine) leaveRunOut(s *seat, key Key, session wamp.ID) {
 	delete(r.elections, key)
 	if len(r.elections) == 0 {
 		delete(m.runOuts, session)
+		m.awaitGap(r, false)
 		m.wakePaused(r.realm, session, r.paused)
+	}
+}
+
+func (m *Machine) awaitGap(r *runOut, awaits bool) {
+	if callee, ok := r.handle.(contract.SlowCallee); ok {
+		m.Out.Callbacks = append(m.Out.Callbacks, func() { callee.AwaitGap(awaits) })
 	}
 }
 
@@ -184,8 +192,14 @@ func (m *Machine) advanceRunOuts() {
 	for _, session := range slices.Sorted(maps.Keys(m.runOuts)) {
 		r := m.runOuts[session]
 		s, leased := m.situationOf(r, session)
-		open := byProcedure(m.awaitedCalls(r, session), s.waited)
-		servesOn := m.planPauses(r, session, open, s)
+		work := allWorkOf(r.handle, m.now.Add(-r.finishWithin))
+		s.inGap = work.InGap != nil
+		open := byProcedure(m.awaitedCalls(r, session, work.Long), s.waited)
+		before := maps.Clone(r.paused)
+		if s.inGap && r.begun && len(open) == 0 && !r.paused[*work.InGap] { // the gap has to last until the job has stopped
+			r.paused[*work.InGap] = false
+		}
+		servesOn := m.planPauses(r, session, before, open, s)
 		var oldest time.Duration
 		for _, l := range open {
 			oldest = max(oldest, l.oldest.Age)
@@ -220,8 +234,7 @@ func (m *Machine) situationOf(r *runOut, session wamp.ID) (s situation, leased b
 }
 
 // planPauses updates and publishes the paused procedures of a session. The result is that of pauses.plan.
-func (m *Machine) planPauses(r *runOut, session wamp.ID, open map[contract.Procedure]*longCalls, s situation) bool {
-	before := maps.Clone(r.paused)
+func (m *Machine) planPauses(r *runOut, session wamp.ID, before pauses, open map[contract.Procedure]*longCalls, s situation) bool {
 	callee, ok := r.handle.(contract.SlowCallee)
 	if ok && s.hurried && !r.hurried {
 		for _, procedure := range callee.SlowProcedures(s.limit / 2) {
@@ -244,9 +257,9 @@ func (m *Machine) planPauses(r *runOut, session wamp.ID, open map[contract.Proce
 }
 
 // awaitedCalls returns the long calls that the handovers of a session wait for.
-func (m *Machine) awaitedCalls(r *runOut, session wamp.ID) (awaited []contract.LongCall) {
+func (m *Machine) awaitedCalls(r *runOut, session wamp.ID, all []contract.LongCall) (awaited []contract.LongCall) {
 	calls := map[contract.Procedure][]contract.LongCall{}
-	for _, call := range allWorkOf(r.handle, m.now.Add(-r.finishWithin)).Long {
+	for _, call := range all {
 		calls[call.Procedure] = append(calls[call.Procedure], call)
 	}
 	for procedure, long := range calls {

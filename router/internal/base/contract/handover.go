@@ -35,6 +35,9 @@ type SlowCallee interface {
 	// SlowProcedures returns the registrations whose calls a handover waits for, that are not quick, and of which one of the
 	// last two calls took at least some time.
 	SlowProcedures(took time.Duration) []Procedure
+	// AwaitGap sets whether a registration takes no call for a moment after a long one has ended. Otherwise a caller that
+	// makes one long call after another would leave a handover no time to notice the gap.
+	AwaitGap(awaits bool)
 	// NoteDelay reports to users that a call has delayed a handover, or is ended by it.
 	NoteDelay(call LongCall)
 }
@@ -88,6 +91,8 @@ type Work struct {
 	Ending, Overlapping []wamp.ID
 	// OverlapsLong reports that one of Overlapping is at least LongCallAge old.
 	OverlapsLong bool
+	// InGap is the registration that takes no call at this moment, or nil; see SlowCallee.AwaitGap.
+	InGap *Procedure
 }
 
 // Done reports whether there are no invocations.

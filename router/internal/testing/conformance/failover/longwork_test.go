@@ -520,3 +520,45 @@ func TestCallbackPassesAPausedProcedure(t *testing.T) {
 		f.worked("a", "b")
 	})
 }
+
+// Workers make one long call after another, of a procedure that also gets short calls. They leave no gap by themselves.
+func TestLongCallsInARowAmongShortOnes(t *testing.T) {
+	t.Parallel()
+	const takes = 12 * time.Second
+	for name, c := range map[string]struct {
+		workers     int
+		apart, wait time.Duration
+	}{
+		"one worker":    {1, 0, time.Second},
+		"three in step": {3, 10 * time.Millisecond, time.Second},
+		"two in turn":   {2, takes / 2, takes/2 + time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			eachStep(t, "", "Wait", func(w *workday, step string, take func() string) {
+				w.callShort(workURI)
+				for range c.workers {
+					w.running.Go(func() {
+						w.repeat(time.Millisecond, func() {
+							if m := <-w.call(workURI, takes, time.Minute, false); m.Type != wamp.Result {
+								w.t.Errorf("a long call failed with %s", m.URI)
+							}
+						})
+					})
+					time.Sleep(c.apart)
+				}
+				time.Sleep(2 * time.Second)
+				successor := take()
+				switch {
+				case c.wait == time.Second:
+					w.atMost("the handover took", w.awaitJobAt(successor), takes)
+				case step == "failback": // it does not make short calls wait that long
+					time.Sleep(time.Minute)
+				default:
+					w.atMost("the handover took", w.awaitJobAt(successor), time.Minute)
+				}
+				w.end()
+				w.atMost("a short call waited", w.longestWait, c.wait)
+			})
+		})
+	}
+}

@@ -40,7 +40,7 @@ func (r *router) subscribe(p *peer, m *wamp.Message) {
 
 func (r *router) publish(from *peer, m *wamp.Message) {
 	acknowledge, _ := m.Dict.Bool("acknowledge")
-	if err := wamp.ValidURI(m.URI, false); err != nil {
+	if err := (wamp.URILimits{}).Check(m.URI, wamp.Exact); err != nil {
 		if acknowledge {
 			from.refuse(m, wamp.ErrInvalidURI, err.Error())
 		}

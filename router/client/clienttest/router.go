@@ -104,7 +104,7 @@ func (r *router) bind(to *[]*binding, p *peer, m *wamp.Message, answer wamp.Mess
 		p.refuse(m, wamp.ErrInvalidArgument, err.Error())
 		return nil
 	}
-	if err := wamp.ValidPattern(m.URI, match, false); err != nil && (m.URI != "" || match != wamp.Prefix) {
+	if err := (wamp.URILimits{}).Check(m.URI, match); err != nil {
 		p.refuse(m, wamp.ErrInvalidURI, err.Error())
 		return nil
 	}

@@ -71,7 +71,7 @@ func (l *Log) Runs() []Run {
 	now := time.Now()
 	var open []Run
 	for callee, run := range l.runs.byCallee {
-		run.Ended = run.Callee.calls()
+		run.Ended = run.calls()
 		if run.IsOver(run.Ended, now) {
 			delete(l.runs.byCallee, callee)
 			continue

@@ -133,7 +133,7 @@ func (r *Realm) prove(method string, a *Attempt, p *principal) (Identity, error)
 		var key string
 		key, err = proveCryptosign(a, p)
 		ok = key != ""
-		id.holds = func(p *principal) bool { return p.keys[key] }
+		id.basis = &basis{holds: func(p *principal) bool { return p.keys[key] }}
 	}
 	switch {
 	case err != nil:

@@ -325,10 +325,10 @@ func (r *Realm) joinedRealm(by *authenticator, method string, a *Attempt, answer
 func (v *verdict) identity(a *Attempt, method string) Identity {
 	id := Identity{
 		Realm: v.realm, AuthID: orElse(v.authID, orElse(a.name(), a.Guest)), Method: method, Provider: dynamic, Role: v.role, Extra: v.extra,
-		Attributes: v.attributes, vouched: v.vouchesForName(a, method),
+		Attributes: v.attributes, basis: &basis{vouched: v.vouchesForName(a, method)},
 	}
 	if fields := v.attributeFields; len(fields) > 0 {
-		id.again = func(now *Realm) bool { return now.authenticators[method].selects(fields) }
+		id.basis.again = func(now *Realm) bool { return now.authenticators[method].selects(fields) }
 	}
 	return id
 }

@@ -90,6 +90,6 @@ func (r *Realm) admitCertificate(a *Attempt) (Identity, bool) {
 		p = r.order[first]
 	}
 	id := p.identity(Certificate)
-	id.holds = holds
+	id.basis = &basis{holds: holds}
 	return id, true
 }

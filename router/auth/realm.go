@@ -151,6 +151,12 @@ type Identity struct {
 	Expires time.Time
 	// Attributes are the verified facts that the realm has selected. It is nil without any.
 	Attributes *attributes.Set
+	// basis is nil if all its fields are zero. It is a pointer because every session has an Identity.
+	basis *basis
+}
+
+// basis is what a log-in has relied on. It does not change once the client is admitted.
+type basis struct {
 	// issuer has verified the client's token. It is nil without a token.
 	issuer *issuer
 	// vouched reports that an authenticator has checked AuthID.
@@ -160,6 +166,14 @@ type Identity struct {
 	// again reports whether a realm accepts the client's token or signature, or takes the same attributes from the
 	// authenticator's answer. It is nil without any of these.
 	again func(r *Realm) bool
+}
+
+// reliedOn returns the basis of the log-in.
+func (id *Identity) reliedOn() basis {
+	if id.basis == nil {
+		return basis{}
+	}
+	return *id.basis
 }
 
 // ExtraIsPublic reports whether other clients may read Extra. That of SCRAM is only for the client
@@ -180,15 +194,15 @@ func (r *Realm) StillAdmits(id Identity) bool {
 		return false
 	}
 	switch {
-	case id.again != nil:
-		return id.again(r)
+	case id.reliedOn().again != nil:
+		return id.basis.again(r)
 	case id.Provider == dynamic:
 		return r.authenticators[id.Method].selects(nil)
 	case id.Method == Anonymous:
 		return r.anonymous != nil && r.anonymous.Name == id.Role.Name
 	}
 	p := r.principals[id.AuthID]
-	return p.stillIs(id) && p.can(id.Method) && (id.holds == nil || id.holds(p))
+	return p.stillIs(id) && p.can(id.Method) && (id.reliedOn().holds == nil || id.basis.holds(p))
 }
 
 func orElse(text, otherwise string) string {

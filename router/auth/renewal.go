@@ -6,7 +6,8 @@ import "context"
 // only the expiry can differ. The error is a *Refusal.
 func (r *Realm) Renew(ctx context.Context, current Identity, token string) (Identity, error) {
 	by := r.tokens.of(token)
-	if by == nil || current.issuer == nil || by.name != current.issuer.name || by.only != current.issuer.only {
+	before := current.reliedOn().issuer
+	if by == nil || before == nil || by.name != before.name || by.only != before.only {
 		return Identity{}, refusedToken("this is no token of the issuer with which the session has logged in")
 	}
 	renewed, err := r.admitToken(ctx, &Attempt{AuthRole: current.Role.Name}, by, token)

@@ -75,7 +75,8 @@ func (r *Realm) AdmitSigned(q SignedRequest) (Identity, error) {
 	}
 	q.Proves, q.URI = nil, strings.Clone(q.URI) // they refer to the body
 	id := p.identity(WampCRA)
-	id.again = func(r *Realm) bool {
+	id.basis = &basis{}
+	id.basis.again = func(r *Realm) bool {
 		now := r.principals[q.AuthID]
 		return len(now.secretsFor(&q)) > 0 && now.stillIs(id)
 	}

@@ -99,7 +99,7 @@ func (r *Realm) admitToken(ctx context.Context, a *Attempt, by *issuer, token st
 	if err != nil {
 		return Identity{}, err
 	}
-	id := Identity{Method: Ticket, Provider: issued, Expires: proof.expires, issuer: by}
+	id := Identity{Method: Ticket, Provider: issued, Expires: proof.expires, basis: &basis{issuer: by}}
 	if by == r.tokens.accounts {
 		p := r.tokens.bySubject[proof.subject]
 		if p == nil {
@@ -113,7 +113,7 @@ func (r *Realm) admitToken(ctx context.Context, a *Attempt, by *issuer, token st
 		if id.Instance != "" {
 			id.PodNamespace, _ = bound["namespace"].(string)
 		}
-		id.again = func(now *Realm) bool { return now.tokens.bySubject[proof.subject].stillIs(id) }
+		id.basis.again = func(now *Realm) bool { return now.tokens.bySubject[proof.subject].stillIs(id) }
 		return id, nil
 	}
 	if mark := by.unverifiedBy(proof); mark != "" {
@@ -128,7 +128,7 @@ func (r *Realm) admitToken(ctx context.Context, a *Attempt, by *issuer, token st
 	if id.Attributes, err = by.attributesOf(proof); err != nil {
 		return Identity{}, refusedToken("%v: select fewer or shorter claims in spec.tokens of the WampRealm", err)
 	}
-	id.again = func(now *Realm) bool {
+	id.basis.again = func(now *Realm) bool {
 		return slices.ContainsFunc(now.tokens.issuers, func(i *issuer) bool {
 			if i.name != by.name || i.audience != by.audience || !slices.Contains(i.audiencesOf(proof.claims), i.audience) ||
 				i.authIDOf(proof) != id.AuthID || i.unverifiedBy(proof) != "" {

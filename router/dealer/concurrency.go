@@ -130,7 +130,7 @@ func (cl *Client) enqueue(reg *registration, d *cluster.Delivery, payload wamp.P
 // count updates the totals when calls enter or leave a queue. Called with mu held.
 func (cl *Client) count(reg *registration, calls, bytes int) {
 	reg.queuedBytes += bytes
-	cl.queuedCalls += calls
+	cl.queuedCalls += int32(calls)
 	cl.dealer.counts.queued.Add(int64(calls))
 	if (calls < 0 || bytes < 0) && cl.room != nil {
 		close(cl.room)

@@ -145,15 +145,15 @@ type Client struct {
 	mu            sync.Mutex
 	gone          bool      // the session has ended
 	quiescing     bool      // no further invocation and REGISTER is accepted
+	abandoned     int16     // invocations whose caller is an abandonedCaller; at most maxAbandoned
+	queuedCalls   int32     // calls that wait for REGISTERED or for the concurrency of a registration
 	gap           *gap      // nil unless a handover waits for long calls; see AwaitGap
-	abandoned     int32     // invocations whose caller is an abandonedCaller
 	unreported    []wamp.ID // see unlock
 	last          wamp.ID   // of the invocations: 1, 2, 3 … (WAMP basic profile, "IDs")
 	invocations   ring.Ring[wamp.ID, invocation]
 	registrations map[wamp.ID]*registration
 	byGivenID     map[wamp.ID]*registration // those that are confirmed
 	uris          *budget.URIs              // of the registrations; nil before the first
-	queuedCalls   int                       // calls that wait for REGISTERED or for the concurrency of a registration
 	room          chan struct{}             // closed when a queue has room again; nil while nothing waits
 }
 
@@ -184,7 +184,7 @@ func (d *Dealer) Join(s *session.Session) *Client {
 func (cl *Client) OpenCalls() (calls, invocations int) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
-	return int(cl.callsOpen.Load()), cl.invocations.Len() + cl.queuedCalls
+	return int(cl.callsOpen.Load()), cl.invocations.Len() + int(cl.queuedCalls)
 }
 
 // Registered reports whether the session has a registration.

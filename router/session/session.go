@@ -137,13 +137,13 @@ type Session struct {
 	ctx       context.Context
 	protocol  Protocol
 	changes   changes
-	outlet    outlet
 	waiting   atomic.Int32                  // requests in the inbox
 	inquiries atomic.Int32                  // open calls of authorizers
 	woken     atomic.Pointer[chan struct{}] // nil while the connection is read
 	welcomeMu sync.Mutex                    // held while WELCOME is sent, so that the session ends either before or after it
 	// DrainTimedOut is set before the router ends the session because drainTimeout is over. Errors then name that cause.
 	DrainTimedOut atomic.Bool
+	outlet        outlet
 	// OwnIDs reports that the session gets registration and subscription ids that no other session has.
 	// It stands beside the other small fields to avoid padding.
 	OwnIDs bool

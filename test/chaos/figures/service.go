@@ -212,13 +212,3 @@ func stop(streams ...*stream) (o outcome) {
 func (o outcome) String() string {
 	return fmt.Sprintf("%s of %s calls failed, the longest took %s", grouped(o.failed), grouped(o.calls), short(o.longest))
 }
-
-// others returns how many calls of a stopped stream another callee than this one has answered.
-func (t *stream) others(callee int) (n int) {
-	for _, r := range t.replies {
-		if r.err == nil && r.callee != callee {
-			n++
-		}
-	}
-	return n
-}

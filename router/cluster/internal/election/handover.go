@@ -500,7 +500,7 @@ func (m *Machine) needsCallbacks(c *candidate) bool {
 // pausedNeedCallbacks is needsCallbacks for the procedures that a run-out has paused.
 func (m *Machine) pausedNeedCallbacks(c *candidate) bool {
 	r := m.runOutOf(c)
-	if r == nil || r.pausedSince.IsZero() {
+	if r == nil || len(r.paused) == 0 {
 		return false
 	}
 	waited := m.now.Sub(r.pausedSince)

@@ -10,11 +10,10 @@ import (
 
 // This file decides which procedures of a session get no new calls while its long calls run out.
 //
-// Pausing a procedure always ends its calls, but its callers wait. So the session first serves on for as long as one of
-// its procedures can expect a gap: while a call from before the handover is open, and up to twice finishWithin if the
-// procedure also answers quickly; its pause then begins when a long call ends, so that short calls wait least.
-// A crowd of calls leaves no gap, though an outlier among them may end first. Then the
-// procedures with the longest calls are paused, and the others only after these have ended, so that their callers wait less.
+// Pausing a procedure always ends its calls, but its callers wait. So the session first serves on while one of its procedures
+// can expect a gap: as long as a call from before the handover is open, and up to twice finishWithin if the procedure also
+// answers quickly. A crowd of calls leaves no gap, though an outlier among them may end first. Then the procedures with the
+// longest calls are paused, a quick one when a long call has just ended. The others follow later, so that their callers wait less.
 //
 // A hurried handover is followed by a kill, so it pauses at once each procedure whose next call would end too late. A failback
 // gains too little to fail calls for, so it pauses only procedures whose callers can afford that.

@@ -58,15 +58,14 @@ func (s *seat) awaited(now time.Time, calls []contract.LongCall) []contract.Long
 type runOut struct {
 	elections map[Key]struct{}
 	since     time.Time
-	// handle and realm are those of the session.
-	handle registry.CalleeHandle
-	realm  string
-	// finishWithin is the largest of the elections.
+	// handle and realm are those of the session. finishWithin is the largest of the elections.
+	handle       registry.CalleeHandle
+	realm        string
 	finishWithin time.Duration
 
 	// clear reports that no long call was awaited at the last tick. begun reports that a holder has acted on that.
 	clear, begun bool
-	// paused is published in the records of the procedures. pausedSince is zero exactly if it is empty.
+	// paused is published in the records of the procedures. pausedSince is when it last grew.
 	paused      pauses
 	pausedSince time.Time
 	// hurried reports that the slow procedures without an open call were paused too.
@@ -99,8 +98,8 @@ func (m *Machine) joinRunOut(c *candidate, next change) {
 	r.finishWithin = max(r.finishWithin, c.finishWithin())
 	s.limit = c.finishWithin()
 	s.insists = next.cause != standing.Failback
-	s.endsStreams = s.insists && !m.isLeaving(session)
 	s.hurried = m.isLeaving(session)
+	s.endsStreams = s.insists && !s.hurried
 	if o := c.switchover; o != nil {
 		s.limit = o.limit
 		s.insists = o.force
@@ -151,12 +150,10 @@ func (m *Machine) isPaused(c *candidate) bool {
 
 // wakePaused has the records of some procedures derived, which publishes whether they are paused.
 func (m *Machine) wakePaused(realm string, session wamp.ID, procedures pauses) {
-	keys := map[Key]struct{}{}
-	for p := range procedures {
-		keys[Key{Realm: realm, Match: p.Match, URI: p.URI}] = struct{}{}
-	}
-	for _, key := range sortedKeys(keys) {
-		m.wakeSession(key, session)
+	key := func(p contract.Procedure) Key { return Key{Realm: realm, Match: p.Match, URI: p.URI} }
+	order := func(a, b contract.Procedure) int { return compareKeys(key(a), key(b)) }
+	for _, p := range slices.SortedFunc(maps.Keys(procedures), order) {
+		m.wakeSession(key(p), session)
 	}
 }
 
@@ -200,13 +197,10 @@ func (m *Machine) advanceRunOuts() {
 			r.paused[*work.InGap] = false
 		}
 		servesOn := m.planPauses(r, session, before, open, s)
-		var oldest time.Duration
-		for _, l := range open {
-			oldest = max(oldest, l.oldest.Age)
-		}
 		m.reportDelays(r, open)
 		allWait := len(m.sessions[session].finishing) > 0
-		resumes := r.begun && oldest >= min(maxPause, s.limit) && (allWait || (servesOn && !leased))
+		tooLong := func(l *longCalls) bool { return l.oldest.Age >= min(maxPause, s.limit) }
+		resumes := r.begun && slices.ContainsFunc(slices.Collect(maps.Values(open)), tooLong) && (allWait || (servesOn && !leased))
 		if resumes || r.clear != (len(open) == 0) {
 			r.begun = r.begun && !resumes
 			r.clear = len(open) == 0
@@ -248,9 +242,7 @@ func (m *Machine) planPauses(r *runOut, session wamp.ID, before pauses, open map
 		m.wakePaused(r.realm, session, before)
 		m.wakePaused(r.realm, session, r.paused)
 	}
-	if len(r.paused) == 0 {
-		r.pausedSince = noTime
-	} else if len(r.paused) > len(before) {
+	if len(r.paused) > len(before) {
 		r.pausedSince = m.now
 	}
 	return servesOn

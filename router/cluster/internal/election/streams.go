@@ -64,16 +64,9 @@ func (m *Machine) endCalls(c *candidate) {
 // hangs would keep all calls waiting for finishWithin. A callee that cannot be interrupted is still waited for.
 func (m *Machine) endStreamsOfEjected(c *candidate) {
 	callee, ok := c.entry.Handle.(contract.StreamingCallee)
-	if !ok || !c.list.Exclusive {
-		return
+	if ok && c.list.Exclusive {
+		m.endStreams(callee, m.openWorkOf(c).Streams(), ejectedReason)
 	}
-	var streams []wamp.ID
-	for _, call := range m.openWorkOf(c).Long {
-		if call.Stream {
-			streams = append(streams, call.ID)
-		}
-	}
-	m.endStreams(callee, streams, ejectedReason)
 }
 
 func (m *Machine) endStreams(callee contract.StreamingCallee, streams []wamp.ID, reason string) {

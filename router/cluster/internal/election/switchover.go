@@ -240,13 +240,12 @@ func (m *Machine) advanceSwitchover(o *switchover, holders []*candidate) {
 
 // isSwitchoverOverdue reports whether a switchover has waited long enough for a step.
 func (m *Machine) isSwitchoverOverdue(o *switchover) bool {
-	r := m.runOuts[o.from]
 	isStuck := func(key Key) bool {
 		el := m.elections[key]
 		return el != nil && el.seats[o.from] != nil && el.seats[o.from].runOut.stuck
 	}
 	switch {
-	case r != nil && slices.ContainsFunc(o.elections, isStuck):
+	case slices.ContainsFunc(o.elections, isStuck):
 		return true
 	case m.now.Before(o.deadline):
 		return false

@@ -95,6 +95,16 @@ type Work struct {
 	InGap *Procedure
 }
 
+// Streams returns the streams among Long.
+func (w Work) Streams() (ids []wamp.ID) {
+	for _, call := range w.Long {
+		if call.Stream {
+			ids = append(ids, call.ID)
+		}
+	}
+	return ids
+}
+
 // Done reports whether there are no invocations.
 func (w Work) Done() bool { return w.Newest == 0 }
 

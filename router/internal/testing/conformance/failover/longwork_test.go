@@ -252,6 +252,9 @@ func eachStep(t *testing.T, cluster, policy string, test func(w *workday, step s
 }
 
 func TestUndeclaredWorkRunsOut(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	for name, work := range longWorks {
 		t.Run(name, func(t *testing.T) {
@@ -281,6 +284,9 @@ func TestUndeclaredWorkRunsOut(t *testing.T) {
 }
 
 func TestOverlappingWorkDelaysNothing(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	for _, name := range []string{"calls of 15 s", "streams of 5 to 15 s", "rare calls among short ones"} {
 		t.Run(name, func(t *testing.T) {
@@ -404,6 +410,9 @@ func TestEntryAppliesToTheCallsOfAPatternRegistration(t *testing.T) {
 }
 
 func TestImportFinishesAndEndlessStreamEnds(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	eachStep(t, "", "Wait", func(w *workday, step string, take func() string) {
 		w.expect(w.call(workURI, 30*time.Second, 0, true), false)
 		endless := w.call(workURI, forever, 0, true)
@@ -449,6 +458,9 @@ func TestHungInstanceGetsNoRunOut(t *testing.T) {
 
 // The usual calls of the procedure would time out if they waited for the outlier, whenever it has begun.
 func TestOutlierAmongSlowCallsPausesThemBriefly(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	for _, age := range []time.Duration{500 * time.Millisecond, 3 * time.Second, 8 * time.Second} {
 		t.Run(age.String(), func(t *testing.T) {
@@ -465,6 +477,9 @@ func TestOutlierAmongSlowCallsPausesThemBriefly(t *testing.T) {
 
 // Calls that would time out while they wait are not paused for a failback.
 func TestFailbackFailsNoLongCall(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
 		w.begin(longWork{every: time.Second, least: 15 * time.Second, most: 15 * time.Second, timeout: 20 * time.Second})
 		plannedSteps["failback"](w)
@@ -523,6 +538,9 @@ func TestCallbackPassesAPausedProcedure(t *testing.T) {
 
 // Workers make one long call after another, of a procedure that also gets short calls. They leave no gap by themselves.
 func TestLongCallsInARowAmongShortOnes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	const takes = 12 * time.Second
 	for name, c := range map[string]struct {

@@ -33,8 +33,8 @@ type reading struct {
 	detailed bool // the callees were asked for
 }
 
-// readings are those of one procedure at one router.
-type readings = view.Window[*reading]
+// readingWindow has the readings of one procedure at one router.
+type readingWindow = view.Window[*reading]
 
 // callFigures are the calls of a procedure, or at a callee, in the last seconds.
 type callFigures struct {
@@ -202,9 +202,9 @@ func (p *peer) readSomeFigures(ctx context.Context, registrations []string, call
 // takeFigures keeps what a router has counted.
 func (p *peer) takeFigures(now time.Time, all []v1alpha1.RouterProcedureFigures, callees bool) {
 	if p.figures == nil {
-		p.figures = map[Key]readings{}
+		p.figures = map[Key]readingWindow{}
 	}
-	maps.DeleteFunc(p.figures, func(_ Key, r readings) bool { return now.Sub(r[len(r)-1].At) > figuresOver }) // on no screen
+	maps.DeleteFunc(p.figures, func(_ Key, r readingWindow) bool { return now.Sub(r[len(r)-1].At) > figuresOver }) // on no screen
 	for _, f := range all {
 		one := &reading{Tally: view.TallyOf(f.Outcomes), times: f.Times, callees: f.Sessions, entries: f.Traffic, detailed: callees}
 		key := Key{Realm: f.Realm, Match: f.Match, URI: f.URI}
@@ -249,7 +249,7 @@ func (h *hub) figures(of []Key, callees bool) []procedureFigures {
 }
 
 // byCallee returns the figures of the callees, since the first reading that has them.
-func byCallee(r readings) []calleeFigures {
+func byCallee(r readingWindow) []calleeFigures {
 	r = r.From(func(one *reading) bool { return one.detailed })
 	seconds := r.Seconds(figuresFrom)
 	if seconds == 0 {

@@ -35,7 +35,7 @@ type peer struct {
 	reported *view.Problems // nil until the router has answered
 	activity activity
 	load     map[Key]load // without those that have none
-	figures  map[Key]readings
+	figures  map[Key]readingWindow
 	recount  chan struct{} // wakes followFigures
 	hurry    chan struct{} // wakes poll
 }

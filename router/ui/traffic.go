@@ -16,7 +16,7 @@ type entryFigures struct {
 }
 
 // addEntries adds the calls of each entry since the first reading that has it.
-func addEntries(sums []entryFigures, r readings) []entryFigures {
+func addEntries(sums []entryFigures, r readingWindow) []entryFigures {
 	for _, now := range r.Last().entries {
 		same := func(e v1alpha1.RouterTrafficFigures) bool { return e.Instances == now.Instances }
 		since := r.From(func(one *reading) bool { return slices.ContainsFunc(one.entries, same) })

@@ -131,7 +131,10 @@ export function watch(next = { procedures: [] }) {
   report();
 }
 
-async function report() {
+// Reports are sent one after another: on two connections, an earlier one could arrive last and replace the current one.
+let reported = Promise.resolve();
+
+function report() {
   const visible = document.hidden ? [] : wanted.procedures.slice(0, 200);
   const next = JSON.stringify({
     page,
@@ -145,8 +148,13 @@ async function report() {
   });
   if (!page || next === screen) return;
   screen = next;
+  reported = reported.then(() => sendReport(next));
+}
+
+/** @param {string} body */
+async function sendReport(body) {
   try {
-    await fetch("watch", { method: "POST", body: next });
+    await fetch("watch", { method: "POST", body });
   } catch {
     screen = ""; // the stream reconnects, and this is sent again
   }

@@ -156,7 +156,6 @@ jobs:
     - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
       with:
         node-version: 24 # trusted publishing needs npm 11.5.1
-        registry-url: https://registry.npmjs.org
     - name: Publish the package
       run: |
         channel=latest; case "$GITHUB_REF_NAME" in *-*) channel=next;; esac

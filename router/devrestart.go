@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/hostguard"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/httpserve"
 )
 
 // restart is a request to stop a router of a development cluster and to start it again.
@@ -27,7 +27,7 @@ func (d *Dev) handler() http.Handler {
 }
 
 func (d *Dev) requestRestart(w http.ResponseWriter, r *http.Request) {
-	if !hostguard.Allowed(r.Host) {
+	if !httpserve.HostAllowed(r.Host) {
 		http.Error(w, fmt.Sprintf("the host name %q is not allowed: use the IP address", r.Host), http.StatusForbidden)
 		return
 	}

@@ -7,13 +7,13 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/hostguard"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/httpserve"
 )
 
 // guarded serves only requests with the token.
 func (s *Server) guarded(serve http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		if s.cfg.Page != nil && s.cfg.Token == nil && !hostguard.Allowed(r.Host) {
+		if s.cfg.Page != nil && s.cfg.Token == nil && !httpserve.HostAllowed(r.Host) {
 			http.Error(w, fmt.Sprintf("the host name %q is not allowed: use the IP address", r.Host), http.StatusForbidden)
 			return
 		}

@@ -19,7 +19,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/view"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/scrapes"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/httpserve"
 )
 
 // Source is the router whose state the port serves. Its methods may be called at any time from any
@@ -95,7 +95,7 @@ func New(cfg Config) *Server {
 	mux.HandleFunc("GET /healthz", s.healthz)
 	mux.HandleFunc("GET /readyz", report(cfg.Source.Missing, "not ready"))
 	mux.HandleFunc("GET /servingz", report(cfg.Source.NotServing, "not serving"))
-	mux.Handle("GET /metrics", scrapes.Share(promhttp.HandlerFor(cfg.Gatherer, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError})))
+	mux.Handle("GET /metrics", httpserve.ShareScrapes(promhttp.HandlerFor(cfg.Gatherer, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError})))
 	mux.HandleFunc("GET /v1/state", s.guarded(s.state))
 	mux.HandleFunc("GET /v1/links", s.guarded(s.links))
 	mux.HandleFunc("GET /v1/callees", s.guarded(s.callees))

@@ -8,7 +8,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/view"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/httpwrite"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/httpserve"
 )
 
 const (
@@ -204,4 +204,4 @@ func (l *lines) write(state *view.State) error {
 
 func (l *lines) empty() error { return l.raw([]byte{'\n'}) }
 
-func (l *lines) raw(line []byte) error { return httpwrite.All(l.w, line, writeTimeout) }
+func (l *lines) raw(line []byte) error { return httpserve.WriteAll(l.w, line, writeTimeout) }

@@ -16,7 +16,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/view"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/httpwrite"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/httpserve"
 )
 
 //go:embed assets
@@ -105,7 +105,7 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 	}
 	defer s.hub.leave(p)
 	w.Header().Set("Content-Type", "text/event-stream")
-	write := func(text []byte) error { return httpwrite.All(w, text, writeTimeout) }
+	write := func(text []byte) error { return httpserve.WriteAll(w, text, writeTimeout) }
 	idle, activity := time.NewTicker(heartbeat), time.NewTicker(activityEvery)
 	defer idle.Stop()
 	defer activity.Stop()

@@ -1,4 +1,4 @@
-package scrapes
+package httpserve
 
 import (
 	"fmt"
@@ -25,7 +25,7 @@ func (r reader) Write(b []byte) (int, error) {
 // source returns a function that scrapes a handler whose responses take 100 ms, and the number of its responses.
 func source() (scrape func(accept string, takes time.Duration) string, made *atomic.Int32) {
 	made = new(atomic.Int32)
-	h := Share(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	h := ShareScrapes(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		time.Sleep(100 * time.Millisecond)
 		fmt.Fprint(w, r.Header.Get("Accept"), made.Add(1))
 	}))

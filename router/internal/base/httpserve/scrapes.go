@@ -1,6 +1,4 @@
-// Package scrapes lets overlapping requests for metrics share one response. The path needs no token, and a
-// response takes much memory while it is made.
-package scrapes
+package httpserve
 
 import (
 	"bytes"
@@ -20,7 +18,7 @@ const (
 	readWithin = 30 * time.Second
 )
 
-type handler struct {
+type scrapeHandler struct {
 	next http.Handler
 	// lock guards responses, and is held while one is made. It is a channel so that a request can give up.
 	lock chan struct{}
@@ -45,13 +43,14 @@ func (r *response) Header() http.Header         { return r.header }
 func (r *response) WriteHeader(status int)      { r.status = status }
 func (r *response) Write(b []byte) (int, error) { return r.body.Write(b) }
 
-// Share returns a handler that calls next for one request at a time, and gives the response to all overlapping
+// ShareScrapes returns a handler that calls next for one request at a time, and gives the response to all overlapping
 // requests that ask for the same format. A request that overlaps with no other one gets a new response.
-func Share(next http.Handler) http.Handler {
-	return &handler{next: next, lock: make(chan struct{}, 1), freed: make(chan struct{}, 1)}
+// The path of the metrics needs no token, and a response takes much memory while it is made.
+func ShareScrapes(next http.Handler) http.Handler {
+	return &scrapeHandler{next: next, lock: make(chan struct{}, 1), freed: make(chan struct{}, 1)}
 }
 
-func (h *handler) ServeHTTP(w http.ResponseWriter, request *http.Request) {
+func (h *scrapeHandler) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 	r := h.acquire(request)
 	if r == nil {
 		return
@@ -65,7 +64,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 }
 
 // acquire returns the response for a request, or nil if its client has gone.
-func (h *handler) acquire(request *http.Request) *response {
+func (h *scrapeHandler) acquire(request *http.Request) *response {
 	variant := request.URL.RawQuery + "\n" + request.Header.Get("Accept") + "\n" + request.Header.Get("Accept-Encoding")
 	arrived := time.Now()
 	for {
@@ -88,7 +87,7 @@ func (h *handler) acquire(request *http.Request) *response {
 }
 
 // findOrMake returns a response with one more reader, or nil if there is no room for another. It releases the lock.
-func (h *handler) findOrMake(request *http.Request, variant string, arrived time.Time) *response {
+func (h *scrapeHandler) findOrMake(request *http.Request, variant string, arrived time.Time) *response {
 	defer func() { <-h.lock }()
 	for _, r := range slices.Backward(h.responses) {
 		// Stalled readers of one variant leave room for another one.
@@ -109,7 +108,7 @@ func (h *handler) findOrMake(request *http.Request, variant string, arrived time
 }
 
 // release ends the use of a response. The requests that waited while it was made are ahead in the queue of the lock.
-func (h *handler) release(r *response) {
+func (h *scrapeHandler) release(r *response) {
 	h.lock <- struct{}{}
 	r.readers--
 	h.responses = slices.DeleteFunc(h.responses, func(r *response) bool { return r.readers == 0 })

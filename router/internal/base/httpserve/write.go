@@ -1,5 +1,4 @@
-// Package httpwrite writes to clients that may read slowly.
-package httpwrite
+package httpserve
 
 import (
 	"net/http"
@@ -9,8 +8,8 @@ import (
 // piece is how much must be taken within the time that a client has.
 const piece = 64 << 10
 
-// All writes and flushes a text of any size. It fails when the client reads nothing for a time.
-func All(w http.ResponseWriter, text []byte, silence time.Duration) error {
+// WriteAll writes and flushes a text of any size. It fails when the client reads nothing for a time.
+func WriteAll(w http.ResponseWriter, text []byte, silence time.Duration) error {
 	control := http.NewResponseController(w)
 	for {
 		if err := control.SetWriteDeadline(time.Now().Add(silence)); err != nil {

@@ -1,4 +1,4 @@
-package httpwrite
+package httpserve
 
 import (
 	"bytes"
@@ -33,7 +33,7 @@ func TestSlowClient(t *testing.T) {
 				text := bytes.Repeat([]byte("0123456789abcde\n"), 1<<16)
 				wrote := make(chan error, 1)
 				server := http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-					wrote <- All(w, text, 10*time.Second)
+					wrote <- WriteAll(w, text, 10*time.Second)
 				})}
 				here, there := net.Pipe()
 				conns := make(chan net.Conn, 1)

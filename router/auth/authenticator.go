@@ -11,7 +11,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/attributes"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/decodable"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/sizelimit"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -145,7 +145,7 @@ func (r *Realm) ask(ctx context.Context, by *authenticator, method string, a *At
 			URI: wamp.ErrAuthenticationFailed, Message: "the authenticator is not reachable", Cause: fmt.Errorf("%v: %w", by, err), Temporary: true}
 	case errors.As(err, &no):
 		return nil, refusedBy(no)
-	case errors.Is(err, decodable.ErrAnswer):
+	case errors.Is(err, sizelimit.ErrAnswer):
 		return nil, failed(fmt.Errorf("%v: %w", by, err), "the authenticator's answer is invalid")
 	case err != nil:
 		return nil, denied()

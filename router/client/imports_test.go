@@ -15,7 +15,7 @@ func TestImports(t *testing.T) {
 		own + "internal/base/backlog", own + "internal/base/budget", own + "internal/base/password", own + "internal/base/socket",
 		own + "internal/base/bufcopy", own + "internal/base/semaphore",
 		own + "internal/base/eventloop", own + "wamp/internal/scan", own + "internal/base/cursor", own + "internal/base/liveness",
-		own + "internal/base/oversize",
+		own + "internal/base/sizelimit",
 		own + "internal/base/abilities", own + "internal/base/refusals", own + "internal/base/move",
 		own + "internal/base/contract", own + "client/internal/inside",
 		"github.com/gobwas/httphead", "github.com/gobwas/ws", "github.com/philhofer/fwd", "github.com/tinylib/msgp/msgp", "github.com/x448/float16",

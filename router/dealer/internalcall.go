@@ -7,8 +7,8 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/decodable"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/sizelimit"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -54,7 +54,7 @@ func (c *internalCall) Answer(a *cluster.Answer) {
 	}
 	c.dropCopy()
 	var got internalAnswer
-	got.args, got.kwargs, got.err = decodable.Answer(a.Payload)
+	got.args, got.kwargs, got.err = sizelimit.DecodeAnswer(a.Payload)
 	if a.Error != "" {
 		message := "the callee failed"
 		if len(got.args) > 0 {

@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/oversize"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/sizelimit"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -188,7 +188,7 @@ type Session struct {
 }
 
 // oversizeObserver is a Handler that wants to know when a message above the size limit is about to end the session.
-type oversizeObserver interface{ Oversized(*oversize.Error) }
+type oversizeObserver interface{ Oversized(*sizelimit.Error) }
 
 // New returns the session of a connection. ctx ends when the router stops.
 func New(ctx context.Context, cfg Config, conn Conn) *Session {

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/oversize"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/sizelimit"
 )
 
 var (
@@ -62,14 +62,14 @@ type ProtocolError struct {
 	Reason string    // a sentence without a full stop
 	// Oversized has the beginning of a message that is above the limit, or is nil. It does not wrap the
 	// ProtocolError, because programs may assert the type of the error that ends a connection.
-	Oversized *oversize.Error
+	Oversized *sizelimit.Error
 }
 
 // noteHead adds the beginning of an oversized message to a ProtocolError, unless that has one.
 func noteHead(err error, head []byte) {
 	broken, ok := errors.AsType[*ProtocolError](err)
 	if ok && broken.Oversized == nil {
-		broken.Oversized = oversize.New(errors.New(broken.Reason), head)
+		broken.Oversized = sizelimit.NewError(errors.New(broken.Reason), head)
 	}
 }
 

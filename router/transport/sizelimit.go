@@ -9,7 +9,7 @@ import (
 
 	"github.com/gobwas/ws"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/oversize"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/sizelimit"
 )
 
 // sizeLimit is the maximum size of a received message, with the option that sets it. A connection
@@ -41,7 +41,7 @@ func (p *conn) noteOversized() {
 	case p.packing != nil && p.packing.batch != unbatched:
 		head = nil
 	case deflated:
-		head, _ = io.ReadAll(io.LimitReader(flate.NewReaderDict(bytes.NewReader(head), p.packing.deflate.window), oversize.HeadSize))
+		head, _ = io.ReadAll(io.LimitReader(flate.NewReaderDict(bytes.NewReader(head), p.packing.deflate.window), sizelimit.HeadSize))
 	}
 	noteHead(in.err, head)
 }

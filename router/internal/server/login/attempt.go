@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/decodable"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/sizelimit"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -23,7 +23,7 @@ func (g *Gate) newAttempt(s *session.Session, hello *session.Hello) (*auth.Attem
 		AnyOrigin: g.AnyOrigin, AwaitTurn: g.turns(s, hello),
 	}
 	var err error
-	if a.Extra, err = decodable.Extra(hello.AuthExtra); err != nil {
+	if a.Extra, err = sizelimit.DecodeExtra(hello.AuthExtra); err != nil {
 		return nil, fmt.Errorf("HELLO.Details.authextra cannot be read: %w", err)
 	}
 	a.Challenge = func(method string, extra map[string]any) (string, map[string]any, error) {
@@ -31,7 +31,7 @@ func (g *Gate) newAttempt(s *session.Session, hello *session.Hello) (*auth.Attem
 		if refusal != nil {
 			return "", nil, refusal
 		}
-		decoded, err := decodable.Extra(answer)
+		decoded, err := sizelimit.DecodeExtra(answer)
 		if err != nil {
 			return "", nil, &session.Refusal{URI: wamp.ErrAuthenticationFailed, Message: "AUTHENTICATE.Extra cannot be read: " + err.Error()}
 		}

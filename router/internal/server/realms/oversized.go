@@ -4,13 +4,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/oversize"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/sizelimit"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Oversized fails the call whose answer is above the size limit, before the session ends. The next callee would
 // give the same answer, so the call does not count as lost, and is not sent again.
-func (h *handler) Oversized(message *oversize.Error) {
+func (h *handler) Oversized(message *sizelimit.Error) {
 	format := h.session.Format()
 	request, readable := message.Invocation(format)
 	if !readable { // it is taken for the answer to the only open invocation

@@ -1,4 +1,4 @@
-package decodable
+package sizelimit
 
 import (
 	"bytes"
@@ -19,7 +19,7 @@ func TestValuesCountInEveryContainer(t *testing.T) {
 	} {
 		for n, fits := range map[int]bool{maxExtraValues - 2: true, maxExtraValues: false} {
 			raw := append(append([]byte(c.head), byte(n>>8), byte(n)), bytes.Repeat([]byte{0}, n)...)
-			if _, err := Extra(wamp.Dict{Format: c.format, Raw: raw}); (err == nil) != fits {
+			if _, err := DecodeExtra(wamp.Dict{Format: c.format, Raw: raw}); (err == nil) != fits {
 				t.Errorf("%d values %s: %v", n, name, err)
 			}
 		}

@@ -1,5 +1,4 @@
-// Package oversize describes a received message that is above the size limit, and so is never read to its end.
-package oversize
+package sizelimit
 
 import (
 	"bytes"
@@ -20,8 +19,8 @@ type Error struct {
 	head  []byte
 }
 
-// New returns the error for a message that begins with head, which it copies. head may be empty.
-func New(cause error, head []byte) *Error {
+// NewError returns the error for a message that begins with head, which it copies. head may be empty.
+func NewError(cause error, head []byte) *Error {
 	return &Error{cause: cause, head: bytes.Clone(head[:min(len(head), HeadSize)])}
 }
 

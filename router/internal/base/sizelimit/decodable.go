@@ -1,6 +1,4 @@
-// Package decodable bounds what the router decodes of a client's message. As Go values a message can take
-// 60 times its size, and limits.memory does not count these.
-package decodable
+package sizelimit
 
 import (
 	"errors"
@@ -17,19 +15,19 @@ const (
 	maxAnswerBytes  = 256 << 10
 )
 
-// ErrAnswer is wrapped by the errors of Answer.
+// ErrAnswer is wrapped by the errors of DecodeAnswer.
 var ErrAnswer = errors.New("its answer cannot be read")
 
-// Extra decodes the authextra of HELLO or the Extra of AUTHENTICATE. limits.handshakeSize bounds their size.
-func Extra(d wamp.Dict) (map[string]any, error) {
+// DecodeExtra decodes the authextra of HELLO or the Extra of AUTHENTICATE. limits.handshakeSize bounds their size.
+func DecodeExtra(d wamp.Dict) (map[string]any, error) {
 	if d.Raw == nil {
 		return map[string]any{}, nil
 	}
 	return decode[map[string]any](wamp.Value(d), maxExtraValues)
 }
 
-// Answer decodes the answer to a call of the router.
-func Answer(p wamp.Payload) (args []any, kwargs map[string]any, err error) {
+// DecodeAnswer decodes the answer to a call of the router.
+func DecodeAnswer(p wamp.Payload) (args []any, kwargs map[string]any, err error) {
 	if p.Size() > maxAnswerBytes {
 		return nil, nil, fmt.Errorf("%w: it has more than %d bytes", ErrAnswer, maxAnswerBytes)
 	}

@@ -191,7 +191,7 @@ ROUTER_RUN ?= EveryTransport|Drain|TLS|Behind|InOrder|Goodbye|OneAfter|Pace|Garb
 .PHONY: test-no-loop
 test-no-loop:
 	ROUTER_TEST_EVENT_LOOP=off $(GO_TEST) ./router/transport
-	ROUTER_TEST_EVENT_LOOP=off $(GO_TEST) -p 4 ./router $(CONFORMANCE)/... -run '$(ROUTER_RUN)'
+	ROUTER_TEST_EVENT_LOOP=off $(GO_TEST) -p 4 ./router $(CONFORMANCE)/... ./router/cluster/internal/namehash -run '$(ROUTER_RUN)'
 
 ##@ Build and check
 

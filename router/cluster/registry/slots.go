@@ -5,8 +5,8 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/namehash"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/namehash"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 

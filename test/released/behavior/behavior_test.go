@@ -3,7 +3,6 @@ package behavior
 import (
 	"flag"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -80,7 +79,7 @@ func testRelease(t *testing.T, r release) {
 		}
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := compile(t, filepath.Join(tree.root, dir))
+			s := compile(t, tree.place(t, dir))
 			for file, message := range unlisted(corrections, name, s.leftOut) {
 				t.Errorf("%s does not compile. Restore what it needs, or list it in %s if that is internal: %s", file, correctionsFile(r), message)
 			}

@@ -24,7 +24,14 @@ var fromRelease = []string{"test", "examples", "docs", "README.md"}
 var supportPackages = []string{"suite", "routertest", "wamptest", "memnet", "servicetest", "judge", "history", "routerproc", "testport", "testrun"}
 
 // renamed has the new folder of each internal package that tests of a release import under another name.
-var renamed = map[string]string{"cmd/internal/place": "cmd/internal/connection", "cmd/internal/report": "cmd/internal/render"}
+var renamed = map[string]string{
+	"cmd/internal/place":            "cmd/internal/connection",
+	"cmd/internal/report":           "cmd/internal/render",
+	"router/internal/base/namehash": "router/cluster/internal/namehash",
+}
+
+// movedSuites has the folder in which a suite of a release has to be to import a renamed package.
+var movedSuites = map[string]string{"router/internal/testing/conformance/names": "router/cluster/internal/namehash/names"}
 
 // readAsText are packages that the product no longer has, and in whose source a test looks for URIs.
 var readAsText = []string{"router/internal/base/handover"}
@@ -122,6 +129,17 @@ func (x *tree) addSuite(t *testing.T, dir string) {
 			copyFile(t, x.release, x.root, file)
 		}
 	}
+}
+
+// place returns the absolute folder in which a suite is compiled, and moves the suite there if necessary.
+func (x *tree) place(t *testing.T, suite string) string {
+	dir := filepath.Join(x.root, suite)
+	moved, ok := movedSuites[suite]
+	if !ok || !slices.Contains(x.packages, path.Dir(moved)) {
+		return dir
+	}
+	must(t, os.Rename(dir, filepath.Join(x.root, moved)))
+	return filepath.Join(x.root, moved)
 }
 
 // addPackage replaces a package with that of the release.

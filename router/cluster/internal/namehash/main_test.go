@@ -1,13 +1,14 @@
-// Package names_test runs routers whose hash of names has two bits, so that nearly all procedures and topics
+// These tests run routers whose hash of names has two bits, so that nearly all procedures and topics
 // collide. Different names must stay different things.
-package names_test
+
+package namehash_test
 
 import (
 	"fmt"
 	"strings"
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/router/internal/base/namehash"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/namehash"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"

@@ -1,4 +1,4 @@
-package names_test
+package namehash_test
 
 import (
 	"fmt"

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// departure is a run of a router that has ended.
-type departure struct {
+// endedRun is a run of a router that has ended.
+type endedRun struct {
 	router string
 	// joined is zero if the run began before the histories did.
 	joined, left time.Time
@@ -15,15 +15,15 @@ type departure struct {
 }
 
 // departures returns the runs of routers that have stopped or were lost, and have not returned.
-func departures(events []*Event, histories []*History) []departure {
-	runs := map[string]*departure{} // by member
+func departures(events []*Event, histories []*History) []endedRun {
+	runs := map[string]*endedRun{} // by member
 	for _, e := range withoutIsolated(events) {
 		if !e.ofRouter() {
 			continue
 		}
 		run := runs[e.ID]
 		if run == nil {
-			run = &departure{router: e.Router}
+			run = &endedRun{router: e.Router}
 			runs[e.ID] = run
 			if e.Kind == RouterJoined {
 				run.joined = e.At
@@ -35,7 +35,7 @@ func departures(events []*Event, histories []*History) []departure {
 			run.left = time.Time{}
 		}
 	}
-	var out []departure
+	var out []endedRun
 	for member, run := range runs {
 		run.known = slices.ContainsFunc(histories, func(h *History) bool { return h.Member == member })
 		if !run.left.IsZero() {
@@ -46,7 +46,7 @@ func departures(events []*Event, histories []*History) []departure {
 }
 
 // uncounted returns the routers that had callers during the incident, and whose counts are missing.
-func (g *eventGroup) uncounted(departed []departure) []string {
+func (g *eventGroup) uncounted(departed []endedRun) []string {
 	var routers []string
 	for _, run := range departed {
 		present := g.departed && !run.left.Before(g.first) && (run.joined.Before(g.last) || run.joined.IsZero())

@@ -67,7 +67,7 @@ type hub struct {
 func newHub(source Source) *hub {
 	h := &hub{source: source, pages: map[string]*page{}, declared: map[Key]Declaration{}, histories: map[string]*incidents.History{}}
 	h.rewindow = make(chan struct{}, 1)
-	h.journal = journal{departures: map[departure]time.Time{}}
+	h.journal = journal{departures: map[formerCallee]time.Time{}}
 	h.journal.announce = func(e *Event) { h.each(func(p *page) { p.event(e) }) }
 	h.reset()
 	return h
@@ -340,7 +340,7 @@ func (h *hub) isolated(p *peer) bool {
 // can be behind the previous one.
 func (h *hub) outdated(key Key, last, next v1alpha1.RouterProcedureState) bool {
 	return slices.ContainsFunc(next.Callees, func(c v1alpha1.RouterCalleeState) bool {
-		_, ended := h.journal.departures[departure{key, c.Stamp}]
+		_, ended := h.journal.departures[formerCallee{key, c.Stamp}]
 		return ended && !listed(last.Callees, c)
 	})
 }

@@ -46,11 +46,11 @@ type journal struct {
 	events   []*Event
 	announce func(*Event)
 	// departures has when the router of a callee stopped listing it.
-	departures map[departure]time.Time
+	departures map[formerCallee]time.Time
 }
 
-// departure is a callee that has left a procedure.
-type departure struct {
+// formerCallee is a callee that has left a procedure.
+type formerCallee struct {
 	Key
 	stamp uint64
 }
@@ -83,14 +83,14 @@ func (j *journal) of(key Key, most int) []Event {
 func (j *journal) departed(key Key, router string, before, after []v1alpha1.RouterCalleeState) {
 	for _, c := range before {
 		if c.Replica == router && !listed(after, c) {
-			j.departures[departure{key, c.Stamp}] = time.Now()
+			j.departures[formerCallee{key, c.Stamp}] = time.Now()
 		}
 	}
 }
 
 // prune forgets the departures that all routers have learned of.
 func (j *journal) prune() {
-	maps.DeleteFunc(j.departures, func(_ departure, at time.Time) bool { return time.Since(at) > departureKept })
+	maps.DeleteFunc(j.departures, func(_ formerCallee, at time.Time) bool { return time.Since(at) > departureKept })
 }
 
 // record adds the events of a change of a procedure.

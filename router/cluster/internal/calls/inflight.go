@@ -29,7 +29,7 @@ type openCall struct {
 	// asks reports that it went to the owner because this router knew no callee.
 	asks bool
 	// departure counts the call on its path until it is answered. It is the zero value if the order does not matter.
-	departure ordering.Departure
+	departure ordering.SentCall
 	// window is set when progressive results have arrived.
 	window *resultWindow
 }

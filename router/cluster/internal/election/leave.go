@@ -8,8 +8,8 @@ import (
 // An instance that is about to stop announces that before it unregisters. Its router then replaces it in a planned handover,
 // in which it still serves. Once it is a standby it is marked as drained, so that no router of any release chooses it again.
 
-// departure is the state of a session that has announced its end.
-type departure struct {
+// announcedLeave is the state of a session that has announced its end.
+type announcedLeave struct {
 	// elections are those that the session has yet to hand over. done is called when there are none, and is nil afterwards.
 	elections map[Key]struct{}
 	done      func()
@@ -23,7 +23,7 @@ func (m *Machine) Leave(id wamp.ID, done func()) bool {
 		return false
 	}
 	m.Retire(id)
-	s.departure = &departure{done: done}
+	s.departure = &announcedLeave{done: done}
 	for _, key := range sortedKeys(s.seats) {
 		m.wakeSession(key, id)
 		if m.elections[key].seats[id].phase.holds() {

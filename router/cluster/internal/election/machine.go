@@ -157,7 +157,7 @@ type session struct {
 	// connection has ended while its records are still listed.
 	retiring, closed bool
 	// departure is nil unless the session has announced its end. It is retiring then.
-	departure *departure
+	departure *announcedLeave
 	// healthySince is when failbackAfter began for its latest registration, and settlesAt when that ends. Further
 	// registrations until then share it, so that they fail back together.
 	healthySince, settlesAt time.Time

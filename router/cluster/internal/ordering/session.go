@@ -37,14 +37,14 @@ type path struct {
 	unmarked bool
 }
 
-// Departure is a call in flight. The zero value is that of a call whose order does not matter.
-type Departure struct {
+// SentCall is a call in flight. The zero value is that of a call whose order does not matter.
+type SentCall struct {
 	path   *path
 	number uint32 // Session.departures after it
 }
 
 // End records that the call was answered, or has not arrived. It must be called once, from any goroutine.
-func (d Departure) End() {
+func (d SentCall) End() {
 	if d.path != nil {
 		d.path.inFlight.Add(-1)
 	}
@@ -54,7 +54,7 @@ func (d Departure) End() {
 func (s *Session) Remote() bool { return s.remote.Load() }
 
 // SentAfter reports whether the session has sent a call after the given one.
-func (s *Session) SentAfter(d Departure) bool {
+func (s *Session) SentAfter(d SentCall) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.departures != d.number
@@ -77,7 +77,7 @@ func (s *Session) pathTo(to *registry.Member, dealt bool) *path {
 
 // Depart records a call that is about to be sent to a member, which chooses the callee if dealt is true. It returns
 // the marks that the call must arrive behind. Session.Sent must follow.
-func (k *Keeper) Depart(s *Session, to *registry.Member, dealt bool) (Departure, wire.Marks) {
+func (k *Keeper) Depart(s *Session, to *registry.Member, dealt bool) (SentCall, wire.Marks) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.departures++
@@ -86,7 +86,7 @@ func (k *Keeper) Depart(s *Session, to *registry.Member, dealt bool) (Departure,
 	p.inFlight.Add(1)
 	p.unmarked = true
 	s.unsent.Add(1)
-	return Departure{path: p, number: s.departures}, behind
+	return SentCall{path: p, number: s.departures}, behind
 }
 
 // Sent records that the frame of a call was passed to its link, or could not be.

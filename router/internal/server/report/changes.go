@@ -256,7 +256,7 @@ func (r *Recorder) noteDepartures(subject view.Subject, before, after map[wamp.I
 		ending := in.EndingOf(session)
 		away := slices.ContainsFunc(callees, func(c registry.CalleeInfo) bool { return c.Session == session && c.Away })
 		if ending != "" && !away {
-			r.departures = append(r.departures, departure{
+			r.departures = append(r.departures, formerInstance{
 				Subject: subject, Session: strconv.FormatUint(uint64(session), 10), Instance: instance.name,
 				Ending: ending, Stayed: time.Since(instance.since),
 			})

@@ -12,8 +12,8 @@ import (
 // maxCrashing is how many crashed instances are followed.
 const maxCrashing = 1024
 
-// departure is an instance that has left a subject, as its own router saw that.
-type departure struct {
+// formerInstance is an instance that has left a subject, as its own router saw that.
+type formerInstance struct {
 	view.Subject
 	Session  string           `json:"session"`
 	Instance string           `json:"instance"`
@@ -23,7 +23,7 @@ type departure struct {
 }
 
 // recordDepartures records how instances have left, here or at another router.
-func (r *Recorder) recordDepartures(all []departure) {
+func (r *Recorder) recordDepartures(all []formerInstance) {
 	now := time.Now()
 	recorded := map[string]bool{}
 	r.mu.Lock()
@@ -51,7 +51,7 @@ type crashing struct {
 	instance string
 }
 
-func (c *crashes) add(left *departure, now time.Time) {
+func (c *crashes) add(left *formerInstance, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	key := crashing{left.Subject, left.Instance}

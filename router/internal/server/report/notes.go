@@ -31,7 +31,7 @@ type note struct {
 	// Greets asks for a note in return.
 	Greets bool `json:"greets,omitempty"`
 	// Departures are the instances that have left the sender.
-	Departures []departure `json:"departures,omitempty"`
+	Departures []formerInstance `json:"departures,omitempty"`
 	// Ran are the subjects whose lease was released at the sender.
 	Ran []view.Subject `json:"ran,omitempty"`
 	// History is that of a sender which stops.

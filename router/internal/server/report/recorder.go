@@ -58,7 +58,7 @@ type Recorder struct {
 	counted       map[*dealer.Figures]*countedCalls
 	totals        routerTotals
 	// departures are the instances that have left this router in the current comparison.
-	departures []departure
+	departures []formerInstance
 	// ofCallees are the problems of the callee lists, which are judged again only if listsChanged is set.
 	ofCallees    []view.Problem
 	listsChanged bool

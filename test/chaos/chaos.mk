@@ -27,7 +27,7 @@ ONLY ?=
 GUARANTEES ?=
 
 .PHONY: guarantees
-guarantees: chaos-build ## Measure the figures of test/chaos/figures.md, as root (ONLY=visible,killed for some)
+guarantees: chaos-build ## Measure the figures of test/figures/README.md, as root (ONLY=visible,killed for some)
 	@command -v haproxy >/dev/null || hack/apt-install haproxy
 	@cd $(CHAOS_SRC)/.. && go build -o $(CHAOS_BIN)/ ./cmd/guarantees ./chaos/ledger
 	@go build -o $(CHAOS_BIN)/ ./examples/go/caller

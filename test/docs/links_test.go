@@ -20,7 +20,7 @@ func TestLinksLeadSomewhere(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, pattern := range []string{"../*.md", "../examples/*.md", "../test/*.md", "../test/chaos/*.md", "../charts/*/README.md"} {
+	for _, pattern := range []string{"../*.md", "../examples/*.md", "../test/*.md", "../test/chaos/*.md", "../test/figures/*.md", "../charts/*/README.md"} {
 		others, err := filepath.Glob(pattern)
 		if err != nil {
 			t.Fatal(err)

@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/test/chaos/figures"
+	"github.com/wamp-operator/wamp-operator/test/figures"
 )
 
 func main() {

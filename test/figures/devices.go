@@ -17,7 +17,9 @@ import (
 )
 
 const (
-	deviceRealm, device, deviceSecret = "figures.devices", "device", "a secret of many devices"
+	deviceRealm  = "figures.devices"
+	device       = "device"
+	deviceSecret = "a secret of many devices"
 	// dialers is how many clients connect at the same time: each of them holds a thread, see lab.Dial.
 	dialers = 200
 	// Clients that find no router wait, twice as long each time, and a random half of it.

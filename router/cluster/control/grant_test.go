@@ -1,0 +1,31 @@
+package control
+
+import (
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// The list of a service's candidates outlives the declaration. With the policy of a pool it would then have no election, and
+// calls would lose their term. An owner that an edit has not reached yet may declare any policy.
+func TestCandidacyIsNeverGrantedWithThePolicyOfAPool(t *testing.T) {
+	t.Parallel()
+	service := registry.ServiceKey("r", "s")
+	candidacy := registry.RecordKey{Realm: service.Realm, Match: service.Match, URI: service.URI, Session: 1}
+	grantedAs := map[registry.Policy]registry.Policy{
+		registry.Single:     registry.Single,
+		registry.First:      registry.First,
+		registry.Last:       registry.Last,
+		registry.RoundRobin: registry.First,
+		registry.Random:     registry.First,
+	}
+	for declared, want := range grantedAs {
+		for asked := range grantedAs {
+			m := aloneWith(map[registry.ProcedureKey]registry.Declaration{service: {Invoke: declared, Override: true, Service: "s"}})
+			g := m.decideGrant(nil, &ask{Key: candidacy, Invoke: asked})
+			if g.Error != "" || g.Invoke != want {
+				t.Errorf("declared %s, asked for %s: granted %s with the error %q, want %s", declared, asked, g.Invoke, g.Error, want)
+			}
+		}
+	}
+}

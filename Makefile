@@ -148,20 +148,32 @@ test-race:
 .PHONY: test-race-long
 test-race-long: kube-tool
 	@$(WITH_KUBERNETES) $(GO_TEST_RACE) -p 2 -timeout 1h -skip 'TestSimulation|ManyMembers' \
-		./controllers/envtest ./router/... ./controllers/... ./cmd/...
+		$(call share,packages,$(call packages,./router/... ./controllers/envtest ./controllers/... ./cmd/...))
+
+FLAW_PACKAGES := ./router/cluster $(SIMULATION) $(ELECTION) $(TENURE)
 
 .PHONY: test-flaws
 test-flaws: ## Switch off one mechanism of the cluster at a time, and check that the generated tests notice
-	$(GO_TEST) -tags flaws ./router/cluster $(SIMULATION) $(ELECTION) $(TENURE) -run Flaw
+	$(GO_TEST) -tags flaws $(FLAW_PACKAGES) -run '$(call share_of_tests,$(FLAW_PACKAGES),Flaw)'
 
 # Test with 100 members, 10,000 registrations at once, 5,000 procedures, more faults of the API server, and no event loop.
-.PHONY: test-long
-test-long: kube-tool
+LONG_TESTS := long-burst long-members long-operator long-no-loop
+.PHONY: test-long $(LONG_TESTS)
+test-long:
+	@$(MAKE) --no-print-directory $(call share,tests,$(LONG_TESTS))
+
+long-burst:
+	$(GO_TEST) ./router/cluster -run TestBurstOfRegistrations -args -burst.registrations=10000
+
+long-members:
 	$(GO_TEST) $(SIMULATION) -run ManyMembers -args -swarm.members=100
 	$(GO_TEST) ./router/cluster -run ManyMembers -args -bubble.members=60
-	$(GO_TEST) ./router/cluster -run TestBurstOfRegistrations -args -burst.registrations=10000
+
+long-operator: kube-tool
 	@$(WITH_KUBERNETES) $(GO_TEST) ./controllers/envtest -parallel 1 -run 'TestThousands|TestMany|TestFaults' \
 		-args -large.procedures=5000 -burst.procedures=300 -fault.seeds=2 -fault.rounds=7 -fault.steps=40
+
+long-no-loop:
 	$(MAKE) --no-print-directory test-no-loop ROUTER_RUN=.
 
 # Further packages in which make test-growth counts work, such as slices,maps. All that import them are compiled anew.

@@ -33,7 +33,8 @@ test-contract: clients-tools tested-programs
 # Run the contract suite three times, with each tested Autobahn, and the shop's page in Chromium.
 .PHONY: test-clients-long
 test-clients-long: clients-tools tested-programs chromium
-	@export CHROMIUM="$(CHROMIUM)" && $(CONTRACT) -count=3 -parallel 6 -run '$(CONTRACT_RUN)' -args $(CONTRACT_FLAGS) -long
+	@export CHROMIUM="$(CHROMIUM)" && $(CONTRACT) -count=$(call scaled,3) -parallel 6 \
+		-run '$(if $(filter .,$(CONTRACT_RUN)),$(call share_of_tests,test/contract),$(CONTRACT_RUN))' -args $(CONTRACT_FLAGS) -long
 
 # Measure the CPU time of a small call with the packages and with bare Autobahn.
 .PHONY: bench-clients

@@ -9,18 +9,29 @@ FIRST ?= 1
 # The first seed of make nightly. The seeds of two days never overlap.
 NIGHTLY_SEED ?= $(shell date -u +%y%m%d)0000000
 
-# Scales the time limits of make nightly and make seeds, and the batches of seeds.
+# Each step of make nightly plays this share of its time, seeds, scenarios or tests, and at least one.
+# Scenarios are cut by their programs, with internal/testing/share.
 PERCENT ?= 100
+$(if $(shell echo '$(PERCENT)' | grep -x '[1-9][0-9]*'),,$(error PERCENT is "$(PERCENT)", which is no positive whole number))
+export TEST_PERCENT = $(PERCENT)
 scaled = $(shell echo $$(( ($(1) * $(PERCENT) + 99) / 100 )))
+
+# share returns the first PERCENT of the words $(2). If that leaves some out, it prints which of the $(1) are played.
+share = $(call announce_share,$(1),$(2),$(wordlist 1,$(call scaled,$(words $(2))),$(2)))
+announce_share = $(if $(filter-out $(3),$(2)),$(info Playing $(words $(3)) of $(words $(2)) $(1): $(3)))$(3)
+
+# share_of_tests returns an expression for -run with a share of the tests in the directories $(1) whose names contain $(2).
+share_of_tests = ^($(shell echo $(call share,tests,$(call tests_in,$(1),$(2))) | tr ' ' '|'))$$
+tests_in = $(filter-out TestMain,$(shell grep -ohE '^func Test[A-Za-z0-9_]*$(2)[A-Za-z0-9_]*' $(addsuffix /*_test.go,$(1)) | cut -c 6-))
 
 # The parts of make nightly, as steps of .ci/run. The workflow runs each part on a machine of its own.
 PARTS ?= seeds days long pods weekly
 fresh = 'seeds OF=$(1) MINUTES=$(2) FIRST=$(NIGHTLY_SEED)$(if $(3), $(3))'
 NIGHTLY_seeds = $(call fresh,sim,30) $(call fresh,oracle,20) $(call fresh,starts,5) $(call fresh,search-claims,5) \
-	$(call fresh,test-mixed,10) $(call fresh,properties,7) 'fuzz FUZZTIME=$(call scaled,30)s'
+	$(call fresh,test-mixed,10) $(call fresh,properties,7) fuzz
 NIGHTLY_days = $(call fresh,day,30,DAY_FLAGS=-parallel=2) 'day FIRST=$(NIGHTLY_SEED) PREVIOUS=compare DAY_FLAGS=-parallel=4' \
 	'day-matrix SEEDS=$(call scaled,3)'
-NIGHTLY_long = test-race-long test-flaws 'search SEARCH_SEEDS=500' test-growth \
+NIGHTLY_long = test-race-long test-flaws 'search SEARCH_SEEDS=$(call scaled,500)' test-growth \
 	'flood FLOODTIME=$(call scaled,120)s FLOODSEED=$(NIGHTLY_SEED)' test-chaos chaos interop-previous
 NIGHTLY_pods = e2e-long
 NIGHTLY_weekly = $(foreach day,$(WEEKDAYS),$(or $(WEEKLY_$(day)),$(error WEEKDAYS has "$(day)"; the days are 1 to 7)))
@@ -84,21 +95,23 @@ oracle: ## Run generated applications on one replica and on three, over more see
 starts:
 	go test ./router/cluster -count=1 -timeout 0 -run 'TestFounding$$' -args -founding.seeds=$(SEEDS) -founding.first=$(FIRST)
 
+PROPERTY_PACKAGES = $(call packages_that_mention,rapid\.Check|testrun\.Seed|servicestates\.Each)
+
 # Run the packages that have property tests, with 5,000 cases each (TEST_SEED=1).
 .PHONY: properties
 properties:
-	RAPID_CHECKS=5000 $(GO_TEST) -count=1 $(call packages_that_mention,rapid\.Check|testrun\.Seed|servicestates\.Each)
+	RAPID_CHECKS=$(call scaled,5000) $(GO_TEST) -count=1 $(call share,packages,$(PROPERTY_PACKAGES))
 
 FUZZTIME ?= 30s
+# Each is DIRECTORY:FUNCTION. Those of the codecs come first, since they have the fewest imports to instrument.
+FUZZ_TARGETS = $(shell grep -roE '^func Fuzz[A-Za-z0-9]*' --include '*_test.go' router | sed 's|/[^/]*:func |:|' | sort -r)
 
 # Run every fuzz target for a while (FUZZTIME=30s each).
 .PHONY: fuzz
 fuzz:
-	@set -e; grep -rlE '^func Fuzz' --include '*_test.go' router | while read -r f; do \
-		for target in $$(sed -nE 's/^func (Fuzz[A-Za-z0-9]*)\(.*/\1/p' $$f); do \
-			echo "$$(dirname $$f) $$target"; \
-			go test ./$$(dirname $$f) -run '^$$' -fuzz "^$$target$$" -fuzztime $(FUZZTIME); \
-		done; \
+	@set -e; for target in $(call share,fuzz targets,$(FUZZ_TARGETS)); do \
+		echo "$$target"; \
+		go test "./$${target%:*}" -run '^$$' -fuzz "^$${target#*:}$$" -fuzztime $(FUZZTIME); \
 	done
 
 FLOODTIME ?= 2m

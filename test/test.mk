@@ -110,7 +110,7 @@ interop: interop-libraries ## Test running routers with Autobahn|JS, wampy.js, A
 
 .PHONY: interop-libraries interop-previous
 interop-libraries: $(INTEROP_TOOLS)
-	@$(INTEROP_TEST) ./interop ./demo ./e2e ./day
+	@$(INTEROP_TEST) ./interop ./demo ./e2e ./day/... ./cmd/day ./figures
 
 interop-previous: $(INTEROP_TOOLS)
 	@$(INTEROP_TEST) ./previous
@@ -118,7 +118,7 @@ interop-previous: $(INTEROP_TOOLS)
 # Run the scenarios of interop in all combinations of transport, serialization and routers.
 .PHONY: interop-long
 interop-long: $(INTEROP_TOOLS)
-	@$(INTEROP_TEST) ./interop -parallel 8 -args -long
+	@$(INTEROP_TEST) ./interop -parallel 8 -run '$(call share_of_tests,$(INTEROP))' -args -long
 
 # 13 seeds have each kind of load once, and 156 have it on each mixture of releases, with and without faults.
 MIXED_SEEDS ?= 13
@@ -208,7 +208,7 @@ chromium:
 # Test the tools of the chaos tests: network, clients, load and judges.
 .PHONY: test-chaos
 test-chaos:
-	@cd $(TEST_SRC) && $(GO_TEST_RACE) ./chaos/...
+	@cd $(TEST_SRC) && $(GO_TEST_RACE) $(call share,packages,$(shell cd $(TEST_SRC) && go list ./chaos/... ./figures))
 
 # Autobahn|JS asks for Node.js 22; older ones lack nothing but WebSocket, which its driver gives
 # them. What the libraries would compile is optional. The versions are those of the lock file; npm ci

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/share"
 	"github.com/wamp-operator/wamp-operator/test/demo"
 )
 
@@ -23,11 +24,17 @@ type bench struct {
 	examplesApplied bool
 	// short is set in the gate, which runs only shortSteps and does not judge times.
 	short bool
+	// setUpAt is when the first step ended. cutShort is set once a step was skipped for lack of time.
+	setUpAt  time.Time
+	cutShort bool
 }
 
 // stepPatience bounds a step in which something waits forever; what is measured has bounds of its own.
 // With cold caches a step also compiles programs.
 const stepPatience = 15 * time.Minute
+
+// longRun is about how long all steps take. They build on one another, so a share of them is those that begin in that share of this time.
+const longRun = 40 * time.Minute
 
 // shortSteps are the steps of the gate, which has about five minutes for them. The other steps of TestOneDealer need
 // -long, or -run with their names.
@@ -47,6 +54,12 @@ var shortSteps = []string{
 // stepsSelected reports whether -run names steps.
 func stepsSelected() bool { return strings.Contains(flag.Lookup("test.run").Value.String(), "/") }
 
+// outOfTime reports whether the share of a run that PERCENT selects is over.
+func (b *bench) outOfTime() bool {
+	limit := longRun * time.Duration(share.Percent()) / share.Whole
+	return limit < longRun && !b.setUpAt.IsZero() && time.Since(b.setUpAt) > limit
+}
+
 // step runs one scenario. The ones after it need what it leaves, so the first that fails ends the test,
 // after everything that may say why was printed.
 func (b *bench) step(t *testing.T, name string, run func(t *testing.T, ctx context.Context)) {
@@ -54,6 +67,10 @@ func (b *bench) step(t *testing.T, name string, run func(t *testing.T, ctx conte
 	ok := t.Run(name, func(t *testing.T) {
 		if b.short && !stepsSelected() && !slices.Contains(shortSteps, name) {
 			t.Skip("`make e2e-long` runs this step")
+		}
+		if b.outOfTime() {
+			b.cutShort = true
+			t.Skipf("%d %% of %s are over", share.Percent(), longRun)
 		}
 		ctx, cancel := context.WithTimeoutCause(t.Context(), stepPatience, fmt.Errorf("%q was not over after %s", name, stepPatience))
 		defer cancel()
@@ -67,6 +84,9 @@ func (b *bench) step(t *testing.T, name string, run func(t *testing.T, ctx conte
 	})
 	if !ok {
 		t.FailNow()
+	}
+	if b.setUpAt.IsZero() {
+		b.setUpAt = time.Now()
 	}
 }
 
@@ -138,7 +158,7 @@ func (b *bench) took(t *testing.T, name string, d time.Duration) {
 // report prints all figures beside their budgets. When all steps ran, each budget has a figure.
 func (b *bench) report(t *testing.T) {
 	b.Step("The figures")
-	all := *long && b.Cluster.Local() && !stepsSelected()
+	all := *long && b.Cluster.Local() && !stepsSelected() && !b.cutShort
 	for _, bound := range Budgets {
 		value, ok := b.figures[bound.Name]
 		if !ok {

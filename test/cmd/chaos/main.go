@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/share"
 	"github.com/wamp-operator/wamp-operator/test/chaos/lab"
 	"github.com/wamp-operator/wamp-operator/test/chaos/scenario"
 )
@@ -67,7 +68,7 @@ func run() error {
 	case *replicas < 2:
 		return fmt.Errorf("-replicas %d: write at least 2", *replicas)
 	}
-	return all(chosen)
+	return all(share.Of("scenarios", chosen))
 }
 
 func all(chosen []*scenario.Scenario) error {

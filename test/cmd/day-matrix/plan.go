@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/share"
 	"github.com/wamp-operator/wamp-operator/test/day/matrix"
 	"github.com/wamp-operator/wamp-operator/test/previous"
 )
@@ -52,6 +53,7 @@ func newPlan() (*plan, error) {
 	if err != nil {
 		return nil, fmt.Errorf("-cells: %w", err)
 	}
+	p.cells = share.Of("cells", p.cells)
 	p.results, err = matrix.ReadResults(filepath.Join(*repo, resultsFile))
 	return p, err
 }

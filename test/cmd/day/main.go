@@ -13,6 +13,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/share"
 	"github.com/wamp-operator/wamp-operator/test/day"
 )
 
@@ -53,6 +54,7 @@ func runAll(ctx context.Context) error {
 	if *seeds < 1 || *parallel < 1 {
 		return errors.New("-seeds and -parallel must be at least 1")
 	}
+	scenarios = share.Of("scenarios", scenarios)
 	dir, err := os.MkdirTemp("", "day-")
 	if err != nil {
 		return err

@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/share"
 	"github.com/wamp-operator/wamp-operator/test/figures"
 )
 
@@ -76,7 +77,7 @@ func run(ctx context.Context, b *figures.Bench, names []string) (failed error) {
 	}
 	var table strings.Builder
 	begun := time.Now()
-	for _, f := range chosen {
+	for _, f := range share.Of("figures", chosen) {
 		fmt.Fprintf(b.Progress, "%s\n", f.Name)
 		started := time.Now()
 		rows, err := f.Run(ctx, b)

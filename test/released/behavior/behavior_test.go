@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/share"
 	"github.com/wamp-operator/wamp-operator/test/previous"
 )
 
@@ -72,7 +73,11 @@ func testRelease(t *testing.T, r release) {
 			t.Errorf("%s lists %s %s, which the release does not have", correctionsFile(r), c.suite, c.test)
 		}
 	}
-	for _, dir := range tree.suites {
+	suites := tree.suites
+	if *scope == "all" {
+		suites = share.Of("suites", suites)
+	}
+	for _, dir := range suites {
 		name := path.Base(dir)
 		if *scope == "quick" && !slices.Contains(quickSuites, name) {
 			continue

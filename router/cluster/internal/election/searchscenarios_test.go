@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/share"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
@@ -261,7 +262,7 @@ func (s *scenario) declarations(version int) map[Key]*registry.Declaration {
 func TestSearch(t *testing.T) {
 	scenarios := gate()
 	if *searchLarge {
-		scenarios = append(scenarios, large()...)
+		scenarios = share.Of("scenarios", append(scenarios, large()...))
 	}
 	var total atomic.Int64
 	t.Cleanup(func() { t.Logf("%d states in all", total.Load()) })

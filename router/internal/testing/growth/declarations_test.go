@@ -12,6 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 	"github.com/wamp-operator/wamp-operator/internal/schemas/schematest"
+	"github.com/wamp-operator/wamp-operator/internal/testing/share"
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
@@ -40,38 +41,47 @@ func TestGrowthOfDeclarations(t *testing.T) {
 	if testing.CoverMode() != "atomic" {
 		t.Skip("needs the coverage counters: make test-growth-crds")
 	}
-	number := 0
-	run := func(name string, generate inputs) {
-		number++
-		if number%*parts == *part {
-			t.Run(name, func(t *testing.T) { checkGrowth(t, generate(1), generate(scale)) })
+	for i, c := range share.Of("inputs", declarationCases(t)) {
+		if i%*parts == *part {
+			t.Run(c.name, func(t *testing.T) { checkGrowth(t, c.generate(1), c.generate(scale)) })
 		}
 	}
+}
+
+type declarationCase struct {
+	name     string
+	generate inputs
+}
+
+// declarationCases returns the ways to fill each list and map of the CRDs, alone and in pairs.
+func declarationCases(t *testing.T) (cases []declarationCase) {
+	add := func(name string, generate inputs) { cases = append(cases, declarationCase{name, generate}) }
 	for _, kind := range schematest.Kinds {
 		fillings := fillingsOf(t, kind)
 		many := kind != v1alpha1.KindWampCluster // routers have one
 		for i, f := range fillings {
 			name := fmt.Sprint(kind, "/", f)
-			run(name, func(factor int) input {
+			add(name, func(factor int) input {
 				n := f.limit / scale * factor
 				return input{[]schematest.Document{f.fill(f.example, "", n)}, n}
 			})
 			if many {
-				run(name+" in some objects", func(factor int) input { return objects(f, someObjects/scale*factor, f.limit/scale) })
-				run(name+" in many objects", func(factor int) input { return objects(f, manyObjects/scale*factor, 1) })
+				add(name+" in some objects", func(factor int) input { return objects(f, someObjects/scale*factor, f.limit/scale) })
+				add(name+" in many objects", func(factor int) input { return objects(f, manyObjects/scale*factor, 1) })
 			}
 			for _, other := range fillings[i+1:] {
 				// A list without a limit fills its object alone.
 				if other.field.String() == f.field.String() || limitOf(f.field.Schema()) == 0 || limitOf(other.field.Schema()) == 0 {
 					continue
 				}
-				run(fmt.Sprint(name, " and ", other), func(factor int) input {
+				add(fmt.Sprint(name, " and ", other), func(factor int) input {
 					d, elements := both(f, other, factor)
 					return input{[]schematest.Document{d}, elements}
 				})
 			}
 		}
 	}
+	return cases
 }
 
 // objects returns distinct objects that each have some elements.

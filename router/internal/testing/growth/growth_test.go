@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/share"
 )
 
 // The counters belong to the process, so situations can only run in parallel in several processes.
@@ -120,7 +122,7 @@ func TestGrowth(t *testing.T) {
 	if testing.CoverMode() != "atomic" {
 		t.Skip("needs the coverage counters: make test-growth")
 	}
-	for i, s := range situations {
+	for i, s := range share.Of("situations", situations) {
 		if i%*parts != *part {
 			continue
 		}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/share"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
@@ -233,10 +234,11 @@ func (r *race) move(link int) {
 func TestSearchOfEveryOrderOfPackets(t *testing.T) {
 	t.Parallel()
 	table := registry.New()
-	for _, linked := range []bool{true, false} {
-		if linked && !*searchLarge {
-			continue
-		}
+	networks := []bool{false}
+	if *searchLarge {
+		networks = share.Of("networks", []bool{false, true})
+	}
+	for _, linked := range networks {
 		seen := map[[3]uint64]bool{}
 		leases := 0
 		var visit func(path []int)

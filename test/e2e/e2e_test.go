@@ -62,9 +62,13 @@ func TestOneDealer(t *testing.T) {
 func demonstrated(t *testing.T, b *bench) {
 	main := b.main()
 	b.step(t, "Rotation is exact", func(t *testing.T, ctx context.Context) { rotation(t, ctx, b.Demo) })
-	for _, title := range []string{"Failover", "Failover to the next standby"} {
-		b.step(t, title, func(t *testing.T, ctx context.Context) { failover(t, ctx, main) })
-	}
+	b.step(t, "Failover", func(t *testing.T, ctx context.Context) {
+		failover(t, ctx, main)
+		if b.Cluster.Local() {
+			followREADME(t, ctx, b.Demo)
+		}
+	})
+	b.step(t, "Failover to the next standby", func(t *testing.T, ctx context.Context) { failover(t, ctx, main) })
 	b.step(t, "Rotation is exact after failover", func(t *testing.T, ctx context.Context) { rotation(t, ctx, b.Demo) })
 	b.step(t, "Refusals", func(t *testing.T, ctx context.Context) { refusals(t, ctx, b.Demo) })
 	b.step(t, "Principals", func(t *testing.T, ctx context.Context) { principals(t, ctx, b) })

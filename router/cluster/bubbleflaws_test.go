@@ -43,6 +43,20 @@ func TestBubbleNoticesFlaws(t *testing.T) {
 		{"a name used again at the same address", registry.FlawReusedName, restart(false)},
 		// The others take it for somebody else who uses the name.
 		{"a name used again at another address", registry.FlawReusedName, restart(true)},
+		// All members are replaced, and with them the owner.
+		{"a new owner begins the rotation anew", registry.FlawRotationReset, func(b *bubble) {
+			b.load.begin()
+			for _, old := range b.live() {
+				b.add()
+				b.settled(5 * time.Second)
+				time.Sleep(time.Second)
+				b.load.trouble(old)
+				b.leave(old)
+				b.settled(5 * time.Second)
+				b.load.calm()
+				time.Sleep(time.Second)
+			}
+		}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			inBubble(t, 3, test.play)

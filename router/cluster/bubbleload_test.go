@@ -9,12 +9,18 @@ import (
 	"sync"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-const bubbleRealm = "realm1"
+const (
+	bubbleRealm = "realm1"
+	// bubbleRotated is the procedure whose rotation is judged.
+	bubbleRotated = "com.rotate"
+)
 
 // bubbleLoad is what clients do to the cluster: callees at every replica, calls from every replica,
 // registrations that come and go.
@@ -29,17 +35,15 @@ type bubbleLoad struct {
 	sessions wamp.ID
 	fresh    int
 	calls    []*bubbleCall
-	rotation bubbleRotation
-	// merging: the sides of a split have become one again, and so do their rotations.
-	merging bool
+	rotation judge.Rotation
+	// excuses are the troubles that the rotation knows of and that have not ended.
+	excuses []history.Op
 	// uneasy: something is wrong with the replicas in troubled, or with the network between groups;
 	// eras counts how often that changed.
 	uneasy   bool
 	eras     int
 	troubled map[int]bool
 	group    map[int]int
-	// crashed: when each replica crashed last, in microseconds, as stamps are.
-	crashed map[string]uint64
 	// unharmed: calls to callees of which there are others must not fail even so.
 	unharmed bool
 	done     bubbleDone
@@ -47,13 +51,13 @@ type bubbleLoad struct {
 
 // bubbleDone is how much was done.
 type bubbleDone struct {
-	Calls, Failed, Turns, Jumps, Registrations, Fresh, Singles int
+	Calls, Failed, Turns, Registrations, Fresh, Singles int
 }
 
 func newBubbleLoad(b *bubble) *bubbleLoad {
 	ctx, cancel := context.WithCancel(context.Background())
 	l := &bubbleLoad{
-		b: b, ctx: ctx, rng: rand.New(rand.NewPCG(b.seed, 2)), troubled: map[int]bool{}, group: map[int]int{}, crashed: map[string]uint64{},
+		b: b, ctx: ctx, rng: rand.New(rand.NewPCG(b.seed, 2)), troubled: map[int]bool{}, group: map[int]int{},
 	}
 	l.stop = func() {
 		cancel()
@@ -71,6 +75,7 @@ func (l *bubbleLoad) trouble(nodes ...*bubbleNode) {
 	l.eras++
 	for _, n := range nodes {
 		l.troubled[n.number] = true
+		l.excuse(n)
 	}
 }
 
@@ -83,15 +88,21 @@ func (l *bubbleLoad) split(groups ...[]*bubbleNode) {
 	for i, g := range groups {
 		for _, n := range g {
 			l.group[n.number] = i
+			if i > 0 {
+				l.excuse(n)
+			}
 		}
 	}
 }
 
-// heal: the groups can reach one another again, and become one.
+// heal: the groups can reach one another again, and become one, as do their rotations.
 func (l *bubbleLoad) heal() {
+	live := l.b.live()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.merging = true
+	for _, n := range live {
+		l.excuse(n)
+	}
 	l.eras++
 }
 
@@ -99,7 +110,12 @@ func (l *bubbleLoad) heal() {
 func (l *bubbleLoad) calm() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.uneasy, l.merging = false, false
+	l.uneasy = false
+	for _, op := range l.excuses {
+		op.End = l.now()
+		l.rotation.Add(op)
+	}
+	l.excuses = nil
 	l.eras++
 	clear(l.troubled)
 	clear(l.group)
@@ -156,7 +172,7 @@ func (l *bubbleLoad) serve(n *bubbleNode) {
 			}
 		}
 		for uri, invoke := range map[string]registry.Policy{
-			"com.rotate": registry.RoundRobin, "com.first": registry.First, "com.last": registry.Last, "com.random": registry.Random,
+			bubbleRotated: registry.RoundRobin, "com.first": registry.First, "com.last": registry.Last, "com.random": registry.Random,
 			fmt.Sprintf("com.own%d", n.number): registry.First,
 		} {
 			l.wg.Go(func() { l.keepRegistered(n, uri, invoke) })
@@ -166,14 +182,13 @@ func (l *bubbleLoad) serve(n *bubbleNode) {
 }
 
 // over ends the clients of a replica that is lost; leave lets them go in order.
-func (l *bubbleLoad) over(n *bubbleNode) { n.router.end() }
-
-// crash ends them with a replica that is killed.
-func (l *bubbleLoad) crash(n *bubbleNode) {
+func (l *bubbleLoad) over(n *bubbleNode) {
 	l.mu.Lock()
-	l.crashed[n.self.Replica] = uint64(time.Now().UnixMicro())
-	l.mu.Unlock()
-	l.over(n)
+	defer l.mu.Unlock()
+	n.router.end()
+	for _, c := range n.router.callees() {
+		l.rotation.Add(history.Op{Kind: history.Unregister, Callee: int64(c.session), Start: l.now(), End: l.now()})
+	}
 }
 
 func (l *bubbleLoad) leave(n *bubbleNode) {
@@ -207,6 +222,7 @@ func (l *bubbleLoad) register(n *bubbleNode, uri string, invoke registry.Policy)
 	l.mu.Unlock()
 	n.router.add(c)
 	done := make(chan error, 2)
+	start := l.now()
 	n.Realm(bubbleRealm).Register(Registration{URI: uri, Invoke: invoke, Session: c.session, Callee: c}, func(_ wamp.ID, err error) {
 		done <- err
 	})
@@ -214,6 +230,9 @@ func (l *bubbleLoad) register(n *bubbleNode, uri string, invoke registry.Policy)
 	case err := <-done:
 		l.mu.Lock()
 		l.done.Registrations++
+		if err == nil && uri == bubbleRotated && !n.router.ended() {
+			l.rotation.Add(history.Op{Kind: history.Register, Callee: int64(c.session), Replica: n.self.Replica, Start: start, End: l.now()})
+		}
 		l.mu.Unlock()
 		if err != nil {
 			c.close()

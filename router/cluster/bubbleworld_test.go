@@ -151,7 +151,7 @@ func (b *bubble) live() []*bubbleNode {
 
 // kill stops a replica abruptly. If dark, peers get no reset.
 func (b *bubble) kill(n *bubbleNode, dark bool) {
-	b.load.crash(n)
+	b.load.over(n)
 	n.host.Kill(dark)
 	b.bury(n)
 	n.shutdown()

@@ -65,9 +65,7 @@ func (cl *Client) unfinished(selects func(wamp.ID, wamp.Match, string) bool, end
 	work.Ending = ending
 	work.Overlapping = overlapping
 	work.OverlapsLong = overlapsLong
-	if reg := cl.inGap(); reg != nil {
-		work.InGap = &contract.Procedure{Match: reg.match, URI: reg.uri}
-	}
+	work.Gap = cl.describeGap()
 	if calling && cl.invocations.Len() > 0 {
 		work.Awaited, work.Waiting = cl.awaitedOf(selects)
 	}

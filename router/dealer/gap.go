@@ -20,6 +20,10 @@ type gap struct {
 	// registration is nil until the first gap.
 	registration *registration
 	began        backlog.Moment
+	// awaitedSince is when the handover began to wait for gaps.
+	awaitedSince backlog.Moment
+	// trailedUntil is when the calls that trail the one before a gap should have ended, or 0; see contract.Gap.
+	trailedUntil backlog.Moment
 }
 
 // AwaitGap implements contract.SlowCallee. It may be called from any goroutine.
@@ -28,7 +32,7 @@ func (cl *Client) AwaitGap(awaits bool) {
 	stopped := cl.inGap()
 	cl.gap = nil
 	if awaits {
-		cl.gap = &gap{}
+		cl.gap = &gap{awaitedSince: backlog.Now()}
 	}
 	if stopped != nil {
 		cl.ends(stopped)
@@ -42,9 +46,44 @@ func (cl *Client) beginGap(ended *invocation) {
 		return
 	}
 	now := backlog.Now()
-	if cl.gap.registration == nil || now-cl.gap.began >= gapEvery {
-		*cl.gap = gap{registration: ended.registration, began: now}
+	if cl.gap.registration != nil && now-cl.gap.began < gapEvery {
+		return
 	}
+	cl.gap.registration = ended.registration
+	cl.gap.began = now
+	if now >= cl.gap.trailedUntil+gapLength && ended.registration.history.summary().Quick() && cl.isTrailed(ended) {
+		cl.gap.trailedUntil = now + backlog.Moment(contract.AffordablePause)
+	}
+}
+
+// isTrailed reports whether long calls are open, and all of them trail a call that has ended. A call from before the handover
+// trails none, since the handover waits for it without a pause. Called with mu held.
+func (cl *Client) isTrailed(ended *invocation) bool {
+	found := false
+	for _, inv := range cl.invocations.All() {
+		if inv.age() < contract.QuickCall || cl.policyOf(&inv) != callsettings.Wait {
+			continue
+		}
+		later := time.Duration(inv.since - ended.since)
+		if inv.registration != ended.registration || inv.since < cl.gap.awaitedSince || later > contract.AffordablePause {
+			return false
+		}
+		found = true
+	}
+	return found
+}
+
+// describeGap returns the gap as the election reads it. Called with mu held.
+func (cl *Client) describeGap() (described contract.Gap) {
+	if reg := cl.inGap(); reg != nil {
+		described.Procedure = &contract.Procedure{Match: reg.match, URI: reg.uri}
+	}
+	if cl.gap != nil && cl.gap.trailedUntil != 0 {
+		over := backlog.Now() - cl.gap.trailedUntil
+		described.Trailed = over < gapLength
+		described.Overdue = described.Trailed && over >= 0
+	}
+	return described
 }
 
 // inGap returns the registration that takes no call at this moment, or nil. Called with mu held.

@@ -190,11 +190,11 @@ func (m *Machine) advanceRunOuts() {
 		r := m.runOuts[session]
 		s, leased := m.situationOf(r, session)
 		work := allWorkOf(r.handle, m.now.Add(-r.finishWithin))
-		s.inGap = work.InGap != nil
+		s.gap = work.Gap
 		open := byProcedure(m.awaitedCalls(r, session, work.Long), s.waited)
 		before := maps.Clone(r.paused)
-		if s.inGap && r.begun && len(open) == 0 && !r.paused[*work.InGap] { // the gap has to last until the job has stopped
-			r.paused[*work.InGap] = false
+		if p := s.gap.Procedure; p != nil && r.begun && len(open) == 0 && !r.paused[*p] { // the gap has to last until the job has stopped
+			r.paused[*p] = false
 		}
 		servesOn := m.planPauses(r, session, before, open, s)
 		m.reportDelays(r, open)

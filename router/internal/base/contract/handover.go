@@ -91,8 +91,7 @@ type Work struct {
 	Ending, Overlapping []wamp.ID
 	// OverlapsLong reports that one of Overlapping is at least LongCallAge old.
 	OverlapsLong bool
-	// InGap is the registration that takes no call at this moment, or nil; see SlowCallee.AwaitGap.
-	InGap *Procedure
+	Gap          Gap
 }
 
 // Streams returns the streams among Long.

@@ -11,6 +11,8 @@ const (
 	LongCallAge = 250 * time.Millisecond
 	// QuickCall is the longest duration of a call that other calls can wait for without harm.
 	QuickCall = time.Second
+	// AffordablePause is how long calls can wait and still end within the default timeout of the packages.
+	AffordablePause = 8 * time.Second
 	// EndlessAfter is the age from which on a stream counts as endless, as a multiple of the time that open calls get.
 	EndlessAfter = 3
 )
@@ -19,6 +21,16 @@ const (
 type Procedure struct {
 	Match wamp.Match
 	URI   string
+}
+
+// Gap describes the time after a long call has ended; see SlowCallee.AwaitGap.
+type Gap struct {
+	// Procedure is the registration that takes no call at this moment, or nil.
+	Procedure *Procedure
+	// Trailed reports that a short pause is likely to end all long calls: they are of the same registration, which also answers
+	// quickly, and began at most AffordablePause after the call that ended. Trailed is set for AffordablePause and a
+	// moment. Overdue is set for that moment, so that the pause is given up.
+	Trailed, Overdue bool
 }
 
 // LongCall is an unanswered invocation.

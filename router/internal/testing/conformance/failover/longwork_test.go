@@ -544,12 +544,14 @@ func TestLongCallsInARowAmongShortOnes(t *testing.T) {
 	t.Parallel()
 	const takes = 12 * time.Second
 	for name, c := range map[string]struct {
-		workers     int
-		apart, wait time.Duration
+		workers           int
+		apart, wait, took time.Duration
 	}{
-		"one worker":    {1, 0, time.Second},
-		"three in step": {3, 10 * time.Millisecond, time.Second},
-		"two in turn":   {2, takes / 2, takes/2 + time.Second},
+		"one worker":    {1, 0, time.Second, takes},
+		"three in step": {3, 10 * time.Millisecond, time.Second, takes},
+		"two in turn":   {2, takes / 2, takes/2 + time.Second, takes * 3 / 2},
+		"two unevenly":  {2, takes / 4, takes/4 + time.Second, 2 * takes},
+		"three in turn": {3, takes/3 - time.Second, takes * 2 / 3, takes * 5 / 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			eachStep(t, "", "Wait", func(w *workday, step string, take func() string) {
@@ -565,18 +567,35 @@ func TestLongCallsInARowAmongShortOnes(t *testing.T) {
 					time.Sleep(c.apart)
 				}
 				time.Sleep(2 * time.Second)
-				successor := take()
-				switch {
-				case c.wait == time.Second:
-					w.atMost("the handover took", w.awaitJobAt(successor), takes)
-				case step == "failback": // it does not make short calls wait that long
-					time.Sleep(time.Minute)
-				default:
-					w.atMost("the handover took", w.awaitJobAt(successor), time.Minute)
-				}
+				w.atMost("the handover took", w.awaitJobAt(take()), c.took)
 				w.end()
-				w.atMost("a short call waited", w.longestWait, c.wait)
+				if step != "leave" || c.wait == time.Second { // an instance that is about to be killed uses the first gap
+					w.atMost("a short call waited", w.longestWait, c.wait)
+				}
 			})
 		})
 	}
+}
+
+// A call that began soon after one that has ended may be far longer. The short calls of its procedure do not wait for that.
+func TestPauseForATrailingCallIsGivenUp(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
+	eachStep(t, "", "Wait", func(w *workday, step string, take func() string) {
+		w.callShort(workURI)
+		first := 5 * time.Second
+		if step == "release" {
+			first += 5 * time.Second // its probation
+		}
+		w.expect(w.call(workURI, first, 0, false), false)
+		time.Sleep(time.Second)
+		successor := take()
+		time.Sleep(time.Second)
+		w.expect(w.call(workURI, 6*time.Second, 0, false), false)
+		time.Sleep(time.Second)
+		w.expect(w.call(workURI, 19*time.Second, 0, false), false)
+		w.atMost("the handover took another", w.awaitJobAt(successor), 20*time.Second)
+		w.end()
+	})
 }

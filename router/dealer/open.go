@@ -82,12 +82,13 @@ func refOf(caller cluster.Caller) CallRef {
 }
 
 // ReadsStream reports whether the session has an open call of at least some age that has had a progressive result.
+// The streams that EndOwnStreams would end do not count.
 func (cl *Client) ReadsStream(age time.Duration) bool {
 	latest := backlog.Now() - backlog.Moment(age)
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	for _, c := range cl.calls.All() {
-		if c.Open() && c.extras != nil && c.extras.streamed.Load() && c.since <= latest {
+		if c.Open() && c.extras != nil && c.extras.streamed.Load() && c.since <= latest && !cl.readsEndingStream(c) {
 			return true
 		}
 	}

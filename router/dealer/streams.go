@@ -3,7 +3,9 @@ package dealer
 import (
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/callsettings"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -46,6 +48,43 @@ func (cl *Client) EndStreams(invocations []wamp.ID, reason string) {
 		caller.Answer(answer)
 	}
 }
+
+// readsEndingStream reports whether a call of the session is a stream whose duringHandover is End. A young one is left out,
+// since it may be about to finish. Called with mu held.
+func (cl *Client) readsEndingStream(c *call) bool {
+	if !c.Open() || c.figures == nil || c.extras == nil || !c.extras.progress {
+		return false
+	}
+	young := time.Duration(backlog.Now()-c.since) < contract.QuickCall
+	return !young && cl.dealer.realm.DuringHandover(c.extras.stream.uri, c.figures.Match, c.figures.URI) == callsettings.End
+}
+
+// endingStreams returns the calls of the session that EndOwnStreams would end.
+func (cl *Client) endingStreams() (streams []*call) {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	for _, c := range cl.calls.Ascending() {
+		if cl.readsEndingStream(c) {
+			streams = append(streams, c)
+		}
+	}
+	return streams
+}
+
+// EndingStreams returns how many calls of the session EndOwnStreams would end.
+func (cl *Client) EndingStreams() int { return len(cl.endingStreams()) }
+
+// EndOwnStreams ends the streams that the session reads and whose duringHandover is End. It may be called from any goroutine.
+func (cl *Client) EndOwnStreams() {
+	for _, c := range cl.endingStreams() {
+		answer := failure(wamp.ErrCanceled, callerLeavesReason)
+		answer.Payload.Kwargs = endedByPolicy
+		c.Answer(answer)
+		c.interrupt(cl.dealer.realm, &cluster.Interruption{Caller: c, Mode: cluster.KillNoWait, Reason: wamp.ErrCanceled})
+	}
+}
+
+const callerLeavesReason = "the stream was ended because the router ends the session of its caller, and its duringHandover is End: open it again"
 
 // endedByPolicyKey is the keyword argument of the error for a call whose duringHandover is End. The caller's router, which
 // may be another one, counts no failure for it.

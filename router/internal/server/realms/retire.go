@@ -58,6 +58,7 @@ func (h *handler) retire(ctx context.Context) {
 	}
 	h.newCalls.Store(callsDropped)
 	h.dealer.RefuseWaitingCalls(droppedText) // before the calls behind them, which keeps their order in the next session
+	h.dealer.EndOwnStreams()
 	h.session.Wake()
 	h.withdraw()
 	refusing, stop := context.WithTimeout(context.WithoutCancel(ctx), refusalsWait)
@@ -117,6 +118,9 @@ type retiring struct {
 func (r retiring) Open() (calls, invocations int) {
 	waiting := r.handler.session.Waiting() // first, since a request moves on from there
 	calls, invocations = r.OpenCalls()
+	if calls > 0 {
+		calls = max(calls-r.EndingStreams(), 0) // afterwards, so that a stream that ends in between still counts
+	}
 	state := r.handler.newCalls.Load()
 	if state != callsHeld && state != allCallsHeld {
 		calls += waiting

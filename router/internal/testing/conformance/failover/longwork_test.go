@@ -599,3 +599,24 @@ func TestPauseForATrailingCallIsGivenUp(t *testing.T) {
 		w.end()
 	})
 }
+
+func TestStreamWithEndDoesNotKeepItsCallerAtAStoppingRouter(t *testing.T) {
+	withWorkday(t, "", "End", func(_ *testing.T, w *workday) {
+		caller := w.c.Join(2)
+		_, stream := caller.StartOptions(workURI, map[string]any{"receive_progress": true}, func(*wamptest.Message) {}, forever.Milliseconds())
+		plain := caller.StartCall(workURI, 7000)
+		time.Sleep(5 * time.Second)
+		w.end()
+		began := time.Now()
+		drained := w.c.Drain(2)
+		caller.End()
+		w.atMost("the session ended after", time.Since(began), 11*time.Second)
+		w.wasEnded(stream, "duringHandover")
+		w.succeeded("the plain call", plain)
+		<-drained
+		time.Sleep(time.Second)
+		if w.workAt("a") > 0 {
+			w.t.Error("the callee still sends the stream")
+		}
+	})
+}

@@ -26,7 +26,7 @@ const (
 type memoryPolicy struct {
 	// dryRuns reports whether the operator may create pods.
 	dryRuns bool
-	// limitRange gives each container defaultLimit.
+	// limitRange reports whether a LimitRange sets defaultLimit as each container's default limit.
 	limitRange bool
 	counted    corev1.ResourceName
 	scope      corev1.ResourceQuotaScope

@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// withoutUpdateRights gives the next operator of the world the role that the chart has with rbac.updates=false.
+// withoutUpdateRights makes the next operator that the test starts run with the chart's role for rbac.updates=false.
 func (w *world) withoutUpdateRights() {
 	w.t.Helper()
 	w.user = "operator-of-" + w.namespace
@@ -33,7 +33,7 @@ func (w *world) withoutUpdateRights() {
 	})
 }
 
-// defaultMemoryLimit creates a LimitRange that gives containers a memory limit, in MiB, and waits until it applies.
+// defaultMemoryLimit creates a LimitRange with a default memory limit for containers, in MiB, and waits until it applies.
 func (w *world) defaultMemoryLimit(limit int) {
 	w.t.Helper()
 	w.create(&corev1.LimitRange{ObjectMeta: w.meta("defaults"), Spec: corev1.LimitRangeSpec{Limits: []corev1.LimitRangeItem{{

@@ -31,7 +31,7 @@ func (a *Authenticator) Name() string { return a.URI + " in " + a.Realm }
 // IsAnswering reports whether the authenticator has recently answered anyone.
 func (a *Authenticator) IsAnswering(now time.Time) bool { return now.Sub(a.LastAnswer) < AnsweringFor }
 
-// JudgeAuthenticator returns the problem of an authenticator that is missing or answers nobody. A refusal is an answer.
+// JudgeAuthenticator returns the problem of an authenticator that is missing or silent. A refusal counts as an answer.
 func JudgeAuthenticator(a *Authenticator, now time.Time) []Problem {
 	p := Problem{Subject: Subject{Realm: a.Serves}, Cause: a.Name()}
 	switch {

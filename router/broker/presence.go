@@ -75,8 +75,8 @@ func (c *Client) addPresence(testament *cluster.Event, answer *access.Answer) *p
 	return t
 }
 
-// announceTestament tells the other replicas that a named instance has left a testament after its state, so that they can
-// tell it from its siblings. No subscriber is eligible for the event.
+// announceTestament publishes that a named instance has added a testament after publishing its state. The other replicas
+// need that to distinguish the instance from others with the same log-in. No subscriber is eligible for the event.
 func (c *Client) announceTestament(t *presenceTopic) {
 	by := c.authorOn(t)
 	if by.instance == 0 {

@@ -21,7 +21,7 @@ type Entry struct {
 
 // Events reads a topic of the realm's eventHistory from a position, until ctx ends. The empty position means from now on.
 //
-// In a job, with the job's context, it gives each event to one instance. Store the position of each entry in the transaction
+// To handle each event in one instance, call it in a job with the job's context. Store the position of each entry in the transaction
 // that handles the entry, fenced by [Lease.Term], and begin at the stored one. Then each event takes effect once, or an entry
 // reports a gap.
 //

@@ -40,7 +40,7 @@ type admission struct {
 //
 // A dry run asks LimitRanges, Pod Security, webhooks and quotas themselves. Quotas come last, and count the router
 // twice. So if a quota is exceeded, all other checks have passed, and arithmetic decides. Arithmetic on an estimate also
-// decides if the dry run gives no answer.
+// decides if the dry run is inconclusive.
 func admit(ctx context.Context, api API, set *appsv1.StatefulSet, router *corev1.Pod, replacing bool) (admission, error) {
 	submitted := successorOf(set, router)
 	answer := api.Create(ctx, submitted, client.DryRunAll)

@@ -8,7 +8,7 @@
 //   - The image cannot be pulled, or its router crashes or stays unready. The others keep waiting.
 //   - The pod does not get as far as its image, for example for lack of a node. Another WampCluster tries the image.
 //
-// Only a WampCluster that has given up a ready router can fail an image, so one that was broken before holds nobody.
+// An image fails only in a WampCluster that stopped a ready router for it, so an already broken one blocks no other.
 // The state is a Record on each StatefulSet, from which any operator can continue.
 package trial
 

@@ -195,7 +195,7 @@ func (c *Client) StartJobs() *Jobs {
 	return jobs
 }
 
-// Finish tells the jobs to return, as a planned handover does. It waits for them, and returns their errors.
+// Finish asks the jobs to return, as a planned handover does. It waits for them, and returns their errors.
 func (j *Jobs) Finish() error {
 	defer j.lose()
 	j.finish()

@@ -1,4 +1,4 @@
-// Package inside gives package clienttest the access to a Service that programs must not have.
+// Package inside exposes a Service's internals to package clienttest without exporting them to programs.
 package inside
 
 import (

@@ -26,14 +26,14 @@ func newIncumbentScene() *leaseScene {
 	return s
 }
 
-// declareAt gives the declarations of the scene to some routers.
+// declareAt applies the declarations of the scene at some routers.
 func (s *leaseScene) declareAt(nodes ...*simNode) {
 	for _, n := range nodes {
 		n.step(func(m *control.Machine) { m.SetDeclared(s.net.declare) })
 	}
 }
 
-// mend undoes a cut. Gossip tells the two routers of each other, and of no third one.
+// mend undoes a cut. The two routers learn of each other by gossip, but of no third router.
 func (s *leaseScene) mend(a, b *simNode) {
 	s.net.impede(a, b, -1)
 	s.net.impede(b, a, -1)

@@ -33,8 +33,8 @@ func New(values map[string]string) *Set {
 	return &Set{encoded: new(w.Dict().Raw)}
 }
 
-// Select returns the attributes that find has at their paths. A path without a value gives no attribute. The error
-// has no value in its text.
+// Select returns the attributes that find has at their paths. A path without a value is skipped. The error's
+// text contains no attribute values.
 func Select(paths map[string]string, find func(path string) any) (*Set, error) {
 	if len(paths) == 0 {
 		return nil, nil

@@ -127,7 +127,7 @@ func play(t *testing.T, s scenario) outcome {
 
 func (sim *simulation) now() time.Duration { return time.Since(sim.start) }
 
-// jitter gives clients that come together an order. mu must be held.
+// jitter returns a random delay, which orders clients that arrive together. mu must be held.
 func (sim *simulation) jitter() time.Duration {
 	return time.Duration(sim.random.Int64N(int64(100 * time.Millisecond)))
 }
@@ -171,7 +171,7 @@ func (sim *simulation) logIn(ctx context.Context, id string, healthy bool) attem
 	return a
 }
 
-// ask gives the procedure a call, and returns the time until its answer.
+// ask simulates a call of the procedure, and returns the time until its answer.
 func (sim *simulation) ask(healthy bool) time.Duration {
 	sim.mu.Lock()
 	defer sim.mu.Unlock()

@@ -13,9 +13,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/secrets"
 )
 
-// listenerSecrets follows the Secrets that the port for clients is made of: the certificate and the
-// authorities of clients. Routers read them from a volume, which a kubelet refreshes within a minute or
-// two; a pod that is annotated gets it at once.
+// listenerSecrets tracks the versions of the client port's Secrets: the server certificate and the CAs of client
+// certificates. Routers read them from a volume. The kubelet refreshes a volume within a minute or two, or at
+// once when an annotation of the pod changes.
 type listenerSecrets struct {
 	mu       sync.Mutex
 	versions map[types.NamespacedName]secretVersion

@@ -116,7 +116,7 @@ const (
 	bad
 )
 
-// quality reports whether a condition is as people want it; Stalled is good when it is False.
+// quality classifies a condition of the list. True is good and False is bad, except for Stalled, where it is the reverse.
 func quality(list []metav1.Condition, kind string) qualityOf {
 	c := meta.FindStatusCondition(list, kind)
 	switch {

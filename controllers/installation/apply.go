@@ -38,10 +38,10 @@ var kinds = []string{"WampCluster", "WampRealm", "WampService", "WampProcedure"}
 // keys in a ConfigMap that came with an upgrade that failed.
 const ManifestsKey = "manifests.yaml"
 
-// Apply makes the objects whose manifests are in a ConfigMap in its namespace, and deletes
-// those that it made of an earlier content. The ConfigMap owns them, and the Job of its name:
-// Kubernetes deletes them after it.
-// say is told of each object.
+// Apply creates or updates the objects whose manifests are in a ConfigMap, in the ConfigMap's namespace. It deletes
+// the objects of an earlier version of the ConfigMap that are no longer listed. The ConfigMap becomes the owner of the
+// objects and of the Job with the same name, so Kubernetes deletes them with the ConfigMap.
+// Apply calls say with a line of progress for each object.
 //
 // It waits, until the context ends, for the kinds to be served.
 func Apply(ctx context.Context, c client.Client, name types.NamespacedName, say func(string)) error {

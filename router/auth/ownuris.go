@@ -31,8 +31,8 @@ func (v *verdict) vouchesForName(a *Attempt, method string) bool {
 	return a.AuthID != ""
 }
 
-// WithAuthID returns the role of one client, in which {authid} stands for its proven authid. The receiver lacks such
-// permissions, and is the result if it declares none or if the authid is not one plain component. It may be nil.
+// WithAuthID returns a copy of r that also grants the permissions with {authid}, expanded with a client's proven authid.
+// It returns r itself, which grants none of them, if r is nil or declares none, or if authID is not one plain URI component.
 func (r *Role) WithAuthID(authID string) *Role {
 	if r == nil || len(r.own) == 0 || !ownuris.Plain(authID) {
 		return r

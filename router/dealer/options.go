@@ -84,7 +84,7 @@ func (cl *Client) callOptions(m *wamp.Message, may auth.Action) bool {
 const (
 	// transactionHash is the option, and the detail, by which a callee recognizes a repeated call.
 	transactionHash = "transaction_hash"
-	// maxTransactionHash is its largest size in bytes.
+	// maxTransactionHash is the largest size, in bytes, of a transaction_hash that is passed on to the callee.
 	maxTransactionHash = 256
 )
 

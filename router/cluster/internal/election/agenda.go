@@ -59,7 +59,7 @@ type pending struct {
 
 func (p *pending) markDue(session wamp.ID) { add(&p.due, session) }
 
-// timer wakes a candidate, or with session 0 an election. Timers are never canceled: a needless derivation changes nothing.
+// timer wakes a candidate, or the election if session is 0. Timers are never canceled, because waking without a cause is harmless.
 type timer struct {
 	at      time.Time
 	key     Key

@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 )
 
-// eachURI is how many bytes of URIs a session may use for each registration or subscription that it
-// may have.
+// eachURI is the average size in bytes that a session's URIs may have when the session is at its limit of
+// registrations or subscriptions.
 const eachURI = 1 << 10
 
 // URIs bounds the URIs of a session's registrations or subscriptions. It is safe for concurrent

@@ -44,7 +44,7 @@ type Gate struct {
 	ctx          context.Context
 	logins       logins
 	failedLogins *failedLogins
-	// authenticators bounds their open calls.
+	// authenticators bounds the open calls to dynamic authenticators.
 	authenticators opencalls.Limits
 	// undecided limits log lines about authentications that the router could not decide.
 	undecided loglimit.Limit

@@ -31,7 +31,7 @@ type episode struct {
 	settled bool
 	// recovered reports a step with calls and without a failure since the last failure.
 	recovered bool
-	// recorded has the IDs of its entries. Calls that begin to fail in another way get a further entry.
+	// recorded has the IDs of the episode's entries in the history. Each further kind of failure adds an entry.
 	recorded []string
 }
 

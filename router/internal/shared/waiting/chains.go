@@ -18,7 +18,7 @@ type chainKey struct {
 	callee wamp.ID
 }
 
-// chain has waiting calls of any queues, sorted by compare. A call in Behind is in a chain, and not its first.
+// chain has waiting calls of any queues, sorted by compare. Each call in Behind has a predecessor in its chain.
 type chain []*Call
 
 // chainedCallee returns the callee in whose chain a call belongs, or nil.

@@ -249,7 +249,7 @@ func (q *Queue) firstFor(t *ticket) (*Call, Ticket) {
 	add := func(l *lane) {
 		ask.Calls += len(l.calls)
 		ask.Bytes += l.bytes
-		// The first call of all may be a redelivery that has just begun to wait.
+		// Waited is the maximum over all lanes, because the call that sorts first may be a redelivery with a short wait.
 		ask.Waited = max(ask.Waited, q.m.now.Sub(l.first().Since))
 		if first == nil || compare(l.first(), first) < 0 {
 			first = l.first()

@@ -2,7 +2,8 @@
 
 import asyncio
 import tempfile
-from collections.abc import AsyncIterator
+import threading
+from collections.abc import AsyncIterator, Awaitable, Callable
 from pathlib import Path
 from typing import Any
 from unittest import mock
@@ -80,6 +81,51 @@ class StateTest(RouterTest):
         await self.join()
         await soon(service.ready())
         self.assertEqual(service.state, {"count": 1})
+
+    async def test_subclass_can_have_any_private_name(self) -> None:
+        private = [name for name in dir(self.service) if name.startswith("_") and not name.startswith("__")]
+        self.assertEqual(private, ["_wamp_service"])
+
+    async def stop_with(self, step: Callable[[], Any], stop: Callable[[], Awaitable[Any]]) -> None:
+        self.service.on_session(step)
+        peer = await self.join()
+        await soon(self.service.ready())
+        stopping = asyncio.ensure_future(stop())
+        await peer.expect(GOODBYE)
+        peer.send(GOODBYE, {}, "wamp.close.goodbye_and_out")
+        await soon(stopping)
+        await self.until(lambda: self.service.state == "stopped")
+
+    async def test_async_step_can_stop_the_service(self) -> None:
+        returned = asyncio.Event()
+
+        async def step() -> None:
+            await self.service.stop()
+            returned.set()
+
+        await self.stop_with(step, returned.wait)
+
+    async def test_synchronous_step_can_stop_the_service(self) -> None:
+        returned = threading.Event()
+
+        def step() -> None:
+            self.service.from_thread(self.service.stop())
+            returned.set()
+
+        await self.stop_with(step, lambda: self.until(returned.is_set))
+
+    async def test_endless_step_is_canceled_by_a_stop(self) -> None:
+        seen: list[str] = []
+
+        async def step() -> None:
+            try:
+                await asyncio.Event().wait()
+            finally:
+                await asyncio.sleep(0)
+                seen.append("canceled")
+
+        await self.stop_with(step, self.service.stop)
+        await self.until(lambda: seen)
 
     async def test_step_runs_in_each_session_and_is_repeated_if_it_fails(self) -> None:
         self.service.procedure("com.p")(print)

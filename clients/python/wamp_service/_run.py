@@ -67,6 +67,7 @@ class Run:
         self.ready = asyncio.Event()
         self.stopping = asyncio.Event()
         self.readers: dict[asyncio.Task[None], Reader] = {}
+        self.steps: set[asyncio.Task[None]] = set()  # one for each session. A stop does not wait for them
         self._settings = settings
         self._declarations = declared
         self._connect = connect
@@ -102,7 +103,9 @@ class Run:
 
     async def stop(self) -> None:
         self.stopping.set()
-        self.status.running -= {asyncio.current_task()}  # a listener that stops the service waits for the run
+        asking = {asyncio.current_task()}
+        self.status.running -= asking  # a listener that stops the service waits for the run
+        self.steps -= asking  # and a step that does so outlasts its session
         if self.task and self.active:
             await asyncio.shield(self.task)
 
@@ -236,7 +239,9 @@ class Run:
                 self._offer(session, refusals)
                 if not stepping:
                     self.status.set("ready")
-                    stepping = self.runtime.spawn(self._run_steps())
+                    stepping = asyncio.create_task(self._run_steps())
+                    self.steps.add(stepping)
+                    stepping.add_done_callback(self.steps.discard)
                 if not self._missing(session):
                     if missing and not announced:
                         topics = len(self.subscriptions.topics(session))
@@ -255,7 +260,7 @@ class Run:
             await session.retired.wait()
         finally:
             self._withdraw()
-            if stepping:
+            if stepping and stepping in self.steps:
                 stepping.cancel()  # not awaited: a step in a thread must not delay the next session
 
     async def _run_steps(self) -> None:

@@ -1,15 +1,9 @@
 """The class Service."""
 
 import asyncio
-import atexit
-import dataclasses
 import functools
-import os
 import ssl
-import threading
-import weakref
 from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine, Mapping, Sequence
-from contextvars import ContextVar
 from typing import Any, Generic, Literal, TypeVar, cast, overload
 
 from autobahn.asyncio.wamp import ApplicationSession
@@ -20,14 +14,15 @@ from ._calls import DEFAULT_TIMEOUT, Call
 from ._description import describe
 from ._events import Event, SubscriptionDeclaration
 from ._jobs import Lease
+from ._lifecycle import Lifecycle
 from ._main import run_until_signal
 from ._procedures import Invocation, ProcedureDeclaration
 from ._publications import Publication
 from ._readers import Events
-from ._run import Declarations, Run
+from ._run import Declarations
 from ._state import Listener, State
 from ._streams import END, Stream
-from ._sync import Sync, start_in_thread
+from ._sync import Sync
 from ._tasks import block_on, on_loop, running_loop, wait_any
 from ._types import require_pydantic, take_converter
 from ._uris import check_uri
@@ -40,30 +35,25 @@ Result = TypeVar("Result")
 Step = TypeVar("Step", bound=Callable[[], Any])
 StateListener = TypeVar("StateListener", bound=Listener)
 
-_services: "weakref.WeakSet[Service]" = weakref.WeakSet()
-# The runs of a parent process. They are kept, because their finalizers would use the parent's event loop.
-_inherited: list[Run] = []
-_forking = threading.Lock()
-
 
 class Subscription:
     """What Service.subscribe returns: a decorator for the handler, and the way to end the subscription."""
 
-    def __init__(self, service: "Service", declare: Callable[[Callable[..., Any]], SubscriptionDeclaration]) -> None:
-        self._service = service
+    def __init__(self, lifecycle: Lifecycle, declare: Callable[[Callable[..., Any]], SubscriptionDeclaration]) -> None:
+        self._lifecycle = lifecycle
         self._declare = declare
         self._declarations: list[SubscriptionDeclaration] = []
 
     def __call__(self, handler: Handler) -> Handler:
         declaration = self._declare(handler)
-        self._service._subscribe(declaration)
+        self._lifecycle.subscribe(declaration)
         self._declarations.append(declaration)
         return handler
 
     def unsubscribe(self) -> None:
         """Ends the subscription, from any thread. A running handler finishes, and waiting events are dropped."""
         while self._declarations:
-            self._service._unsubscribe(self._declarations.pop())
+            self._lifecycle.unsubscribe(self._declarations.pop())
 
 
 class _Computed(Generic[Result]):
@@ -131,24 +121,17 @@ class Service:
             settings.tls()  # reports bad files now
         self.instance = settings.instance
         """The name of this instance in the status of its WampService."""
-        self.sync = Sync(self, self._block)
-        """Blocking forms of call and publish."""
         if validate:
             require_pydantic("validate")
-        self._settings = settings
-        self._given_instance = instance
-        self._declared = Declarations(
+        declared = Declarations(
             validate,
             _settings.positive_integer(threads, "threads"),
             _settings.positive_integer(max_backlog, "max_backlog"),
             _settings.duration(grace_period, "grace_period"),
         )
-        self._current: ContextVar[Invocation | Event | Lease | None] = ContextVar("wamp_service", default=None)
-        self._run = Run(settings, self._declared, self._current)  # the latest one, which may be yet to start
-        self._starting = threading.Lock()
-        self._in_thread = False  # sync has started _run
-        self._process = os.getpid()  # to which _run belongs
-        _services.add(self)
+        self._wamp_service = Lifecycle(self, settings, declared, instance)
+        self.sync = Sync(self, self._wamp_service.block)
+        """Blocking forms of call and publish."""
 
     def procedure(
         self, uri: str, *, match: Match = "exact", invoke: Policy | None = None, concurrency: int | None = None
@@ -168,10 +151,10 @@ class Service:
         def declare(handler: Handler) -> Handler:
             options = {"match": None if match == "exact" else match, "invoke": invoke, "concurrency": concurrency}
             given = {name: value for name, value in options.items() if value is not None}
-            self._check_not_started()
-            if (uri, match) in self._declared.procedures:
+            self._wamp_service.check_not_started()
+            if (uri, match) in self._wamp_service.declared.procedures:
                 raise ValueError(f"{uri} already has a handler")
-            self._declared.procedures[uri, match] = ProcedureDeclaration(uri, match, handler, given)
+            self._wamp_service.declared.procedures[uri, match] = ProcedureDeclaration(uri, match, handler, given)
             return handler
 
         return declare
@@ -200,7 +183,7 @@ class Service:
         def declare(handler: Callable[..., Any]) -> SubscriptionDeclaration:
             return SubscriptionDeclaration(topic, match, handler, on_gap, position, retained, alone=bool(position))
 
-        return Subscription(self, declare)
+        return Subscription(self._wamp_service, declare)
 
     def events(
         self,
@@ -220,20 +203,23 @@ class Service:
         check_uri(topic, match)
         if resume is not None and not isinstance(resume, str):
             raise TypeError(f"resume: {resume!r} is not a position")
-        lease = self._current.get()
+        lease = self._wamp_service.current.get()
         if not isinstance(lease, Lease):
             raise RuntimeError("events is available only in a job of this Service; elsewhere, use subscribe")
-        return Events(self._run, lease, topic, match, resume or "", on_gap, on_position)
+        return Events(self._wamp_service.run, lease, topic, match, resume or "", on_gap, on_position)
 
     def on_session(self, step: Step) -> Step:
-        """Runs step() in each new session, after its registrations and subscriptions. A step that fails is repeated."""
-        self._check_not_started()
-        self._declared.steps.append(step)
+        """Runs step() in each new session, after its registrations and subscriptions. A step that fails is repeated.
+
+        An async step is canceled when its session ends.
+        """
+        self._wamp_service.check_not_started()
+        self._wamp_service.declared.steps.append(step)
         return step
 
     def on_state(self, listener: StateListener) -> StateListener:
         """Calls listener(state, refusal) at each change of the state. It runs on the event loop, and must not block."""
-        self._declared.listeners.append(listener)
+        self._wamp_service.declared.listeners.append(listener)
         return listener
 
     def describe(self, *, title: str = "WAMP procedures", version: str = "0") -> dict[str, Any]:
@@ -241,7 +227,9 @@ class Service:
 
         The types come from the handlers' annotations. Streams, patterns and topics are left out.
         """
-        return describe(self._settings.realm, self._declared.procedures.values(), title, version)
+        return describe(
+            self._wamp_service.settings.realm, self._wamp_service.declared.procedures.values(), title, version
+        )
 
     def job(self, function: JobFunction) -> JobFunction:
         """Runs function(lease) while this instance is active in the WampService of its procedures.
@@ -249,8 +237,8 @@ class Service:
         The job has to return when lease.finishing is true. It is canceled if the lease is lost. A job that is not
         async runs in a thread. A job that fails or returns by itself is started again after a pause.
         """
-        self._check_not_started()
-        self._declared.jobs.append(function)
+        self._wamp_service.check_not_started()
+        self._wamp_service.declared.jobs.append(function)
         return function
 
     @overload
@@ -300,7 +288,7 @@ class Service:
         """
         convert = take_converter(uri, more)
         call = Call(uri, args, {**(kwargs or {}), **more}, idempotent, timeout, transaction_hash)
-        return convert(await on_loop(self._run.loop, self._run.call(call)))
+        return convert(await on_loop(self._wamp_service.run.loop, self._wamp_service.run.call(call)))
 
     @overload
     def stream(
@@ -347,8 +335,8 @@ class Service:
         """
         convert = take_converter(uri, more)
         call = Call(uri, args, {**(kwargs or {}), **more}, idempotent, timeout, transaction_hash)
-        loop = self._run.loop
-        stream = Stream(call, self._run.call, self._declared.max_backlog)
+        loop = self._wamp_service.run.loop
+        stream = Stream(call, self._wamp_service.run.call, self._wamp_service.declared.max_backlog)
         try:
             while True:
                 item = await on_loop(loop, stream.next())
@@ -365,11 +353,11 @@ class Service:
         and all others are data.
         """
         publication = Publication(topic, args, kwargs)
-        await on_loop(self._run.loop, self._run.publish(publication))
+        await on_loop(self._wamp_service.run.loop, self._wamp_service.run.publish(publication))
 
     def from_thread(self, coroutine: Coroutine[Any, Any, Result]) -> Result:
         """Runs a coroutine, such as call or publish, for a synchronous handler or job, and returns its result."""
-        loop = self._run.loop
+        loop = self._wamp_service.run.loop
         if loop and not loop.is_closed() and loop is not running_loop():
             return block_on(loop, coroutine)
         if loop and not running_loop():
@@ -382,7 +370,7 @@ class Service:
     @property
     def term(self) -> int:
         """The fencing token of the call or job that is asking, or 0 for a procedure without terms."""
-        current = self._current.get()
+        current = self._wamp_service.current.get()
         if not isinstance(current, Invocation | Lease):
             raise RuntimeError("term is available only in a procedure handler or job of this Service")
         return current.term
@@ -390,7 +378,7 @@ class Service:
     @property
     def invocation(self) -> Invocation:
         """The call that the asking handler is answering."""
-        current = self._current.get()
+        current = self._wamp_service.current.get()
         if not isinstance(current, Invocation):
             raise RuntimeError("invocation is available only in a procedure handler of this Service")
         return current
@@ -398,7 +386,7 @@ class Service:
     @property
     def event(self) -> Event:
         """The event that the asking handler is processing."""
-        current = self._current.get()
+        current = self._wamp_service.current.get()
         if not isinstance(current, Event):
             raise RuntimeError("event is available only in an event handler of this Service")
         return current
@@ -406,26 +394,27 @@ class Service:
     @property
     def session(self) -> ApplicationSession | None:
         """Autobahn's session, or None while there is none. What you register with it ends with it."""
-        return self._run.connection.session
+        return self._wamp_service.run.connection.session
 
     @_Computed
     def state(self) -> State:
         """connecting, ready, refused (the log-in) or stopped. A Service that is refused keeps trying."""
-        return self._run.status.state
+        return self._wamp_service.run.status.state
 
     @_Computed
     def refusal(self) -> str | None:
         """The URI of the error in the state refused, such as wamp.error.authentication_denied, or else None."""
-        return self._run.status.refusal
+        return self._wamp_service.run.status.refusal
 
     @property
     def stopping(self) -> bool:
         """Whether the service has begun to stop."""
-        return self._run.stopping.is_set()
+        return self._wamp_service.run.stopping.is_set()
 
     async def ready(self) -> None:
         """Waits until the service is connected, and has registered and subscribed everything, or is stopping."""
-        await on_loop(self._run.loop, wait_any(self._run.ready, self._run.stopping))
+        run = self._wamp_service.run
+        await on_loop(run.loop, wait_any(run.ready, run.stopping))
 
     def run(self, main: Callable[[], Awaitable[Any]] | None = None) -> None:
         """Runs the service until SIGTERM or Ctrl-C, or until main has returned."""
@@ -433,20 +422,11 @@ class Service:
 
     async def start(self) -> None:
         """Starts the service in the running event loop, also after a stop. It does not wait for a router."""
-        self._notice_fork()
-        if self._in_thread:
-            await self.stop()
-        with self._starting:
-            if self._run.active:
-                raise RuntimeError("the Service is already started")
-            if self._run.task or self.stopping:
-                self._run = Run(self._settings, self._declared, self._current)
-            self._in_thread = False
-            self._run.start(asyncio.get_running_loop())
+        await self._wamp_service.start()
 
     async def stop(self) -> None:
         """Finishes the jobs, releases the lease, unregisters, finishes the open calls and disconnects."""
-        await on_loop(self._run.loop, self._run.stop())
+        await on_loop(self._wamp_service.run.loop, self._wamp_service.run.stop())
 
     async def __aenter__(self) -> "Service":
         await self.start()
@@ -455,69 +435,6 @@ class Service:
     async def __aexit__(self, *_: object) -> None:
         await self.stop()
 
-    def _block(self, coroutine: Coroutine[Any, Any, Result]) -> Result:
-        """Runs a request of sync."""
-        self._notice_fork()
-        try:
-            start = None
-            with self._starting:
-                if not self._run.task:
-                    start = start_in_thread(self._run)
-                    self._in_thread = True
-            if start:
-                start()
-        except BaseException:
-            coroutine.close()
-            raise
-        return self.from_thread(coroutine)
-
-    def _notice_fork(self) -> None:
-        """Makes the copy in a forked process a Service that has not started. uWSGI forks without Python's hooks."""
-        if self._process == os.getpid():
-            return
-        with _forking:
-            if self._process != os.getpid():
-                self._leave_parent()
-                self._process = os.getpid()
-
-    def _leave_parent(self) -> None:
-        parent = self._run
-        if parent.task:
-            _inherited.append(parent)
-            parent.disown()
-            if not self._in_thread:  # a helper process of a running instance is no further instance
-                self._declared = self._declared.without_handlers()
-        self.instance = _settings.instance(self._given_instance)
-        self._settings = dataclasses.replace(self._settings, instance=self.instance)
-        self._run = Run(self._settings, self._declared, self._current)
-        self._starting = threading.Lock()
-        self._in_thread = False
-
-    def _subscribe(self, declaration: SubscriptionDeclaration) -> None:
-        self._notice_fork()
-        key = (declaration.uri, declaration.match)
-        with self._starting:
-            others = self._declared.subscriptions.get(key, [])
-            if others and (declaration.alone or others[0].alone):
-                raise ValueError(f"{declaration.uri} already has a handler, and a saved position cannot be shared")
-            if self._run.active:
-                self._run.subscribe(declaration)
-            self._declared.subscriptions[key] = [*others, declaration]
-
-    def _unsubscribe(self, declaration: SubscriptionDeclaration) -> None:
-        self._notice_fork()
-        declaration.ended = True
-        key = (declaration.uri, declaration.match)
-        with self._starting:
-            others = [other for other in self._declared.subscriptions.pop(key, []) if other is not declaration]
-            if others:
-                self._declared.subscriptions[key] = others
-            self._run.unsubscribe(declaration)
-
-    def _check_not_started(self) -> None:
-        if self._run.active:
-            raise RuntimeError("declare procedures, jobs and on_session before the Service is started")
-
 
 def run(*services: Service, main: Callable[[], Awaitable[Any]] | None = None) -> None:
     """Runs services until SIGTERM or Ctrl-C, or until main has returned. A second signal ends the process at once.
@@ -525,23 +442,4 @@ def run(*services: Service, main: Callable[[], Awaitable[Any]] | None = None) ->
     main is canceled if it still runs when the services have stopped. If logging is not configured, the log is written
     to standard error.
     """
-    run_until_signal(services, lambda: [service._run.stopping for service in services], main)
-
-
-@atexit.register
-def _stop_threads() -> None:
-    for service in list(_services):
-        service._notice_fork()
-        if service._in_thread and service._run.active:
-            service.from_thread(service.stop())
-
-
-def _after_fork() -> None:
-    global _forking
-    _forking = threading.Lock()  # a thread of the parent may have held it
-    for service in list(_services):
-        service._notice_fork()
-
-
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_after_fork)
+    run_until_signal(services, lambda: [service._wamp_service.run.stopping for service in services], main)

@@ -31,6 +31,7 @@ class TestClient:
 
     def __init__(self, service: Service, *, term: int = 1) -> None:
         self._service = service
+        self._lifecycle = service._wamp_service
         self._router = Router()
         self._router.term = term
         self._client = Service("ws://test-client", authmethod="anonymous")
@@ -78,7 +79,7 @@ class TestClient:
         lease = Lease(self.term, math.inf)
         self._lease = lease
         self._router.set_beginning(True)
-        jobs = self._service._declared.jobs
+        jobs = self._lifecycle.declared.jobs
         threads = Threads(max(1, len(jobs)), "wamp-job")
         self._jobs = [asyncio.create_task(self._run_job(job, lease, threads)) for job in jobs]
         try:
@@ -102,14 +103,14 @@ class TestClient:
         await cancel(*self._jobs)
 
     async def __aenter__(self) -> "TestClient":
-        if self._service._run.active:
+        if self._lifecycle.run.active:
             raise RuntimeError("the Service is already started")
         try:
             await self._start(self._client)
-            self._router.client = self._client._run.connection.session
+            self._router.client = self._client._wamp_service.run.connection.session
             self._register_stand_ins()
             await self._start(self._service)
-            while self._service._run.runtime.running:  # the steps of on_session
+            while self._lifecycle.run.steps:
                 await self._settle()
             await self._settle()
         except BaseException:
@@ -123,17 +124,18 @@ class TestClient:
             self._raise_failure()
 
     async def _start(self, service: Service) -> None:
-        declared = dataclasses.replace(service._declared, jobs=[])
-        service._run = Run(service._settings, declared, service._current, self._router.connect)
-        service._run.runtime.on_failure = self._failures.append
-        service._in_thread = False
-        service._run.start(asyncio.get_running_loop())
-        while service._run.status.state != "ready":
+        lifecycle = service._wamp_service
+        declared = dataclasses.replace(lifecycle.declared, jobs=[])
+        lifecycle.run = Run(lifecycle.settings, declared, lifecycle.current, self._router.connect)
+        lifecycle.run.runtime.on_failure = self._failures.append
+        lifecycle.in_thread = False
+        lifecycle.run.start(asyncio.get_running_loop())
+        while lifecycle.run.status.state != "ready":
             await asyncio.sleep(0)
 
     async def _stop(self) -> None:
         self._router.cancel_calls_of_client()  # the service would wait for an endless stream
-        await self._service._run.stop()
+        await self._lifecycle.run.stop()
         await self._client.stop()
         self._router.client = None
 
@@ -142,10 +144,10 @@ class TestClient:
         while session and self._stand_ins:
             declaration = self._stand_ins.pop(0)
             registration = self._router.register(session, (declaration.uri, declaration.match))
-            Procedure(declaration, self._client._run.runtime).attach(session, registration)
+            Procedure(declaration, self._client._wamp_service.run.runtime).attach(session, registration)
 
     async def _run_job(self, job: Callable[[Lease], Any], lease: Lease, threads: Threads) -> None:
-        self._service._current.set(lease)
+        self._lifecycle.current.set(lease)
         try:
             with contextlib.closing(Worker(threads, job)) as worker:
                 await worker.invoke(job, [lease], {})
@@ -154,7 +156,7 @@ class TestClient:
 
     async def _settle(self) -> None:
         """Waits until all events are processed, or something has failed."""
-        run = self._service._run
+        run = self._lifecycle.run
         while True:
             await asyncio.sleep(_POLL)
             self._raise_failure()

@@ -1,0 +1,140 @@
+"""What a Service keeps across its starts, and across forks."""
+
+import asyncio
+import atexit
+import dataclasses
+import os
+import threading
+import weakref
+from collections.abc import Coroutine
+from contextvars import ContextVar
+from typing import TYPE_CHECKING, Any, TypeVar
+
+from . import _settings
+from ._events import Event, SubscriptionDeclaration
+from ._jobs import Lease
+from ._procedures import Invocation
+from ._run import Declarations, Run
+from ._sync import start_in_thread
+
+if TYPE_CHECKING:
+    from ._service import Service
+
+Result = TypeVar("Result")
+
+_lifecycles: "weakref.WeakSet[Lifecycle]" = weakref.WeakSet()
+# The runs of a parent process. They are kept, because their finalizers would use the parent's event loop.
+_inherited: list[Run] = []
+_forking = threading.Lock()
+
+
+class Lifecycle:
+    """The private part of a Service. It is an object of its own, so that a subclass can use any private name."""
+
+    def __init__(
+        self, service: "Service", settings: _settings.Settings, declared: Declarations, given_instance: str | None
+    ) -> None:
+        self.service = service
+        self.settings = settings
+        self.declared = declared
+        self.current: ContextVar[Invocation | Event | Lease | None] = ContextVar("wamp_service", default=None)
+        self.run = Run(settings, declared, self.current)  # the latest one, which may be yet to start
+        self.in_thread = False  # sync has started the run
+        self._given_instance = given_instance
+        self._starting = threading.Lock()
+        self._process = os.getpid()  # to which the run belongs
+        _lifecycles.add(self)
+
+    async def start(self) -> None:
+        self.notice_fork()
+        if self.in_thread:
+            await self.service.stop()
+        with self._starting:
+            if self.run.active:
+                raise RuntimeError("the Service is already started")
+            if self.run.task or self.run.stopping.is_set():
+                self.run = Run(self.settings, self.declared, self.current)
+            self.in_thread = False
+            self.run.start(asyncio.get_running_loop())
+
+    def block(self, coroutine: Coroutine[Any, Any, Result]) -> Result:
+        """Runs a request of sync."""
+        self.notice_fork()
+        try:
+            start = None
+            with self._starting:
+                if not self.run.task:
+                    start = start_in_thread(self.run)
+                    self.in_thread = True
+            if start:
+                start()
+        except BaseException:
+            coroutine.close()
+            raise
+        return self.service.from_thread(coroutine)
+
+    def subscribe(self, declaration: SubscriptionDeclaration) -> None:
+        self.notice_fork()
+        key = (declaration.uri, declaration.match)
+        with self._starting:
+            others = self.declared.subscriptions.get(key, [])
+            if others and (declaration.alone or others[0].alone):
+                raise ValueError(f"{declaration.uri} already has a handler, and a saved position cannot be shared")
+            if self.run.active:
+                self.run.subscribe(declaration)
+            self.declared.subscriptions[key] = [*others, declaration]
+
+    def unsubscribe(self, declaration: SubscriptionDeclaration) -> None:
+        self.notice_fork()
+        declaration.ended = True
+        key = (declaration.uri, declaration.match)
+        with self._starting:
+            others = [other for other in self.declared.subscriptions.pop(key, []) if other is not declaration]
+            if others:
+                self.declared.subscriptions[key] = others
+            self.run.unsubscribe(declaration)
+
+    def check_not_started(self) -> None:
+        if self.run.active:
+            raise RuntimeError("declare procedures, jobs and on_session before the Service is started")
+
+    def notice_fork(self) -> None:
+        """Makes the copy in a forked process a Service that has not started. uWSGI forks without Python's hooks."""
+        if self._process == os.getpid():
+            return
+        with _forking:
+            if self._process != os.getpid():
+                self._leave_parent()
+                self._process = os.getpid()
+
+    def _leave_parent(self) -> None:
+        parent = self.run
+        if parent.task:
+            _inherited.append(parent)
+            parent.disown()
+            if not self.in_thread:  # a helper process of a running instance is no further instance
+                self.declared = self.declared.without_handlers()
+        self.settings = dataclasses.replace(self.settings, instance=_settings.instance(self._given_instance))
+        self.service.instance = self.settings.instance
+        self.run = Run(self.settings, self.declared, self.current)
+        self._starting = threading.Lock()
+        self.in_thread = False
+
+
+@atexit.register
+def _stop_threads() -> None:
+    for lifecycle in list(_lifecycles):
+        lifecycle.notice_fork()
+        if lifecycle.in_thread and lifecycle.run.active:
+            lifecycle.service.from_thread(lifecycle.service.stop())
+
+
+def _after_fork() -> None:
+    global _forking
+    _forking = threading.Lock()  # a thread of the parent may have held it
+    for lifecycle in list(_lifecycles):
+        lifecycle.notice_fork()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_after_fork)

@@ -72,13 +72,16 @@ class Service {
     return this.#state.state;
   }
 
-  /** A subclass may have a property of its own with this name. */
   set state(value) {
-    Object.defineProperty(this, 'state', { value, writable: true, enumerable: true, configurable: true });
+    hide(this, 'state', value);
   }
 
   get refusal() {
     return this.#state.refusal;
+  }
+
+  set refusal(value) {
+    hide(this, 'refusal', value);
   }
 
   /** @param {api.StateListener} listener */
@@ -260,6 +263,16 @@ class Service {
   #checkNotStarted() {
     if (this.#run.active) throw new Error('declare procedures and jobs before the Service is started');
   }
+}
+
+/**
+ * Hides a getter behind the program's own property, which a subclass may have had before the getter existed.
+ * @param {Service} service
+ * @param {string} name
+ * @param {unknown} value
+ */
+function hide(service, name, value) {
+  Object.defineProperty(service, name, { value, writable: true, enumerable: true, configurable: true });
 }
 
 module.exports = { Service, replaceRun };

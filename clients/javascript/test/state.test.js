@@ -48,10 +48,12 @@ test('the state stays refused while another router is unreachable', async (t) =>
   assert.deepEqual(states, ['connecting', 'refused', 'connecting']);
 });
 
-test('a subclass keeps a property that is named state', () => {
+test('a subclass keeps its properties that are named like those of the state', () => {
   const service = new (class extends Service {})();
-  service.state = { count: 1 };
-  assert.deepEqual(service.state, { count: 1 });
+  for (const name of ['state', 'refusal']) {
+    service[name] = { count: 1 };
+    assert.deepEqual(service[name], { count: 1 });
+  }
 });
 
 test('a step runs in each session, and again after a failure', async (t) => {

@@ -234,7 +234,8 @@ class Connection {
    */
   async #move(session) {
     await waitAny([session.invited, session.ended]);
-    const mayMove = () => !session.ended.isSet && !session.guestHasHandlers && !this.#finishing.isSet && !this.#leaving.isSet;
+    // Autobahn would report a moved session as open, long after its handlers and testaments had ended.
+    const mayMove = () => !session.ended.isSet && !session.shared && !this.#finishing.isSet && !this.#leaving.isSet;
     if (!mayMove()) return undefined;
     this.#route.restart(session.address);
     let successor = await this.#join(session);

@@ -40,8 +40,6 @@ export interface Socket {
 /** Autobahn's session on top of the package's. */
 export interface Guest {
   readonly session: AutobahnSession;
-  /** Whether Autobahn has sent a REGISTER or SUBSCRIBE. */
-  readonly hasHandlers: boolean;
   hasSubscription(subscription: number): boolean;
   /** Gets each message that is not for the package, and each EVENT. */
   receive(message: any[]): void;

@@ -86,6 +86,8 @@ class Session {
   invited = new Flag();
   /** The last step of the move has begun, so the router would refuse a new request. */
   moving = false;
+  /** The program has used this session through Autobahn. */
+  shared = false;
   /** The router has removed an entry of callees or subscribers. */
   revoked = new Flag();
   /** Set whenever an invocation is answered, or the session ends. */
@@ -112,8 +114,6 @@ class Session {
   /** The open streams whose readers are far behind. @type {Set<Request>} */
   #behind = new Set();
   #reading = true;
-  /** The program has used this session through Autobahn. */
-  #shared = false;
   #leaving = false;
   #authenticator;
   #predecessor;
@@ -148,11 +148,6 @@ class Session {
   get autobahn() {
     this.#guest ??= platform.createGuest?.(this);
     return this.#guest?.session ?? null;
-  }
-
-  /** Whether the program has registered or subscribed through Autobahn, which the package cannot do again elsewhere. */
-  get guestHasHandlers() {
-    return this.#guest?.hasHandlers ?? false;
   }
 
   /**
@@ -288,7 +283,7 @@ class Session {
   }
 
   share() {
-    this.#shared = true;
+    this.shared = true;
     this.#regulate();
   }
 
@@ -308,7 +303,7 @@ class Session {
    * and the answers that renew a lease arrive on the same socket.
    */
   #regulate() {
-    const otherWork = this.#shared || this.callees.size + this.subscribers.size > 0 || this.#requests.size > this.#behind.size;
+    const otherWork = this.shared || this.callees.size + this.subscribers.size > 0 || this.#requests.size > this.#behind.size;
     const reading = this.#behind.size === 0 || otherWork;
     if (reading === this.#reading || !this.#socket.setReading) return;
     this.#reading = reading;

@@ -93,6 +93,20 @@ test('a service whose successor is lost moves and connects again, and its stop w
   await Promise.all([old.expect(GOODBYE), next.expect(GOODBYE)]);
 });
 
+test('a session that the program has used through Autobahn stays', async (t) => {
+  const { service, join, welcome } = await setUp(t);
+  const old = await join();
+  await service.ready();
+  const testament = 'wamp.session.add_testament';
+  await Promise.all([service.session.call(testament, ['com.t', ['offline'], {}]), old.answer(testament)]);
+  old.send(EVENT, 2 ** 53, 1, { topic: 'wamp.session.on_stop' });
+  for (let i = 0; i < 10; i++) { // a successor would connect meanwhile
+    await Promise.all([service.call('com.p', [], { timeout }), old.answer('com.p')]);
+  }
+  old.send(GOODBYE, {}, 'wamp.close.drained');
+  assert.equal((await welcome()).hello.authextra.succeeds, undefined);
+});
+
 test('a standby asks for the lease in the new session, although its old request has no answer', async (t) => {
   const { service, join, welcome } = await setUp(t);
   service.procedure('com.p', () => {});

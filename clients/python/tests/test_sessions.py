@@ -274,18 +274,19 @@ class MoveTest(RouterTest):
         self.assertEqual(self.states, ["connecting", "ready"])
         self.assertNotIn("not connected", "".join(self.log))
 
-    async def test_session_with_a_handler_of_autobahn_stays(self) -> None:
+    async def test_session_that_the_program_has_used_through_autobahn_stays(self) -> None:
         old = await self.join()
         self.old = old
         await soon(self.service.ready())
         assert self.service.session
-        subscribing = self.service.session.subscribe(print, "com.t")
-        old.send(SUBSCRIBED, (await old.expect(SUBSCRIBE))[1], 5)
-        await soon(subscribing)
+        testament = self.service.session.call("wamp.session.add_testament", "com.t", ["offline"], {})
+        old.send(RESULT, (await old.expect(CALL))[1], {})
+        await soon(testament)
         old.send(EVENT, 1 << 53, 1, {"topic": "wamp.session.on_stop"})
-        call = asyncio.create_task(self.service.call("com.p", timeout=600))
-        old.send(RESULT, (await old.expect_call("com.p"))[1], {})
-        await soon(call)
+        for _ in range(10):  # a successor would connect meanwhile
+            call = asyncio.create_task(self.service.call("com.p", timeout=600))
+            old.send(RESULT, (await old.expect_call("com.p"))[1], {})
+            await soon(call)
         old.send(GOODBYE, {}, "wamp.close.drained")
         new = await self.welcome()
         self.assertNotIn("succeeds", new.hello["authextra"])

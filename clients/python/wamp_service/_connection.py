@@ -251,7 +251,7 @@ class Connection:
 
     async def _move(self, old: Session) -> None:
         await old.router_stops.wait()
-        if old.autobahn_has_handlers():  # a move would end them long before Autobahn tells the program
+        if old.shared:  # Autobahn would report the session as open, long after its handlers and testaments had ended
             return
         self._begin_round(old.address)
         self._successor = await self._connect(old)

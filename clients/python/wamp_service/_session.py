@@ -57,7 +57,7 @@ class Session(ApplicationSession):
         self.connecting_took = 0.0
         self._requests: dict[int, Request] = {}
         self._behind: set[int] = set()  # the open streams whose readers are far behind
-        self._shared = False  # the program has used this session through Autobahn
+        self.shared = False  # the program has used this session through Autobahn
         # The router has executed no open call or publication with a higher id. It tells so in GOODBYE.
         self._last_call = math.inf
         self._last_publication = math.inf
@@ -84,10 +84,6 @@ class Session(ApplicationSession):
     def autobahn_has(self, subscription: int) -> bool:
         """Reports whether the program has made a subscription through Autobahn too."""
         return bool(self._subscriptions.get(subscription))
-
-    def autobahn_has_handlers(self) -> bool:
-        """Reports whether the program has a registration or subscription through Autobahn."""
-        return bool(self._registrations) or any(self._subscriptions.values())
 
     def onConnect(self) -> None:
         if self.transport is None:
@@ -201,7 +197,7 @@ class Session(ApplicationSession):
             self.set_behind(request, False)
 
     def _share(self) -> None:
-        self._shared = True
+        self.shared = True
         self._regulate()
 
     def set_behind(self, request: Request, behind: bool) -> None:
@@ -217,7 +213,7 @@ class Session(ApplicationSession):
 
         WAMP has no flow control for one call, and the answers that renew a lease arrive on the same socket.
         """
-        other_work = self._shared or self.callees or self.subscribers or len(self._requests) > len(self._behind)
+        other_work = self.shared or self.callees or self.subscribers or len(self._requests) > len(self._behind)
         self.protocol.set_reading(not self._behind or bool(other_work))
 
     def _intercept(self, data: bytes) -> bool:
@@ -242,7 +238,7 @@ class Session(ApplicationSession):
                 self.router_stops.set()
         elif kind == _json.ERROR and msg[2] in self._requests:
             self._answer(self._requests[msg[2]], msg, data)
-        elif kind == _json.INTERRUPT and (msg[1] in self.interrupts or not self._shared):
+        elif kind == _json.INTERRUPT and (msg[1] in self.interrupts or not self.shared):
             if msg[1] in self.interrupts:
                 self.interrupts[msg[1]](False)
         elif kind == _json.UNREGISTERED and msg[1] == 0:

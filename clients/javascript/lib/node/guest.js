@@ -3,9 +3,7 @@
 const autobahn = require('autobahn');
 const { INVALID_PAYLOAD, PayloadError, trace } = require('../errors');
 const { fields, programFields } = require('../json');
-const {
-  ERROR, EVENT, GOODBYE, HELLO, INVOCATION, REGISTER, SUBSCRIBE, SUBSCRIBED, UNSUBSCRIBE, UNSUBSCRIBED, WELCOME, YIELD,
-} = require('../messages');
+const { ERROR, EVENT, GOODBYE, HELLO, INVOCATION, SUBSCRIBED, UNSUBSCRIBE, UNSUBSCRIBED, WELCOME, YIELD } = require('../messages');
 
 /** @import { Guest } from '../platform' */
 /** @import { Session } from '../session' */
@@ -15,8 +13,6 @@ const SOURCE = 'service.session';
 
 /** @implements {Guest} */
 class AutobahnGuest {
-  hasHandlers = false;
-
   #host;
   #transport;
   /** The ids of Autobahn's subscriptions. The package has the same id if it has subscribed to the same topic. */
@@ -62,7 +58,6 @@ class AutobahnGuest {
   #send([type, ...rest]) {
     if (type === HELLO) return;
     this.#host.share();
-    if (type === REGISTER || type === SUBSCRIBE) this.hasHandlers = true;
     if (type === UNSUBSCRIBE) this.#subscriptions.delete(rest[1]);
     if (type === GOODBYE) {
       this.#host.leave(rest[0], rest[1]);

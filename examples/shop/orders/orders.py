@@ -76,7 +76,13 @@ async def confirm(lease: Lease) -> None:
 
 @service.job
 async def background(lease: Lease) -> None:
-    await asyncio.gather(ship(lease), confirm(lease))
+    tasks = [asyncio.create_task(ship(lease)), asyncio.create_task(confirm(lease))]
+    try:
+        await asyncio.gather(*tasks)
+    finally:  # if one has failed, the other must not outlast the job
+        for task in tasks:
+            task.cancel()
+        await asyncio.wait(tasks)
 
 
 if __name__ == "__main__":

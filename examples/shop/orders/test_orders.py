@@ -1,5 +1,6 @@
 """Tests the handlers and the job without a router. Run it in this folder: LEDGER=:memory: python -m unittest"""
 
+import asyncio
 import importlib.util
 import json
 import unittest
@@ -36,6 +37,13 @@ class OrdersTest(unittest.IsolatedAsyncioTestCase):
             client.term = 1
             with self.assertLogs("wamp_service"), self.assertRaisesRegex(CallError, "term 1 has ended"):
                 await client.call("com.shop.orders.place", "o2", "lamp")
+
+    async def test_job_that_fails_leaves_no_work_running(self) -> None:
+        async with TestClient(orders.service) as client, client.lease():
+            with self.assertRaises(IndexError):
+                await client.deliver("com.shop.news.placed")  # without an order
+            running = [repr(task.get_coro()) for task in asyncio.all_tasks()]
+            self.assertEqual([name for name in running if "object ship " in name], [])
 
     async def test_each_order_gets_one_mail_although_the_lease_is_lost(self) -> None:
         async with TestClient(orders.service) as client:

@@ -1,9 +1,11 @@
+import asyncio
 import importlib.util
+import re
 import unittest
 from typing import Any
 from unittest import mock
 
-from .router import CALL, ERROR, INVOCATION, PUBLISH, PUBLISHED, RouterTest
+from .router import CALL, ERROR, INVOCATION, PUBLISH, PUBLISHED, RESULT, RouterTest, soon
 
 TRACE = "a" * 32
 PARENT = f"00-{TRACE}-{'b' * 16}-01"
@@ -31,6 +33,31 @@ class TracesTest(RouterTest):
     async def test_trace_continues_without_a_tracer(self) -> None:
         for options in await self.pass_through({"traceparent": PARENT, "_tracestate": "a=1"}):
             self.assertEqual((options["_traceparent"], options["_tracestate"]), (PARENT, "a=1"))
+
+    @unittest.skipUnless(importlib.util.find_spec("opentelemetry"), "OpenTelemetry is not installed")
+    async def test_span_processor_can_remove_ids_from_names(self) -> None:
+        from opentelemetry.sdk.trace import Span, SpanProcessor, TracerProvider
+        from opentelemetry.sdk.trace.export import SimpleSpanProcessor
+        from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
+
+        class DeviceNames(SpanProcessor):
+            def on_start(self, span: Span, parent_context: object = None) -> None:
+                span.update_name(re.sub(r"^device\.[^.]+", "device.*", span.name))
+
+        exporter = InMemorySpanExporter()
+        provider = TracerProvider()
+        provider.add_span_processor(DeviceNames())
+        provider.add_span_processor(SimpleSpanProcessor(exporter))
+        uris = ["device.d1.reboot", "device.d2.reboot"]
+        with mock.patch("opentelemetry.trace.get_tracer_provider", lambda: provider):
+            peer = await self.join()
+            for uri in uris:
+                call = asyncio.create_task(self.service.call(uri, timeout=None))
+                peer.send(RESULT, (await peer.expect_call(uri))[1], {})
+                await soon(call)
+        spans: Any = exporter.get_finished_spans()
+        self.assertEqual({span.name for span in spans}, {"device.*.reboot"})
+        self.assertEqual([span.attributes["rpc.method"] for span in spans], uris)
 
     @unittest.skipUnless(importlib.util.find_spec("opentelemetry"), "OpenTelemetry is not installed")
     async def test_handlers_and_requests_are_spans(self) -> None:

@@ -26,7 +26,7 @@ test-shop-front: clients/node_modules/.package-lock.json
 	@mkdir -p .cache/modules && ln -sfn '$(CURDIR)/clients/javascript' .cache/modules/wamp-service
 	NODE_PATH='$(CURDIR)/.cache/modules' node --test --test-reporter=dot examples/shop/front/*.test.js
 
-# The checks of the client packages include the front. Its types are tested with TypeScript 5 and 7.
+# The checks of the client packages include the front. Its types are tested with TypeScript 5 and 7, and with quicktype.
 lint-clients: shop-types
 test-clients-unit: test-shop-front
-test-contract test-clients-long: test/contract/typescript7/node_modules/.package-lock.json
+test-contract test-clients-long: $(patsubst %,test/contract/%/node_modules/.package-lock.json,typescript7 quicktype)

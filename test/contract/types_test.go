@@ -78,6 +78,53 @@ func TestDescribedTypes(t *testing.T) {
 	}
 }
 
+// convertResult converts a result to a model as the option returns does, and again without each of its fields.
+const convertResult = `
+import json, sys, models, pydantic
+model = getattr(models, sys.argv[1])
+result = json.loads(sys.argv[2])
+print(repr(model.model_validate(result)))
+for name in result:
+    try:
+        model.model_validate({key: value for key, value in result.items() if key != name})
+    except pydantic.ValidationError:
+        print("needs", name)
+`
+
+// quicktype makes pydantic models of a description, with the command in docs/types.md.
+func TestGeneratedModels(t *testing.T) {
+	t.Parallel()
+	if *pythonNewest == "" {
+		t.Skip("no interpreter is given; make test-clients installs one")
+	}
+	quicktype, err := filepath.Abs("quicktype/node_modules/.bin/quicktype")
+	must(t, err)
+	orders, err := os.ReadFile(shopSource + "/orders/openapi.json")
+	must(t, err)
+	project := javascriptProject(t, "testdata/described")
+	link(t, project, "zod")
+	for _, test := range []struct {
+		description, model, result string
+		want                       []string
+	}{
+		{string(orders), "Totals", `{"orders": 2, "cents": 500}`, []string{"Totals(cents=500, orders=2)", "needs cents"}},
+		{
+			run(t, project, "node", "rooms.mjs"), "COMRoomsBookReturnsConfirmation", `{"id": 1, "start": "2026-05-01T09:00:00Z", "doorCode": "17"}`,
+			[]string{"doorCode='17'", "start=datetime.datetime(2026, 5, 1, 9, 0", "needs doorCode"},
+		},
+	} {
+		must(t, os.WriteFile(filepath.Join(project, "openapi.json"), []byte(test.description), 0o600))
+		run(t, project, quicktype, "-s", "schema", "openapi.json#/components/schemas/", "--python-version", "3.7",
+			"--pydantic-base-model", "--just-types", "--no-nice-property-names", "-o", "models.py")
+		got := run(t, project, *pythonNewest, "-B", "-c", convertResult, test.model, test.result)
+		for _, want := range test.want {
+			if !strings.Contains(got, want) {
+				t.Errorf("%s lacks %q:\n%s", test.model, want, got)
+			}
+		}
+	}
+}
+
 // TestInstallJavaScript compiles the same program with TypeScript 5.
 func TestDeclarationsWithTypeScript7(t *testing.T) {
 	t.Parallel()

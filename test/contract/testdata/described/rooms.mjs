@@ -3,10 +3,10 @@ import { Service } from 'wamp-service';
 import { z } from 'zod';
 
 const Booking = z.object({ room: z.string(), people: z.number(), nights: z.number().default(1) });
-const Confirmation = z.object({ id: z.number(), start: z.date() });
+const Confirmation = z.object({ id: z.number(), start: z.date(), doorCode: z.string() }).meta({ id: 'Confirmation' });
 
 const service = new Service();
-service.procedure('com.rooms.book', () => ({ id: 1, start: new Date() }), {
+service.procedure('com.rooms.book', () => ({ id: 1, start: new Date(), doorCode: '17' }), {
   args: z.tuple([Booking, z.string().optional()]),
   returns: Confirmation,
 });

@@ -18,6 +18,7 @@ const { openStream } = require('./streams');
 const { Throttle } = require('./warnings');
 
 /** @import * as api from '..' */
+/** @import { SubscriptionDeclaration } from './events' */
 /** @import { Declarations } from './run' */
 /** @import { Settings } from './settings' */
 
@@ -32,6 +33,8 @@ let replaceRun;
 class Service {
   #settings;
   #declared = noDeclarations();
+  /** The declared subscriptions by match and URI. @type {Map<string, Set<SubscriptionDeclaration>>} */
+  #byTopic = new Map();
   #state;
   /** The latest run, which may be yet to start. */
   #run;
@@ -149,14 +152,17 @@ class Service {
     if (onGap && position === undefined) throw new TypeError('onGap needs resume');
     checkUri(topic, match);
     const declaration = { uri: topic, match, handler, onGap, position, retained, saved: Boolean(position) };
-    for (const other of this.#declared.subscriptions) {
-      if ((other.saved || declaration.saved) && other.uri === topic && other.match === match) {
-        throw new Error(`${topic} already has a handler, and one that resumes from a saved position cannot share its topic`);
-      }
+    const key = `${match} ${topic}`;
+    const sharing = this.#byTopic.get(key) ?? new Set();
+    const [other] = sharing;
+    if (other && (other.saved || declaration.saved)) {
+      throw new Error(`${topic} already has a handler, and one that resumes from a saved position cannot share its topic`);
     }
+    this.#byTopic.set(key, sharing.add(declaration));
     this.#declared.subscriptions.add(declaration);
     this.#run.subscribe(declaration);
     return () => {
+      if (sharing.delete(declaration) && sharing.size === 0) this.#byTopic.delete(key);
       this.#declared.subscriptions.delete(declaration);
       this.#run.unsubscribe(declaration);
     };

@@ -2,6 +2,7 @@
 const assert = require('node:assert/strict');
 const { test } = require('node:test');
 const { setImmediate } = require('node:timers/promises');
+const { Service } = require('..');
 const {
   CALL, ERROR, EVENT, GOODBYE, PUBLISH, RESULT, SUBSCRIBE, SUBSCRIBED, UNSUBSCRIBE, UNSUBSCRIBED, setUp, until,
 } = require('./router');
@@ -165,4 +166,14 @@ test("publish has WAMP's options, and refuses one that would address the wrong c
   for (const options of [{ eligibleAuthid: 'ann' }, { eligibleAuthid: [undefined] }, { eligible: null }, { eligible_authid: ['ann'] }]) {
     await assert.rejects(service.publish('com.t', [], options), TypeError);
   }
+});
+
+test('a subscription costs about as much as a procedure, however many there are', () => {
+  const [procedures, subscriptions] = ['procedure', 'subscribe'].map((method) => {
+    const service = new Service();
+    const began = process.cpuUsage();
+    for (let i = 0; i < 30_000; i++) service[method](`device.${i}.status`, () => {});
+    return process.cpuUsage(began).user;
+  });
+  assert.ok(subscriptions < 15 * procedures, `${subscriptions} µs against ${procedures} µs`);
 });

@@ -9,6 +9,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
@@ -42,7 +43,7 @@ func successorOf(set *appsv1.StatefulSet, router *corev1.Pod) *corev1.Pod {
 	return pod
 }
 
-// estimateSuccessor returns the successor of a router with the changes that admission has made to the router: default
+// estimateSuccessor returns the successor of a router with the changes that admission has made to the router:
 // resources, sidecars, overhead and priority.
 func estimateSuccessor(ctx context.Context, api API, set *appsv1.StatefulSet, router *corev1.Pod) (*corev1.Pod, error) {
 	previous, err := templateOf(ctx, api, router)
@@ -59,6 +60,11 @@ func estimateSuccessor(ctx context.Context, api API, set *appsv1.StatefulSet, ro
 		var before corev1.ResourceRequirements
 		if c := containerNamed(previous.Containers, admitted.Name); c != nil {
 			before = c.Resources
+		}
+		// A webhook, such as that of a VerticalPodAutoscaler, also changes amounts that the template states.
+		if equality.Semantic.DeepEqual(before, next.Resources) {
+			next.Resources = admitted.Resources
+			continue
 		}
 		requested := withDefaults(statedRequests(next.Resources), statedRequests(before), admitted.Resources.Requests)
 		next.Resources.Limits = withDefaults(next.Resources.Limits, before.Limits, admitted.Resources.Limits)

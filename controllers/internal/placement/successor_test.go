@@ -1,0 +1,56 @@
+package placement
+
+import (
+	"context"
+	"encoding/json"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// revisions is an API server that also has the revision of an earlier StatefulSet.
+type revisions struct {
+	lists
+	previous *appsv1.StatefulSet
+}
+
+func (r revisions) Get(_ context.Context, _ client.ObjectKey, object client.Object, _ ...client.GetOption) error {
+	data, err := json.Marshal(r.previous)
+	object.(*appsv1.ControllerRevision).Data.Raw = data
+	return err
+}
+
+// The template has requested 1Gi, and a webhook has changed that for each of three routers.
+func TestEstimateFollowsAWebhook(t *testing.T) {
+	memory := func(amount string) corev1.ResourceList {
+		return corev1.ResourceList{corev1.ResourceMemory: resource.MustParse(amount)}
+	}
+	requesting := func(amount string) corev1.PodSpec {
+		return corev1.PodSpec{Containers: []corev1.Container{{Name: "router", Resources: corev1.ResourceRequirements{Requests: memory(amount)}}}}
+	}
+	for name, test := range map[string]struct {
+		admitted, next, used, hard string
+		held                       bool
+	}{
+		"lowered, and a full quota":       {"100Mi", "1Gi", "300Mi", "300Mi", false},
+		"lowered, and an overdrawn quota": {"100Mi", "1Gi", "300Mi", "299Mi", true},
+		"lowered, and then edited":        {"100Mi", "2Gi", "300Mi", "1Gi", true},
+		"raised, and a full quota":        {"2Gi", "1Gi", "6Gi", "6Gi", false},
+		"raised, and an overdrawn quota":  {"2Gi", "1Gi", "6Gi", "5Gi", true},
+	} {
+		router := &corev1.Pod{Spec: requesting(test.admitted)}
+		router.Labels = map[string]string{appsv1.StatefulSetRevisionLabel: "previous"}
+		quota := corev1.ResourceQuota{
+			Spec:   corev1.ResourceQuotaSpec{Hard: memory(test.hard)},
+			Status: corev1.ResourceQuotaStatus{Used: memory(test.used)},
+		}
+		api := revisions{lists: lists{quotas: []corev1.ResourceQuota{quota}}, previous: setWith(requesting("1Gi"))}
+		obstacle, err := UpdateObstacle(t.Context(), api, setWith(requesting(test.next)), router, nil)
+		if held := obstacle.Message != ""; err != nil || held != test.held {
+			t.Errorf("%s: got %q, %v; want a hold: %t", name, obstacle.Message, err, test.held)
+		}
+	}
+}

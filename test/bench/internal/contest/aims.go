@@ -31,8 +31,9 @@ func printAims(out io.Writer, results Results) {
 		}
 	}
 	for _, w := range Works {
-		if e := w.entries()[0]; w.aim > 0 {
-			compare(w.Work, e, rival(e, NATS), cost, w.aim, "CPU of that of nats-server")
+		e := w.entries()[0]
+		if counterpart, exists := w.counterpart(e); exists && w.aim > 0 {
+			compare(w.Work, e, counterpart, cost, w.aim, "CPU of that of nats-server")
 		}
 	}
 	for _, w := range Works {

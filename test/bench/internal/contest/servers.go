@@ -23,6 +23,7 @@ const (
 	Baseline = "baseline"      // another build of wamp-router
 	Nexus    = "nexus"
 	NATS     = "nats-server"
+	Queue    = "JetStream" // nats-server with a work queue in memory
 	Relay    = "bare relay"
 )
 
@@ -53,7 +54,9 @@ func (s *set) stop() {
 // starter starts replicas of one kind of server. dir is for files, bin has the programs.
 type starter func(ctx context.Context, bin, dir string, replicas int, s *set) error
 
-var starters = map[string]starter{Ours: startOurs, Baseline: startOurs, NoLoop: startNoLoop, Nexus: startNexus, NATS: startNATS, Relay: startRelay}
+var starters = map[string]starter{
+	Ours: startOurs, Baseline: startOurs, NoLoop: startNoLoop, Nexus: startNexus, NATS: startNATS, Queue: startJetStream, Relay: startRelay,
+}
 
 func (cfg Config) start(ctx context.Context, name, dir string, replicas int) (*set, error) {
 	s := &set{policy: cfg.Policy, setting: cfg.setting, address: map[wire.Protocol][]string{}}
@@ -199,6 +202,17 @@ func startNATS(ctx context.Context, bin, dir string, replicas int, s *set) error
 		}
 	}
 	return nil
+}
+
+func startJetStream(ctx context.Context, bin, dir string, _ int, s *set) error {
+	ports, err := process.FreePorts(1)
+	if err != nil {
+		return err
+	}
+	address := loopback(ports[0])
+	s.address[wire.JetStream] = []string{address}
+	return s.add(process.Start(ctx, dir, "jetstream", []string{address}, filepath.Join(bin, "nats-server"),
+		"-a", "127.0.0.1", "-p", fmt.Sprint(ports[0]), "--jetstream", "--store_dir", dir))
 }
 
 func startRelay(ctx context.Context, _, dir string, _ int, s *set) error {

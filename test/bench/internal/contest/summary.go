@@ -4,52 +4,89 @@ import (
 	"cmp"
 	"fmt"
 	"html"
+	"io"
 	"os"
 	"strings"
+
+	"github.com/wamp-operator/wamp-operator/test/bench/internal/load"
 )
 
 // inSummary reports whether the summary needs the figures of an entry.
 func inSummary(w Work, e Entry) bool {
 	ours := w.entries()[0]
-	return e == ours || e == rival(ours, NATS) || e == rival(ours, Nexus) || e == rival(ours, Baseline)
+	counterpart, _ := w.counterpart(ours)
+	return e == ours || e == counterpart || e == rival(ours, Nexus) || e == rival(ours, Baseline)
 }
+
+// noCounterpart stands in place of the ratio for a work that nats-server cannot do.
+const noCounterpart = "no counterpart"
 
 // bar is a row of the chart.
 type bar struct {
 	label string
-	share float64 // of nats-server's CPU time
+	share float64 // of nats-server's CPU time; 0 if the work has no counterpart
+	value string  // the share as the table has it
 }
 
-// summarize prints the table of docs/performance.md, and draws its chart.
+// summarize prints the tables of docs/performance.md, and draws its chart.
 func (cfg Config) summarize(results Results) error {
 	var bars []bar
 	for _, w := range Works {
-		e, reports := w.entries()[0], results.Works[w.Work]
-		share, ok := ratio(reports[e], reports[rival(e, NATS)], cost)
-		if !ok || !w.summary {
+		e := w.entries()[0]
+		reports := results.Works[w.Work]
+		counterpart, exists := w.counterpart(e)
+		share, compared := ratio(reports[e], reports[counterpart], cost)
+		if !w.summary || len(reports[e]) == 0 || exists && !compared {
 			continue
 		}
 		if bars == nil {
 			fmt.Fprint(cfg.Out, "\n| work | payload | transport | calls or events a second | CPU time for each | CPU relative to nats-server | CPU relative to nexus |\n|---|---|---|---|---|---|---|\n")
 		}
-		name := fmt.Sprintf("calls, %s, %dx%d", cmp.Or(w.Policy, cfg.Policy), w.Callers, w.InFlight)
-		if w.Events {
-			name = fmt.Sprintf("events, 1 to %d, bursts of %d", w.Callees, w.InFlight)
+		value := fmt.Sprintf("%.2f", share)
+		switch {
+		case !exists:
+			value = noCounterpart
+		case counterpart.Server == Queue:
+			value += " (JetStream)"
 		}
-		if w.Setting != "" {
-			name += fmt.Sprintf(", %s, %d callees", w.Setting, w.Callees)
-		}
-		if e.Replicas > 1 {
-			name += fmt.Sprintf(", %d routers", e.Replicas)
-		}
-		fmt.Fprintf(cfg.Out, "| %s | %v | %s | %.0f k | %.3g µs | %.2f | %s |\n", name, w.Payload, e.Protocol,
-			median(of(reports[e], rate))/1000, median(of(reports[e], cost)), share, times(reports[e], reports[rival(e, Nexus)]))
-		bars = append(bars, bar{fmt.Sprintf("%s; %v; %s", name, w.Payload, e.Protocol), share})
+		name := cfg.rowName(w.Work, e)
+		fmt.Fprintf(cfg.Out, "| %s | %v | %s | %.0f k | %.3g µs | %s | %s |\n", name, w.Payload, e.Protocol,
+			median(of(reports[e], rate))/1000, median(of(reports[e], cost)), value, times(reports[e], reports[rival(e, Nexus)]))
+		bars = append(bars, bar{fmt.Sprintf("%s; %v; %s", name, w.Payload, e.Protocol), share, value})
 	}
+	printLatencies(cfg.Out, results.Works[one])
 	if cfg.Chart == "" || bars == nil {
 		return nil
 	}
 	return os.WriteFile(cfg.Chart, []byte(chart(bars)), 0o644)
+}
+
+// rowName returns the name of a work in the summary.
+func (cfg Config) rowName(w Work, e Entry) string {
+	name := fmt.Sprintf("calls, %s, %dx%d", cmp.Or(w.Policy, cfg.Policy), w.Callers, w.InFlight)
+	if w.Events {
+		name = fmt.Sprintf("events, 1 to %d, bursts of %d", w.Callees, w.InFlight)
+	}
+	if w.Setting != "" {
+		name += fmt.Sprintf(", %s, %d callees", w.Setting, w.Callees)
+	}
+	if e.Replicas > 1 {
+		name += fmt.Sprintf(", %d routers", e.Replicas)
+	}
+	return name
+}
+
+// printLatencies prints the time from a call to its result at each server, from the reports of one call at a time.
+func printLatencies(out io.Writer, reports map[Entry][]*load.Report) {
+	if len(reports[raw]) == 0 {
+		return
+	}
+	fmt.Fprint(out, "\n| latency of one call at a time | p50 | p99 |\n|---|---|---|\n")
+	for _, e := range []Entry{raw, rival(raw, Baseline), nats, nexus} {
+		if r := reports[e]; len(r) > 0 {
+			fmt.Fprintf(out, "| %s | %s | %s |\n", e.Server, span(median(of(r, p50))), span(median(of(r, p99))))
+		}
+	}
 }
 
 // chart returns the bars in SVG. Those beyond the scale end in an arrowhead.
@@ -57,7 +94,7 @@ func chart(bars []bar) string {
 	const left, top, row, unit, scale = 470, 56, 24, 160, 2.0
 	bottom := top + row*len(bars)
 	var svg strings.Builder
-	fmt.Fprintf(&svg, `<svg xmlns="http://www.w3.org/2000/svg" width="860" height="%d" font-family="sans-serif" font-size="12">
+	fmt.Fprintf(&svg, `<svg xmlns="http://www.w3.org/2000/svg" width="900" height="%d" font-family="sans-serif" font-size="12">
 <rect width="100%%" height="100%%" fill="white"/>
 <text x="12" y="24" font-size="15">CPU time of wamp-router for a call or delivery, relative to nats-server (less is better)</text>
 <text x="%[2]d" y="%[3]d" dy="-4" text-anchor="middle">nats-server</text>
@@ -73,7 +110,7 @@ func chart(bars []bar) string {
 		}
 		fmt.Fprintf(&svg, `<text x="%d" y="%d" text-anchor="end">%s</text>`, left-8, y+12, html.EscapeString(b.label))
 		fmt.Fprintf(&svg, `<path d="M%d %dh%dl%d 8l%d 8H%[1]dz" fill="%[6]s"/>`, left, y, width, tip, -tip, color)
-		fmt.Fprintf(&svg, `<text x="%d" y="%d">%.2f</text>`+"\n", left+width+tip+6, y+12, b.share)
+		fmt.Fprintf(&svg, `<text x="%d" y="%d">%s</text>`+"\n", left+width+tip+6, y+12, b.value)
 	}
 	return svg.String() + "</svg>\n"
 }

@@ -84,10 +84,11 @@ func printTable(out io.Writer, w Work, reports map[Entry][]*load.Report) {
 			continue
 		}
 		costs := of(r, cost)
+		counterpart, _ := w.counterpart(e)
 		fmt.Fprintf(t, "%v\t%.0f\t%s\t%s\t%s\t%.2f µs\t%.2f..%.2f\t%s\t%s\t%.2f\t%s\t%.2f µs\t%.0f %%\t\n", e, median(of(r, rate)),
 			span(median(of(r, p50))), span(median(of(r, p99))), span(median(of(r, p999))),
 			median(costs), slices.Min(costs), slices.Max(costs),
-			times(r, reports[rival(e, NATS)]), times(r, reports[rival(e, Nexus)]), median(of(r, writes)), failures(r), median(of(r, generator)), median(of(r, busy)))
+			times(r, reports[counterpart]), times(r, reports[rival(e, Nexus)]), median(of(r, writes)), failures(r), median(of(r, generator)), median(of(r, busy)))
 	}
 	_ = t.Flush()
 	for _, e := range w.entries() {

@@ -47,11 +47,14 @@ func rotation(callers, inFlight, records int, p wire.Protocol, replicas int) Wor
 	}
 }
 
+// oneAtATime is the setting with which a callee gets its next call when it has answered the last one.
+const oneAtATime = "concurrency: 1"
+
 // saturatedPool returns a work in which every worker is busy and calls wait.
 func saturatedPool(workers int) Work {
 	return Work{
 		Callers: 8, InFlight: 256, Callees: workers, Payload: wire.Payload{Records: 1},
-		Policy: "roundrobin", Setting: "concurrency: 1", Only: Entry{Ours, wire.RawJSON, 1},
+		Policy: "roundrobin", Setting: oneAtATime, Only: Entry{Ours, wire.RawJSON, 1},
 	}
 }
 
@@ -85,9 +88,9 @@ var Works = []struct {
 	{rotation(64, 1, 1, wire.RawJSON, 3), 0.4, true},
 	{rotation(8, 16, 45, wire.Web, 1), 1, true},
 	{standby, 0, true},
-	{saturatedPool(10), 0, true},
-	{saturatedPool(500), 0, true},
-	{events(256, 1, 1, wire.RawJSON), 1, true},
+	{saturatedPool(10), 1, true},
+	{saturatedPool(500), 1, true},
+	{events(256, 1, 1, wire.RawJSON), 0.9, true},
 	{events(64, 1, 45, wire.RawJSON), 1.5, true},
 	{events(16, 100, 1, wire.RawJSON), 0.5, true},
 	{events(16, 2000, 1, wire.RawJSON), 0.5, true},
@@ -104,7 +107,7 @@ type Entry struct {
 
 func (e Entry) String() string {
 	name := e.Server
-	if e.Protocol != wire.NATS && e.Server != Relay {
+	if e.Server != NATS && e.Server != Queue && e.Server != Relay {
 		name += " " + string(e.Protocol)
 	}
 	if e.Replicas > 1 {
@@ -113,10 +116,26 @@ func (e Entry) String() string {
 	return name
 }
 
+// counterpart returns the nats-server that does the same work as e, and reports whether there is one. A queue group
+// has no limit for a member, and nats-server converts no payload.
+func (w Work) counterpart(e Entry) (other Entry, exists bool) {
+	switch {
+	case w.Only.Protocol == wire.Converted:
+		return Entry{}, false
+	case w.Setting == oneAtATime:
+		return Entry{Queue, wire.JetStream, 1}, true
+	}
+	return rival(e, NATS), true
+}
+
 // entries returns those that do the work, in the order in which they take turns. nexus has no cluster.
 func (w Work) entries() []Entry {
 	if e := w.Only; e != (Entry{}) {
-		return []Entry{e, rival(e, Baseline), rival(e, NATS)}
+		entries := []Entry{e, rival(e, Baseline)}
+		if other, exists := w.counterpart(e); exists {
+			entries = append(entries, other)
+		}
+		return entries
 	}
 	return []Entry{
 		raw, rival(raw, Baseline), plain, web, rival(web, Baseline), nats, nexus, rival(web, Nexus),

@@ -159,6 +159,11 @@ func (g *generator) connect() error {
 	if g.spec.Events {
 		return g.connectForEvents()
 	}
+	if g.spec.Protocol == wire.JetStream {
+		if err := createWorkQueue(g.spec.CalleeAddress, g.spec.Callees); err != nil {
+			return err
+		}
+	}
 	for i := range g.spec.Callees {
 		conn, err := g.dial(i, g.spec.CalleeAddress)
 		if err != nil {

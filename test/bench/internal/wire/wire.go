@@ -17,6 +17,9 @@ const (
 	Web  Protocol = "websocket/json"
 	NATS Protocol = "nats"
 
+	// JetStream is NATS with a work queue between callers and callees.
+	JetStream Protocol = "jetstream"
+
 	RawJSON Protocol = "rawsocket/json"
 	// Converted is RawJSON for publishers and Raw for subscribers.
 	Converted Protocol = "rawsocket/json to msgpack"
@@ -93,6 +96,8 @@ func NewCodec(p Protocol, n int, payload Payload, policy string) (Codec, error) 
 		return newWAMP(newWebSocket(n), jsonText{}, payload.arguments(wamp.JSON), policy), nil
 	case NATS:
 		return newNATS(n, payload.text()), nil
+	case JetStream:
+		return jetStreamCodec{newNATS(n, payload.text())}, nil
 	}
 	return nil, fmt.Errorf("unknown protocol %q", p)
 }

@@ -91,10 +91,8 @@ func (m *Machine) decideGrant(from *Peer, a *ask) *grant {
 		v = p.Callees()
 	}
 	given := m.pendingGrants[key]
-	for _, e := range v.Entries {
-		if e.Member == to && e.Session == a.Key.Session {
-			return granted(e.Stamp, e.Invoke, e.PublicID)
-		}
+	if e := v.FindSession(to, a.Key.Session); e != nil {
+		return granted(e.Stamp, e.Invoke, e.PublicID)
 	}
 	for _, g := range given {
 		if g.to == to.ID && g.key == a.Key {

@@ -120,9 +120,7 @@ func (m *Machine) observe(w *watch, v *registry.CalleeList) bool {
 		w.current = now
 		m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, w.key)
 	}
-	for i := range v.Entries {
-		w.newest = max(w.newest, v.Entries[i].Place(), v.Entries[i].Stamp)
-	}
+	w.newest = max(w.newest, v.LatestPlace())
 	if e != nil && e.Standing().Rank > 0 {
 		w.lastPreferred = e.Standing().Identity
 	}

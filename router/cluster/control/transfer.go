@@ -200,6 +200,9 @@ func (m *Machine) removeBatch(d *Removal) {
 // removeDropped removes the callees of a procedure whose members are gone, and reports whether
 // there were any.
 func (m *Machine) removeDropped(p *registry.Procedure) (purged bool) {
+	if !p.Callees().HasDropped() {
+		return false
+	}
 	for _, e := range p.Callees().Entries {
 		if e.Member.Dropped.Load() {
 			gone := p.Record(&e)

@@ -76,27 +76,6 @@ func (e *Entry) Handicap() (int, standing.Cause) {
 	return 0, ""
 }
 
-// readStandings derives the fields of the list that depend on the standings of its callees.
-func (v *CalleeList) readStandings() {
-	drained := 0
-	index := v.newIndex()
-	for i := range v.Entries {
-		s := v.Entries[i].state
-		if s == nil {
-			continue
-		}
-		index.addStanding(&v.Entries[i])
-		v.Held = v.Held || !v.Open() && (s.Declared || s.Pinned || s.Switching || s.Drained)
-		v.Exclusive = v.Exclusive || s.Exclusive && (!v.Open() || s.Phase.Holds())
-		v.Guarded = v.Guarded || v.Held || s.Left || s.Deferring
-		v.hasUnreachable = v.hasUnreachable || s.Unreachable
-		if s.Drained && !s.Phase.Holds() {
-			drained++
-		}
-	}
-	v.allDrained = v.Held && drained == len(v.Entries)
-}
-
 // Find returns the first callee that which selects, or nil.
 func (v *CalleeList) Find(which func(*Entry) bool) *Entry {
 	for i := range v.Entries {

@@ -34,22 +34,13 @@ func (t *Table) countAdded(p *Procedure) {
 // countCallees notes that next is about to replace the list of a procedure.
 func (t *Table) countCallees(p *Procedure, next *CalleeList) {
 	if !p.Key.IsService() {
-		t.census.local.Add(localCallees(next) - localCallees(p.Callees()))
+		t.census.local.Add(int64(next.summary().local - p.Callees().summary().local))
 	}
 	if len(next.Entries) == 0 {
 		t.census.mu.Lock()
 		defer t.census.mu.Unlock()
 		delete(t.census.declared, p.ID)
 	}
-}
-
-func localCallees(list *CalleeList) (n int64) {
-	for i := range list.Entries {
-		if list.Entries[i].Handle != nil {
-			n++
-		}
-	}
-	return n
 }
 
 // countDeclared finds the declared procedures anew.

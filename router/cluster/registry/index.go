@@ -14,43 +14,76 @@ const shortList = 8
 
 // listIndex answers questions about a long callee list without a search.
 type listIndex struct {
-	// tenured and away are collected when the list is made, since control asks for them after each change.
-	tenured []*Entry // the callees that are not standbys
-	away    []*Entry // the callees that are away
-	// ofSession and ofInstance have the callees of all members.
-	ofSession  lookup[wamp.ID]
+	// These are collected when the list is made, since control asks for them after each change.
+	summary   summary
+	tenured   []*Entry  // the callees that are not standbys
+	away      []*Entry  // the callees that are away
+	publicIDs []wamp.ID // the different ones of the callees, without 0
+	services  []string  // the different ones that the standings name
+	members   []*Member // the different ones of the callees
+	ofSession sessionTable
+	// memory begins with the entries of the list, and the rest of it is unused. It is nil once a successor has taken
+	// it. Only the goroutine that changes the table uses this field.
+	memory []Entry
+
 	ofInstance lookup[string]
-	// sessions is built when the first call needs it, so a burst of registrations builds none.
-	sessions atomic.Pointer[sessionIndex]
+	// local is built when the first call needs it, so a burst of registrations builds none.
+	local atomic.Pointer[sessionIndex]
 }
 
-// sessionIndex has the locations of the callees of a list.
-type sessionIndex struct {
-	members []*Member
-	local   map[wamp.ID][]*Entry // the callees that are connected here, by session
-}
+// sessionIndex has the callees of a list that are connected here, by session.
+type sessionIndex map[wamp.ID][]*Entry
 
-// newIndex gives a long list an empty index and returns it. It returns nil for a short list.
-func (v *CalleeList) newIndex() *listIndex {
+// buildIndex gives a new list its index if the list is long. The spare capacity of the entries moves to the index.
+func (v *CalleeList) buildIndex() {
 	if len(v.Entries) <= shortList {
-		return nil
-	}
-	index := &listIndex{}
-	v.index.Store(index)
-	return index
-}
-
-// addStanding adds a callee that has a standing. The index may be nil.
-func (index *listIndex) addStanding(e *Entry) {
-	if index == nil {
 		return
 	}
+	index := &listIndex{memory: v.Entries[:cap(v.Entries)], ofSession: newSessionTable(v.Entries)}
+	v.Entries = slices.Clip(v.Entries)
+	for i := range v.Entries {
+		index.add(&v.Entries[i])
+	}
+	v.index.Store(index)
+}
+
+// handOver returns the index of the successor with these entries, of which the last one is new. It takes over the
+// memory. So an index has at most one such successor, which may append to its slices.
+func (index *listIndex) handOver(entries []Entry) *listIndex {
+	next := &listIndex{
+		summary: index.summary, tenured: index.tenured, away: index.away, publicIDs: index.publicIDs, services: index.services,
+		members: index.members, ofSession: index.ofSession, memory: index.memory,
+	}
+	index.memory = nil
+	next.add(&entries[len(entries)-1])
+	next.ofSession.add(entries)
+	return next
+}
+
+// add collects the callee that follows those in the index.
+func (index *listIndex) add(e *Entry) {
+	index.summary.add(e)
+	index.members = appendNew(index.members, e.Member)
+	index.publicIDs = appendNew(index.publicIDs, e.PublicID)
+	if e.state == nil {
+		return
+	}
+	index.services = appendNew(index.services, e.state.Service)
 	if e.state.Away {
 		index.away = append(index.away, e)
 	}
 	if e.state.Phase != standing.Standby {
 		index.tenured = append(index.tenured, e)
 	}
+}
+
+// appendNew appends a value unless it is zero or in the slice already.
+func appendNew[T comparable](values []T, value T) []T {
+	var zero T
+	if value == zero || slices.Contains(values, value) {
+		return values
+	}
+	return append(values, value)
 }
 
 // searchesPerMap is about how many searches of a list cost as much as a map of its callees.
@@ -84,10 +117,7 @@ func (l *lookup[K]) get(v *CalleeList, key K, keyOf func(*Entry) K) ([]*Entry, b
 // FindSession returns the callee of a member's session, or nil.
 func (v *CalleeList) FindSession(at *Member, session wamp.ID) *Entry {
 	if index := v.index.Load(); index != nil {
-		callees, ok := index.ofSession.get(v, session, func(e *Entry) wamp.ID { return e.Session })
-		if ok {
-			return findAmong(callees, func(e *Entry) bool { return e.Member == at })
-		}
+		return index.ofSession.find(v.Entries, at, session)
 	}
 	for i := range v.Entries {
 		e := &v.Entries[i]
@@ -126,48 +156,51 @@ func findAmong(callees []*Entry, which func(*Entry) bool) *Entry {
 }
 
 // bySession returns the session index of the list, or nil if the list is short.
-func (v *CalleeList) bySession() *sessionIndex {
+func (v *CalleeList) bySession() sessionIndex {
 	index := v.index.Load()
 	if index == nil {
 		return nil
 	}
-	sessions := index.sessions.Load()
-	if sessions != nil {
-		return sessions
+	built := index.local.Load()
+	if built != nil {
+		return *built
 	}
-	sessions = &sessionIndex{members: v.appendMembers(nil), local: map[wamp.ID][]*Entry{}}
+	local := sessionIndex{}
 	for i := range v.Entries {
 		e := &v.Entries[i]
 		if e.Handle != nil {
-			sessions.local[e.Session] = append(sessions.local[e.Session], e)
+			local[e.Session] = append(local[e.Session], e)
 		}
 	}
-	index.sessions.Store(sessions)
-	return sessions
+	index.local.Store(&local)
+	return local
 }
 
 // Members returns the members that have a callee in the list. The result must not be modified.
 func (v *CalleeList) Members() []*Member {
-	if index := v.bySession(); index != nil {
-		return index.members
+	if index := v.index.Load(); index != nil {
+		return slices.Clip(index.members)
 	}
-	return v.appendMembers(nil)
-}
-
-func (v *CalleeList) appendMembers(members []*Member) []*Member {
+	var members []*Member
 	for i := range v.Entries {
-		if m := v.Entries[i].Member; !slices.Contains(members, m) {
-			members = append(members, m)
-		}
+		members = appendNew(members, v.Entries[i].Member)
 	}
 	return members
+}
+
+// HasDropped reports whether the member of some callee is Dropped.
+func (v *CalleeList) HasDropped() bool {
+	if index := v.index.Load(); index != nil {
+		return slices.ContainsFunc(index.members, func(m *Member) bool { return m.Dropped.Load() })
+	}
+	return v.Find(func(e *Entry) bool { return e.Member.Dropped.Load() }) != nil
 }
 
 // EachLocal calls f for the entries of a session that is connected here. A session that has registered
 // again has two, until the calls of its first registration have ended.
 func (v *CalleeList) EachLocal(session wamp.ID, f func(*Entry)) {
-	if index := v.bySession(); index != nil {
-		for _, e := range index.local[session] {
+	if local := v.bySession(); local != nil {
+		for _, e := range local[session] {
 			f(e)
 		}
 		return

@@ -11,21 +11,6 @@ type OutlierDetection struct {
 	Base, Most time.Duration
 }
 
-// countEjected determines whether calls avoid the ejected callees. They do not if all are ejected.
-func (v *CalleeList) countEjected(d *Declaration) {
-	if d == nil || d.Outliers == nil {
-		return
-	}
-	v.DetectsOutliers = true
-	ejected := 0
-	for i := range v.Entries {
-		if v.Entries[i].EjectedUntil != 0 {
-			ejected++
-		}
-	}
-	v.avoidsEjected = ejected > 0 && ejected < len(v.Entries)
-}
-
 // Avoids reports whether calls avoid the callee because it is ejected or unreachable.
 func (v *CalleeList) Avoids(e *Entry) bool {
 	return v.avoidsEjected && e.EjectedUntil != 0 || e.Unreachable()

@@ -60,10 +60,11 @@ func (p *Procedure) updatePublicID(after *CalleeList) {
 
 // publicIDs appends the different ids in the records of the callees. There is nearly always one.
 func (v *CalleeList) publicIDs(ids []wamp.ID) []wamp.ID {
+	if index := v.index.Load(); index != nil {
+		return append(ids, index.publicIDs...)
+	}
 	for i := range v.Entries {
-		if id := v.Entries[i].PublicID; id != 0 && !slices.Contains(ids, id) {
-			ids = append(ids, id)
-		}
+		ids = appendNew(ids, v.Entries[i].PublicID)
 	}
 	return ids
 }

@@ -1,9 +1,6 @@
 package registry
 
-import (
-	"cmp"
-	"slices"
-)
+import "cmp"
 
 // Selection determines which callee gets a call if the policy leaves the choice open (random and
 // roundrobin).
@@ -123,9 +120,4 @@ func (l Load) Full() bool { return l.Limit > 0 && l.Open >= l.Limit }
 func (l Load) compare(o Load) int { return cmp.Compare(l.Open*max(1, o.Limit), o.Open*max(1, l.Limit)) }
 
 // hasLocal reports whether a callee is connected to this replica.
-func (v *CalleeList) hasLocal() bool {
-	if index := v.bySession(); index != nil {
-		return len(index.local) > 0
-	}
-	return slices.ContainsFunc(v.Entries, func(e Entry) bool { return e.Handle != nil })
-}
+func (v *CalleeList) hasLocal() bool { return v.summary().local > 0 }

@@ -121,13 +121,21 @@ func (t *Table) namedServices(p *Procedure, v *CalleeList) (named []*election) {
 	if !v.Held || v.FindTenured(func(*Entry) bool { return true }) != nil {
 		return nil
 	}
-	for i := range v.Entries {
-		id := v.Entries[i].Standing().Service
-		if id != "" && !slices.ContainsFunc(named, func(e *election) bool { return e.key.ServiceID() == id }) {
-			named = append(named, t.election(ServiceKey(p.Key.Realm, id)))
-		}
+	for _, id := range v.serviceIDs(make([]string, 0, 2)) {
+		named = append(named, t.election(ServiceKey(p.Key.Realm, id)))
 	}
 	return named
+}
+
+// serviceIDs appends the different services that the records of the callees name, in the order of the list.
+func (v *CalleeList) serviceIDs(ids []string) []string {
+	if index := v.index.Load(); index != nil {
+		return append(ids, index.services...)
+	}
+	for i := range v.Entries {
+		ids = appendNew(ids, v.Entries[i].Standing().Service)
+	}
+	return ids
 }
 
 // followed returns the one of the named services that decides for a list, or nil: the one whose holder has the procedure

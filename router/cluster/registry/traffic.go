@@ -90,39 +90,80 @@ func (t *Table) divide(v, before *CalleeList, d *Declaration) {
 		next.traffic = before.division.traffic
 		next.draws = before.division.draws
 	}
-	rest := len(d.Traffic.Rules) + 1
-	members := make([][]Entry, rest+1)
-	for i := range v.Entries {
-		e := &v.Entries[i]
-		if e.group == AllCallees || !unchanged {
-			e.group = uint8(rest)
-			if rule := t.TrafficRuleOf(d.Traffic, e); rule >= 0 {
-				e.group = uint8(rule + 1)
-			}
-		}
-		members[e.group] = append(members[e.group], *e)
+	var lists []*CalleeList
+	switch {
+	case !v.extends(before):
+		lists = t.formGroups(v, d.Traffic, unchanged)
+	case unchanged:
+		lists = t.extendGroups(v, before.division)
+	default:
+		v.Entries = slices.Clone(v.Entries) // their groups change, and calls still read them in the list before
+		v.buildIndex()
+		lists = t.formGroups(v, d.Traffic, false)
 	}
+	for _, list := range lists[1:] {
+		list.Flags = v.Flags
+		list.derive(v.Invoke, d)
+	}
+	rest := len(d.Traffic.Rules) + 1
 	next.groups = make([]group, rest+1)
 	left := positions
 	for i, rule := range d.Traffic.Rules {
 		width := min(left, rule.Percent*percent)
 		left -= width
-		next.groups[i+1] = group{v.subset(members[i+1], d), width, rule.Percent == 0}
+		next.groups[i+1] = group{lists[i+1], width, rule.Percent == 0}
 		if rule.Percent == 0 {
-			next.drained += len(members[i+1])
+			next.drained += len(lists[i+1].Entries)
 		}
 	}
-	next.groups[rest] = group{list: v.subset(members[rest], d), width: left}
+	next.groups[rest] = group{list: lists[rest], width: left}
 	v.division = next
 }
 
-// subset returns a list of some of the callees, with the same policy.
-func (v *CalleeList) subset(entries []Entry, d *Declaration) *CalleeList {
-	list := &CalleeList{Invoke: v.Invoke, Flags: v.Flags, Entries: entries}
-	list.declare(d)
-	list.countEjected(d)
-	list.readStandings()
-	return list
+// groupOf returns the group that the rules give a callee.
+func (t *Table) groupOf(traffic *Traffic, e *Entry) uint8 {
+	if rule := t.TrafficRuleOf(traffic, e); rule >= 0 {
+		return uint8(rule + 1)
+	}
+	return uint8(len(traffic.Rules) + 1)
+}
+
+// formGroups returns the list of each group, without derived fields. If the rules are unchanged, a callee keeps its group.
+func (t *Table) formGroups(v *CalleeList, traffic *Traffic, unchanged bool) []*CalleeList {
+	lists := make([]*CalleeList, len(traffic.Rules)+2)
+	for g := 1; g < len(lists); g++ {
+		lists[g] = &CalleeList{}
+	}
+	for i := range v.Entries {
+		e := &v.Entries[i]
+		if e.group == AllCallees || !unchanged {
+			e.group = t.groupOf(traffic, e)
+		}
+		lists[e.group].Entries = append(lists[e.group].Entries, *e)
+	}
+	for _, list := range lists[1:] {
+		list.buildIndex()
+	}
+	return lists
+}
+
+// extendGroups is formGroups for a list that has one callee more than a division, at its end.
+func (t *Table) extendGroups(v *CalleeList, before *division) []*CalleeList {
+	added := &v.Entries[len(v.Entries)-1]
+	if added.group == AllCallees {
+		added.group = t.groupOf(before.traffic, added)
+	}
+	lists := make([]*CalleeList, len(before.groups))
+	for g := 1; g < len(lists); g++ {
+		old := before.groups[g].list
+		if g == int(added.group) {
+			lists[g] = old.adding(added)
+			continue
+		}
+		lists[g] = &CalleeList{Entries: old.Entries}
+		lists[g].index.Store(old.index.Load())
+	}
+	return lists
 }
 
 // Divided reports whether the callees are in groups.

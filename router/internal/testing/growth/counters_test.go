@@ -12,6 +12,7 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"runtime/coverage"
 	"runtime/debug"
 	"strconv"
@@ -59,6 +60,8 @@ type work struct {
 	blocks map[block]uint64
 	// file has the same counters in the format of runtime/coverage.
 	file []byte
+	// allocated is the number of bytes that the process allocated, the clients of the test included.
+	allocated uint64
 }
 
 // count returns the work of all goroutines while f runs.
@@ -67,7 +70,10 @@ func count(t *testing.T, f func()) work {
 	if err := coverage.ClearCounters(); err != nil {
 		t.Fatal(err)
 	}
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
 	f()
+	runtime.ReadMemStats(&after)
 	var file bytes.Buffer
 	if err := coverage.WriteCounters(&file); err != nil {
 		t.Fatal(err)
@@ -82,7 +88,7 @@ func count(t *testing.T, f func()) work {
 	if err != nil {
 		t.Fatalf("reading the coverage counters: %v", err)
 	}
-	return work{blocks: blocks, file: file.Bytes()}
+	return work{blocks: blocks, file: file.Bytes(), allocated: after.TotalAlloc - before.TotalAlloc}
 }
 
 func (w work) total() (sum uint64) {
@@ -93,7 +99,8 @@ func (w work) total() (sum uint64) {
 }
 
 // keepLeast lowers each counter to that of another measurement of the same operation.
-func (w work) keepLeast(other work) {
+func (w *work) keepLeast(other work) {
+	w.allocated = min(w.allocated, other.allocated)
 	for block, runs := range w.blocks {
 		w.blocks[block] = min(runs, other.blocks[block])
 	}

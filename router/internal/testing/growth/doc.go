@@ -16,5 +16,7 @@
 //
 // Loops in other modules and in the standard library are seen only if they call back into the router, as
 // slices.IndexFunc and container/heap do. make test-growth GROWTH_ALSO=slices,maps counts in further packages,
-// at the price of compiling all that imports them. Copying memory is not counted.
+// at the price of compiling all that imports them.
+//
+// A copy of memory runs no block, so the same bounds apply to the bytes that an operation allocates.
 package growth

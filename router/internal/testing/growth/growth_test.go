@@ -113,6 +113,24 @@ func (r *result) boundOf(t *testing.T, b block) bound {
 	return constant
 }
 
+// bytesPerRun converts the margin of a bound to bytes. A copy of a slice with two words for each element exceeds
+// the margin of constant work.
+const bytesPerRun = 64
+
+// bytesBound returns the bound that applies to the allocated bytes, which cannot be attributed to a package.
+func (r *result) bytesBound() bound {
+	if r.bulk || r.exception.reason != "" {
+		return linear
+	}
+	return constant
+}
+
+// allocatesTooMuch reports whether the allocated bytes exceed their bound.
+func (r *result) allocatesTooMuch() bool {
+	limit := r.bytesBound()
+	return r.large.allocated > limit.factor*r.small.allocated+bytesPerRun*limit.margin(uint64(r.size))
+}
+
 // violations returns the blocks that exceed their bounds, the most frequent one first.
 func (r *result) violations(t *testing.T) []block {
 	return slices.DeleteFunc(r.growing(), func(b block) bool { return !r.exceeds(b, r.boundOf(t, b)) })
@@ -153,8 +171,8 @@ func measure(t *testing.T, s situation, routers int) []*result {
 		}
 		for _, r := range results {
 			r.large = w.measure(r.operation)
-			for attempt := 1; attempt < most && !r.once && len(r.violations(w.t)) > 0; attempt++ {
-				if *near > 0 {
+			for attempt := 1; attempt < most && !r.once && (len(r.violations(w.t)) > 0 || r.allocatesTooMuch()); attempt++ {
+				if *near > 0 && len(r.violations(w.t)) > 0 {
 					w.t.Logf("%q is repeated after attempt %d: %s", r.name, attempt, r.describe(w.t, r.violations(w.t)[0]))
 				}
 				r.large.keepLeast(w.measure(r.operation))
@@ -168,7 +186,10 @@ func measure(t *testing.T, s situation, routers int) []*result {
 }
 
 func (r *result) check(t *testing.T, s situation) {
-	t.Logf("%d blocks at n = %d, %d at %d", r.small.total(), s.n, r.large.total(), r.size)
+	t.Logf("%d blocks and %d bytes at n = %d, %d and %d at %d", r.small.total(), r.small.allocated, s.n, r.large.total(), r.large.allocated, r.size)
+	if r.allocatesTooMuch() {
+		t.Errorf("the allocated bytes exceed %s: %d and %d", r.bytesBound().name, r.small.allocated, r.large.allocated)
+	}
 	if *near > 0 {
 		r.logNear(t)
 	}

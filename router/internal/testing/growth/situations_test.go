@@ -35,6 +35,7 @@ const (
 	keyWaits   = "invoke: roundrobin, selection: {by: Key, whenBusy: Wait}"
 	standby    = "invoke: first, failover: {}"
 	oneAtATime = ", concurrency: 1"
+	canary     = ", traffic: [{instances: 'worker-*1', percent: 10}]"
 )
 
 // exception lets the work of one event grow as n log n.
@@ -67,7 +68,7 @@ func (e exceptions) and(added exception, operations ...string) exceptions {
 
 var (
 	listIsCopied = exception{
-		reason:   "a change copies and reads the list of callees, which is immutable so that calls read it without a lock",
+		reason:   "the list is immutable, so a callee that changes or leaves copies it; an election reads all candidates",
 		packages: []string{"registry", "control", "election", "succession", "standing"},
 		butNot: []string{
 			"election.Machine.reconcile", "election.Machine.derive",
@@ -91,9 +92,9 @@ func forEach(reason string, operations ...string) exceptions {
 }
 
 var (
-	listChanges    = exceptions{}.and(listIsCopied, calleeJoins, calleeLeaves, oldestLeaves)
+	listChanges    = exceptions{}.and(listIsCopied, calleeLeaves, oldestLeaves)
 	keyedCallees   = listChanges.and(keyIsWeighed, calls)
-	changedStandby = listChanges.and(listIsCopied, switchesOver)
+	changedStandby = listChanges.and(listIsCopied, calleeJoins, switchesOver)
 	changedService = changedStandby.and(listIsCopied, procedureRegisters)
 	saturated      = exceptions{}.and(roomIsChecked, calleeJoins, calleeLeaves, oldestLeaves)
 	saturatedKeys  = saturated.and(barsAreRead, calls)
@@ -106,6 +107,8 @@ var (
 
 var situations = []situation{
 	{"idle callees", sessions, callees(load{fields: roundRobin}, 0), listChanges},
+	{"idle callees, service", sessions, callees(load{fields: roundRobin, service: true, named: true}, 0), listChanges},
+	{"idle callees, traffic", sessions, callees(load{fields: roundRobin + canary, named: true}, 0), listChanges},
 	{"idle callees, LeastBusy", sessions, callees(load{fields: leastBusy}, 0), listChanges},
 	{"idle callees, LocalFirst", sessions, callees(load{fields: localFirst}, 0), listChanges},
 	{"idle callees, keys", sessions, callees(load{fields: byKey, keys: true}, 0), keyedCallees},

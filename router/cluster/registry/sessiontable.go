@@ -1,0 +1,54 @@
+package registry
+
+import (
+	"math/bits"
+	"sync/atomic"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// sessionTable finds the callees of a session in a long list. It is a hash table with linear probing, whose length is a
+// power of two and at least twice the number of callees. An element is 1 plus an index of the entries, or 0.
+//
+// The lists that share their entries share the table. Elements are only added, and a list ignores those beyond its
+// length. So calls read the table without a lock while control adds a callee.
+type sessionTable []uint32
+
+// newSessionTable returns the table of some entries, with room for as many as their capacity.
+func newSessionTable(entries []Entry) sessionTable {
+	t := make(sessionTable, 1<<bits.Len(uint(2*cap(entries)-1)))
+	for i := range entries {
+		*t.vacancy(entries[i].Session) = uint32(i + 1)
+	}
+	return t
+}
+
+// add adds the last of the entries to a table that may have readers.
+func (t sessionTable) add(entries []Entry) {
+	atomic.StoreUint32(t.vacancy(entries[len(entries)-1].Session), uint32(len(entries)))
+}
+
+func (t sessionTable) vacancy(session wamp.ID) *uint32 {
+	at := t.start(session)
+	for t[at] != 0 {
+		at = t.next(at)
+	}
+	return &t[at]
+}
+
+// find returns the first of the entries that belongs to a member's session, or nil.
+func (t sessionTable) find(entries []Entry, member *Member, session wamp.ID) *Entry {
+	for at := t.start(session); ; at = t.next(at) {
+		i := int(atomic.LoadUint32(&t[at])) - 1
+		if i < 0 {
+			return nil
+		}
+		if i < len(entries) && entries[i].Session == session && entries[i].Member == member {
+			return &entries[i]
+		}
+	}
+}
+
+func (t sessionTable) start(session wamp.ID) int { return int(mix(uint64(session)) & uint64(len(t)-1)) }
+
+func (t sessionTable) next(at int) int { return (at + 1) & (len(t) - 1) }

@@ -1,0 +1,82 @@
+package registry
+
+// summary is what a list derives from all of its callees, whatever its policy and declaration. A long list keeps its
+// summary, so that a further callee is added without a pass over the others.
+type summary struct {
+	flags RegistrationFlags // the union
+	// local, ejected and drained count the callees that are connected here, are ejected, and are drained without a tenure.
+	local, ejected, drained int
+	// latest is the largest stamp or place.
+	latest uint64
+	// The other fields report that at least one callee has the property.
+	needsHolder    bool
+	exclusive      bool
+	holdsExclusive bool
+	paused         bool
+	unreachable    bool
+}
+
+func (s *summary) add(e *Entry) {
+	s.flags |= e.Flags
+	s.latest = max(s.latest, e.Stamp, e.Place())
+	if e.Handle != nil {
+		s.local++
+	}
+	if e.EjectedUntil != 0 {
+		s.ejected++
+	}
+	state := e.state
+	if state == nil {
+		return
+	}
+	s.needsHolder = s.needsHolder || state.Declared || state.Pinned || state.Switching || state.Drained
+	s.exclusive = s.exclusive || state.Exclusive
+	s.holdsExclusive = s.holdsExclusive || state.Exclusive && state.Phase.Holds()
+	s.paused = s.paused || state.Left || state.Deferring
+	s.unreachable = s.unreachable || state.Unreachable
+	if state.Drained && !state.Phase.Holds() {
+		s.drained++
+	}
+}
+
+// summary returns the summary of the callees.
+func (v *CalleeList) summary() summary {
+	if index := v.index.Load(); index != nil {
+		return index.summary
+	}
+	var s summary
+	for i := range v.Entries {
+		s.add(&v.Entries[i])
+	}
+	return s
+}
+
+// LatestPlace returns the largest stamp or place of a callee, or 0 if there is none.
+func (v *CalleeList) LatestPlace() uint64 { return v.summary().latest }
+
+// derive sets the fields of a new list that follow from its callees, its policy and its declaration, which may be nil.
+func (v *CalleeList) derive(invoke Policy, declared *Declaration) {
+	s := v.summary()
+	v.Invoke = invoke
+	v.Flags |= s.flags
+	v.declare(declared)
+	v.DetectsOutliers = declared != nil && declared.Outliers != nil
+	v.avoidsEjected = v.DetectsOutliers && s.ejected > 0 && s.ejected < len(v.Entries) // if all are ejected, none is avoided
+	v.Held = s.needsHolder && !v.Open()
+	v.Exclusive = s.holdsExclusive || s.exclusive && !v.Open()
+	v.Guarded = v.Held || s.paused
+	v.hasUnreachable = s.unreachable
+	v.allDrained = v.Held && s.drained == len(v.Entries)
+}
+
+// effectivePolicy returns the declared policy if it overrides, else the policy of the oldest
+// callee.
+func effectivePolicy(entries []Entry, declared *Declaration) Policy {
+	switch {
+	case declared != nil && declared.Override:
+		return declared.Invoke
+	case len(entries) > 0:
+		return entries[0].Invoke
+	}
+	return Single
+}

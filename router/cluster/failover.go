@@ -87,21 +87,49 @@ func (n *Node) ActiveChanges(key registry.ProcedureKey) ([]control.ActiveChange,
 	if !n.Declared(key) {
 		return nil, nil
 	}
+	key = n.electedAs(key)
+	n.core.Lock()
+	defer n.core.Unlock()
+	return n.m.ActiveChanges(key)
+}
+
+// ActiveChangeCounts returns the numbers that ActiveChanges has for each of some procedures. It takes the lock once. The
+// maps must not be modified.
+func (n *Node) ActiveChangeCounts(keys []registry.ProcedureKey) []map[string]uint64 {
+	indexes := map[registry.ProcedureKey][]int{} // of keys, by election
+	for i, key := range keys {
+		if n.Declared(key) {
+			elected := n.electedAs(key)
+			indexes[elected] = append(indexes[elected], i)
+		}
+	}
+	all := make([]map[string]uint64, len(keys))
+	n.core.Lock()
+	defer n.core.Unlock()
+	for elected, followers := range indexes {
+		_, counts := n.m.ActiveChanges(elected)
+		for _, i := range followers {
+			all[i] = counts
+		}
+	}
+	return all
+}
+
+// electedAs returns the key of the service that chooses the active callee of a procedure, or else that of the procedure.
+func (n *Node) electedAs(key registry.ProcedureKey) registry.ProcedureKey {
 	p, ok := n.table.Find(key)
 	if ok {
 		service, follows := p.Callees().Follows()
 		if follows {
-			key = service
+			return service
 		}
-	} else {
-		d := n.table.Declaration(key)
-		if d != nil && d.Service != "" {
-			key = registry.ServiceKey(key.Realm, d.Service)
-		}
+		return key
 	}
-	n.core.Lock()
-	defer n.core.Unlock()
-	return n.m.ActiveChanges(key)
+	d := n.table.Declaration(key)
+	if d != nil && d.Service != "" {
+		return registry.ServiceKey(key.Realm, d.Service)
+	}
+	return key
 }
 
 // describe returns a procedure for reports. Only one with standbys needs the lock.

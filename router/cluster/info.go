@@ -65,6 +65,18 @@ func (n *Node) Procedures(yield func(registry.ProcedureInfo) bool) {
 	})
 }
 
+// CalleeCounts yields the realm and the number of callees of each procedure that Procedures yields. It does not wait for
+// the steps of control.
+func (n *Node) CalleeCounts(yield func(realm string, callees int) bool) {
+	more := true
+	n.table.Procedures.Each(func(_ wamp.ID, p *registry.Procedure) {
+		callees := len(p.Info().Callees)
+		if more && callees > 0 && !p.Key.IsService() {
+			more = yield(p.Key.Realm, callees)
+		}
+	})
+}
+
 // LinkInfo describes the link to another replica.
 type LinkInfo struct {
 	Replica string

@@ -147,10 +147,10 @@ func (r *Collector) perRealm() map[string]*realmCounts {
 	for found := range r.Realms.All {
 		counts[found.Name] = &realmCounts{sessions: sessions[found.Name], topics: found.Broker.Topics()}
 	}
-	for procedure := range r.Realms.Node.Procedures {
-		if n := counts[procedure.Realm]; n != nil {
+	for realm, callees := range r.Realms.Node.CalleeCounts {
+		if n := counts[realm]; n != nil {
 			n.procedures++
-			n.callees += len(procedure.Callees)
+			n.callees += callees
 		}
 	}
 	return counts

@@ -58,9 +58,7 @@ func (r *Collector) collectProcedures(out *sink) {
 		collectCalls(p.sink(out), p.figures)
 	}
 	collectLargeServices := r.collectTraffic(out, declared)
-	for _, p := range declared {
-		r.collectActiveChanges(p.sink(out), p.key)
-	}
+	r.collectActiveChanges(out, declared)
 	collectLargeServices()
 }
 
@@ -142,14 +140,20 @@ var activeCauses = []v1alpha1.ActiveCause{
 	v1alpha1.CauseInstanceDrained,
 }
 
-// collectActiveChanges reports the changes of a procedure's active callee. With failover every cause has a
+// collectActiveChanges reports the changes of each procedure's active callee. With failover every cause has a
 // series from the start, so that its first change is an increase.
-func (r *Collector) collectActiveChanges(of realmSink, key registry.ProcedureKey) {
-	_, counts := r.Realms.Node.ActiveChanges(key)
-	all := r.Realms.Node.HasFailover(key)
-	for _, cause := range activeCauses {
-		if n := counts[string(cause)]; n > 0 || all {
-			of.counter(descActiveChanges, n, string(cause))
+func (r *Collector) collectActiveChanges(out *sink, declared []declaredProcedure) {
+	keys := make([]registry.ProcedureKey, len(declared))
+	for i, p := range declared {
+		keys[i] = p.key
+	}
+	for i, counts := range r.Realms.Node.ActiveChangeCounts(keys) {
+		of := declared[i].sink(out)
+		all := r.Realms.Node.HasFailover(keys[i])
+		for _, cause := range activeCauses {
+			if n := counts[string(cause)]; n > 0 || all {
+				of.counter(descActiveChanges, n, string(cause))
+			}
 		}
 	}
 }

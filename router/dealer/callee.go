@@ -33,7 +33,7 @@ func (cl *Client) Deliver(d *cluster.Delivery) error {
 	if cl.session.Full() {
 		return cluster.ErrBusy
 	}
-	payload, err := cl.session.Convert(d.Payload)
+	payload, err := cl.payloadOf(d)
 	if err != nil {
 		cl.refuseDelivery(d.Caller, err)
 		return nil
@@ -62,6 +62,24 @@ func (cl *Client) Deliver(d *cluster.Delivery) error {
 		return nil
 	}
 	return cluster.ErrGone // the connection is closed, or was dropped because the client did not read
+}
+
+// payloadOf returns the payload of a delivery in the serialization of the session.
+func (cl *Client) payloadOf(d *cluster.Delivery) (wamp.Payload, error) {
+	converted, ok := d.Converted(cl.session.Format())
+	if ok {
+		return converted, nil
+	}
+	return cl.session.Convert(d.Payload)
+}
+
+// Conversion implements contract.Callee.
+func (cl *Client) Conversion(from wamp.Format) (to wamp.Format, limit int) {
+	to = cl.session.Format()
+	if to == from || cl.session.Full() {
+		return from, 0
+	}
+	return to, cl.session.SendLimit()
 }
 
 // deliver implements Deliver. Called with mu held.
@@ -113,6 +131,7 @@ func (cl *Client) invoke(reg *registration, d *cluster.Delivery, payload wamp.Pa
 			return err
 		}
 	}
+	d.Accept()
 	details := cl.invocationDetails(d, reg)
 	if term != 0 {
 		details = cl.withTerm(details, term)

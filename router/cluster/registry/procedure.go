@@ -24,9 +24,9 @@ type Procedure struct {
 	// LastOwner is the owner through which this router has sent calls that may still be in flight, or nil.
 	LastOwner atomic.Pointer[Member]
 
-	// RotationMu guards Rotation and Balancer. It is held while a turn is dealt, and while a dealt turn is
-	// delivered. So when it is acquired after the slot's promised epoch was raised, every turn that
-	// passed before is visible.
+	// RotationMu guards Rotation and Balancer. The epoch of a turn is checked and the turn is recorded in one
+	// hold of it, at the owner and at the callee's router. So when it is acquired after the slot's promised epoch
+	// was raised, every turn that passed before is visible.
 	RotationMu sync.Mutex
 	// Balancer is the state of the owner for the least busy callee.
 	Balancer any

@@ -36,6 +36,8 @@ func (c basicCallee) Room(registration wamp.ID) (int, error) {
 	return limit - open, nil
 }
 
+func (basicCallee) Conversion(from wamp.Format) (to wamp.Format, limit int) { return from, 0 }
+
 func (basicCallee) OpenCalls() (calls, invocations int) { return 0, 0 }
 
 func (basicCallee) WhenResponsive(f func()) { f() }

@@ -220,20 +220,16 @@ func (x *Router) chooser(p *registry.Procedure, v *registry.CalleeList, r *routi
 // rotateLocally sends a call to the next callee in this router's own rotation. A turn that a callee on
 // another router refused is used up.
 func (x *Router) rotateLocally(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.Verdict {
-	p.RotationMu.Lock()
-	defer p.RotationMu.Unlock()
-	rotation := p.EnsureRotation()
-	last := &rotation.LocalStamp
-	group := r.group(v)
-	if group != registry.AllCallees {
-		last = rotation.GroupCursor(group)
-	}
-	return x.choose(p, v, r, group, *last, func(e *registry.Entry) waiting.Reason {
-		why := x.sendToCallee(p, e, r)
-		if why == 0 {
-			*last = e.Stamp
+	return r.rotate(p, func() waiting.Verdict {
+		rotation := p.EnsureRotation()
+		last := &rotation.LocalStamp
+		group := r.group(v)
+		if group != registry.AllCallees {
+			last = rotation.GroupCursor(group)
 		}
-		return why
+		return x.choose(p, v, r, group, *last, func(e *registry.Entry) waiting.Reason {
+			return r.takeTurn(p, e, last, func() waiting.Reason { return x.sendToCallee(p, e, r) })
+		})
 	})
 }
 
@@ -245,6 +241,7 @@ func (x *Router) sendToCallee(p *registry.Procedure, e *registry.Entry, r *routi
 	case e.Member.Full():
 		return waiting.Busy
 	}
+	r.unlockRotation(p)
 	call := wire.Call{Callee: e.Stamp, Key: r.skip.Key, Credited: r.credited}
 	r.toRequest(&call.Request, p)
 	x.beginSend(r, &call.Request, e.Member, false)

@@ -18,7 +18,7 @@ type Callee interface {
 	// outbound queue is full, and ErrLimit if the registration has as many open invocations as its
 	// concurrency allows and the delivery does not ask to be queued.
 	//
-	// Deliver never blocks, and must not call the cluster, since the rotation is locked. The
+	// Deliver never blocks, and must not call the cluster, since the rotation may be locked. The
 	// delivery and what it points to are valid only during the call, except for its Caller. If the
 	// Caller is no longer open, the call is dropped and Deliver returns nil.
 	Deliver(d *Delivery) error
@@ -150,6 +150,10 @@ type Delivery struct {
 	key       uint64     // see Call.Key
 	number    uint64     // gives the call its position if it comes back; 0 if no earlier call can be waiting
 	record    callRecord // the zero value if the caller is on another router
+
+	converted *conversions // see Converted; may be nil
+	// rotationHolder points to the delivery itself while the RotationMu of its procedure is held for it.
+	rotationHolder *Delivery
 }
 
 // Procedure returns the URI that was called.

@@ -44,8 +44,20 @@ func (x *Router) rotateByOwner(p *registry.Procedure, v *registry.CalleeList, r 
 // next turn. origin is the caller's router, and call the number of the call there. Both are used
 // only if it is another router.
 func (x *Router) deal(p *registry.Procedure, origin *registry.Member, call uint64, r *routing) waiting.Verdict {
-	p.RotationMu.Lock()
-	defer p.RotationMu.Unlock()
+	d := dealing{origin: origin, call: call}
+	return r.rotate(p, func() waiting.Verdict { return x.dealTurn(p, r, &d) })
+}
+
+// dealing is the state of one call of deal.
+type dealing struct {
+	origin *registry.Member
+	call   uint64
+	// rerouted reports that the caller's router was told of another router, to which the turn could not be sent.
+	rerouted bool
+}
+
+// dealTurn is one choice of deal. RotationMu must be held.
+func (x *Router) dealTurn(p *registry.Procedure, r *routing, d *dealing) waiting.Verdict {
 	epoch := x.OwnedEpoch(p.Slot)
 	if epoch == 0 {
 		return waiting.Verdict{Reason: waiting.NotOwner}
@@ -61,8 +73,6 @@ func (x *Router) deal(p *registry.Procedure, origin *registry.Member, call uint6
 		// because it had no callees, and is registered again.
 		next.Seq = uint64(x.clock.Now().UnixMicro())
 	}
-	// rerouted reports that the caller's router was told of another router, to which the turn could not be sent.
-	rerouted := false
 	balance := x.balance(p, r)
 	r.findKey(v)
 	group := r.group(v)
@@ -72,47 +82,69 @@ func (x *Router) deal(p *registry.Procedure, origin *registry.Member, call uint6
 	}
 	return x.choose(p, v, r, group, *cursor, func(e *registry.Entry) waiting.Reason {
 		next.Stamp = e.Stamp
-		switch {
-		case e.Handle != nil:
-			caller := r.caller
-			if origin != x.self {
-				// An earlier call may have come directly, for a credit, and been returned.
-				barred := x.bars.Check(waiting.Way{Origin: origin.Hash, Procedure: uint64(p.ID), Callee: e.Stamp}, call)
-				if barred != 0 {
-					return barred
-				}
-				caller = newRemoteCaller(x, origin, call, r.flags)
+		before := rotation.Dealt
+		why := r.takeTurn(p, e, cursor, func() waiting.Reason {
+			rotation.Dealt = next
+			if flaw.Is(flaw.StuckRotation) {
+				*cursor = 0
 			}
-			why := x.admit(p, e, r, origin, caller)
-			if why != 0 {
-				return why
+			if e.Handle != nil {
+				return x.dealHere(p, e, r, d)
 			}
-			x.delivered(caller, calleeOf(e))
-			if rerouted {
-				peer.Send(origin, nil, wire.Routed{Number: call, To: x.self.Hash, Callee: e.Stamp})
+			return x.dealAway(p, e, r, d, next, balance)
+		})
+		if why == 0 && !r.interrupted {
+			if x.Observe != nil {
+				x.Observe(p, next, slices.Concat(r.skip.Tried, r.skip.Limited, r.skip.Busy), e.Handle != nil)
 			}
-		case e.Member.Full():
-			return waiting.Busy
-		default:
-			turn := wire.Turn{Origin: origin.Hash, Turn: next, WantsLoad: balance != nil}
-			r.toRequest(&turn.Request, p)
-			turn.Number = call
-			rerouted = origin != x.self
-			if !x.sendTurn(origin, e.Member, r, &turn) {
-				return waiting.Gone
-			}
-			balance.dealt(x, p, e, next)
+			return 0
 		}
-		rotation.Dealt = next
-		*cursor = e.Stamp
-		if flaw.Is(flaw.StuckRotation) {
-			*cursor = 0
+		if r.holdsRotation && rotation.Dealt.Epoch == next.Epoch && rotation.Dealt.Seq == next.Seq {
+			rotation.Dealt = before
 		}
-		if x.Observe != nil {
-			x.Observe(p, next, slices.Concat(r.skip.Tried, r.skip.Limited, r.skip.Busy), e.Handle != nil)
-		}
-		return 0
+		return why
 	})
+}
+
+// dealHere delivers a turn to a callee at the owner.
+func (x *Router) dealHere(p *registry.Procedure, e *registry.Entry, r *routing, d *dealing) waiting.Reason {
+	caller := r.caller
+	if d.origin != x.self {
+		// An earlier call may have come directly, for a credit, and been returned.
+		barred := x.bars.Check(waiting.Way{Origin: d.origin.Hash, Procedure: uint64(p.ID), Callee: e.Stamp}, d.call)
+		if barred != 0 {
+			return barred
+		}
+		caller = newRemoteCaller(x, d.origin, d.call, r.flags)
+	}
+	why := x.admit(p, e, r, d.origin, caller)
+	if why != 0 {
+		return why
+	}
+	x.delivered(caller, calleeOf(e))
+	if d.rerouted {
+		peer.Send(d.origin, nil, wire.Routed{Number: d.call, To: x.self.Hash, Callee: e.Stamp})
+	}
+	return 0
+}
+
+// dealAway sends a turn to a callee at another router. balance may be nil.
+//
+// RotationMu stays held while the frame is added to the link. An owner that hands its slot over takes that lock before
+// it sends its fence, which must not overtake a turn. And a reported load includes all turns up to a number.
+func (x *Router) dealAway(p *registry.Procedure, e *registry.Entry, r *routing, d *dealing, next registry.Turn, balance *balancer) waiting.Reason {
+	if e.Member.Full() {
+		return waiting.Busy
+	}
+	turn := wire.Turn{Origin: d.origin.Hash, Turn: next, WantsLoad: balance != nil}
+	r.toRequest(&turn.Request, p)
+	turn.Number = d.call
+	d.rerouted = d.origin != x.self
+	if !x.sendTurn(d.origin, e.Member, r, &turn) {
+		return waiting.Gone
+	}
+	balance.dealt(x, p, e, next)
+	return 0
 }
 
 // sendTurn sends a turn to the router of its callee.

@@ -93,6 +93,10 @@ func (x *Router) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *ro
 	d.number = r.number
 	d.record = r.callRecord
 	d.record.state = stateDelivered
+	d.converted = r.converted
+	if r.holdsRotation {
+		d.rotationHolder = d
+	}
 	if p.Key.Match != registry.Exact {
 		d.URI = r.uri
 	}
@@ -111,6 +115,7 @@ func (x *Router) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *ro
 	} else {
 		err = x.deliverBehind(to, d, behind, r.number)
 	}
+	r.holdsRotation = d.rotationHolder != nil
 	*d = Delivery{}
 	deliveries.Put(d)
 	if err == nil {

@@ -33,6 +33,7 @@ type routing struct {
 
 	// The other fields belong to one attempt.
 
+	rotationState
 	// original is the argument of Router.Call while that runs, and nil afterwards.
 	original *Call
 	// via is the connection that the current goroutine reads, or nil.

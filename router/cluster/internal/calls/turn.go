@@ -53,9 +53,12 @@ func (x *Router) deliverTurn(turn *wire.Turn, r *routing, origin *registry.Membe
 	if !ok {
 		return waiting.Gone
 	}
-	p.RotationMu.Lock()
-	defer p.RotationMu.Unlock()
 	t := turn.Turn
+	if e := p.Callees().FindAt(x.self, t.Stamp); e != nil {
+		r.convertFor(p, e)
+	}
+	r.lockRotation(p)
+	defer r.leaveRotation(p)
 	if t.Epoch < p.Slot.Promised.Load() && !x.table.Flaw.Is(registry.FlawNoFence) {
 		return waiting.Stale
 	}
@@ -63,16 +66,22 @@ func (x *Router) deliverTurn(turn *wire.Turn, r *routing, origin *registry.Membe
 	newOwner := rotation.Seen.Epoch != t.Epoch
 	rotation.Seen = t
 	r.reports = turn.WantsLoad
+	before := rotation.Delivered
+	if t.After(before) {
+		rotation.Delivered = t
+	}
 	why := x.deliver(p, t.Stamp, r, origin, caller)
 	// The load is reported here if no end of a call will report it, or the owner is new.
 	if turn.WantsLoad && (why != 0 || newOwner || x.isIdle(p, t.Stamp)) {
+		r.lockRotation(p)
 		x.reportLoad(p, t.Stamp, nil)
 	}
 	if why != 0 {
+		r.lockRotation(p)
+		if rotation.Delivered == t {
+			rotation.Delivered = before
+		}
 		return why
-	}
-	if t.After(rotation.Delivered) {
-		rotation.Delivered = t
 	}
 	if x.Observe != nil {
 		x.Observe(p, t, nil, true)

@@ -89,7 +89,7 @@ type meteredCallee struct {
 	got    *[]byte
 }
 
-// Room implements contract.Callee, like the next two methods.
+// Room implements contract.Callee, like the next three methods.
 func (c *meteredCallee) Room(wamp.ID) (int, error) {
 	switch {
 	case c.paused:
@@ -103,6 +103,8 @@ func (c *meteredCallee) Room(wamp.ID) (int, error) {
 func (*meteredCallee) OpenCalls() (calls, invocations int) { return 0, 0 }
 
 func (*meteredCallee) WhenResponsive(f func()) { f() }
+
+func (*meteredCallee) Conversion(from wamp.Format) (wamp.Format, int) { return from, 0 }
 
 func (c *meteredCallee) Deliver(d *cluster.Delivery) error {
 	if _, err := c.Room(d.Registration); err != nil {

@@ -19,6 +19,9 @@ type Callee interface {
 	// Room returns how many more calls a registration takes now, or 0 and the error that Deliver would
 	// return. The callee calls Realm.Ended when there may be more.
 	Room(registration wamp.ID) (int, error)
+	// Conversion returns the serialization to which Deliver would convert a payload, and the largest size that the result
+	// may have. It returns from if Deliver would convert nothing.
+	Conversion(from wamp.Format) (to wamp.Format, limit int)
 	// OpenCalls returns how many calls of the session, and how many of its invocations, have no answer.
 	OpenCalls() (calls, invocations int)
 	// WhenResponsive calls f when the callee has answered a ping.

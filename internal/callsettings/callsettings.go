@@ -26,6 +26,9 @@ type Settings struct {
 	DuringHandover HandoverPolicy
 }
 
+// None are the settings of a call without a declaration. Like all Settings behind a pointer, they are never modified.
+var None = &Settings{}
+
 // HandoverPolicy is what a planned handover does with an open call.
 type HandoverPolicy uint8
 

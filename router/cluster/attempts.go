@@ -21,8 +21,7 @@ func (r *Realm) CanResend(registration, session wamp.ID) bool {
 		return false
 	}
 	v := p.Callees()
-	maxAttempts := v.MaxAttempts
-	return v.Flags&registry.Idempotent != 0 && maxAttempts != 1 &&
+	return v.Flags&registry.Idempotent != 0 && v.Settings.MaxAttempts != 1 &&
 		slices.ContainsFunc(v.Entries, func(e registry.Entry) bool {
 			return e.Session != session && e.Member.Up.Load() && !e.Unreachable()
 		})

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/callsettings"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
@@ -22,8 +23,8 @@ type callCopy struct {
 	bytes  arena // holds what call refers to
 	memory reservation
 	losses int
-	// maxAttempts is the declared one when the copy was made, or 0.
-	maxAttempts int
+	// settings are those of the call when the copy was made.
+	settings *callsettings.Settings
 	// suspicions is how many of the losses the call may have caused itself.
 	suspicions int
 }
@@ -56,7 +57,7 @@ func copyForResend(c *cluster.Call) cluster.Waiter {
 	}
 	s.bytes = s.bytes[:0]
 	s.memory = took
-	s.maxAttempts = int(c.MaxAttempts)
+	s.settings = cmp.Or(c.Settings, callsettings.None)
 	c.CopyForRetry(&s.call)
 	s.call.URI = uri
 	s.call.Payload = s.bytes.copyPayload(c.Payload)
@@ -103,7 +104,7 @@ func (c *callTracker) resend(d *Dealer, a *cluster.Answer) bool {
 		s.memory.release()
 		return false
 	}
-	most := cmp.Or(s.maxAttempts, maxLosses)
+	most := cmp.Or(s.settings.MaxAttempts, maxLosses)
 	s.losses++
 	if s.losses >= most {
 		s.memory.release()

@@ -104,7 +104,7 @@ func (s *callCopy) suspect(why suspicion) (delay time.Duration, again bool) {
 	s.suspicions++
 	tooOften := s.suspicions >= maxSuspicions || why == suspectSize && s.suspicions >= maxSizeSuspicions
 	switch {
-	case tooOften && s.maxAttempts == 0:
+	case tooOften && s.settings.MaxAttempts == 0:
 		return 0, false
 	case s.suspicions == maxSuspicions-1:
 		return lastAttemptDelay, true

@@ -121,7 +121,7 @@ func (h *CallLimits) Hold(realm, uri string) time.Duration {
 }
 
 // declareResends marks a list that is not published yet if some of its calls are idempotent. All calls of an exact
-// procedure have the same settings, so the list keeps their maxAttempts and they need no lookup.
+// procedure have the same settings, so the list keeps these and the calls need no lookup.
 func (t *Table) declareResends(key ProcedureKey, v *CalleeList) {
 	realm := t.CallLimits.Load().Settings(key.Realm)
 	name := key.name()
@@ -129,7 +129,8 @@ func (t *Table) declareResends(key ProcedureKey, v *CalleeList) {
 		return
 	}
 	v.Flags |= Idempotent
-	v.MaxAttempts = uint8(min(realm.Lookup(key.URI, &name).MaxAttempts, math.MaxUint8))
+	v.Settings = new(realm.Lookup(key.URI, &name))
+	v.MaxAttempts = uint8(min(v.Settings.MaxAttempts, math.MaxUint8))
 }
 
 // RealmTimeouts are the timeouts of the declarations of one realm, with 0 for those that have none. A realm without

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/wamp-operator/wamp-operator/internal/callsettings"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -81,12 +82,15 @@ func (t Turn) After(u Turn) bool {
 
 // CalleeList is an immutable list of the callees of a procedure.
 type CalleeList struct {
+	// Settings are those of all calls of an exact procedure, and those that a pattern has for its own URI. They are
+	// empty unless some calls are declared idempotent, and must not be modified.
+	Settings    *callsettings.Settings
+	Key         KeySource // for ByKey
 	Invoke      Policy
 	Selection   Selection
-	Key         KeySource // for ByKey
 	Chooser     Chooser
 	Flags       RegistrationFlags // the union of the callees' flags
-	MaxAttempts uint8             // the declared failover.maxAttempts of an idempotent procedure, or 0
+	MaxAttempts uint8             // that of Settings, or 0
 	// DetectsOutliers reports that callees are ejected when they fail.
 	DetectsOutliers bool
 	// KeyWaits is that of the Declaration.

@@ -1,5 +1,7 @@
 package registry
 
+import "github.com/wamp-operator/wamp-operator/internal/callsettings"
+
 // summary is what a list derives from all of its callees, whatever its policy and declaration. A long list keeps its
 // summary, so that a further callee is added without a pass over the others.
 type summary struct {
@@ -58,6 +60,7 @@ func (v *CalleeList) LatestPlace() uint64 { return v.summary().latest }
 func (v *CalleeList) derive(invoke Policy, declared *Declaration) {
 	s := v.summary()
 	v.Invoke = invoke
+	v.Settings = callsettings.None
 	v.Flags |= s.flags
 	v.declare(declared)
 	v.DetectsOutliers = declared != nil && declared.Outliers != nil

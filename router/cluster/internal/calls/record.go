@@ -3,6 +3,7 @@ package calls
 import (
 	"cmp"
 
+	"github.com/wamp-operator/wamp-operator/internal/callsettings"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
@@ -25,6 +26,12 @@ type Call struct {
 	Details wamp.Dict
 	Payload wamp.Payload
 	Flags   CallFlags
+	// Must allows copies of the call even if Caller.Memory has no room, because there is a copy
+	// already, or the call cannot wait in its connection.
+	Must bool
+	// MaxAttempts is that of Settings.
+	MaxAttempts uint8
+	described   registry.RegistrationFlags // see callRecord
 	// Timeout is CALL.Options.timeout, or the declared timeout, in milliseconds. 0 means none. It
 	// is sent to callees that handle timeouts themselves.
 	Timeout uint32
@@ -36,19 +43,16 @@ type Call struct {
 	// Key is the KeyHash of CALL.Options.rkey, for procedures that select the callee by key. If it
 	// is 0, the caller named no key, and the arguments may contain one.
 	Key uint64
-	// Must allows copies of the call even if Caller.Memory has no room, because there is a copy
-	// already, or the call cannot wait in its connection.
-	Must bool
 	// Lost is how often the call was lost with a callee before; for Realm.Retry.
 	Lost int
 	// Order preserves the order of the calls of a session. If it is nil, the order does not matter.
 	// Only the goroutine that makes the calls of the session may pass it, except to Realm.Retry.
 	Order *Order
+	// Settings are what is declared for the call, if it is idempotent. They are set when Describe is called, and
+	// must not be modified.
+	Settings *callsettings.Settings
 
-	wait      *memoryWait                // nil until it has to wait; each session has a Call, so this is kept small
-	described registry.RegistrationFlags // see callRecord
-	// MaxAttempts is the declared failover.maxAttempts of the call, or 0. It is set when Describe is called.
-	MaxAttempts uint8
+	wait *memoryWait // nil until it has to wait; each session has a Call, so this is kept small
 }
 
 // callState is where a call of a caller here is, and so what holds its record.

@@ -1,8 +1,10 @@
 package calls
 
 import (
+	"math"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/callsettings"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
@@ -118,9 +120,9 @@ func (r *routing) toRequest(request *wire.Request, p *registry.Procedure) {
 	}
 }
 
-// describeFor lets the caller's dealer react to flags of callees that are new for this call. maxAttempts is the
-// declared one, or 0. It returns what the call must wait for before it can be sent.
-func (r *routing) describeFor(flags registry.RegistrationFlags, maxAttempts uint8) Waiter {
+// describeFor lets the caller's dealer react to flags of callees that are new for this call. It returns what the
+// call must wait for before it can be sent.
+func (r *routing) describeFor(flags registry.RegistrationFlags, settings *callsettings.Settings) Waiter {
 	missing := flags &^ r.described
 	if missing == 0 || r.describe == nil {
 		return nil
@@ -129,7 +131,8 @@ func (r *routing) describeFor(flags registry.RegistrationFlags, maxAttempts uint
 	if c == nil {
 		c = r.rebuildCall()
 	}
-	c.MaxAttempts = maxAttempts
+	c.Settings = settings
+	c.MaxAttempts = uint8(min(settings.MaxAttempts, math.MaxUint8))
 	details, lacks := r.describe(c, missing)
 	if lacks != nil {
 		return lacks

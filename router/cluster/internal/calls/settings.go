@@ -1,8 +1,6 @@
 package calls
 
 import (
-	"math"
-
 	"github.com/wamp-operator/wamp-operator/internal/callsettings"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
@@ -25,21 +23,35 @@ func (x *Router) Settings(realm, uri string, p *registry.Procedure) callsettings
 func (x *Router) describeForCallees(r *routing, p *registry.Procedure, v *registry.CalleeList) Waiter {
 	flags := v.Flags
 	if flags&registry.Idempotent == 0 {
-		return r.describeFor(flags, 0)
+		return r.describeFor(flags, callsettings.None)
 	}
-	maxAttempts := v.MaxAttempts
+	settings := v.Settings
 	if r.pattern {
-		settings := x.Settings(r.realm, r.uri, p)
-		maxAttempts = attemptsOf(settings)
+		settings = x.patternSettings(r, p, v)
 		if !settings.Idempotent {
 			flags &^= registry.Idempotent
-			maxAttempts = 1
 		}
 	}
-	if maxAttempts == 1 {
+	if settings.MaxAttempts == 1 {
 		r.flags |= LastAttempt // so the callee's router keeps the call when the callee goes silent
 	}
-	return r.describeFor(flags, maxAttempts)
+	return r.describeFor(flags, settings)
+}
+
+// sentOnce are the settings of a call that is not idempotent, although other calls of its pattern are.
+var sentOnce = &callsettings.Settings{MaxAttempts: 1}
+
+// patternSettings returns the settings of a call of a pattern that has idempotent calls. Only a URI for which a service
+// overrides something needs a value of its own.
+func (x *Router) patternSettings(r *routing, p *registry.Procedure, v *registry.CalleeList) *callsettings.Settings {
+	settings := x.Settings(r.realm, r.uri, p)
+	switch {
+	case !settings.Idempotent:
+		return sentOnce
+	case settings == *v.Settings:
+		return v.Settings
+	}
+	return new(settings)
 }
 
 // describeForUnknownCallee prepares a call that goes to the owner because this router knows no callee. The owner may
@@ -52,7 +64,5 @@ func (x *Router) describeForUnknownCallee(r *routing) Waiter {
 	if settings.Idempotent {
 		flags |= registry.Idempotent
 	}
-	return r.describeFor(flags, attemptsOf(settings))
+	return r.describeFor(flags, &settings)
 }
-
-func attemptsOf(s callsettings.Settings) uint8 { return uint8(min(s.MaxAttempts, math.MaxUint8)) }

@@ -70,11 +70,14 @@ func (b *Broker) deliver(e *cluster.Event, o *options, except *Client) backpress
 	if len(topics) == 0 {
 		return backpressure{}
 	}
-	defer largeDeliveries.Take(e.Payload.Size())()
+	if size := e.Payload.Size(); size >= semaphore.Large {
+		defer largeDeliveries.Take(size)()
+	}
 	d := deliveries.Get().(*delivery)
 	d.event, d.audience, d.except, d.publisher, d.broker = e, o.audience, except, o.from, b
 	d.recorded, d.after = o.recorded, o.after
-	d.m = wamp.Message{Type: wamp.Event, Publication: e.Publication}
+	d.m.Type = wamp.Event
+	d.m.Publication = e.Publication
 	for _, t := range topics {
 		d.to(t)
 	}
@@ -89,7 +92,8 @@ func (b *Broker) deliver(e *cluster.Event, o *options, except *Client) backpress
 // release returns the delivery to the pool, with its buffers only.
 func (d *delivery) release() {
 	d.event, d.audience, d.except, d.publisher, d.broker = nil, nil, nil, nil, nil
-	d.m = wamp.Message{}
+	d.m.Payload = wamp.Payload{}
+	d.m.Dict = wamp.Dict{}
 	d.role = nil
 	d.delivered = 0
 	d.own = nil

@@ -21,6 +21,9 @@ func (c *Client) Publish(m *wamp.Message) {
 		s.Abort("PUBLISH with ppt_scheme: the client did not announce HELLO.Details.roles.publisher.features.payload_passthru_mode")
 		return
 	}
+	if c.publisher == nil {
+		c.publisher = new(fanout.Publisher)
+	}
 	refusal := c.mayPublish(m.URI, &o, m.Dict)
 	if err != nil {
 		refusal = &cluster.Error{URI: wamp.ErrInvalidArgument, Message: err.Error()}
@@ -31,10 +34,13 @@ func (c *Client) Publish(m *wamp.Message) {
 		}
 		return
 	}
-	if c.publisher == nil {
-		c.publisher = new(fanout.Publisher)
-	}
-	c.event = cluster.Event{Via: s.Via(), Publisher: c.publisher, Topic: m.URI, Publication: wamp.RandomID(), Payload: m.Payload}
+	// A composite literal would be built on the stack and then copied.
+	c.event = cluster.Event{}
+	c.event.Via = s.Via()
+	c.event.Publisher = c.publisher
+	c.event.Topic = m.URI
+	c.event.Publication = wamp.RandomID()
+	c.event.Payload = m.Payload
 	c.describe(&c.event, &o, m.Dict)
 	o.from = c
 	except := c
@@ -83,13 +89,23 @@ func (c *Client) mayPublish(topic string, o *options, given wamp.Dict) *cluster.
 	return nil
 }
 
-// publishURI checks the topic of a publication.
+// maxValidTopic is the length of the longest topic that a publisher remembers.
+const maxValidTopic = 128
+
+// publishURI checks the topic of a publication, unless it is that of the last one.
 func (c *Client) publishURI(uri string) error {
+	p := c.publisher
+	if p != nil && uri != "" && string(p.ValidTopic) == uri {
+		return nil
+	}
 	if err := c.session.CheckURI(uri, wamp.Exact); err != nil {
 		return err
 	}
 	if uri == "wamp" || strings.HasPrefix(uri, "wamp.") {
 		return errors.New("topics that begin with wamp. are reserved: begin with a domain of your own")
+	}
+	if p != nil && len(uri) <= maxValidTopic {
+		p.ValidTopic = append(p.ValidTopic[:0], uri...)
 	}
 	return nil
 }

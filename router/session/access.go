@@ -15,7 +15,7 @@ func (s *Session) Crossbar() bool { return s.Access != nil && s.Access.Load().Cr
 // the role has none. It is part of INVOCATION and EVENT (WAMP advanced profile, "Call Trust
 // Levels", "Publication Trust Levels"). It may be called from any goroutine.
 func (s *Session) TrustLevel() (level uint64, ok bool) {
-	return s.Access.Load().Role(s.Identity.Role.Name).TrustLevel()
+	return s.Role().TrustLevel()
 }
 
 // CheckURI returns why a URI or a pattern from the client is invalid, as a text for the client, or

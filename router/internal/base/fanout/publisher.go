@@ -52,6 +52,8 @@ func (a *Allowance) take(size int) bool {
 type Publisher struct {
 	// KeptUp reports that the current event has a subscriber that is not slow. The broker sets it for each event.
 	KeptUp bool
+	// ValidTopic is the last topic that the broker has found valid, or empty. The next event usually has the same one.
+	ValidTopic []byte
 
 	// queued has the last queued event on each link, if it may be unconfirmed.
 	queued []queuedEvent

@@ -8,6 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/config"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // authenticators returns those of all realms, with their state at this router.
@@ -40,6 +41,23 @@ func (f *ProblemFinder) authenticator(serves, realm, uri string) view.Authentica
 		a.LastUnanswered = answers.LastMissed
 	}
 	return a
+}
+
+// authenticates reports whether a registration in a realm gets the calls of some realm's authenticator.
+func (f *ProblemFinder) authenticates(docs *config.Documents, realm string, registration wamp.ID) bool {
+	in := f.reporter.realms.Get(realm)
+	if in == nil || in.Access.Load() == nil {
+		return false
+	}
+	for _, served := range docs.Realms {
+		for i := range served.Spec.Authenticators {
+			declared := &served.Spec.Authenticators[i]
+			if cmp.Or(declared.Realm, served.Spec.Realm) == realm && in.Cluster.Serving(declared.Procedure) == registration {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // ofAuthenticators returns the problems of the authenticators that are missing or silent.

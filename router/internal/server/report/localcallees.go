@@ -9,19 +9,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/admin"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // ofRejections returns the problems of this router's callees that keep rejecting most calls. The callee's router judges
-// that, because the callers' routers count all procedures below a pattern of a service together.
-func (f *ProblemFinder) ofRejections() []view.Problem {
+// that, because the callers' routers count all procedures below a pattern of a service together. An authenticator is
+// left out, because its errors are refused log-ins, which any client can cause.
+func (f *ProblemFinder) ofRejections(docs *config.Documents) []view.Problem {
 	var found []view.Problem
 	for _, run := range f.reporter.realms.Calls.Runs() {
 		key := cluster.ProcedureKey{Realm: run.Realm, Match: run.Procedure.Match, URI: run.Procedure.URI}
 		procedure, _ := f.reporter.realms.Node.Procedure(key)
 		isCallee := func(c registry.CalleeInfo) bool { return uint64(c.Session) == run.Session }
 		declaredAs, declared := f.reporter.subjectOf(key)
-		if !declared || !slices.ContainsFunc(procedure.Callees, isCallee) {
+		if !declared || !slices.ContainsFunc(procedure.Callees, isCallee) || f.authenticates(docs, run.Realm, procedure.Registration) {
 			continue
 		}
 		subject := view.Subject{Realm: key.Realm, Service: declaredAs.Service, URI: key.URI, Match: v1alpha1.MatchPolicy(key.Match.String())}

@@ -125,7 +125,7 @@ func (f *ProblemFinder) useDocuments(docs *config.Documents) bool {
 // are the labels of a metric.
 func (f *ProblemFinder) ofFailures(docs *config.Documents) []view.Problem {
 	found := slices.Concat(
-		f.ofCalls(), f.ofRejections(), f.ofDenials(), f.ofAuthenticators(docs),
+		f.ofCalls(), f.ofRejections(docs), f.ofDenials(), f.ofAuthenticators(docs),
 		f.recorder.Jobs.find(f.reporter), f.recorder.crashes.find(), f.full.find(f.reporter),
 	)
 	slices.SortFunc(found, func(a, b view.Problem) int {

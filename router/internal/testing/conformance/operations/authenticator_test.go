@@ -74,3 +74,20 @@ func TestStatusOfAnAuthenticator(t *testing.T) {
 		expect("")
 	})
 }
+
+func TestRefusalsOfADeclaredAuthenticatorAreNoProblem(t *testing.T) {
+	runShop(t, routertest.Config{Replicas: 2}, "standbys: 0", func(s *shop) {
+		s.instance(0, "one", func(c *wamptest.Client, m *wamptest.Message) { c.Fail(m, wamp.ErrNotAuthorized) })
+		s.Declare(routertest.OpenRealm + "  authenticators: [{methods: [ticket], procedure: orders.get}]\n" + routertest.Service("orders", "standbys: 0"))
+		began := settled()
+		for i := range 30 {
+			_, err := wamptest.LogIn(s.t, s.Dial(i/15, wamp.JSON), routertest.Realm, wamptest.WithTicket(fmt.Sprint("device", i), "wrong"))
+			if err == nil {
+				s.t.Fatal("a wrong ticket was accepted")
+			}
+		}
+		settled()
+		s.expectProblems("")
+		s.expectIncidents(began, "")
+	})
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"net/url"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -228,9 +229,10 @@ func (r *Recorder) begin() {
 	r.compareSubjects(pendingChanges{since: now, all: true})
 	r.readNotes(notes)
 	r.greet()
-	r.ofCallees, _, _ = r.finder.findNow(true)
-	for i := range r.ofCallees {
-		r.foundAtStart[episodeOf(&r.ofCallees[i])] = true
+	ofCallees, ofFailures, _ := r.finder.findNow(true)
+	r.ofCallees = ofCallees
+	for _, found := range slices.Concat(ofCallees, ofFailures) {
+		r.foundAtStart[episodeOf(&found)] = true
 	}
 	r.totals = r.readTotals(now)
 	r.mu.Lock()

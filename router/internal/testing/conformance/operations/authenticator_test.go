@@ -91,3 +91,21 @@ func TestRefusalsOfADeclaredAuthenticatorAreNoProblem(t *testing.T) {
 		s.expectIncidents(began, "")
 	})
 }
+
+func TestAuthenticatorThatIsMissingAtTheStartIsNoIncident(t *testing.T) {
+	t.Parallel()
+	const documents = routertest.OpenRealm + "  authenticators: [{methods: [ticket], procedure: orders.get}]\n"
+	routertest.Run(t, routertest.Config{Replicas: 2, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+		s := &shop{Cluster: c, t: t}
+		began := time.Now().Add(time.Second)
+		settled()
+		s.expectProblems("AuthenticatorMissing: .*")
+		s.expectIncidents(began, "")
+
+		callee := s.instance(0, "one", answers)
+		began = settled()
+		stop(callee)
+		settled()
+		s.expectIncidents(began, "failure: .*the authenticator orders.get is not registered.*")
+	})
+}

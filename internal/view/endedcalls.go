@@ -76,6 +76,21 @@ type EndedCalls struct {
 	Groups []CallGroup `json:"groups"`
 	// Totals counts by cause since the router started, including the calls of groups that were dropped.
 	Totals map[Cause]uint64 `json:"totals"`
+	// Delays has the groups with CauseHandoverDelayed in a router's answer, because readers of 0.6.0 take a group with an
+	// unknown cause for failed calls. MergeEndedCalls returns them among Groups.
+	Delays []CallGroup `json:"delays,omitempty"`
+}
+
+// SeparateDelays moves the groups with CauseHandoverDelayed to Delays, and removes their total.
+func (e *EndedCalls) SeparateDelays() {
+	isDelay := func(g CallGroup) bool { return g.Cause == CauseHandoverDelayed }
+	for _, group := range e.Groups {
+		if isDelay(group) {
+			e.Delays = append(e.Delays, group)
+		}
+	}
+	e.Groups = slices.DeleteFunc(e.Groups, isDelay)
+	delete(e.Totals, CauseHandoverDelayed)
 }
 
 // CallKind is what the calls of a group have in common.
@@ -135,7 +150,7 @@ func MergeEndedCalls(answers map[string]*EndedCalls) *EndedCalls {
 		for cause, n := range answers[router].Totals {
 			out.Totals[cause] += n
 		}
-		for _, group := range answers[router].Groups {
+		for _, group := range slices.Concat(answers[router].Groups, answers[router].Delays) {
 			at, seen := position[group.CallKind]
 			if seen {
 				out.Groups[at].add(&group)

@@ -50,6 +50,7 @@ func EndedCalls(r *Reporter) *view.EndedCalls {
 		}
 	}
 	r.suggestions.add(r.realms.Node, unknown)
+	out.SeparateDelays()
 	return out
 }
 

@@ -30,6 +30,11 @@ func TestCallThatDelaysAHandoverIsNamed(t *testing.T) {
 		s.expect("notices", describeAll(view.Notices(s.ended(), time.Now())),
 			`HandoverDelayed: Realm realm1: orders.get delayed a handover\. Its calls at one .* Set duringHandover: Overlap .*\.`)
 		s.expectIncidents(began, "routine: "+delayedBy)
+		for router, ended := range askAll[view.EndedCalls](s, "/v1/ended") {
+			if len(ended.Groups)+len(ended.Totals) > 0 {
+				s.t.Errorf("router %s reports %+v, which commands of 0.6.0 show as failed calls", router, ended)
+			}
+		}
 
 		time.Sleep(time.Minute)
 		s.expectProblems("")

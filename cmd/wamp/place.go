@@ -96,7 +96,7 @@ func (p *chooser) warnOfIgnoredLogin(cmd *cobra.Command, at *connection.Place) {
 	switch {
 	case variables.AuthID != "" && variables.AuthID != at.AuthID:
 		ignored = "WAMP_AUTHID"
-	case variables.AuthID == "" && variables.SecretFile != "" && variables.SecretFile != at.SecretFile:
+	case p.flagged.SecretFile == "" && variables.AuthID == "" && variables.SecretFile != "" && variables.SecretFile != at.SecretFile:
 		ignored = "the secret in the environment"
 	default:
 		return

@@ -84,6 +84,7 @@ func TestWarningOfAnIgnoredLogin(t *testing.T) {
 		{authID: "reader", warns: true},
 		{ticketFile: "token", warns: true},
 		{authID: "reader", flags: "--context shop"},
+		{ticketFile: "token", flags: "--secret-file " + secret},
 	} {
 		t.Setenv("WAMP_AUTHID", c.authID)
 		t.Setenv("WAMP_TICKET_FILE", c.ticketFile)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -27,6 +28,47 @@ spec:
 		err := run(t.Context(), &out, "check", "--strict", "-f", file(t, "realm.yaml", strings.Replace(realm, c.right, c.wrong, 1)))
 		if (err != nil) != c.fails || !strings.Contains(out.String(), c.want) {
 			t.Errorf("%s: %v\n%s", c.wrong, err, &out)
+		}
+	}
+}
+
+func TestCheckFailsOnlyForTokensThatAreKnownToGetAConfinedRole(t *testing.T) {
+	const realm = `
+apiVersion: v1
+kind: Secret
+metadata: {name: keys}
+stringData: {set: '{"keys": [{"kty": "OKP", "crv": "Ed25519", "x": "11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo"}]}'}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: fleet}
+spec:
+  clusterRef: {name: any}
+  realm: fleet
+  roles:
+  - {name: device, permissions: [{uri: "device.{authid}.state", allow: [publish]}]}
+  - {name: staff, permissions: [{uri: device., match: prefix, allow: [subscribe]}]}
+  tokens:
+`
+	for _, c := range []struct {
+		issuers []string
+		want    string
+		fails   bool
+	}{
+		{[]string{"authidClaim: email, role: device"}, "an email address has a dot", true},
+		{[]string{"authidClaim: email, roleClaim: groups"}, "note: realm fleet: spec.tokens[0].authidClaim", false},
+		{[]string{"role: device", "roleClaim: groups"}, "note: realm fleet: spec.tokens[1]", false},
+		{[]string{"roleClaim: groups", "role: device"}, "note: realm fleet: spec.tokens[1]", false},
+		{[]string{"roleClaim: groups", "role: device", "role: device"}, "users of https://1.example and https://2.example", true},
+	} {
+		documents := realm
+		for i, fields := range c.issuers {
+			documents += fmt.Sprintf("  - {issuer: 'https://%d.example', audience: fleet, keysRef: {name: keys, key: set}, %s}\n", i, fields)
+		}
+		var out strings.Builder
+		err := run(t.Context(), &out, "check", "--strict", "-f", file(t, "realm.yaml", documents))
+		if (err != nil) != c.fails || !strings.Contains(out.String(), c.want) {
+			t.Errorf("%q: %v\n%s", c.issuers, err, &out)
 		}
 	}
 }

@@ -14,6 +14,9 @@ type Finding struct {
 	// Field is the path of the field, such as spec.principals[0].authid.
 	Field string
 	Text  string
+	// Uncertain reports that the finding applies only if a token's roleClaim names a role with the placeholder, which no
+	// manifest shows.
+	Uncertain bool
 }
 
 // Flaw returns why an authid is not one plain component of a URI, as the end of a sentence about it, or "".
@@ -39,21 +42,27 @@ func Warnings(realm *v1alpha1.WampRealmSpec) (found []Finding) {
 		if head, _, dotted := strings.Cut(p.AuthID, "."); dotted && head != "" {
 			text += fmt.Sprintf(", and its URIs are below those of the authid %q", head)
 		}
-		found = append(found, Finding{fmt.Sprintf("spec.principals[%d].authid", i), text + ": rename the principal"})
+		found = append(found, Finding{Field: fmt.Sprintf("spec.principals[%d].authid", i), Text: text + ": rename the principal"})
 	}
 	var earlier []*v1alpha1.TokenIssuer
 	for i := range realm.Tokens {
 		t := &realm.Tokens[i]
-		if !slices.Contains(confined, t.Role) && (t.RoleClaim == "" || len(confined) == 0) {
+		uncertain := !slices.Contains(confined, t.Role)
+		if uncertain && (t.RoleClaim == "" || len(confined) == 0) {
 			continue
 		}
 		if t.AuthIDClaim == "email" {
-			found = append(found, Finding{fmt.Sprintf("spec.tokens[%d].authidClaim", i), fmt.Sprintf(
+			found = append(found, Finding{Field: fmt.Sprintf("spec.tokens[%d].authidClaim", i), Uncertain: uncertain, Text: fmt.Sprintf(
 				"an email address has a dot, so it gets nothing from %s: use a claim without dots, such as sub", Placeholder)})
 		}
-		same := slices.IndexFunc(earlier, func(e *v1alpha1.TokenIssuer) bool { return e.Issuer != t.Issuer && e.AuthIDPrefix == t.AuthIDPrefix })
+		overlaps := func(e *v1alpha1.TokenIssuer) bool { return e.Issuer != t.Issuer && e.AuthIDPrefix == t.AuthIDPrefix }
+		same := slices.IndexFunc(earlier, func(e *v1alpha1.TokenIssuer) bool { return overlaps(e) && slices.Contains(confined, e.Role) })
+		if same < 0 {
+			uncertain = true
+			same = slices.IndexFunc(earlier, overlaps)
+		}
 		if same >= 0 {
-			found = append(found, Finding{fmt.Sprintf("spec.tokens[%d]", i), fmt.Sprintf(
+			found = append(found, Finding{Field: fmt.Sprintf("spec.tokens[%d]", i), Uncertain: uncertain, Text: fmt.Sprintf(
 				"users of %s and %s can have the same authid, and then share the URIs of %s: give each issuer its own authidPrefix",
 				earlier[same].Issuer, t.Issuer, Placeholder)})
 		}
@@ -76,11 +85,11 @@ func confinedRoles(realm *v1alpha1.WampRealmSpec) (names []string) {
 var braces = regexp.MustCompile(`\{[^{}]*\}`)
 
 // Notes returns the placeholders of a WampRealm, WampProcedure or WampService that are misspelled, or in a place where
-// they stand for nothing.
+// they stand for nothing. It also returns the Warnings of a realm that are Uncertain.
 func Notes(object any) (found []Finding) {
 	outside := func(field, uri string) {
 		if word := braces.FindString(uri); word != "" {
-			found = append(found, Finding{field, fmt.Sprintf(
+			found = append(found, Finding{Field: field, Text: fmt.Sprintf(
 				"%s in the uri %q is only text: %s works in permissions alone; use match: prefix or wildcard here", word, uri, Placeholder)})
 		}
 	}
@@ -92,7 +101,8 @@ func Notes(object any) (found []Finding) {
 			outside(fmt.Sprintf("spec.procedures[%d]", i), o.Spec.Procedures[i].URI)
 		}
 	case *v1alpha1.WampRealm:
-		found = notesOnRoles(&o.Spec)
+		found = slices.DeleteFunc(Warnings(&o.Spec), func(f Finding) bool { return !f.Uncertain })
+		found = append(found, notesOnRoles(&o.Spec)...)
 		for i := range o.Spec.EventHistory {
 			outside(fmt.Sprintf("spec.eventHistory[%d]", i), o.Spec.EventHistory[i].URI)
 		}
@@ -108,14 +118,14 @@ func notesOnRoles(realm *v1alpha1.WampRealmSpec) (found []Finding) {
 		for j, p := range realm.Roles[i].Permissions {
 			for _, word := range braces.FindAllString(p.URI, -1) {
 				if word != Placeholder {
-					found = append(found, Finding{fmt.Sprintf("spec.roles[%d].permissions[%d]", i, j), fmt.Sprintf(
+					found = append(found, Finding{Field: fmt.Sprintf("spec.roles[%d].permissions[%d]", i, j), Text: fmt.Sprintf(
 						"%s in the uri %q is only text: the only placeholder is %s", word, p.URI, Placeholder)})
 				}
 			}
 		}
 	}
 	if a := realm.Anonymous; a != nil && slices.Contains(confinedRoles(realm), a.Role) {
-		found = append(found, Finding{"spec.anonymous.role", fmt.Sprintf(
+		found = append(found, Finding{Field: "spec.anonymous.role", Text: fmt.Sprintf(
 			"anonymous clients prove no authid, so they get nothing from %s in the role %s", Placeholder, a.Role)})
 	}
 	return found

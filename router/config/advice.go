@@ -56,7 +56,9 @@ func (d *Documents) addAdvice(from declared) {
 			}
 		}
 		for _, found := range ownuris.Warnings(&o.Spec) {
-			say(found.Field, "%s", found.Text)
+			if !found.Uncertain { // check prints the others as notes
+				say(found.Field, "%s", found.Text)
+			}
 		}
 		for i, h := range o.Spec.EventHistory {
 			pattern(fmt.Sprintf("spec.eventHistory[%d]", i), string(h.Match), h.URI)

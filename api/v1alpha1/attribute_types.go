@@ -1,9 +1,10 @@
 package v1alpha1
 
-// PrincipalAttributes are the attributes of a principal's sessions. Callees and subscribers get them where the caller
-// or publisher is disclosed, and authorizers always.
+// PrincipalAttributes are the attributes of a principal's sessions. Authorizers always receive them. Callees and
+// subscribers receive them only if the caller or publisher is disclosed.
 type PrincipalAttributes struct {
-	// values has the value of each attribute, by name. At most 16, with 1024 characters in all names and values.
+	// values maps the name of each attribute to its value. At most 16 entries. Their names and values may total 1024
+	// characters.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=16
 	// +kubebuilder:validation:XValidation:rule="self.all(k, k.matches('^[A-Za-z][A-Za-z0-9_]{0,62}$'))",message="each name must have 1 to 63 letters, digits and '_', with a letter first, for example tenant"
@@ -11,12 +12,12 @@ type PrincipalAttributes struct {
 	Values map[string]string `json:"values,omitempty"`
 }
 
-// TokenAttributes selects the claims of a token that become attributes of the session. Callees and subscribers get
-// them where the caller or publisher is disclosed, and authorizers always.
+// TokenAttributes selects the claims of a token that become attributes of the session. Authorizers always receive
+// them. Callees and subscribers receive them only if the caller or publisher is disclosed.
 type TokenAttributes struct {
-	// claims has the claim of each attribute, by name. Use dots for a nested claim, and choose claims that users cannot
-	// change. A missing claim gives no attribute, and one that is no string gives its JSON text. At most 16. A client
-	// whose attributes have more than 1024 characters in all names and values is refused.
+	// claims maps the name of each attribute to a claim. Use dots for a nested claim, and choose claims that users cannot
+	// change. If a claim is missing, the attribute is omitted. A claim that is not a string is passed as JSON text. At
+	// most 16 entries. A client is refused if the names and values of its attributes total more than 1024 characters.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=16
 	// +kubebuilder:validation:XValidation:rule="self.all(k, k.matches('^[A-Za-z][A-Za-z0-9_]{0,62}$'))",message="each name must have 1 to 63 letters, digits and '_', with a letter first, for example tenant"
@@ -25,11 +26,11 @@ type TokenAttributes struct {
 }
 
 // AuthenticatorAttributes selects the fields of an authenticator's answer that become attributes of the session.
-// Callees and subscribers get them where the caller or publisher is disclosed, and authorizers always.
+// Authorizers always receive them. Callees and subscribers receive them only if the caller or publisher is disclosed.
 type AuthenticatorAttributes struct {
-	// fields has the field of each attribute, by name. Use dots for a nested field, for example extra.tenant. A missing
-	// field gives no attribute, and one that is no string gives its JSON text. At most 16. A client whose attributes
-	// have more than 1024 characters in all names and values is refused.
+	// fields maps the name of each attribute to a field of the answer. Use dots for a nested field, for example
+	// extra.tenant. If a field is missing, the attribute is omitted. A field that is not a string is passed as JSON text.
+	// At most 16 entries. A client is refused if the names and values of its attributes total more than 1024 characters.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=16
 	// +kubebuilder:validation:XValidation:rule="self.all(k, k.matches('^[A-Za-z][A-Za-z0-9_]{0,62}$'))",message="each name must have 1 to 63 letters, digits and '_', with a letter first, for example tenant"

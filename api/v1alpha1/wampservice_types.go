@@ -207,10 +207,10 @@ type ServiceFailover struct {
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) <= duration('720h')",message="must be a duration between 0s and 720h, for example 30s"
 	FailbackAfter *metav1.Duration `json:"failbackAfter,omitempty"`
-	// finishWithin is the time that a planned handover gives each open call of the active instance, and its job. A failback
-	// waits for whatever needs longer. A plain call or a job that needs longer fails a switchover; other handovers, such as
-	// a drain, proceed. A stream is ended when it is three times as old, or with exclusive at the handover, unless the
-	// callee is stopping. See also duringHandover. A duration from 100ms to 5m.
+	// finishWithin is how long a planned handover waits for each open call of the active instance, and for its job. After
+	// that time, most handovers proceed. A failback keeps waiting. A switchover fails, unless only streams are open. A
+	// stream that is three times as old as finishWithin counts as endless, and a switchover or drain ends it. See also
+	// duringHandover. A duration from 100ms to 5m.
 	// +optional
 	// +kubebuilder:default="20s"
 	// +kubebuilder:validation:Type=string

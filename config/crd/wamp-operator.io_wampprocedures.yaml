@@ -168,10 +168,10 @@ spec:
                   finishWithin:
                     default: 20s
                     description: |-
-                      finishWithin is the time that a planned handover gives each open call of the active instance, and its job. A failback
-                      waits for whatever needs longer. A plain call or a job that needs longer fails a switchover; other handovers, such as
-                      a drain, proceed. A stream is ended when it is three times as old, or with exclusive at the handover, unless the
-                      callee is stopping. See also duringHandover. A duration from 100ms to 5m.
+                      finishWithin is how long a planned handover waits for each open call of the active instance, and for its job. After
+                      that time, most handovers proceed. A failback keeps waiting. A switchover fails, unless only streams are open. A
+                      stream that is three times as old as finishWithin counts as endless, and a switchover or drain ends it. See also
+                      duringHandover. A duration from 100ms to 5m.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:

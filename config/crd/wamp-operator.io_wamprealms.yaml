@@ -136,9 +136,9 @@ spec:
                           additionalProperties:
                             type: string
                           description: |-
-                            fields has the field of each attribute, by name. Use dots for a nested field, for example extra.tenant. A missing
-                            field gives no attribute, and one that is no string gives its JSON text. At most 16. A client whose attributes
-                            have more than 1024 characters in all names and values is refused.
+                            fields maps the name of each attribute to a field of the answer. Use dots for a nested field, for example
+                            extra.tenant. If a field is missing, the attribute is omitted. A field that is not a string is passed as JSON text.
+                            At most 16 entries. A client is refused if the names and values of its attributes total more than 1024 characters.
                           maxProperties: 16
                           type: object
                           x-kubernetes-validations:
@@ -332,9 +332,9 @@ spec:
                         values:
                           additionalProperties:
                             type: string
-                          description: values has the value of each attribute, by
-                            name. At most 16, with 1024 characters in all names and
-                            values.
+                          description: |-
+                            values maps the name of each attribute to its value. At most 16 entries. Their names and values may total 1024
+                            characters.
                           maxProperties: 16
                           type: object
                           x-kubernetes-validations:
@@ -922,9 +922,9 @@ spec:
                           additionalProperties:
                             type: string
                           description: |-
-                            claims has the claim of each attribute, by name. Use dots for a nested claim, and choose claims that users cannot
-                            change. A missing claim gives no attribute, and one that is no string gives its JSON text. At most 16. A client
-                            whose attributes have more than 1024 characters in all names and values is refused.
+                            claims maps the name of each attribute to a claim. Use dots for a nested claim, and choose claims that users cannot
+                            change. If a claim is missing, the attribute is omitted. A claim that is not a string is passed as JSON text. At
+                            most 16 entries. A client is refused if the names and values of its attributes total more than 1024 characters.
                           maxProperties: 16
                           type: object
                           x-kubernetes-validations:

@@ -6,11 +6,11 @@ package v1alpha1
 // with apply.
 //
 // AuthenticatorAttributes selects the fields of an authenticator's answer that become attributes of the session.
-// Callees and subscribers get them where the caller or publisher is disclosed, and authorizers always.
+// Authorizers always receive them. Callees and subscribers receive them only if the caller or publisher is disclosed.
 type AuthenticatorAttributesApplyConfiguration struct {
-	// fields has the field of each attribute, by name. Use dots for a nested field, for example extra.tenant. A missing
-	// field gives no attribute, and one that is no string gives its JSON text. At most 16. A client whose attributes
-	// have more than 1024 characters in all names and values is refused.
+	// fields maps the name of each attribute to a field of the answer. Use dots for a nested field, for example
+	// extra.tenant. If a field is missing, the attribute is omitted. A field that is not a string is passed as JSON text.
+	// At most 16 entries. A client is refused if the names and values of its attributes total more than 1024 characters.
 	Fields map[string]string `json:"fields,omitempty"`
 }
 

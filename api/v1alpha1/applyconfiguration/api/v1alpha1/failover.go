@@ -38,10 +38,10 @@ type FailoverApplyConfiguration struct {
 	// failbackAfter is how long a preferred instance must be registered and healthy before it replaces the active
 	// callee. A switchover is not undone until the preferred instance has restarted. A duration from 0s to 720h.
 	FailbackAfter *v1.Duration `json:"failbackAfter,omitempty"`
-	// finishWithin is the time that a planned handover gives each open call of the active instance, and its job. A failback
-	// waits for whatever needs longer. A plain call or a job that needs longer fails a switchover; other handovers, such as
-	// a drain, proceed. A stream is ended when it is three times as old, or with exclusive at the handover, unless the
-	// callee is stopping. See also duringHandover. A duration from 100ms to 5m.
+	// finishWithin is how long a planned handover waits for each open call of the active instance, and for its job. After
+	// that time, most handovers proceed. A failback keeps waiting. A switchover fails, unless only streams are open. A
+	// stream that is three times as old as finishWithin counts as endless, and a switchover or drain ends it. See also
+	// duringHandover. A duration from 100ms to 5m.
 	FinishWithin *v1.Duration `json:"finishWithin,omitempty"`
 	// leaseDuration is how long a lease for background work lasts unless the active callee renews it. A successor
 	// waits until the lease is released or has expired. A duration from 1s to 5m. Defaults to 5s.

@@ -5,10 +5,11 @@ package v1alpha1
 // PrincipalAttributesApplyConfiguration represents a declarative configuration of the PrincipalAttributes type for use
 // with apply.
 //
-// PrincipalAttributes are the attributes of a principal's sessions. Callees and subscribers get them where the caller
-// or publisher is disclosed, and authorizers always.
+// PrincipalAttributes are the attributes of a principal's sessions. Authorizers always receive them. Callees and
+// subscribers receive them only if the caller or publisher is disclosed.
 type PrincipalAttributesApplyConfiguration struct {
-	// values has the value of each attribute, by name. At most 16, with 1024 characters in all names and values.
+	// values maps the name of each attribute to its value. At most 16 entries. Their names and values may total 1024
+	// characters.
 	Values map[string]string `json:"values,omitempty"`
 }
 

@@ -5,12 +5,12 @@ package v1alpha1
 // TokenAttributesApplyConfiguration represents a declarative configuration of the TokenAttributes type for use
 // with apply.
 //
-// TokenAttributes selects the claims of a token that become attributes of the session. Callees and subscribers get
-// them where the caller or publisher is disclosed, and authorizers always.
+// TokenAttributes selects the claims of a token that become attributes of the session. Authorizers always receive
+// them. Callees and subscribers receive them only if the caller or publisher is disclosed.
 type TokenAttributesApplyConfiguration struct {
-	// claims has the claim of each attribute, by name. Use dots for a nested claim, and choose claims that users cannot
-	// change. A missing claim gives no attribute, and one that is no string gives its JSON text. At most 16. A client
-	// whose attributes have more than 1024 characters in all names and values is refused.
+	// claims maps the name of each attribute to a claim. Use dots for a nested claim, and choose claims that users cannot
+	// change. If a claim is missing, the attribute is omitted. A claim that is not a string is passed as JSON text. At
+	// most 16 entries. A client is refused if the names and values of its attributes total more than 1024 characters.
 	Claims map[string]string `json:"claims,omitempty"`
 }
 

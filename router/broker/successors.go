@@ -17,7 +17,7 @@ import (
 // successor on the topic. That is a younger session with the same authid, or likewise anonymous, which is still open and
 //
 //   - has left the same testament, and has published on its topic, or
-//   - is the same instance, and has retained an event on the topic or published beside a testament there, or
+//   - is the same instance, and has retained an event on the topic that the testament would replace, or
 //   - has replaced the retained event of the earlier session, or has retained the first event of the topic.
 //
 // Replicas of one program log in alike. A session whose instance and testament both differ is such a sibling, and no
@@ -49,7 +49,7 @@ type sessionLister interface {
 
 var _ sessionLister = (*cluster.Realm)(nil)
 
-// successors has the youngest publisher for each author.testament, instanceKey, replacedKey and firstKey.
+// successors has the youngest publisher for each author.testament, instanceKey, stateKey, replacedKey and firstKey.
 type successors struct {
 	// mu is held while a late event is delivered. It is locked before retained.mu.
 	mu    sync.Mutex
@@ -71,6 +71,10 @@ func replacedKey(topic string, session wamp.ID) uint64 {
 func instanceKey(topic string, by author) uint64 {
 	return xxhash.Sum64String(topic) ^ by.client ^ bits.Reverse64(by.instance)
 }
+
+// stateKey stands for the retained events of a named instance on a topic. Its other publications make no successor, since
+// the processes of one pod share its name.
+func stateKey(topic string, by author) uint64 { return ^instanceKey(topic, by) }
 
 // firstKey stands for a client that has retained an event on a topic without one.
 func firstKey(topic string, client uint64) uint64 { return ^xxhash.Sum64String(topic) ^ client }
@@ -129,6 +133,9 @@ func (b *Broker) noteAuthor(e *cluster.Event, by author, retain bool) {
 	if !retain {
 		return
 	}
+	if by.instance != 0 {
+		b.addSuccessor(stateKey(e.Topic, by), by)
+	}
 	b.retained.mu.Lock()
 	defer b.retained.mu.Unlock()
 	last := b.retained.last(e.Topic)
@@ -179,7 +186,11 @@ func (b *Broker) unlessSucceeded(e *cluster.Event, retain bool, store func()) bo
 	if ok && by.late {
 		b.successors.mu.Lock()
 		defer b.successors.mu.Unlock()
-		for _, key := range [...]uint64{by.testament, instanceKey(e.Topic, by), replacedKey(e.Topic, by.session), firstKey(e.Topic, by.client)} {
+		keys := []uint64{by.testament, replacedKey(e.Topic, by.session), firstKey(e.Topic, by.client)}
+		if retain && by.instance != 0 {
+			keys = append(keys, stateKey(e.Topic, by))
+		}
+		for _, key := range keys {
 			s, found := b.successors.byKey[key]
 			if found && s.joined > by.joined && b.current(s) && !b.isSibling(s, by, e.Topic) && (retain || b.onlySessions(s, by)) {
 				return false

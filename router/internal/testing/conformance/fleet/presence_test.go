@@ -177,6 +177,36 @@ func TestTestamentBesideSiblings(t *testing.T) {
 	}
 }
 
+// Two processes of one pod have the same instance name and log-in, and different testaments. The older one crashes.
+func TestTestamentBesideAProcessOfTheSameInstance(t *testing.T) {
+	t.Parallel()
+	for name, options := range map[string]map[string]any{"retained": retained, "not retained": {}} {
+		t.Run(name, func(t *testing.T) {
+			routertest.Run(t, threeRouters("Majority", fleetRealm), func(t *testing.T, c *routertest.Cluster) {
+				admitAll(c, 2)
+				seen := watch(c, 2, "workers")
+				start := func(at int, process string) *wamptest.Client {
+					login := wamptest.WithTicket("worker", "all")
+					login.Extra = map[string]any{"instance": "pod"}
+					worker := must(wamptest.LogIn(t, c.Dial(at, wamp.JSON), routertest.Realm, login))
+					leaveTestament(worker, "workers", options, process+" down")
+					must(worker.Publish("workers", nil, process+" up"))
+					time.Sleep(time.Second)
+					return worker
+				}
+				crashing := start(0, "one")
+				start(1, "two")
+				crashing.Kill()
+				time.Sleep(5 * time.Second)
+				got := seen()
+				if want := []any{"one up", "two up", "one down"}; !slices.Equal(got, want) {
+					t.Errorf("got %v, want %v", got, want)
+				}
+			})
+		})
+	}
+}
+
 // Only an authid of its own shows that a testament that is not retained is about one device.
 func TestTestamentsThatAreNotRetained(t *testing.T) {
 	t.Parallel()

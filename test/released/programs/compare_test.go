@@ -36,6 +36,8 @@ type scenario struct {
 	release string
 	// documents are served beside an open realm, and realm has further fields of that realm's spec.
 	documents, realm string
+	// mixed adds a second router, which is always that of the release.
+	mixed bool
 	// play returns what a user sees, which has to equal outcome.
 	play    func(*world) string
 	outcome string

@@ -50,6 +50,8 @@ type world struct {
 	dir     string
 	replica routerproc.Replica
 	process *routerproc.Process
+	// second is the second router of a mixed scenario.
+	second routerproc.Replica
 }
 
 func newWorld(t *testing.T, p product, s scenario) *world {
@@ -57,8 +59,12 @@ func newWorld(t *testing.T, p product, s scenario) *world {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
 	t.Cleanup(cancel)
 	w.ctx = ctx
+	names := []string{"r0"}
+	if s.mixed {
+		names = append(names, "r1")
+	}
 	replicas, err := routerproc.Cluster{
-		Name: "test", Host: routerproc.PrivateHost(), Replicas: []string{"r0"}, Dir: w.dir,
+		Name: "test", Host: routerproc.PrivateHost(), Replicas: names, Dir: w.dir,
 		Documents: w.write("documents.yaml", fmt.Sprintf(openRealm, s.realm)+s.documents),
 	}.Write()
 	must(t, err)
@@ -66,8 +72,19 @@ func newWorld(t *testing.T, p product, s scenario) *world {
 	w.process, err = routerproc.Start(routerproc.Options{Program: p.router, Configuration: w.replica.Configuration, Log: w.logFile("router")})
 	must(t, err)
 	t.Cleanup(func() { _ = w.process.Kill() }) // the scenario may have killed it
+	if s.mixed {
+		w.startSecond(replicas[1], productOf(t, s.release))
+	}
 	must(t, w.process.AwaitReady(w.replica.Admin, patience))
 	return w
+}
+
+func (w *world) startSecond(replica routerproc.Replica, p product) {
+	w.second = replica
+	process, err := routerproc.Start(routerproc.Options{Program: p.router, Configuration: replica.Configuration, Log: w.logFile("second")})
+	must(w.t, err)
+	w.t.Cleanup(func() { _ = process.Kill() }) // it may have ended
+	must(w.t, process.AwaitReady(replica.Admin, patience))
 }
 
 // write writes a file into the folder of the world, and returns its path.
@@ -107,8 +124,15 @@ func (w *world) await(holds func() bool) bool {
 }
 
 // join opens a session with the Go client of this source, which only drives and watches the scenario.
-func (w *world) join(instance string) *client.Client {
-	c, err := client.Dial(w.ctx, client.Config{Addresses: []string{w.url()}, Realm: "realm1", Instance: instance})
+func (w *world) join(instance string) *client.Client { return w.joinAt(w.url(), instance) }
+
+// joinSecond is join for the second router of a mixed scenario.
+func (w *world) joinSecond(instance string) *client.Client {
+	return w.joinAt("ws://"+w.second.Address+"/ws", instance)
+}
+
+func (w *world) joinAt(url, instance string) *client.Client {
+	c, err := client.Dial(w.ctx, client.Config{Addresses: []string{url}, Realm: "realm1", Instance: instance})
 	must(w.t, err)
 	w.t.Cleanup(c.Close)
 	return c

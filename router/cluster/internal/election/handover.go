@@ -487,8 +487,11 @@ func (m *Machine) needsCallbacks(c *candidate) bool {
 	}
 	opensAt := limit / 8
 	closesAt := limit / 2
-	if m.runOutOf(c) != nil { // it serves on if its calls take longer
+	r := m.runOutOf(c)
+	if r != nil {
 		opensAt = min(limit, maxPause) / 8
+	}
+	if r != nil && !r.pausesAll { // it serves on if its calls take longer
 		closesAt = min(closesAt, maxPause)
 	}
 	if c.next.Left || waited < callbacksAfter || waited >= closesAt {

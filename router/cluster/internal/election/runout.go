@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
@@ -68,6 +69,8 @@ type runOut struct {
 	// paused is published in the records of the procedures. pausedSince is when it last grew.
 	paused      pauses
 	pausedSince time.Time
+	// pausesAll reports that the handover goes on although the paused procedures have long calls; see lacksCallbacks.
+	pausesAll bool
 	// hurried reports that the slow procedures without an open call were paused too.
 	hurried bool
 	// reportAt is when the calls that delay the handover are reported next.
@@ -198,6 +201,10 @@ func (m *Machine) advanceRunOuts() {
 		}
 		servesOn := m.planPauses(r, session, before, open, s)
 		m.reportDelays(r, open)
+		r.pausesAll = !servesOn && len(r.paused) > 0 && (r.pausesAll || m.lacksCallbacks(session))
+		if r.pausesAll {
+			open = nil
+		}
 		allWait := len(m.sessions[session].finishing) > 0
 		tooLong := func(l *longCalls) bool { return l.oldest.Age >= min(maxPause, s.limit) }
 		resumes := r.begun && slices.ContainsFunc(slices.Collect(maps.Values(open)), tooLong) && (allWait || (servesOn && !leased))
@@ -209,6 +216,15 @@ func (m *Machine) advanceRunOuts() {
 			}
 		}
 	}
+}
+
+// lacksCallbacks reports whether a session may need callbacks that an older router holds back. Such a router passes them on
+// only in phase Finishing.
+func (m *Machine) lacksCallbacks(session wamp.ID) bool {
+	isOlder := func(peer *registry.Member) bool {
+		return peer.Link.Load() != nil && peer.Protocol.Load() < protocol.PausedRecords
+	}
+	return len(m.sessions[session].callbacks) > 0 && slices.ContainsFunc(m.host.Peers(), isOlder)
 }
 
 // situationOf sums up the handovers of a session, and reports whether a job of theirs has its lease.

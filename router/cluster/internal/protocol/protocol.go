@@ -18,4 +18,6 @@ const (
 	Scopes = 7
 	// Attributes is the first version whose routers hide a caller's attributes from a callee that has not asked for callers.
 	Attributes = 8
+	// PausedRecords is the first version whose routers pass callbacks on to a record with Standing.Paused.
+	PausedRecords = 8
 )

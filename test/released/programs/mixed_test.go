@@ -1,0 +1,68 @@
+package programs
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// Overlapping calls of a service call back into the same registration, through a callee at the release's router.
+func TestSwitchoverWithCallbacksThroughAnOlderRouter(t *testing.T) {
+	const (
+		work  = 4 * time.Second
+		every = 400 * time.Millisecond
+	)
+	play := func(w *world) string {
+		var answered atomic.Int32
+		for _, name := range []string{"a", "b"} {
+			instance := w.join(name)
+			handler := func(ctx context.Context, call *client.Invocation) (any, error) {
+				if len(call.Args()) == 0 {
+					return nil, nil
+				}
+				time.Sleep(work)
+				_, err := instance.Call(ctx, "com.relay.back")
+				return nil, err
+			}
+			_, err := instance.Register(w.ctx, "com.shop.", handler, client.Options{"invoke": "first", "match": "prefix"})
+			must(w.t, err)
+		}
+		relay := w.joinSecond("relay")
+		_, err := relay.Register(w.ctx, "com.relay.back", func(ctx context.Context, _ *client.Invocation) (any, error) {
+			_, err := relay.Call(ctx, "com.shop.price")
+			return nil, err
+		})
+		must(w.t, err)
+
+		caller := w.joinSecond("caller")
+		w.await(func() bool {
+			_, err := caller.Call(w.ctx, "com.shop.order", "first")
+			return err == nil
+		})
+		switched := make(chan error, 1)
+		var calls sync.WaitGroup
+		var failed atomic.Int32
+		for len(switched) == 0 {
+			calls.Go(func() {
+				_, err := caller.Call(w.ctx, "com.shop.order", "book", client.CallOptions{Timeout: 10 * time.Second})
+				if err != nil {
+					failed.Add(1)
+				}
+				if answered.Add(1) == 3 {
+					_, err = caller.Call(w.ctx, "wamp.registration.switchover", "com.shop.", client.Kwargs{"match": "prefix"})
+					switched <- err
+				}
+			})
+			time.Sleep(every)
+		}
+		calls.Wait()
+		must(w.t, <-switched)
+		return fmt.Sprint(failed.Load(), " calls failed")
+	}
+	compare(t, scenario{release: "0.6.0", mixed: true, documents: service("shop", "first"), outcome: "0 calls failed", play: play})
+}

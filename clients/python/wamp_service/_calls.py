@@ -91,7 +91,7 @@ class Call:
         failure = None
         while True:
             patience = repeat_until - time.monotonic() if repeat_until else DEFAULT_TIMEOUT
-            session = local(self.uri) or await connection.wait(patience)
+            session = local(self.uri) or connection.at_once() or await connection.wait(patience)
             if not session:
                 raise failure or connection.not_connected()
             try:

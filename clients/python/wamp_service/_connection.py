@@ -78,10 +78,14 @@ class Connection:
         refusal = self._refusal()
         return CallError(NOT_CONNECTED, [self._failure], {"cause": refusal} if refusal else None, not_executed=True)
 
+    def at_once(self) -> Session | None:
+        """Returns the session for a new request, or None if the request has to wait."""
+        return None if self._waiting or self._holding else self.session
+
     async def wait(self, timeout: float) -> Session | None:
         """Returns the session for a new request, or None if there is none within the timeout. It keeps their order."""
-        session = self._usable()
-        if session and not self._waiting:
+        session = self.at_once()
+        if session:
             return session
         deadline = time.monotonic() + timeout
         ticket = object()

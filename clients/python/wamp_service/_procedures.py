@@ -154,11 +154,13 @@ class Procedure:
         procedure = details.get("procedure") or self.uri
         invocation = Invocation(procedure, details.get("_term", 0), details.get("transaction_hash"), details)
         execution = _Execution(invocation, self._runtime.grace_period)
-        task = self._runtime.spawn(self._answer(session, msg, execution))
+        task = asyncio.create_task(self._answer(session, msg, execution))
+        self._runtime.running.add(task)  # spawn would add a second callback to each call
         execution.task = task
         session.interrupts[request] = execution.interrupt
 
         def on_done(_: object) -> None:
+            self._runtime.running.discard(task)
             if execution.timer:
                 execution.timer.cancel()
             del session.interrupts[request]

@@ -65,6 +65,9 @@ func (w *world) routerAndSet(before, after string) (*corev1.Pod, *appsv1.Statefu
 
 // The answer is the same by a dry run and by the estimate, wherever the estimate can know it.
 func TestAdmissionOfASuccessor(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	const (
 		small   = "{requests: {memory: 64Mi}}"

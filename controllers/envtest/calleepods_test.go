@@ -68,6 +68,9 @@ func (w *world) marks(pod *corev1.Pod) func() podMarks {
 
 // The gate opens at the registration and stays open. Label and deletion cost follow the active instance.
 func TestPodsOfAService(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	w.startDemo()

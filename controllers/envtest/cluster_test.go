@@ -339,6 +339,9 @@ func TestRestartOfTheOperatorIsNotSeen(t *testing.T) {
 
 // Routers that do not agree for a while are a condition that says what to look at.
 func TestDisagreement(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 2)

@@ -54,6 +54,9 @@ func (w *world) notes(o client.Object, reason string) (out []string) {
 // Events tell of transitions of all kinds, once; an operator that is started anew repeats none; and what
 // is done to pods is told with the pod.
 func TestEventsTellOfTransitions(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	w.startKubernetes("com.example.add")

@@ -40,6 +40,9 @@ func bothFamilies(t *testing.T) {
 // What the spec says no more of IP families is undone: the second address is released, and a Service that had another
 // family first than others have is made anew.
 func TestFamiliesThatAreAskedForNoMore(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	bothFamilies(t)
 	w := newWorld(t)
 	cluster := w.cluster("demo", 0)

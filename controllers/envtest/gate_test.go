@@ -52,6 +52,9 @@ func (w *world) gate(pod *corev1.Pod) func() string {
 
 // In a pool, a later release must have what the earlier one serves, and a rollback only what the manifest lists.
 func TestGateOfAPool(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	w.startDemo()

@@ -54,6 +54,9 @@ func (w *world) requestKey(cluster *v1alpha1.WampCluster, value string) {
 // The key is replaced step by step, each when all routers have done the one before, across a restart
 // of the operator, an edit by hand, a pod that goes, and a second request; no pod is restarted for it.
 func TestGossipKeyIsReplacedOnRequest(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 3)

@@ -74,6 +74,9 @@ func (w *world) platformBudget() {
 }
 
 func TestSecondBudget(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	w.startKubernetes()

@@ -14,6 +14,9 @@ import (
 // A deleted Secret that routers use is back within seconds with what it had, without waiting for the next resync. One
 // that is deleted or changed while no operator runs is back when the operator is.
 func TestDeletedKeysComeBack(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newQuietWorld(t)
 	w.resync = time.Hour

@@ -38,6 +38,9 @@ func (w *world) tlsSecret(name string, hosts ...string) *corev1.Secret {
 // A certificate that cannot be used is told before somebody needs it, while the routers go on with the one
 // that they have; and no router that serves is stopped for one that is not there.
 func TestUnusableCertificate(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	k := w.startKubernetes("com.example.add")

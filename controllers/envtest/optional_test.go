@@ -26,6 +26,9 @@ func (w *world) forbid(resources ...corev1.ResourceName) *corev1.ResourceQuota {
 }
 
 func TestRefusedOptionalObjectIsAWarning(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newQuietWorld(t)
 	quota := w.forbid("count/poddisruptionbudgets.policy", "count/networkpolicies.networking.k8s.io")

@@ -51,6 +51,9 @@ func (w *world) crowded(spreads *atomic.Bool) *v1alpha1.WampCluster {
 }
 
 func TestPlacementIsRepaired(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	var spreads atomic.Bool

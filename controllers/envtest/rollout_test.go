@@ -129,6 +129,9 @@ func TestRollout(t *testing.T) {
 // A StatefulSet of an operator that left the replacement to Kubernetes is taken over: no pod is touched,
 // and what somebody else wrote into its template stays.
 func TestStatefulSetIsTakenOver(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	w.startKubernetes()

@@ -44,6 +44,9 @@ func apply(t *testing.T, u *unstructured.Unstructured, namespace string, options
 
 // Every rule of the schema refuses what it is there for, and says what to write instead.
 func TestTheServerRefuses(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	namespace := newNamespace(t, nil)
 	refused := documents(t, filepath.Join(testdata, "refused.yaml"))

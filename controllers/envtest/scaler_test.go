@@ -120,6 +120,9 @@ func (k *keda) calls(ref *externalscaler.ScaledObjectRef) func() (float64, error
 
 // The scaler answers KEDA with the calls of all routers, and reports the first one that waits at once.
 func TestScaler(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	k := newKEDA(t)
 	add := k.procedure("add", "com.example.add", "demo", v1alpha1.InvokeRandom)

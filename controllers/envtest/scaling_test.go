@@ -12,6 +12,9 @@ import (
 
 // A router counts when it has joined, also for an operator that has restarted meanwhile.
 func TestScalingWaitsForTheNewRouter(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 3)

@@ -123,6 +123,9 @@ func (w *world) expectNowhere(secrets ...string) {
 // What is missing is said in the realm's status, and goes away as soon as it is there; other realms
 // and the rest of the realm are served meanwhile.
 func TestMissingSecret(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	realm := w.principals("realm1", "realm1", "demo", map[string]v1alpha1.SecretKeyReference{

@@ -38,6 +38,9 @@ func TestOffendersAreRefusedAlone(t *testing.T) {
 
 // A realm that running routers refuse is left out until they are replaced.
 func TestRealmThatOlderRoutersRefuse(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	w.startKubernetes()
@@ -62,6 +65,9 @@ func TestRealmThatOlderRoutersRefuse(t *testing.T) {
 
 // Routers would pass the sessions and stored events of a realm to the next namespace that has its name.
 func TestRealmOfAnotherNamespaceWaitsForRouters(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	other := newNamespace(t, nil)
 	w := newWorld(t, other)
@@ -80,6 +86,9 @@ func TestRealmOfAnotherNamespaceWaitsForRouters(t *testing.T) {
 }
 
 func TestQuantitiesThatCannotBeDecoded(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newQuietWorld(t)
 	first := &unstructured.Unstructured{}

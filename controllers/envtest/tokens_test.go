@@ -54,6 +54,9 @@ func newLoginServer(t *testing.T) *loginServer {
 // The keys of issuers reach the routers, also new ones, and stay there while an issuer is down and an
 // operator is replaced.
 func TestIssuerKeysReachRouters(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	login := newLoginServer(t)
@@ -85,6 +88,9 @@ func TestIssuerKeysReachRouters(t *testing.T) {
 }
 
 func TestUnknownKeyMakesTheOperatorReadAgain(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newQuietWorld(t)
 	w.readIssuers = time.Hour

@@ -20,6 +20,9 @@ type seen struct{ kstatus, argo string }
 // Tools that know nothing of this API read new objects as under way, those that are ready as such, and
 // those that somebody has to change as failed, of all kinds.
 func TestToolsReadTheConditions(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newQuietWorld(t)
 	inProgress, current, failed := seen{"InProgress", "Progressing"}, seen{"Current", "Healthy"}, seen{"Failed", "Degraded"}

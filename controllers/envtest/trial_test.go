@@ -132,6 +132,9 @@ func TestRollbackWaitsForNoTrial(t *testing.T) {
 
 // A policy that came after the routers refuses their StatefulSet until it has another image.
 func TestRefusedRecordHoldsNoUpdate(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	w.startKubernetes()

@@ -251,6 +251,9 @@ func (s withoutServices) RoundTrip(request *http.Request) (*http.Response, error
 
 // An operator that is upgraded before its CRDs or its role serves all other kinds, and services without a restart.
 func TestOperatorWithoutTheServiceKind(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	for name, forbidden := range map[string]bool{"no CRD": false, "no permission": true} {
 		t.Run(name, func(t *testing.T) {

@@ -12,6 +12,9 @@ import (
 
 // The declared timeout is 30 s, and every caller gives up sooner.
 func TestHungCalleeOfImpatientCallers(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	const second = time.Second
 	never := func(*wamptest.Client, *wamptest.Message) {}

@@ -55,6 +55,9 @@ func callFromAllReplicas(t *testing.T, c *routertest.Cluster, open int) {
 }
 
 func TestCanaryGetsItsShare(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	for name, fields := range map[string]string{
 		"roundrobin":              "invoke: roundrobin",
 		"random":                  "invoke: random",

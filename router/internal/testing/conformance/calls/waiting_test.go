@@ -115,6 +115,9 @@ var linePolicies = []string{"invoke: first", "invoke: roundrobin", "invoke: rand
 var spreadURIs = strings.Fields("a.a a.b a.c a.d a.e a.f a.g a.h a.i a.j a.k a.l")
 
 func TestBurstWaitsInOrderAndIsCountedOnce(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	for _, policy := range linePolicies {
 		t.Run(policy, func(t *testing.T) {

@@ -58,6 +58,9 @@ func TestCallIsHeldUntilThereIsACallee(t *testing.T) {
 // When the hold is over, the answer names it; a call with less time ends before, and a canceled one at
 // once.
 func TestHeldCallEnds(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	const hold = 5 * time.Second
 	suite.Declared(t, suite.Declaration("invoke: single", "hold: 5s"), func(t *testing.T, dev *router.Dev, _ func(string)) {
@@ -179,6 +182,9 @@ func TestQueuedCallsAreHeldWhenTheirCalleeLeaves(t *testing.T) {
 // All replicas are restarted one after the other, and with them the connections of all callees: with a
 // hold no call fails.
 func TestRollingRestartFailsNoHeldCall(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	for policy, callees := range map[string]int{"single": 1, "roundrobin": 2} {
 		t.Run(policy, func(t *testing.T) {

@@ -64,6 +64,9 @@ func (h *leaseHolder) hasNever(t *testing.T) {
 
 // The job may be asked to finish, and starts again in a new term unless its procedure has no election any more.
 func TestDeclarationKeepsTheInstanceAndLetsItsJobFinish(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	for name, declarations := range declarationChanges {
 		for _, order := range [][]int{{0, 1, 2}, {1, 2, 0}} {

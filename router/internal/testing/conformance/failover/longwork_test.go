@@ -445,6 +445,9 @@ func TestOldStreamIsNotWaitedFor(t *testing.T) {
 }
 
 func TestHungInstanceGetsNoRunOut(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	eachStep(t, "", "Wait", func(w *workday, _ string, take func() string) {
 		w.expect(w.call(workURI, 0, packageTimeout, false), true)
 		w.running.Go(func() {

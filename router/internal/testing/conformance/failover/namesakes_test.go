@@ -21,6 +21,9 @@ func (s *standbyService) expectOpen(callee *wamptest.Client, want bool) {
 }
 
 func TestReturningInstanceReplacesItsGhost(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	for _, c := range []struct {
 		invoke, fields string

@@ -140,6 +140,9 @@ func TestMergeWaitsForACallFromOneServiceToTheOther(t *testing.T) {
 
 // A handler of svc.a calls svc.b, whose active instance has stopped during the merge of the two services.
 func TestMergeWithAServiceThatLosesItsActiveInstance(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	eachPartitionPolicy(t, func(t *testing.T, cluster string) {
 		for _, name := range []string{"one", "two", "merged"} {

@@ -226,6 +226,9 @@ func TestCanaryWithMoreProceduresDoesNotGetTheJob(t *testing.T) {
 }
 
 func TestJobOfAPoolMovesWhenItsHolderStopsAsking(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	withPool(t, "", func(t *testing.T, f *fenced, _ func(string)) {
 		broken := f.start(0, "broken")
 		runOnce := func() (held bool) {

@@ -77,6 +77,9 @@ func (r *rollout) steadily(from *wamptest.Client, uri string, work time.Duration
 }
 
 func TestBusyServicesAreSentAwayWithoutAFailedCall(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	const short, long = 200 * time.Millisecond, 8 * time.Second
 	documents := routertest.OpenRealm + routertest.Procedure("a.job", "hold: 1s, concurrency: 1")

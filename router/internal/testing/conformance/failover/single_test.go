@@ -28,6 +28,9 @@ func (i *instance) keepRegistering(pause time.Duration, uris ...string) {
 
 // The first instance asks for its procedures more often than the complete one, and must not get them back.
 func TestCompleteInstanceOfSingleReplacesAnyPart(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	for part := 2; part < len(fiveProcedures); part++ {
 		t.Run(fmt.Sprint(part, " of 5"), func(t *testing.T) {

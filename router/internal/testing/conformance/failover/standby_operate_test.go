@@ -345,6 +345,9 @@ func (o *operated) run(t *testing.T, c *routertest.Cluster) {
 // TestOperatedService combines settings with switchovers, rollouts and token expiries that coincide. No call may
 // fail or stall. Unless something crashes, two instances never work for one procedure or key at a time.
 func TestOperatedService(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	for seed := *operateFirst; seed < *operateFirst+*operateSeeds; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

@@ -42,6 +42,9 @@ func (s *standbyService) logIn(replica int, instance string, valid time.Duration
 }
 
 func TestInstanceKeepsItsPlace(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		invoke, fields, more string

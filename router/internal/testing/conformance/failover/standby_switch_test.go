@@ -13,6 +13,9 @@ import (
 )
 
 func TestSwitchoversUnderLoad(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	for name, tc := range map[string]struct{ invoke, fields, more string }{
 		"undeclared":  {invoke: "first"},

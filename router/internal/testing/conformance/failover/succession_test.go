@@ -235,6 +235,9 @@ func TestDrainWithoutASuccessorIsReported(t *testing.T) {
 
 // The switch from blue to green is one edit, which reaches the router of one of them much later.
 func TestRoutersThatDisagreeOnADrainCauseNoGap(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	eachPartitionPolicy(t, func(t *testing.T, cluster string) {
 		for first, name := range []string{"blue first", "green first", "caller first"} {

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -93,8 +94,11 @@ func (n *Node) ActiveChanges(key registry.ProcedureKey) ([]control.ActiveChange,
 	return n.m.ActiveChanges(key)
 }
 
-// ActiveChangeCounts returns the numbers that ActiveChanges has for each of some procedures. It takes the lock once. The
-// maps must not be modified.
+// electionsPerLock is how many elections ActiveChangeCounts reads at a time, so that no step waits long for a scrape.
+const electionsPerLock = 256
+
+// ActiveChangeCounts returns the numbers that ActiveChanges has for each of some procedures. The maps must not be
+// modified.
 func (n *Node) ActiveChangeCounts(keys []registry.ProcedureKey) []map[string]uint64 {
 	indexes := map[registry.ProcedureKey][]int{} // of keys, by election
 	for i, key := range keys {
@@ -104,13 +108,15 @@ func (n *Node) ActiveChangeCounts(keys []registry.ProcedureKey) []map[string]uin
 		}
 	}
 	all := make([]map[string]uint64, len(keys))
-	n.core.Lock()
-	defer n.core.Unlock()
-	for elected, followers := range indexes {
-		_, counts := n.m.ActiveChanges(elected)
-		for _, i := range followers {
-			all[i] = counts
+	for some := range slices.Chunk(slices.Collect(maps.Keys(indexes)), electionsPerLock) {
+		n.core.Lock()
+		for _, elected := range some {
+			_, counts := n.m.ActiveChanges(elected)
+			for _, i := range indexes[elected] {
+				all[i] = counts
+			}
 		}
+		n.core.Unlock()
 	}
 	return all
 }

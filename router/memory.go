@@ -2,7 +2,6 @@ package router
 
 import (
 	"math"
-	"os"
 	"runtime/debug"
 	"sync"
 	"time"
@@ -43,10 +42,6 @@ const (
 	// in changes of callee lists.
 	clientBurst = 1000
 	changeBurst = 5000
-	// manyProcedures is the number of procedures from which on the garbage collector runs more
-	// often. Their data is large, and as much garbage would double the memory of a replica.
-	manyProcedures = 20000
-	manyPercent    = 30
 )
 
 // releaseMemory returns memory to the system after many clients have joined, or many callees have
@@ -56,8 +51,6 @@ func (r *Router) releaseMemory() {
 	look := time.NewTicker(releaseEvery)
 	defer look.Stop()
 	clients, changes := burst{least: clientBurst}, burst{least: changeBurst}
-	_, chosen := os.LookupEnv("GOGC")
-	percent := 0 // that was in use before
 	for {
 		select {
 		case <-r.ctx.Done():
@@ -67,15 +60,6 @@ func (r *Router) releaseMemory() {
 		r.memory.SetLimit(memoryLimit(r.cfg.Configuration)) // that of a pod may change while it runs
 		r.realms.Limits.Dealer.Calls.SetLimit(realms.CallsLimit(r.memory))
 		r.realms.Limits.Realms.Resize()
-		n := r.node.ProcedureCount()
-		switch {
-		case chosen:
-		case n >= manyProcedures && percent == 0:
-			percent = debug.SetGCPercent(manyPercent)
-		case n < manyProcedures/2 && percent != 0:
-			debug.SetGCPercent(percent)
-			percent = 0
-		}
 		joined, changed := clients.over(r.clients.Stats.Open.Load()), changes.over(r.node.ListChanges())
 		if joined || changed {
 			debug.FreeOSMemory()

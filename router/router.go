@@ -304,6 +304,7 @@ func (r *Router) serve() {
 	r.wg.Go(r.watchProblems)
 	r.wg.Go(r.record)
 	r.wg.Go(r.releaseMemory)
+	r.wg.Go(func() { paceCollector(r.ctx, r.node.ProcedureCount) })
 	r.wg.Go(r.forgetNames)
 	r.wg.Go(r.realms.WatchCallees)
 	r.wg.Go(r.realms.WatchMinority)

@@ -1,0 +1,85 @@
+package router
+
+import (
+	"context"
+	"os"
+	"runtime/debug"
+	"runtime/metrics"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestCollectorRunsOftenWithManyProceduresExceptDuringABurst(t *testing.T) {
+	t.Parallel()
+	var pace collectorPace
+	procedures := int64(0)
+	for _, phase := range []struct {
+		name   string
+		looks  int
+		change int64 // of the procedures at each look
+		short  bool
+		want   bool // at each look
+	}{
+		{name: "few procedures, short of memory", looks: 19, change: 1000, short: true},
+		{name: "a fleet connects", looks: 40, change: 2000},
+		{name: "a pause in the burst", looks: calmLooks - 1},
+		{name: "the burst is over", looks: 5, want: true},
+		{name: "devices come slowly", looks: 10, change: 100, want: true},
+		{name: "a router is lost", looks: 1, change: -33000},
+		{name: "its devices return", looks: 10, change: 3000},
+		{name: "a burst, short of memory", looks: 10, change: 3000, short: true, want: true},
+		{name: "most devices leave", looks: 1, change: -112000},
+		{name: "a pause", looks: calmLooks - 1},
+		{name: "more than half of many procedures", looks: 5, want: true},
+		{name: "fewer", looks: 1, change: -6000},
+		{name: "few procedures", looks: 2 * calmLooks},
+	} {
+		for look := range phase.looks {
+			procedures += phase.change
+			if got := pace.frequent(procedures, phase.short); got != phase.want {
+				t.Fatalf("%s, look %d at %d procedures: frequent is %v", phase.name, look, procedures, got)
+			}
+		}
+	}
+}
+
+func readMetric(name string) uint64 {
+	samples := []metrics.Sample{{Name: name}}
+	metrics.Read(samples)
+	return samples[0].Value.Uint64()
+}
+
+// This test changes settings of the process, so it does not run in parallel.
+func TestBurstKeepsFrequentCollectionsNearTheMemoryLimit(t *testing.T) {
+	const usual = 150
+	t.Setenv("GOGC", "") // to restore it
+	_ = os.Unsetenv("GOGC")
+	defer debug.SetGCPercent(debug.SetGCPercent(usual))
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(1 << 50))
+	synctest.Test(t, func(t *testing.T) {
+		want := func(when string, percent uint64) {
+			t.Helper()
+			time.Sleep(2 * paceEvery)
+			synctest.Wait()
+			if got := readMetric("/gc/gogc:percent"); got != percent {
+				t.Errorf("%s: GOGC is %d, want %d", when, got, percent)
+			}
+		}
+		ctx, stop := context.WithCancel(t.Context())
+		var routers sync.WaitGroup
+		for range 2 {
+			var procedures atomic.Int64
+			routers.Go(func() { paceCollector(ctx, func() int64 { return procedures.Add(manyProcedures) }) })
+		}
+		want("a burst far below the limit", usual)
+		used := readMetric("/memory/classes/total:bytes") - readMetric("/memory/classes/heap/released:bytes")
+		debug.SetMemoryLimit(int64(used) * 3 / 2)
+		want("a burst near the limit", manyPercent)
+		stop()
+		routers.Wait()
+		want("after the routers of the process have stopped", usual)
+	})
+}

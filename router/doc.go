@@ -27,8 +27,11 @@
 //   - Payloads are checked in one loop without recursion, JSON with AVX2 where the processor has it (package scan).
 //   - An idle connection has no writer goroutine. In the event loop it has no reader and no buffer either. After a
 //     burst of clients or registrations the router collects garbage once and returns memory to the system (memory.go).
+//   - Registrations and subscriptions that arrive together share their messages to the other routers, and the writes of
+//     their answers (package cluster/internal/core).
+//   - With many procedures the garbage collector runs more often, but not while their number changes fast (collector.go).
 //   - Large buffers are copied in pieces, and at most half of the processors copy at a time (package turns).
 //
-// GOGC, GOMAXPROCS and the sizes of buffers have no better setting than their defaults. The number of busy readers is
-// not limited, because a limit raises the p99 of other clients.
+// Otherwise GOGC, GOMAXPROCS and the sizes of buffers have no better setting than their defaults. The number of busy readers
+// is not limited, because a limit raises the p99 of other clients.
 package router

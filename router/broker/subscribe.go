@@ -11,6 +11,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/fanout"
@@ -84,6 +85,9 @@ func (c *Client) Subscribe(m *wamp.Message) {
 		s.NotAuthorized(wamp.Subscribe, m.Request, auth.Subscribe, m.URI)
 		return
 	}
+	if o.retained || o.follow {
+		s.Via().BeforeWait() // there may be many stored events to look through
+	}
 	if err := c.subscribe(m.URI, o.match, request{id: m.Request, retained: o.retained, answer: answer, follow: o.follow, after: o.after}); err != nil {
 		if errors.Is(err, budget.ErrFull) {
 			c.broker.counts.full.Add(1)
@@ -110,7 +114,7 @@ func (c *Client) subscribe(uri string, match wamp.Match, r request) error {
 	}
 	if !s.beginning {
 		if s.answered() {
-			c.broker.answer(s)
+			c.broker.answer(nil, s)
 		}
 		return nil
 	}
@@ -120,7 +124,7 @@ func (c *Client) subscribe(uri string, match wamp.Match, r request) error {
 	confirmed := s.confirmed
 	s.mu.Unlock()
 	if confirmed {
-		c.broker.answer(s)
+		c.broker.answer(nil, s)
 	}
 	return nil
 }
@@ -156,8 +160,8 @@ func (c *Client) begin(uri string, match wamp.Match, r *request) (*subscription,
 		c.broker.addSubscriber(s)
 		s.mu.Unlock()
 	}
-	c.broker.realm.Subscribe(cluster.Subscription{Topic: s.uri, Match: match, Session: c.session.ID, PublicID: s.publicID},
-		func(wamp.ID) { c.confirmed(s) })
+	announced := cluster.Subscription{Topic: s.uri, Match: match, Session: c.session.ID, PublicID: s.publicID, Via: c.session.Via()}
+	c.broker.realm.Subscribe(announced, func(wamp.ID) { c.confirmed(s) })
 	return s, nil
 }
 
@@ -165,7 +169,11 @@ func (c *Client) begin(uri string, match wamp.Match, r *request) (*subscription,
 // to the subscription, or kept until it is answered. Events that are retained by then are part of
 // the answer.
 func (b *Broker) addRequest(s *subscription, r request) {
-	b.retained.mu.RLock() // an event is either retained when the subscription begins, or new
+	// With this lock, an event is either retained when the subscription begins, or new.
+	if !b.retained.mu.TryRLock() {
+		s.client.session.Via().BeforeWait() // a retained event may be on its way to thousands of subscribers
+		b.retained.mu.RLock()
+	}
 	defer b.retained.mu.RUnlock()
 	if r.follow {
 		b.journal.mu.Lock()
@@ -189,14 +197,14 @@ func (b *Broker) addRequest(s *subscription, r request) {
 
 // answer sends SUBSCRIBED for all waiting requests, when every replica forwards the events. The
 // lock of the subscription keeps events behind the answer.
-func (b *Broker) answer(s *subscription) {
+func (b *Broker) answer(via *backlog.Via, s *subscription) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.ended {
 		return
 	}
 	for _, r := range s.waiting {
-		_ = s.client.session.Send(&wamp.Message{Type: wamp.Subscribed, Request: r.id, ID: s.id})
+		_ = s.client.session.SendVia(via, &wamp.Message{Type: wamp.Subscribed, Request: r.id, ID: s.id})
 		b.resume(s)
 		b.replay(s, r.events)
 	}
@@ -326,8 +334,21 @@ func (c *Client) confirmed(s *subscription) {
 	case retained:
 		c.answerLate(s)
 	default:
-		c.broker.answer(s)
+		c.broker.answer(c.broker.answerVia(), s)
 	}
+}
+
+// answerWriter is a Realm that writes the answers to several requests of a session together.
+type answerWriter interface{ AnswerVia() *backlog.Via }
+
+var _ answerWriter = (*cluster.Realm)(nil)
+
+// answerVia returns the Via of the goroutine on which the realm confirms subscriptions, or nil.
+func (b *Broker) answerVia() *backlog.Via {
+	if w, ok := b.realm.(answerWriter); ok {
+		return w.AnswerVia()
+	}
+	return nil
 }
 
 func (c *Client) answerLate(s *subscription) {
@@ -343,7 +364,7 @@ func (c *Client) answerLate(s *subscription) {
 // answerAll answers the waiting subscriptions, and ends when there are none.
 func (c *Client) answerAll() {
 	for s := c.nextLate(); s != nil; s = c.nextLate() {
-		c.broker.answer(s)
+		c.broker.answer(nil, s)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/calls"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/events"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -16,6 +17,8 @@ type Registration struct {
 	Flags   registry.RegistrationFlags
 	Session wamp.ID
 	Callee  Callee
+	// Via is that of the goroutine that calls Register, or nil.
+	Via *backlog.Via
 }
 
 // Subscription is the subscription of a session to a topic or a pattern of topics.
@@ -25,6 +28,8 @@ type Subscription struct {
 	Topic    string
 	Match    registry.Match
 	Session  wamp.ID
+	// Via is that of the goroutine that calls Subscribe, or nil. Unsubscribe ignores it.
+	Via *backlog.Via
 }
 
 // Testament is an event that is published when a session has ended (WAMP advanced profile,

@@ -33,6 +33,9 @@ func (d *driver) Go(f func()) { d.node.wg.Go(f) }
 func (d *driver) Output(out control.Output) {
 	n := d.node
 	n.callbacks.add(out.Callbacks...)
+	if len(out.Revoked)+len(out.SessionMessages) > 0 {
+		n.callbacks.add(n.writeAnswers) // the host may wait for a step of a session
+	}
 	for _, k := range out.Revoked {
 		n.callbacks.add(func() { n.host.Revoke(k.Realm, k.Session, n.table.IDOf(k.Procedure())) })
 	}

@@ -10,7 +10,7 @@ import (
 // forwards events here. Like Register, it blocks while too many requests are waiting.
 func (r *Realm) Subscribe(s Subscription, done func(subscription wamp.ID)) {
 	r.node.subscribing.Add(1)
-	r.node.core.Submit(r.node.ctx, r.name, s.Session, func(m *control.Machine) {
+	r.node.core.Submit(r.node.ctx, s.Via, r.name, s.Session, func(m *control.Machine) {
 		k := r.subscriptionKey(s)
 		_, ok := m.OwnRecord(k)
 		if !ok {

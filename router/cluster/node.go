@@ -25,6 +25,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/membership"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/fabric"
 )
@@ -110,7 +111,9 @@ type Node struct {
 	// goroutine, so that links and the clock do not wait for the receivers.
 	metaEvents *metaQueue
 	callbacks  queue[func()]
-	realms     sync.Map // by name: *Realm
+	// answers belongs to the goroutine of callbacks. It is nil in a simulated node.
+	answers *backlog.Via
+	realms  sync.Map // by name: *Realm
 	// goneMembers belongs to ForgetMembers.
 	goneMembers map[*registry.Member]bool
 }
@@ -134,6 +137,7 @@ func Start(c Config) (*Node, error) {
 	n := newNode(core.New(core.Config{Self: self, Table: t, Driver: d, Logger: c.Logger, Random: mathrand.Int64N, Pending: c.Host.Pending}))
 	d.node = n
 	n.host = c.Host
+	n.answers = new(backlog.Via)
 	if observer, ok := c.Host.(peerObserver); ok {
 		observer.ObservePeers(n.livePeers)
 	}
@@ -176,7 +180,7 @@ func Start(c Config) (*Node, error) {
 	}
 	n.wg.Go(n.admit)
 	n.wg.Go(func() { n.metaEvents.serve(n.ctx, n.publish) })
-	n.wg.Go(func() { n.callbacks.serve(n.ctx, func(tell *func()) { (*tell)() }) })
+	n.wg.Go(func() { n.callbacks.serve(n.ctx, n.runCallbacks) })
 	return n, nil
 }
 

@@ -71,7 +71,7 @@ func (l *nodeLink) Send(f *wire.Frame) bool {
 
 // SendMessage implements core.Link.
 func (l *nodeLink) SendMessage(m control.Message) {
-	l.SendControl(func(dst []byte) ([]byte, error) { return control.Append(dst, m) })
+	l.QueueControl(func(dst []byte) ([]byte, error) { return control.Append(dst, m) })
 }
 
 // Events implements events.Carrier.

@@ -34,8 +34,8 @@ func (q *queue[T]) signal() {
 	}
 }
 
-// serve calls f for each value until ctx ends.
-func (q *queue[T]) serve(ctx context.Context, f func(*T)) {
+// serve calls f with the values that have gathered, until ctx ends. f must not keep the slice.
+func (q *queue[T]) serve(ctx context.Context, f func([]T)) {
 	for {
 		select {
 		case <-ctx.Done():
@@ -46,9 +46,7 @@ func (q *queue[T]) serve(ctx context.Context, f func(*T)) {
 		values := q.waiting
 		q.waiting = nil
 		q.mu.Unlock()
-		for i := range values {
-			f(&values[i])
-		}
+		f(values)
 		if cap(values) > maxIdleCapacity {
 			continue
 		}

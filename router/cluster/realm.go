@@ -29,7 +29,9 @@ func (n *Node) Realm(name string) *Realm {
 // cluster can handle at a time.
 func (r *Realm) Register(reg Registration, done func(registration wamp.ID, err error)) {
 	k := registry.RecordKey{Realm: r.name, URI: reg.URI, Match: reg.Match, Session: reg.Session}
-	r.node.core.Submit(r.node.ctx, r.name, reg.Session, func(m *control.Machine) { m.Register(k, reg.Invoke, reg.Flags, reg.Callee, done) })
+	r.node.core.Submit(r.node.ctx, reg.Via, r.name, reg.Session, func(m *control.Machine) {
+		m.Register(k, reg.Invoke, reg.Flags, reg.Callee, done)
+	})
 }
 
 // Unregister removes a session from the callee list of a procedure. done is called when every live

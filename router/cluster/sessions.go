@@ -13,15 +13,31 @@ import (
 
 // Joined announces a session to the other replicas, without waiting for them.
 func (r *Realm) Joined(s *registry.SessionInfo) {
+	r.insert(r.sessionKey(s), sessionDetail(s), insertAtOnce)
+}
+
+// JoinedUncounted is Joined for a session that no limit of another replica counts. During a burst of requests, the others
+// learn of the session with the next change of this replica, at most a tick later.
+func (r *Realm) JoinedUncounted(s *registry.SessionInfo) {
+	r.insert(r.sessionKey(s), sessionDetail(s), (*control.Machine).InsertSession)
+}
+
+func (r *Realm) sessionKey(s *registry.SessionInfo) registry.RecordKey {
+	return registry.RecordKey{Kind: registry.SessionRecord, Realm: r.name, Session: s.Session}
+}
+
+func sessionDetail(s *registry.SessionInfo) []byte {
 	detail, err := cbor.Marshal(&control.SessionDetail{AuthID: s.AuthID, AuthRole: s.AuthRole, Details: []byte(s.Details)})
 	if err != nil {
 		panic(err) // strings and bytes can always be encoded
 	}
-	r.insert(registry.RecordKey{Kind: registry.SessionRecord, Realm: r.name, Session: s.Session}, detail)
+	return detail
 }
 
 // SetTestament stores a testament of a session on all replicas until the session is closed.
-func (r *Realm) SetTestament(t Testament) { r.insert(r.testamentKey(t.Session, t.Number), t.Content) }
+func (r *Realm) SetTestament(t Testament) {
+	r.insert(r.testamentKey(t.Session, t.Number), t.Content, insertAtOnce)
+}
 
 // RemoveTestament removes a testament.
 func (r *Realm) RemoveTestament(session wamp.ID, number uint64) {
@@ -35,11 +51,14 @@ func (r *Realm) testamentKey(session wamp.ID, number uint64) registry.RecordKey 
 	return registry.RecordKey{Kind: registry.TestamentRecord, Realm: r.name, URI: strconv.FormatUint(number, 10), Session: session}
 }
 
-func (r *Realm) insert(k registry.RecordKey, detail []byte) {
+func insertAtOnce(m *control.Machine, record registry.Record) { m.InsertOwn(record, nil) }
+
+// insert adds a record to the own list with add, unless the list has the record.
+func (r *Realm) insert(k registry.RecordKey, detail []byte, add func(*control.Machine, registry.Record)) {
 	r.node.core.StepInOrder(r.name, k.Session, func(m *control.Machine) {
 		_, ok := m.OwnRecord(k)
 		if !ok {
-			m.InsertOwn(registry.Record{Key: k, Stamp: uint64(m.Now.UnixMicro()), Detail: cbor.ByteString(detail)}, nil)
+			add(m, registry.Record{Key: k, Stamp: uint64(m.Now.UnixMicro()), Detail: cbor.ByteString(detail)})
 			m.EndStep()
 		}
 	})

@@ -18,5 +18,5 @@ func (cl *Client) RegisterInternal(match cluster.Match, uri string, invoke clust
 		return
 	}
 	reg := cluster.Registration{URI: uri, Match: match, Invoke: invoke, Flags: options.flags(), Session: cl.session.ID, Callee: cl}
-	cl.dealer.realm.Register(reg, func(_ wamp.ID, err error) { cl.registered(id, request, &options, err) })
+	cl.dealer.realm.Register(reg, func(_ wamp.ID, err error) { cl.registered(nil, id, request, &options, err) })
 }

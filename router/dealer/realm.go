@@ -18,6 +18,7 @@ type clusterRealm interface {
 	HoldProcedureID(match cluster.Match, uri string) wamp.ID
 	ReleaseProcedureID(id wamp.ID)
 	PublicID(registration, session wamp.ID) wamp.ID
+	AnswerVia() *backlog.Via
 
 	QueuedCalls() int
 	InFlight(call uint64) bool
@@ -56,6 +57,8 @@ func (r basicRealm) HoldProcedureID(match cluster.Match, uri string) wamp.ID {
 func (basicRealm) ReleaseProcedureID(wamp.ID) {}
 
 func (basicRealm) PublicID(registration, _ wamp.ID) wamp.ID { return registration }
+
+func (basicRealm) AnswerVia() *backlog.Via { return nil }
 
 func (basicRealm) QueuedCalls() int { return 0 }
 

@@ -105,6 +105,7 @@ func (cl *Client) Register(m *wamp.Message) {
 	}
 	reg := cluster.Registration{
 		URI: strings.Clone(m.URI), Match: options.match, Invoke: options.invoke, Flags: options.flags(), Session: s.ID, Callee: cl,
+		Via: s.Via(),
 	}
 	id, err := cl.beginRegister(reg.URI, &options)
 	if errors.Is(err, contract.ErrQuiescing) {
@@ -119,7 +120,9 @@ func (cl *Client) Register(m *wamp.Message) {
 		cl.forceRegister(id, request, &reg, &options)
 		return
 	}
-	cl.dealer.realm.Register(reg, func(_ wamp.ID, err error) { cl.finishRegister(id, request, &reg, &options, err) })
+	cl.dealer.realm.Register(reg, func(_ wamp.ID, err error) {
+		cl.finishRegister(cl.dealer.realm.AnswerVia(), id, request, &reg, &options, err)
+	})
 }
 
 // beginRegister adds a registration before the cluster can route calls to it, and returns its id. It returns an
@@ -175,9 +178,9 @@ func (cl *Client) applyOptions(r *registration, o *registerOptions) {
 
 // finishRegister answers a REGISTER, and then checks the permission again, since the rules may have
 // changed.
-func (cl *Client) finishRegister(id, request wamp.ID, reg *cluster.Registration, options *registerOptions, err error) {
+func (cl *Client) finishRegister(via *backlog.Via, id, request wamp.ID, reg *cluster.Registration, options *registerOptions, err error) {
 	defer cl.session.EndChange()
-	cl.registered(id, request, options, err)
+	cl.registered(via, id, request, options, err)
 	switch {
 	case err == nil:
 		cl.Recheck(id, reg.Match, reg.URI)
@@ -187,7 +190,7 @@ func (cl *Client) finishRegister(id, request wamp.ID, reg *cluster.Registration,
 }
 
 // registered answers a REGISTER, and then writes the calls that were queued for it.
-func (cl *Client) registered(id, request wamp.ID, options *registerOptions, err error) {
+func (cl *Client) registered(via *backlog.Via, id, request wamp.ID, options *registerOptions, err error) {
 	cl.mu.Lock()
 	reg := cl.registrations[id]
 	if cl.gone || reg == nil {
@@ -203,7 +206,7 @@ func (cl *Client) registered(id, request wamp.ID, options *registerOptions, err 
 		reg.confirmed = true
 		cl.giveID(reg)
 		cl.applyOptions(reg, options)
-		_ = send(cl.session, nil, wamp.Message{Type: wamp.Registered, Request: request, ID: reg.given})
+		_ = send(cl.session, via, wamp.Message{Type: wamp.Registered, Request: request, ID: reg.given})
 	}
 	failed := cl.dispatch(reg)
 	var back []*queuedCall

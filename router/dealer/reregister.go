@@ -48,12 +48,12 @@ func (cl *Client) forceRegister(id, request wamp.ID, reg *cluster.Registration, 
 			err = nil // the session itself is the callee
 		}
 		if err != nil && (own || !cl.blockedByCallees(reg, err)) {
-			cl.finishRegister(id, request, reg, options, err)
+			cl.finishRegister(nil, id, request, reg, options, err)
 			return
 		}
 		cl.removeOthers(ctx, id, err == nil)
 		if err == nil || ctx.Err() != nil {
-			cl.finishRegister(id, request, reg, options, err)
+			cl.finishRegister(nil, id, request, reg, options, err)
 			return
 		}
 		sleep(ctx, forceRetry) // the owner's list may change slightly later than this replica's

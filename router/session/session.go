@@ -320,9 +320,9 @@ func (s *Session) dropMessage() {
 }
 
 // announcesWaits reports whether the handler of a message of type t calls Via().BeforeWait itself.
-// The others change the lists of the cluster, and may wait anywhere.
+// The others run a step of the cluster, and may wait anywhere.
 func announcesWaits(t wamp.MessageType) bool {
-	return t == wamp.Call || t == wamp.Yield || t == wamp.Error || t == wamp.Publish
+	return t == wamp.Call || t == wamp.Yield || t == wamp.Error || t == wamp.Publish || t == wamp.Register || t == wamp.Subscribe
 }
 
 // receive reads one message. With a refusal the session is over.

@@ -84,6 +84,7 @@ func (m *Machine) registerProcedure(k registry.RecordKey, invoke registry.Policy
 		m.follow(a, done, func() { m.Register(k, invoke, flags, c, done) })
 		return
 	}
+	m.flushHeld() // the owner reads the record of the session
 	m.lastAsk++
 	a := &pendingAsk{
 		number: m.lastAsk, key: k, slot: &m.Table.Slots[registry.SlotOf(id)], invoke: invoke, flags: flags, callee: c,
@@ -111,6 +112,9 @@ func (m *Machine) registeredAlready(e *registry.Record, invoke registry.Policy) 
 
 // endAsk removes an ask that was answered or given up.
 func (m *Machine) endAsk(a *pendingAsk) {
+	if m.batch.has(a) && m.asks[a.number] == a {
+		m.batch.openAsks--
+	}
 	delete(m.asks, a.number)
 	if m.askOf[a.key] == a {
 		delete(m.askOf, a.key)
@@ -361,7 +365,7 @@ func (m *Machine) onGrant(from *registry.Member, g *grant) {
 		m.startFollowers(a)
 		return
 	}
-	m.InsertOwn(registry.Record{Key: a.key, Stamp: g.Stamp, Invoke: g.Invoke, Flags: a.flags, PublicID: g.publicID()}, a.callee)
+	m.insertGranted(a, registry.Record{Key: a.key, Stamp: g.Stamp, Invoke: g.Invoke, Flags: a.flags, PublicID: g.publicID()})
 	if from == m.Self {
 		m.settleGrant(m.Self.ID, a.key)
 	}

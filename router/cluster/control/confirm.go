@@ -23,7 +23,7 @@ type confirmation struct {
 // Confirm calls done when every live member routes by the current version of the own list. It waits
 // at most a second for a member that confirms nothing.
 func (m *Machine) Confirm(done func()) {
-	m.confirmations = append(m.confirmations, confirmation{version: m.Own.Version, since: m.Now, done: func(error) { done() }})
+	m.await(confirmation{done: func(error) { done() }})
 }
 
 // ConfirmRegistration is Confirm for a new registration. done gets an error if no majority has the
@@ -31,7 +31,17 @@ func (m *Machine) Confirm(done func()) {
 // callee has the procedure. In both cases the registration is removed from the list, for all
 // requests that wait for it.
 func (m *Machine) ConfirmRegistration(k registry.RecordKey, done func(error)) {
-	m.confirmations = append(m.confirmations, confirmation{version: m.Own.Version, since: m.Now, done: done, registered: &k})
+	m.await(confirmation{done: done, registered: &k})
+}
+
+// await makes a request wait for the current version of the own list.
+func (m *Machine) await(w confirmation) {
+	w.version = m.Own.Version
+	w.since = m.Now
+	m.confirmations = append(m.confirmations, w)
+	if m.Own.Flushed < w.version {
+		m.Own.urgency = max(m.Own.urgency, afterGrants)
+	}
 }
 
 // withdrawRegistration removes a registration that was not confirmed to its session yet, because an

@@ -12,7 +12,8 @@
 // with a grant that has the stamp (grant.go). The callee's replica checks that the owner has not been replaced, adds
 // the callee to its own list and sends the change to all members (list.go). The registration is confirmed when every
 // live member has acknowledged that version (confirm.go). The wait is one second for a member that does not
-// acknowledge, and five for one that is busy with other changes.
+// acknowledge, and five for one that is busy with other changes. Requests that arrive together share one change
+// and one ack from each member (batch.go).
 //
 // Subscriptions, sessions and testaments are records of the same lists. After a gap in the versions, the whole list is
 // fetched (transfer.go). Members tell each other which links they have. When none has had a link to a member for 50 ms,

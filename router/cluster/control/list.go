@@ -27,6 +27,9 @@ type ownList struct {
 	Flushed uint64
 	add     []registry.Record
 	remove  []registry.RecordKey
+	// urgency is the highest one of those changes. The first held of them are additions of earlier steps (batch.go).
+	urgency urgency
+	held    int
 }
 
 // sessionKeys are the keys of a session's records, except for that of the session itself. Most
@@ -40,8 +43,12 @@ func newOwnList(t *registry.Table) ownList {
 	return ownList{table: t, records: map[registry.RecordKey]registry.Record{}, sessions: map[wamp.ID]*sessionKeys{}}
 }
 
-func (l *ownList) insert(e registry.Record) {
+// insert adds or replaces a record, which leaves at the end of the step.
+func (l *ownList) insert(e registry.Record) { l.insertWith(e, atOnce) }
+
+func (l *ownList) insertWith(e registry.Record, u urgency) {
 	l.Version++
+	l.urgency = max(l.urgency, u)
 	l.add = append(l.add, e)
 	of := l.sessions[e.Key.Session]
 	if of == nil && e.Key.Kind != registry.SessionRecord {
@@ -68,6 +75,7 @@ func (l *ownList) insert(e registry.Record) {
 // drop removes a record. A registration must still be in the table.
 func (l *ownList) drop(k registry.RecordKey) {
 	l.Version++
+	l.urgency = atOnce
 	l.remove = append(l.remove, k)
 	of := l.sessions[k.Session]
 	switch k.Kind {
@@ -153,6 +161,9 @@ func (m *Machine) FlushOwn() {
 	if l.Flushed == l.Version {
 		return
 	}
+	if len(l.remove) > 0 {
+		m.flushHeld() // a held record that is removed again still causes its meta events at the others
+	}
 	d := &RecordsChange{From: l.Flushed, To: l.Version, Remove: l.remove}
 	if len(l.remove) == 0 {
 		d.Add = append(d.Add, l.add...)
@@ -165,11 +176,17 @@ func (m *Machine) FlushOwn() {
 	}
 	l.Flushed = l.Version
 	l.remove = nil
+	l.urgency = withNextChange
+	l.held = 0
 	clear(l.add)
 	l.add = l.add[:0]
 	if cap(l.add) > 2*m.MaxStepSize {
 		l.add = nil
 	}
+	m.sendChange(d)
+}
+
+func (m *Machine) sendChange(d *RecordsChange) {
 	d.encode() // once for all receivers
 	for _, p := range m.Peers {
 		if p.greeted {
@@ -181,9 +198,21 @@ func (m *Machine) FlushOwn() {
 // InsertOwn adds a record to the own list. It is visible here at once, and elsewhere after the next
 // flush. It always reports true.
 func (m *Machine) InsertOwn(e registry.Record, c registry.CalleeHandle) bool {
-	m.addRecord(m.Self, &e, c)
-	m.Own.insert(e)
+	u := atOnce
+	if e.Key.Kind == registry.SubscriptionRecord {
+		u = afterGrants
+	}
+	m.insertOwn(e, c, u)
 	return true
+}
+
+func (m *Machine) insertOwn(e registry.Record, c registry.CalleeHandle, u urgency) {
+	events := len(m.Out.MetaEvents)
+	m.addRecord(m.Self, &e, c)
+	if len(m.Out.MetaEvents) > events {
+		u = atOnce // a subscriber here learns of the record, and may tell clients of other routers
+	}
+	m.Own.insertWith(e, u)
 }
 
 // RemoveOwn removes a record from the own list, if it is there.
@@ -297,6 +326,9 @@ func (m *Machine) addCopy(p *Peer, e registry.Record) {
 		m.settleGrant(p.ID, e.Key)
 	} else {
 		p.records[e.Key] = e
+	}
+	if mayGetMetaEvents(e.Key) {
+		m.flushHeld() // ahead of the ack, or the subscriber could get an on_join behind the calls of its session
 	}
 }
 

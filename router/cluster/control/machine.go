@@ -94,6 +94,7 @@ type Machine struct {
 	unsentAsks []*pendingAsk
 	retryAt    time.Time // when the first of unsentAsks is due
 	lastAsk    uint64
+	batch      batch
 	// followers is the number of requests that wait for an ask of the same session for the same
 	// procedure.
 	followers     int
@@ -223,7 +224,7 @@ func (m *Machine) Broadcast(msg Message) {
 // is met, and claims slots that this member should own.
 func (m *Machine) EndStep() {
 	m.resolveOwnership()
-	m.FlushOwn()
+	m.flushDue()
 	m.checkGone()
 	if m.viewChanged {
 		m.updateQuorum()
@@ -241,7 +242,8 @@ func (m *Machine) EndStep() {
 	m.startClaim()
 	m.RevokeRivals()
 	m.runElection()
-	m.FlushOwn()
+	m.flushDue()
+	m.Own.held = len(m.Own.add)
 	m.sendAcks()
 	m.answerConfirmations()
 }
@@ -249,6 +251,7 @@ func (m *Machine) EndStep() {
 // Tick handles the passing of time. It must be called every few tens of milliseconds.
 func (m *Machine) Tick() {
 	m.slotsChanged = true
+	m.flushHeld()
 	m.checkMajority()
 	m.dropExpired()
 	m.expireAsks()

@@ -127,6 +127,17 @@ func (l *Link) SendControl(encode func(dst []byte) ([]byte, error)) {
 	}
 }
 
+// QueueControl is SendControl for a sender that calls FlushControl after its last message.
+func (l *Link) QueueControl(encode func(dst []byte) ([]byte, error)) {
+	if err := l.control.queue(0, encode); err != nil {
+		l.Close(err)
+	}
+}
+
+// FlushControl sends the queued control messages. If now is set, this goroutine writes what the connection takes without
+// waiting. The link's writer sends the rest, and everything on an encrypted link. FlushControl never blocks.
+func (l *Link) FlushControl(now bool) { l.control.Flush(now) }
+
 // Run serves the link until it breaks. It returns after all of its goroutines have ended.
 func (l *Link) Run(user Handler) error {
 	defer close(l.Ended)

@@ -70,6 +70,28 @@ func newStream(conn net.Conn, limit uint32) *stream {
 func (s *stream) append(via *backlog.Via, size int, encode func(dst []byte) ([]byte, error)) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if err := s.queueLocked(size, encode); err != nil {
+		return err
+	}
+	switch {
+	case !s.writerIdle:
+	case via == nil:
+		s.wakeLocked()
+	case !s.flushPromised:
+		s.flushPromised = true
+		via.Promise(s)
+	}
+	return nil
+}
+
+// queue is append for a sender that calls Flush itself. No other sender relies on that call.
+func (s *stream) queue(size int, encode func(dst []byte) ([]byte, error)) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.queueLocked(size, encode)
+}
+
+func (s *stream) queueLocked(size int, encode func(dst []byte) ([]byte, error)) error {
 	if s.closed {
 		return ErrClosed
 	}
@@ -85,14 +107,6 @@ func (s *stream) append(via *backlog.Via, size int, encode func(dst []byte) ([]b
 	if waiting := s.waiting(); waiting > hardLimit {
 		s.closeLocked()
 		return fmt.Errorf("%d MiB wait to be sent: the other router has stopped reading", waiting>>20)
-	}
-	switch {
-	case !s.writerIdle:
-	case via == nil:
-		s.wakeLocked()
-	case !s.flushPromised:
-		s.flushPromised = true
-		via.Promise(s)
 	}
 	return nil
 }

@@ -1,8 +1,11 @@
 package core
 
 import (
+	"cmp"
 	"log/slog"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
@@ -33,8 +36,10 @@ type Driver interface {
 // Link is the pair of connections to another router.
 type Link interface {
 	peer.Link
-	// SendMessage appends a message to the connection for control. It never blocks.
+	// SendMessage appends a message to the connection for control. It never blocks. FlushControl follows.
 	SendMessage(m control.Message)
+	// FlushControl sends the appended messages, on the calling goroutine if now is set. It never blocks.
+	FlushControl(now bool)
 }
 
 // Config configures a Core.
@@ -47,6 +52,8 @@ type Config struct {
 	Random func(n int64) int64
 	// Pending is cluster.Host.Pending.
 	Pending func(func(calls.Callee, calls.Caller))
+	// MinBatch replaces minBatch if it is not 0. A simulation has few requests at a time.
+	MinBatch int
 }
 
 // Core is one router of the cluster without sockets and goroutines.
@@ -61,8 +68,11 @@ type Core struct {
 	logger *slog.Logger
 
 	intake   intake
+	minBatch int
 	leases   leaseQueue
 	sessions fair.Lock // see StepInOrder
+	// inOrder counts the goroutines that hold sessions or wait for it.
+	inOrder atomic.Int32
 
 	mu sync.Mutex
 	// links has the link in use for exactly those members that the machine takes for linked.
@@ -71,6 +81,8 @@ type Core struct {
 	fences peer.Fences
 	// intakeFull reports that requests wait until the machine has answered others.
 	intakeFull bool
+	// batching reports that the intake is paused for the batch of the machine.
+	batching bool
 }
 
 // New returns the core of a router that has not met any other.
@@ -86,6 +98,7 @@ func New(config Config) *Core {
 		links:   map[member.ID]Link{},
 		fences:  peer.Fences{},
 	}
+	c.minBatch = cmp.Or(config.MinBatch, minBatch)
 	c.Calls.Eject = func(callee *registry.Record, until time.Time) { c.Eject(callee, until) }
 	return c
 }
@@ -97,10 +110,25 @@ func (c *Core) Lock() { c.mu.Lock() }
 func (c *Core) Unlock() { c.mu.Unlock() }
 
 // Step passes inputs to the machine with f, and carries out its output.
-func (c *Core) Step(f func(*control.Machine)) { c.driver.AfterStep(c.stepLocked(f)) }
+func (c *Core) Step(f func(*control.Machine)) { c.finishStep(c.stepLocked(f), true) }
 
-// stepLocked is the part of a step that holds the lock. It returns the output for Driver.AfterStep.
-func (c *Core) stepLocked(f func(*control.Machine)) control.Output {
+// remainder is the output of a step that is carried out without a lock.
+type remainder struct {
+	control.Output        // for Driver.AfterStep
+	links          []Link // have got messages
+}
+
+// finishStep carries out the remainder of a step. If now is set, it writes to the links itself, which saves waking their
+// writers. Those in turn combine the messages of several steps.
+func (c *Core) finishStep(rest remainder, now bool) {
+	for _, l := range rest.links {
+		l.FlushControl(now)
+	}
+	c.driver.AfterStep(rest.Output)
+}
+
+// stepLocked is the part of a step that holds the lock. finishStep must follow.
+func (c *Core) stepLocked(f func(*control.Machine)) remainder {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.handleLeases()
@@ -111,12 +139,16 @@ func (c *Core) stepLocked(f func(*control.Machine)) control.Output {
 		c.intakeFull = false
 		c.intake.signal()
 	}
+	if c.batching && !c.Machine.BatchOpen() {
+		c.batching = false
+		c.intake.resume()
+	}
 	return rest
 }
 
 // perform carries out the output of a step. A fence that has no member to wait for ends at once, which causes
 // more output.
-func (c *Core) perform() (rest control.Output) {
+func (c *Core) perform() (rest remainder) {
 	for {
 		out := c.Machine.TakeOutput()
 		for _, t := range out.Transfers {
@@ -130,8 +162,12 @@ func (c *Core) perform() (rest control.Output) {
 		}
 		for _, e := range out.Messages {
 			l := c.links[e.To.ID]
-			if l != nil {
-				l.SendMessage(e.Message)
+			if l == nil {
+				continue
+			}
+			l.SendMessage(e.Message)
+			if !slices.Contains(rest.links, l) {
+				rest.links = append(rest.links, l)
 			}
 		}
 		c.driver.Output(out)

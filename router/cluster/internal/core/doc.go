@@ -6,7 +6,8 @@
 // # Steps
 //
 // [Core.Step] gives the control.Machine its inputs and carries out its output, all under one lock. So messages
-// leave in the order of the steps, and the links in use are always those that the machine knows (links.go). Work
+// leave in the order of the steps, and the links in use are always those that the machine knows (links.go). Only the
+// writes to the links follow after the lock is released. Work
 // that is too long for a step, such as collecting a whole list, runs through Driver.Go and ends in another step.
 //
 // The machine hands a slot over only when all calls that it has dealt have arrived. For that it asks for a fence,
@@ -18,6 +19,12 @@
 // Requests of sessions wait in the intake (intake.go), and enter the machine a few in each step. When the intake is
 // full, their connections are not read. Requests about leases have a queue of their own (leasequeue.go), which every step
 // empties first.
+//
+// # Batches
+//
+// Eight or more requests in one step are a batch. Further requests gather in the intake until the batch is answered, until it
+// is older than 10 ms, or until they fill a step. So the busier a router is, the more requests share their
+// messages. Nothing but the intake waits for a batch, and a step for a session takes that session's requests out of it.
 //
 // # Locks
 //

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/fair"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -22,6 +23,9 @@ const (
 	// work that a step causes at all replicas. But each step also costs several writes on each link, and a
 	// busy router takes only some tens of these steps in a second.
 	maxRequestsPerStep = 64
+	// minBatch is the smallest number of requests in one step that later requests wait for. So clients that make one
+	// request after the other do not wait for each other.
+	minBatch = 8
 )
 
 // request is a request of a session for the machine.
@@ -31,12 +35,17 @@ type request struct {
 	room    chan struct{} // of its realm
 }
 
-// intake has the requests that wait for the machine. Realms take turns, so a burst in one delays no other.
+// intake has the requests that wait for the machine. Realms take turns, so none waits for the backlog of another.
 type intake struct {
 	wake chan struct{} // contains a token if there may be work
 
 	mu      sync.Mutex
 	waiting fair.Queues[request]
+	length  int // of waiting
+	// paused reports that a batch is open. Requests then wait until it ends, or until they fill a step.
+	paused bool
+	// unannounced reports that a request was added since the last Flush.
+	unannounced bool
 	// bySession counts the requests in waiting, so that a session without any causes no search. It has no zero.
 	bySession map[wamp.ID]int
 	// rooms has a channel for each realm, which contains a token for each of its waiting requests.
@@ -47,19 +56,66 @@ func newIntake() intake {
 	return intake{wake: make(chan struct{}, 1), bySession: map[wamp.ID]int{}, rooms: map[string]chan struct{}{}}
 }
 
-// add appends a request. It blocks while too many of the realm are waiting.
-func (q *intake) add(ctx context.Context, realm string, r request) {
+// add appends a request. It blocks while too many of the realm are waiting. An event loop announces the requests of a turn
+// together, when it flushes.
+func (q *intake) add(ctx context.Context, via *backlog.Via, realm string, r request) {
 	r.room = q.roomOf(realm)
 	select {
 	case r.room <- struct{}{}:
-	case <-ctx.Done():
-		return
+	default:
+		via.BeforeWait()
+		select {
+		case r.room <- struct{}{}:
+		case <-ctx.Done():
+			return
+		}
 	}
 	q.mu.Lock()
 	q.waiting.Push(realm, r)
+	q.length++
 	q.bySession[r.session]++
+	q.unannounced = true
+	fillsStep := q.length >= maxRequestsPerStep
 	q.mu.Unlock()
-	q.signal()
+	if via.InLoop() && !fillsStep {
+		via.Promise(q)
+		return
+	}
+	q.Flush(true)
+}
+
+// Flush implements backlog.Flusher. It signals new requests, unless they have to wait for a batch.
+func (q *intake) Flush(bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.unannounced && q.due() {
+		q.signal()
+	}
+	q.unannounced = false
+}
+
+// due reports whether there are requests that need not wait for a batch. Called with mu held.
+func (q *intake) due() bool { return q.length > 0 && !q.paused || q.length >= maxRequestsPerStep }
+
+func (q *intake) hasDue() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.due()
+}
+
+func (q *intake) pause() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.paused = true
+}
+
+func (q *intake) resume() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.paused = false
+	if q.due() {
+		q.signal()
+	}
 }
 
 func (q *intake) roomOf(realm string) chan struct{} {
@@ -91,12 +147,17 @@ func (q *intake) signal() {
 	}
 }
 
-// take removes the next requests, but no more than n.
+// take removes the next requests if they are due, but no more than n.
 func (q *intake) take(n int) (taken []request) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for len(taken) < n && !q.waiting.Empty() {
+	if !q.due() {
+		return nil
+	}
+	taken = make([]request, 0, min(n, q.length))
+	for len(taken) < n && q.length > 0 {
 		r, _ := q.waiting.Pop()
+		q.length--
 		<-r.room
 		q.bySession[r.session]--
 		if q.bySession[r.session] == 0 {
@@ -119,19 +180,14 @@ func (q *intake) takeSession(session wamp.ID) []request {
 	for _, r := range taken {
 		<-r.room
 	}
+	q.length -= len(taken)
 	return taken
 }
 
-func (q *intake) empty() bool {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	return q.waiting.Empty()
-}
-
 // Submit queues a request of a session for Admit. It blocks while too many of the realm are waiting, or until ctx
-// ends.
-func (c *Core) Submit(ctx context.Context, realm string, session wamp.ID, do func(*control.Machine)) {
-	c.intake.add(ctx, realm, request{session: session, do: do})
+// ends. via is that of the calling goroutine, or nil.
+func (c *Core) Submit(ctx context.Context, via *backlog.Via, realm string, session wamp.ID, do func(*control.Machine)) {
+	c.intake.add(ctx, via, realm, request{session: session, do: do})
 }
 
 // SubmitBehindAll queues a request that runs after the requests that all realms have submitted so far. It blocks
@@ -143,7 +199,7 @@ func (c *Core) SubmitBehindAll(ctx context.Context, do func(*control.Machine)) {
 	}
 	left := len(realms) // changed only in steps
 	for _, realm := range realms {
-		c.Submit(ctx, realm, 0, func(m *control.Machine) {
+		c.Submit(ctx, nil, realm, 0, func(m *control.Machine) {
 			left--
 			if left == 0 {
 				do(m)
@@ -173,26 +229,46 @@ func (c *Core) Admit() (more bool) {
 		if c.intakeFull {
 			return // Step signals when there is room
 		}
-		for _, r := range c.intake.take(room) {
-			r.do(m)
-		}
-		m.EndStep()
-		more = !c.intake.empty()
+		c.admit(c.intake.take(room))
+		more = c.intake.hasDue()
 	})
 	return more
+}
+
+// admit passes requests to the machine and ends the step. If they are a batch, it pauses the intake.
+func (c *Core) admit(requests []request) {
+	m := c.Machine
+	run := func() {
+		for _, r := range requests {
+			r.do(m)
+		}
+	}
+	if len(requests) < c.minBatch {
+		run()
+		m.EndStep()
+		return
+	}
+	m.Batch(run)
+	m.EndStep()
+	if m.BatchOpen() {
+		c.batching = true
+		c.intake.pause()
+	}
 }
 
 // StepInOrder runs a step for a session, after all earlier requests of that session. Thousands of
 // sessions may start and end at once. Only one of them at a time competes with links and the clock
 // for the machine, and realms take turns at that.
 func (c *Core) StepInOrder(realm string, session wamp.ID, f func(*control.Machine)) {
+	c.inOrder.Add(1)
 	c.sessions.Lock(realm)
-	out := c.stepLocked(func(m *control.Machine) {
+	rest := c.stepLocked(func(m *control.Machine) {
 		for _, r := range c.intake.takeSession(session) {
 			r.do(m)
 		}
 		f(m)
 	})
 	c.sessions.Unlock()
-	c.driver.AfterStep(out)
+	last := c.inOrder.Add(-1) == 0
+	c.finishStep(rest, last)
 }

@@ -1,11 +1,13 @@
 package core
 
 import (
+	"context"
 	"slices"
 	"testing"
 	"testing/synctest"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -14,7 +16,7 @@ func TestARealmWithAFullIntakeDelaysNoOther(t *testing.T) {
 		c := &Core{intake: newIntake()}
 		var order []string
 		submit := func(realm string, session wamp.ID) {
-			c.Submit(t.Context(), realm, session, func(*control.Machine) { order = append(order, realm) })
+			c.Submit(t.Context(), nil, realm, session, func(*control.Machine) { order = append(order, realm) })
 		}
 		go func() {
 			for range MaxWaiting + 1 {
@@ -25,7 +27,7 @@ func TestARealmWithAFullIntakeDelaysNoOther(t *testing.T) {
 		submit("quiet", 2) // the bubble deadlocks if this waits for room
 		go c.SubmitBehindAll(t.Context(), func(*control.Machine) { order = append(order, "last") })
 		synctest.Wait()
-		for !c.intake.empty() {
+		for c.intake.hasDue() {
 			for _, r := range c.intake.take(maxRequestsPerStep) {
 				r.do(nil)
 			}
@@ -38,4 +40,44 @@ func TestARealmWithAFullIntakeDelaysNoOther(t *testing.T) {
 			t.Errorf("the request behind all has the position %d of %d", got, len(order))
 		}
 	})
+}
+
+// countingLoop is an event loop that counts how often it is handed over.
+type countingLoop struct{ handOvers int }
+
+func (l *countingLoop) HandOver() { l.handOvers++ }
+
+func TestEventLoopSignalsItsRequestsTogether(t *testing.T) {
+	c := &Core{intake: newIntake()}
+	var via backlog.Via
+	via.EnterLoop(&countingLoop{})
+	for range minBatch {
+		c.Submit(t.Context(), &via, "realm", 1, nil)
+	}
+	if len(c.Submitted()) != 0 {
+		t.Error("the intake has signaled before the end of the turn")
+	}
+	via.Flush()
+	if len(c.Submitted()) != 1 {
+		t.Error("the intake has not signaled at the end of the turn")
+	}
+}
+
+func TestEventLoopIsHandedOverOnlyIfTheIntakeIsFull(t *testing.T) {
+	c := &Core{intake: newIntake()}
+	var via backlog.Via
+	var loop countingLoop
+	via.EnterLoop(&loop)
+	for range MaxWaiting {
+		c.Submit(t.Context(), &via, "realm", 1, nil)
+	}
+	if loop.handOvers != 0 {
+		t.Error("the loop was handed over although there was room")
+	}
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	c.Submit(ended, &via, "realm", 1, nil)
+	if loop.handOvers != 1 {
+		t.Error("the loop waits for room")
+	}
 }

@@ -76,9 +76,9 @@ func (c *Core) StepLease(session wamp.ID, do func(*control.Machine)) {
 		c.leases.stepping.Unlock()
 		return
 	}
-	out := c.stepLocked(func(*control.Machine) {})
+	rest := c.stepLocked(func(*control.Machine) {})
 	c.leases.stepping.Unlock()
-	c.driver.AfterStep(out)
+	c.finishStep(rest, true)
 }
 
 // handleLeases passes the queued inputs to the machine. For the election they are a step of their own.

@@ -57,8 +57,8 @@ func TestLeaseRequestsWaitForOneStepAndBlockNoSession(t *testing.T) {
 
 func TestLeaseRequestRunsBetweenRegistrationAndEndOfItsSession(t *testing.T) {
 	r := newRecorder()
-	r.Submit(t.Context(), "realm", 2, r.input("other session"))
-	r.Submit(t.Context(), "realm", 1, r.input("register"))
+	r.Submit(t.Context(), nil, "realm", 2, r.input("other session"))
+	r.Submit(t.Context(), nil, "realm", 1, r.input("register"))
 	r.QueueLease(1, r.input("lease"))
 	r.StepLease(1, r.input("release"))
 	r.QueueLease(1, r.input("lease again"))

@@ -100,8 +100,7 @@ func (c *simClient) sendAway() {
 
 func (c *simClient) revoke(k registry.RecordKey) {
 	c.dealer.Revoke(c.node.m.Table.IDOf(k.Procedure()), wamp.ErrProcedureAlreadyExists)
-	for c.node.core.Admit() {
-	}
+	c.node.admit()
 }
 
 // Join implements session.Router.
@@ -117,7 +116,7 @@ func (c *simClient) Join(joined *session.Session, _ session.Hello) (session.Hand
 	if c.instance != "" {
 		details["instance"] = c.instance
 	}
-	c.node.realm.Joined(&registry.SessionInfo{
+	c.node.realm.JoinedUncounted(&registry.SessionInfo{
 		Realm: "realm1", Session: c.id, AuthID: joined.Identity.AuthID, AuthRole: joined.Identity.Role.Name,
 		Details: string(wamp.MustDict(wamp.CBOR, details).Raw),
 	})
@@ -136,7 +135,8 @@ func (c *simClient) Handle(m *wamp.Message) {
 	case wamp.Unregister:
 		c.dealer.Unregister(m)
 	}
-	for (m.Type == wamp.Register || m.Type == wamp.Unregister) && c.node.core.Admit() {
+	if m.Type == wamp.Register || m.Type == wamp.Unregister {
+		c.node.admit()
 	}
 }
 

@@ -167,13 +167,15 @@ func (n *simNode) post(list *[]simPost, order uint64, f func()) {
 func (r *simRealm) Register(reg cluster.Registration, done func(wamp.ID, error)) {
 	c := r.w.calleeOf(reg.URI, reg.Session)
 	c.asked = r.w.net.now
+	if r.w.net.chance(3) {
+		r.node.connectDevice()
+	}
 	reg.Callee = &simTarget{Client: reg.Callee.(*dealer.Client), callee: c}
 	r.Realm.Register(reg, func(id wamp.ID, err error) {
 		r.w.registered(c, err)
 		done(id, err)
 	})
-	for r.node.core.Admit() {
-	}
+	r.node.admit()
 }
 
 // Call implements dealer.Realm.

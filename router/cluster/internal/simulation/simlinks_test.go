@@ -421,6 +421,9 @@ func (l *simLink) Version() int { return protocol.Current }
 // SendMessage implements core.Link.
 func (l *simLink) SendMessage(m control.Message) { l.say(l.from.encode(m)) }
 
+// FlushControl implements core.Link.
+func (*simLink) FlushControl(bool) {}
+
 // say sends a control message.
 func (l *simLink) say(b []byte) {
 	s := l.from.net

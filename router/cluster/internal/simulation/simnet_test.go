@@ -58,6 +58,9 @@ type simNet struct {
 	arriving  func(l *simLink, f *wire.Frame)
 	starting  func(*simNode)
 	ownership int // slots that were taken by an owner
+	// heldRecords counts the steps that held records back for a batch, and gathered those after which requests were let in.
+	heldRecords, gathered int
+	devices               int // see connectDevice
 }
 
 // simEpoch is when each simulation begins.

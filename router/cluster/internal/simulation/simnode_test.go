@@ -248,15 +248,19 @@ func (s *simNet) startAs(replica string, id member.ID) *simNode {
 		n.skew = s.between(-s.skew, s.skew)
 		n.drift = s.between(-5*time.Millisecond, 5*time.Millisecond)
 	}
-	n.core = core.New(core.Config{Self: self, Table: t, Driver: n, Logger: s.logger, Random: s.random.Int64N, Pending: func(f func(cluster.Callee, cluster.Caller)) {
+	pending := func(f func(cluster.Callee, cluster.Caller)) {
 		for _, c := range slices.Clone(n.pending) {
 			f(c.callee, c.caller)
 		}
 		if n.dealerPending != nil {
 			n.dealerPending(f)
 		}
-	}})
+	}
+	// Few requests arrive together here, so most members take even one or two for a batch.
+	minBatch := []int{1, 1, 2, 0}[self.Hash%4]
+	n.core = core.New(core.Config{Self: self, Table: t, Driver: n, Logger: s.logger, Random: s.random.Int64N, Pending: pending, MinBatch: minBatch})
 	n.m = n.core.Machine
+	n.m.WantsEvent = func(_ string, kind control.MetaKind) bool { return kind == control.RegistrationActive }
 	n.m.Resume = func(f func(*control.Machine)) { n.later(0, func() { n.step(f) }) }
 	n.calls = n.core.Calls
 	n.calls.Random = s.random.IntN
@@ -339,6 +343,23 @@ func (n *simNode) onFrame(from *simLink, f *wire.Frame) {
 
 func (n *simNode) step(f func(*control.Machine)) { n.core.Step(f) }
 
+// admit passes the requests that are due to the machine.
+func (n *simNode) admit() {
+	n.submitted()
+	for n.core.Admit() {
+	}
+}
+
+// submitted takes the signal of the intake, and reports whether there was one.
+func (n *simNode) submitted() bool {
+	select {
+	case <-n.core.Submitted():
+		return true
+	default:
+		return false
+	}
+}
+
 // Go implements core.Driver.
 func (n *simNode) Go(f func()) { n.later(n.net.between(0, 5*time.Millisecond), f) }
 
@@ -360,6 +381,13 @@ func (n *simNode) AfterStep(control.Output) {
 	n.callbacks = nil
 	n.revocations = nil
 	n.lastMessage = nil
+	if n.m.Own.Flushed < n.m.Own.Version && n.m.BatchOpen() {
+		n.net.heldRecords++
+	}
+	if n.submitted() {
+		n.net.gathered++
+		n.later(0, n.admit)
+	}
 	if n.net.checksElection {
 		err := n.m.CheckElection()
 		if err != nil {

@@ -69,7 +69,7 @@ type simWorld struct {
 type simStats struct {
 	Seeds, Members, Calls, Turns, Registrations, Refused, Unregistered, Ownerships   int
 	Canceled, GivenUp, Interrupted, Declined, Limited, Minority, Revoked, Majorities int
-	Again, Held, Ordered, KeptBack, Ejected                                          int
+	Again, Held, Ordered, KeptBack, Ejected, HeldRecords, Gathered                   int
 	Waited, Returned, Busy, Blocked, Pieces, Results, TimedOut, CallersLeft          int
 	Crashes, SilentCrashes, Restarts, Joins, Leaves, RollingRestarts                 int
 	Severed, Pauses, Slow, Toils, OneWay, Splits, Flaps, Skewed                      int
@@ -206,6 +206,8 @@ func (w *simWorld) playInBubble() {
 	w.judgeCalls()
 	w.judgeEnd()
 	w.stats.Ownerships = s.ownership
+	w.stats.HeldRecords = s.heldRecords
+	w.stats.Gathered = s.gathered
 	w.stats.Virtual = w.elapsed()
 	w.stats.Seeds = 1
 }

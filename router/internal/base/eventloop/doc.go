@@ -25,9 +25,9 @@
 //  4. A connection leaves the loop for a goroutine while the loop would only add to its cost: while it sends messages
 //     of 32 KiB or more, or many single messages to a router that has little else to do (solo.go).
 //
-// Sessions call BeforeWait for every message except CALL, YIELD, ERROR and PUBLISH, for messages above 128 KiB, and for
-// events with more than 256 subscribers or 256 KiB for all of them. A wait without the call delays other clients by up
-// to 20 ms, until a watchdog adds a goroutine.
+// Sessions call BeforeWait for every message except CALL, YIELD, ERROR, PUBLISH, REGISTER and SUBSCRIBE, for messages
+// above 128 KiB, and for events with more than 256 subscribers or 256 KiB for all of them. A wait without the call delays
+// other clients by up to 20 ms, until a watchdog adds a goroutine.
 //
 // Unix sockets, long-poll, HTTP requests and links between routers have goroutines of their own. The readers of links
 // already write once for each read, so the loop would make them no cheaper. gnet, nbio and netpoll are not used: they

@@ -3,6 +3,7 @@ package realms
 import (
 	"fmt"
 
+	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/broker"
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
@@ -51,6 +52,16 @@ func (r *Set) brokerLimits(realm string) broker.Limits {
 
 // CountList counts a change in the memory that the cluster's lists of a realm take on this replica.
 func (r *Set) CountList(realm string, bytes int) { r.Limits.Realms.ForceLasting(realm, bytes) }
+
+// limitsCount reports whether a session counts against a limit for the whole cluster.
+func (r *Set) limitsCount(s *session.Session) bool {
+	if r.Limits.SessionsPerPrincipal > 0 && s.Identity.Method != auth.Anonymous {
+		return true
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.sessionCaps[s.Realm] > 0
+}
 
 // checkSessionCap refuses a session beyond the cap of its realm. Called with mu held.
 func (r *Set) checkSessionCap(in *Realm) *session.Refusal {

@@ -15,7 +15,11 @@ func (r *Realm) subscribed(topic string) bool {
 
 // list adds the session to the lists of the cluster.
 func (h *handler) list() {
-	h.realm.Cluster.Joined(meta.Info(h.session))
+	if h.set.limitsCount(h.session) {
+		h.realm.Cluster.Joined(meta.Info(h.session))
+	} else {
+		h.realm.Cluster.JoinedUncounted(meta.Info(h.session))
+	}
 	if h.realm.subscribed(onJoin) {
 		h.session.BeginChange()
 		h.realm.Cluster.AfterMetaEvents(onJoin, h.session.EndChange)

@@ -1,0 +1,122 @@
+package control
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// Each change of the own list costs a message to every member and an ack from each. So requests that arrive together are
+// a batch, whose records leave as one change when the last grant of the batch has arrived.
+//
+// Only additions are held back, and only those that nobody has been told of and that no election reads. Every other change
+// leaves at the end of its step, behind the held records. So does the answer to a probe or to a slot claim. To the other
+// members, a held record looks like a request that arrived a little later.
+
+const (
+	// batchTime is how long a batch may hold records back and keep further requests waiting. The next step after that
+	// time ends the wait, at the latest the next tick.
+	batchTime = 10 * time.Millisecond
+	// burstTime is for how long after the start of a batch the next batch is expected.
+	burstTime = 100 * time.Millisecond
+)
+
+// urgency is when a change of the own list has to be sent. A tick sends all changes.
+type urgency uint8
+
+const (
+	// withNextChange is for the record of a session that nobody waits for.
+	withNextChange urgency = iota
+	// afterGrants is for a change that can wait for the grants of the batch.
+	afterGrants
+	// atOnce is for a change that leaves at the end of its step.
+	atOnce
+)
+
+// batch is the latest group of requests that entered the machine together.
+type batch struct {
+	began time.Time
+	// Its asks have the numbers from firstAsk to lastAsk. openAsks of them have no answer yet.
+	firstAsk, lastAsk uint64
+	openAsks          int
+	// version is the version of the own list that contains all records of the batch so far.
+	version uint64
+}
+
+func (b *batch) has(a *pendingAsk) bool { return b.firstAsk <= a.number && a.number <= b.lastAsk }
+
+// Batch passes several requests to the machine as one batch. EndStep must follow.
+func (m *Machine) Batch(requests func()) {
+	m.flushHeld()
+	first := m.lastAsk + 1
+	requests()
+	m.batch = batch{began: m.Now, firstAsk: first, lastAsk: m.lastAsk, version: m.Own.Version}
+	for number := first; number <= m.lastAsk; number++ {
+		if m.asks[number] != nil {
+			m.batch.openAsks++
+		}
+	}
+}
+
+// BatchOpen reports whether the latest batch has requests without an answer, and is younger than batchTime.
+func (m *Machine) BatchOpen() bool {
+	unconfirmed := len(m.confirmations) > 0 && m.confirmations[0].version <= m.batch.version
+	return (m.batch.openAsks > 0 || unconfirmed) && m.Now.Sub(m.batch.began) < batchTime
+}
+
+// InsertSession is InsertOwn for the record of a session that no limit of another member counts. During a burst of
+// requests the record leaves with the next change, or before the next ask.
+func (m *Machine) InsertSession(e registry.Record) {
+	u := atOnce
+	if m.Now.Sub(m.batch.began) < burstTime {
+		u = withNextChange
+	}
+	m.insertOwn(e, nil, u)
+}
+
+// insertGranted adds the registration of an ask to the own list.
+func (m *Machine) insertGranted(a *pendingAsk, e registry.Record) {
+	if !m.batch.has(a) {
+		m.insertOwn(e, a.callee, atOnce)
+		return
+	}
+	u := afterGrants
+	name := a.key.Procedure()
+	if d := m.Table.Declaration(name); name.IsService() || d != nil && (d.Failover != nil || d.Service != "") {
+		u = atOnce // an election may wait for this callee
+	}
+	m.insertOwn(e, a.callee, u)
+	m.batch.version = m.Own.Version
+}
+
+// mayGetMetaEvents reports whether a record is a subscription that may match the topic of a meta event.
+func mayGetMetaEvents(k registry.RecordKey) bool {
+	return k.Kind == registry.SubscriptionRecord && (k.Match != registry.Exact || strings.HasPrefix(k.URI, "wamp."))
+}
+
+// flushDue sends the changes of the own list, unless all of them can wait.
+func (m *Machine) flushDue() {
+	l := &m.Own
+	awaitsGrants := m.batch.openAsks > 0 && m.BatchOpen()
+	if l.urgency == atOnce || l.urgency == afterGrants && !awaitsGrants || len(l.add) >= m.MaxStepSize {
+		m.FlushOwn()
+	}
+}
+
+// flushHeld sends the records that earlier steps have held back, as a change of their own.
+func (m *Machine) flushHeld() {
+	l := &m.Own
+	if l.held == 0 {
+		return
+	}
+	d := &RecordsChange{From: l.Flushed, To: l.Flushed + uint64(l.held), Add: slices.Clone(l.add[:l.held])}
+	l.add = slices.Delete(l.add, 0, l.held)
+	l.held = 0
+	l.Flushed = d.To
+	if l.Flushed == l.Version {
+		l.urgency = withNextChange
+	}
+	m.sendChange(d)
+}

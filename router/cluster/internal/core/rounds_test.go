@@ -1,0 +1,188 @@
+package core
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/member"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// roundNet is three routers whose messages take one round each. Its clock moves only when a test moves it.
+type roundNet struct {
+	t       *testing.T
+	now     time.Time
+	rounds  int
+	routers []*roundRouter
+	links   []*roundLink
+	later   []func() // background work and frames, for the next round
+}
+
+// roundRouter is a core with its driver.
+type roundRouter struct {
+	*Core
+	net       *roundNet
+	callbacks []func()
+	// events are the meta events of the kinds in wanted.
+	wanted, events []control.MetaKind
+	// stalled reports that it reads no messages.
+	stalled bool
+}
+
+// roundLink is one direction of a link.
+type roundLink struct {
+	from, to *roundRouter
+	// The first flushed of the messages were written.
+	messages []control.Message
+	flushed  int
+	// changes counts the changes of the list that were sent.
+	changes int
+}
+
+func newRoundNet(t *testing.T) *roundNet {
+	net := &roundNet{t: t, now: time.Now()}
+	for i := range 3 {
+		r := &roundRouter{net: net}
+		replica := fmt.Sprint("r", i)
+		r.Core = New(Config{
+			Self: registry.NewMember(member.ID(replica+".1"), replica), Table: registry.New(), Driver: r,
+			Logger: slog.New(slog.DiscardHandler), Random: rand.New(rand.NewPCG(1, uint64(i))).Int64N,
+		})
+		r.Machine.WantsEvent = func(_ string, kind control.MetaKind) bool { return slices.Contains(r.wanted, kind) }
+		net.routers = append(net.routers, r)
+	}
+	for _, from := range net.routers {
+		for _, to := range net.routers {
+			if from != to {
+				l := &roundLink{from: from, to: to}
+				net.links = append(net.links, l)
+				from.Step(func(m *control.Machine) { m.MemberJoined(to.Self.ID, to.Self.Replica) })
+				from.LinkUp(to.Self.ID, to.Self.Replica, l)
+			}
+		}
+		from.Step((*control.Machine).AllowReady)
+	}
+	for range 20 {
+		net.tick()
+		net.run(20)
+	}
+	for _, r := range net.routers {
+		if !r.Machine.Settled() {
+			t.Fatalf("%s has not settled", r.Self.ID)
+		}
+	}
+	net.takeChanges()
+	return net
+}
+
+// tick lets the time between two ticks pass.
+func (net *roundNet) tick() {
+	net.now = net.now.Add(TickInterval)
+	for _, r := range net.routers {
+		r.Step((*control.Machine).Tick)
+	}
+}
+
+// run plays some rounds. In each, routers admit what is due, and then get the messages that are under way.
+func (net *roundNet) run(rounds int) {
+	for range rounds {
+		for _, r := range net.routers {
+			r.admitDue()
+		}
+		net.rounds++
+		deliveries := net.later
+		net.later = nil
+		for _, l := range net.links {
+			if !l.to.stalled {
+				arrived := l.messages[:l.flushed]
+				l.messages = l.messages[l.flushed:]
+				l.flushed = 0
+				deliveries = append(deliveries, func() { l.to.ReceiveMessages(l.from.Self.ID, arrived) })
+			}
+		}
+		for _, deliver := range deliveries {
+			deliver()
+		}
+	}
+}
+
+// takeChanges returns how many changes were sent on the busiest link since the last call.
+func (net *roundNet) takeChanges() (most int) {
+	for _, l := range net.links {
+		most = max(most, l.changes)
+		l.changes = 0
+	}
+	return most
+}
+
+// admitDue does what the goroutine of a node does: it admits requests if the intake has signaled.
+func (r *roundRouter) admitDue() {
+	select {
+	case <-r.Submitted():
+		for r.Admit() {
+		}
+	default:
+	}
+}
+
+func (r *roundRouter) Now() time.Time                { return r.net.now }
+func (*roundRouter) AfterFunc(time.Duration, func()) {}
+func (r *roundRouter) Go(f func())                   { r.net.later = append(r.net.later, f) }
+
+func (r *roundRouter) Output(out control.Output) {
+	r.callbacks = append(r.callbacks, out.Callbacks...)
+	for _, e := range out.MetaEvents {
+		r.events = append(r.events, e.Kind)
+	}
+}
+
+func (r *roundRouter) AfterStep(control.Output) {
+	callbacks := r.callbacks
+	r.callbacks = nil
+	for _, callback := range callbacks {
+		callback()
+	}
+}
+
+func (*roundLink) Full() bool                     { return false }
+func (*roundLink) WaitRoom(context.Context) error { return nil }
+func (*roundLink) Version() int                   { return protocol.Current }
+
+func (l *roundLink) Send(f *wire.Frame) bool {
+	own := f.Copy()
+	l.from.Go(func() { l.to.ReceiveFrame(l.to.Machine.Peer(l.from.Self.ID).Member, own) })
+	return true
+}
+
+func (l *roundLink) SendMessage(m control.Message) {
+	encoded, err := control.Append(nil, m)
+	if err == nil {
+		m, err = control.Parse(encoded)
+	}
+	if err != nil {
+		l.from.net.t.Fatal(err)
+	}
+	switch m := m.(type) {
+	case *control.WholeList:
+		m.Compare(l.to.Table, l.to.Machine.Peer(l.from.Self.ID).Member)
+	case *control.RecordsChange:
+		l.changes++
+	}
+	l.messages = append(l.messages, m)
+}
+
+func (l *roundLink) FlushControl(bool) {
+	if !l.from.mu.TryLock() {
+		l.from.net.t.Fatal("a step writes to a link while it holds the lock")
+	}
+	l.from.mu.Unlock()
+	l.flushed = len(l.messages)
+}

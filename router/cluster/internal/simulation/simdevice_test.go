@@ -1,0 +1,31 @@
+package simulation
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// firstDevice is above the sessions of callers and callees.
+const firstDevice = 1 << 40
+
+// simDevice is a callee that nobody calls.
+type simDevice struct{ cluster.Callee }
+
+// connectDevice submits the requests of a session that has procedures of its own and soon ends. They form a batch with
+// the next request of the member, so the judged registrations wait for grants and share changes.
+func (n *simNode) connectDevice() {
+	s := n.net
+	s.devices++
+	session := wamp.ID(firstDevice + s.devices)
+	n.realm.JoinedUncounted(&registry.SessionInfo{Realm: "realm1", Session: session})
+	for i := range 1 + s.random.IntN(8) {
+		uri := fmt.Sprintf("device.d%d.p%d", s.devices, i)
+		n.realm.Register(cluster.Registration{URI: uri, Session: session, Callee: simDevice{}}, func(wamp.ID, error) {})
+	}
+	n.realm.Subscribe(cluster.Subscription{Topic: "device.all", Session: session}, func(wamp.ID) {})
+	n.later(s.between(0, 30*time.Millisecond), func() { n.cluster.CloseSession(session) })
+}

@@ -101,6 +101,7 @@ var renamedPackages = strings.NewReplacer(
 	"/internal/merged.", "/internal/view.",
 	"/router/internal/handover.", "/router/internal/contract.",
 	"/router/internal/lines.", "/router/internal/loglimit.",
+	"/router/internal/oversize.", "/router/internal/sizelimit.",
 )
 
 // undo writes the moved types in text by their released names, and internal packages by their current names.

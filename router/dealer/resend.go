@@ -57,7 +57,10 @@ func copyForResend(c *cluster.Call) cluster.Waiter {
 	}
 	s.bytes = s.bytes[:0]
 	s.memory = took
-	s.settings = cmp.Or(c.Settings, callsettings.None)
+	s.settings = c.Settings
+	if s.settings == nil { // a Cluster from outside this module can set only MaxAttempts
+		s.settings = &callsettings.Settings{MaxAttempts: int(c.MaxAttempts)}
+	}
 	c.CopyForRetry(&s.call)
 	s.call.URI = uri
 	s.call.Payload = s.bytes.copyPayload(c.Payload)

@@ -73,6 +73,8 @@ type runOut struct {
 	pausesAll bool
 	// hurried reports that the slow procedures without an open call were paused too.
 	hurried bool
+	// heldUp reports that a call has outlasted a failback. Gaps would then slow down other calls to no purpose.
+	heldUp bool
 	// reportAt is when the calls that delay the handover are reported next.
 	reportAt time.Time
 }
@@ -201,6 +203,11 @@ func (m *Machine) advanceRunOuts() {
 		}
 		servesOn := m.planPauses(r, session, before, open, s)
 		m.reportDelays(r, open)
+		outlasts := func(l *longCalls) bool { return min(l.oldest.Age, s.waited) >= s.limit }
+		if heldUp := s.optional && slices.ContainsFunc(slices.Collect(maps.Values(open)), outlasts); heldUp != r.heldUp {
+			r.heldUp = heldUp
+			m.awaitGap(r, !heldUp)
+		}
 		r.pausesAll = !servesOn && len(r.paused) > 0 && (r.pausesAll || m.lacksCallbacks(session))
 		if r.pausesAll {
 			open = nil

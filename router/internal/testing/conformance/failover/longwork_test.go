@@ -623,3 +623,19 @@ func TestStreamWithEndDoesNotKeepItsCallerAtAStoppingRouter(t *testing.T) {
 		}
 	})
 }
+
+func TestFailbackThatAStreamHoldsUpSlowsNoWorker(t *testing.T) {
+	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
+		const calls, takes = 5, 1200 * time.Millisecond
+		w.call(workURI, forever, 0, true)
+		time.Sleep(time.Second)
+		plannedSteps["failback"](w)
+		time.Sleep(22 * time.Second)
+		began := time.Now()
+		for range calls {
+			<-w.call("svc.a", takes, packageTimeout, false)
+		}
+		w.atMost("the calls took", time.Since(began), calls*takes+100*time.Millisecond)
+		w.end()
+	})
+}

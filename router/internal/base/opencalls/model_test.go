@@ -37,6 +37,8 @@ func (s speed) draw(random *rand.Rand) time.Duration {
 
 // scenario is a procedure with its clients. Each client tries again a second after a failure.
 type scenario struct {
+	// oneSubject reports that all clients have the same subject, and differ in their proofs.
+	oneSubject bool
 	seed    uint64
 	workers int
 	speed   speed
@@ -156,7 +158,11 @@ func (sim *simulation) client(ctx context.Context, id string, healthy bool) {
 
 func (sim *simulation) logIn(ctx context.Context, id string, healthy bool) attempt {
 	a := attempt{arrived: sim.now()}
-	end, err := sim.limits.Begin(ctx, Call{Subject: id, Patience: callTimeout})
+	call := Call{Subject: id, Patience: callTimeout}
+	if sim.oneSubject {
+		call = Call{Subject: "shared", Proof: id, Patience: callTimeout}
+	}
+	end, err := sim.limits.Begin(ctx, call)
 	a.waited = sim.now() - a.arrived
 	a.asked = err == nil
 	if a.asked {

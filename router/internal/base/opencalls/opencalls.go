@@ -43,6 +43,9 @@ type Call struct {
 	Group string
 	// Subject is what the procedure is asked about. It is the same when a client tries again.
 	Subject string
+	// Proof distinguishes clients that share a subject. It is used only while another call about that subject is open or
+	// waits, because a single client may bring a new proof for each attempt.
+	Proof string
 	// Patience is how long the call waits while the procedure gives no answer at all.
 	Patience time.Duration
 	// BeforeWait is called if the call has to wait. It may be nil.

@@ -94,6 +94,20 @@ func TestHealthyClientsInGeneratedScenarios(t *testing.T) {
 	}
 }
 
+func TestClientsThatShareASubject(t *testing.T) {
+	for seed := range uint64(40) {
+		s := generate(seed)
+		s.oneSubject = true
+		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { check(t, s) })
+	}
+	s := scenario{oneSubject: true, speed: fast, troubled: 50, refusal: hangs, every: 7 * time.Second, lasts: 30 * time.Second, deadline: time.Minute}
+	for _, a := range play(t, s).attempts {
+		if !a.admitted || a.waited > time.Second {
+			t.Fatalf("a log-in ended as %+v: %v", a, s)
+		}
+	}
+}
+
 func TestLargeFleetAtAParallelProcedure(t *testing.T) {
 	check(t, scenario{speed: speeds[2], burst: 10_000, deadline: time.Minute})
 	check(t, scenario{speed: fast, burst: 5000, troubled: 5000, refusal: hangs, every: time.Second, lasts: 15 * time.Second, deadline: time.Minute})

@@ -13,6 +13,8 @@ type procedure struct {
 	waiting queue
 	// requests counts the open and the waiting calls.
 	requests int
+	// byName counts them for each request.named. It has no zero.
+	byName map[uint64]int
 	// backlog has the open calls that no answer has overtaken, the oldest first.
 	backlog requestList
 
@@ -26,7 +28,7 @@ type procedure struct {
 }
 
 func newProcedure() *procedure {
-	return &procedure{window: window{limit: initialLimit}}
+	return &procedure{window: window{limit: initialLimit}, byName: map[uint64]int{}}
 }
 
 // isUnused reports whether the procedure has had no call for forgetAfter.
@@ -42,6 +44,10 @@ func (p *procedure) enter(r *request) bool {
 	defer p.mu.Unlock()
 	now := time.Now()
 	p.requests++
+	if p.byName[r.named] > 0 {
+		r.subject = r.proven
+	}
+	p.byName[r.named]++
 	if p.backlog.Len() == 0 {
 		p.quietSince = now
 		p.window.expire(now)
@@ -122,6 +128,10 @@ func (p *procedure) leave(r *request, now time.Time) {
 		p.removeFromBacklog(r)
 	}
 	p.requests--
+	p.byName[r.named]--
+	if p.byName[r.named] == 0 {
+		delete(p.byName, r.named)
+	}
 	p.lastEnd = now
 	for p.backlog.Len() < p.window.size() && p.waiting.len() > 0 {
 		p.open(p.waiting.pop(), now)

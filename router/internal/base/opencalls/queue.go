@@ -19,8 +19,9 @@ var subjectSeed = maphash.MakeSeed()
 
 // request is a call from Begin to its end. The lock of its procedure guards it.
 type request struct {
-	group   string
-	subject uint64
+	group string
+	// named is the hash of Call.Subject, and proven that of subject and proof. subject is one of them; see Call.Proof.
+	subject, named, proven uint64
 
 	// waits is set while the request is in the queue. admitted is nil unless it has been there.
 	waits    bool
@@ -34,7 +35,12 @@ type request struct {
 }
 
 func newRequest(c *Call) *request {
-	return &request{group: c.Group, subject: maphash.String(subjectSeed, c.Subject)}
+	named := maphash.String(subjectSeed, c.Subject)
+	r := &request{group: c.Group, subject: named, named: named, proven: named}
+	if c.Proof != "" {
+		r.proven = maphash.Comparable(subjectSeed, [2]string{c.Subject, c.Proof})
+	}
+	return r
 }
 
 // requestList is a list whose values are *request.

@@ -14,13 +14,14 @@ import (
 
 // newAttempt returns the input of authentication for a client.
 func (g *Gate) newAttempt(s *session.Session, hello *session.Hello) (*auth.Attempt, error) {
+	var ticket string
 	a := &auth.Attempt{
 		Methods: hello.AuthMethods, AuthID: hello.AuthID, AuthRole: hello.AuthRole,
 		Guest:      "anonymous-" + strconv.FormatUint(uint64(wamp.RandomID()), 36),
 		Session:    uint64(wamp.RandomID()),
 		Connection: s.Info(), Transport: func() map[string]any { return connectionDetails(s, g.Realms.Access(hello.Realm).Crossbar()) },
 		Caller: g.Realms, AuthenticatorWait: g.AuthenticatorWait, OtherRealm: g.Realms.Access,
-		AnyOrigin: g.AnyOrigin, AwaitTurn: g.turns(s, hello),
+		AnyOrigin: g.AnyOrigin, AwaitTurn: g.turns(s, hello, &ticket),
 	}
 	var err error
 	if a.Extra, err = sizelimit.DecodeExtra(hello.AuthExtra); err != nil {
@@ -35,6 +36,7 @@ func (g *Gate) newAttempt(s *session.Session, hello *session.Hello) (*auth.Attem
 		if err != nil {
 			return "", nil, &session.Refusal{URI: wamp.ErrAuthenticationFailed, Message: "AUTHENTICATE.Extra cannot be read: " + err.Error()}
 		}
+		ticket = signature
 		return signature, decoded, nil
 	}
 	return a, nil

@@ -17,12 +17,13 @@ import (
 const maxSilence = 5 * time.Second
 
 // turns returns auth.Attempt.AwaitTurn for a client. The realms that share an authenticator take turns. The handshake
-// of a session does not time out during the wait. An HTTP request keeps its deadline.
-func (g *Gate) turns(s *session.Session, hello *session.Hello) func(context.Context, string, string) (context.Context, func(bool), error) {
+// of a session does not time out during the wait. An HTTP request keeps its deadline. ticket points to the client's answer
+// to a challenge, which is empty until there is one.
+func (g *Gate) turns(s *session.Session, hello *session.Hello, ticket *string) func(context.Context, string, string) (context.Context, func(bool), error) {
 	return func(ctx context.Context, realm, procedure string) (context.Context, func(bool), error) {
 		call := opencalls.Call{
 			Realm: realm, Procedure: procedure, Patience: max(maxSilence, g.AuthenticatorWait),
-			Group: hello.Realm, Subject: hello.Realm + " " + hello.AuthID,
+			Group: hello.Realm, Subject: hello.Realm + " " + hello.AuthID, Proof: *ticket,
 		}
 		waiting := ctx
 		var resume func() context.Context

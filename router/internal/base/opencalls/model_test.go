@@ -39,9 +39,9 @@ func (s speed) draw(random *rand.Rand) time.Duration {
 type scenario struct {
 	// oneSubject reports that all clients have the same subject, and differ in their proofs.
 	oneSubject bool
-	seed    uint64
-	workers int
-	speed   speed
+	seed       uint64
+	workers    int
+	speed      speed
 	// burst is the number of healthy clients that come at burstAt.
 	burst   int
 	burstAt time.Duration

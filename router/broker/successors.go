@@ -38,7 +38,7 @@ const (
 	// sweepEvery is how often entries that no longer count are removed.
 	sweepEvery = time.Minute
 	// maxSuccessors bounds the entries of one realm.
-	maxSuccessors = 1 << 18
+	maxSuccessors = 1 << 19
 )
 
 // sessionLister is a Realm that knows the sessions of all replicas.

@@ -59,13 +59,18 @@ func (cl *Client) beginGap(ended *invocation) {
 // isTrailed reports whether long calls are open, and all of them trail a call that has ended. A call from before the handover
 // trails none, since the handover waits for it without a pause. Called with mu held.
 func (cl *Client) isTrailed(ended *invocation) bool {
+	latest := contract.AffordablePause
+	if timeout := ended.registration.history.summary().Timeout; timeout > 0 {
+		latest = min(latest, timeout*4/5) // a paused call has to be executed too
+	}
 	found := false
 	for _, inv := range cl.invocations.All() {
 		if inv.age() < contract.QuickCall || cl.policyOf(&inv) != callsettings.Wait {
 			continue
 		}
 		later := time.Duration(inv.since - ended.since)
-		if inv.registration != ended.registration || inv.since < cl.gap.awaitedSince || later > contract.AffordablePause {
+		trails := later > -contract.QuickCall && later <= latest // an earlier call is already known to be longer
+		if !trails || inv.registration != ended.registration || inv.since < cl.gap.awaitedSince {
 			return false
 		}
 		found = true

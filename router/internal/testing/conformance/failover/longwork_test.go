@@ -639,3 +639,20 @@ func TestFailbackThatAStreamHoldsUpSlowsNoWorker(t *testing.T) {
 		w.end()
 	})
 }
+
+// A long call that began well before one that has ended is known to take longer, so it is no reason for a short pause.
+func TestNoShortPauseBesideAnEarlierCall(t *testing.T) {
+	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
+		w.callShort(workURI)
+		w.expect(w.call(workURI, 12*time.Second, 0, false), false)
+		time.Sleep(time.Second)
+		plannedSteps["switchover"](w)
+		time.Sleep(9 * time.Second)
+		w.expect(w.call(workURI, 19*time.Second, 0, false), false)
+		time.Sleep(4 * time.Second)
+		w.expect(w.call(workURI, 1500*time.Millisecond, 0, false), false)
+		time.Sleep(12 * time.Second)
+		w.end()
+		w.atMost("a short call waited", w.longestWait, time.Second)
+	})
+}

@@ -11,7 +11,7 @@ import (
 // Each change of the own list costs a message to every member and an ack from each. So requests that arrive together are
 // a batch, whose records leave as one change when the last grant of the batch has arrived.
 //
-// Only additions are held back, and only those that nobody has been told of and that no election reads. Every other change
+// Only additions are held back, and only those that no client knows of and that no election reads. Every other change
 // leaves at the end of its step, behind the held records. So does the answer to a probe or to a slot claim. To the other
 // members, a held record looks like a request that arrived a little later.
 
@@ -27,7 +27,7 @@ const (
 type urgency uint8
 
 const (
-	// withNextChange is for the record of a session that nobody waits for.
+	// withNextChange is for the record of a session, which no request waits for.
 	withNextChange urgency = iota
 	// afterGrants is for a change that can wait for the grants of the batch.
 	afterGrants

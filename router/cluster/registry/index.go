@@ -34,7 +34,7 @@ type listIndex struct {
 // sessionIndex has the callees of a list that are connected here, by session.
 type sessionIndex map[wamp.ID][]*Entry
 
-// buildIndex gives a new list its index if the list is long. The spare capacity of the entries moves to the index.
+// buildIndex creates the index of a new list if the list is long. The spare capacity of the entries moves to the index.
 func (v *CalleeList) buildIndex() {
 	if len(v.Entries) <= shortList {
 		return

@@ -12,7 +12,7 @@ import (
 // firstDevice is above the sessions of callers and callees.
 const firstDevice = 1 << 40
 
-// simDevice is a callee that nobody calls.
+// simDevice is a callee that gets no calls.
 type simDevice struct{ cluster.Callee }
 
 // connectDevice submits the requests of a session that has procedures of its own and soon ends. They form a batch with

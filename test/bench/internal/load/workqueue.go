@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/wire"
 )
 
-// createWorkQueue gives a nats-server an empty work queue in memory. It replaces that of an earlier round, whose open
+// createWorkQueue creates an empty in-memory work queue at a nats-server. It replaces that of an earlier round, whose open
 // pull requests would give a callee a second message.
 func createWorkQueue(address string, callees int) error {
 	conn, err := nats.Connect("nats://" + address)

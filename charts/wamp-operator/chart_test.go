@@ -254,6 +254,9 @@ func TestNamespaces(t *testing.T) {
 
 // Values that cannot be meant are refused by the schema.
 func TestSchemaRefuses(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	for set, says := range map[string]string{
 		"image.tagg=1":                            "tagg",
 		"logLevel=loud":                           "logLevel",

@@ -75,6 +75,9 @@ func strip(at any, key string) {
 
 // The chart and kustomize install the same, but for what the chart's README tells.
 func TestSameAsKustomize(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	for _, c := range []struct{ folder, sets string }{
 		{"default", ""},
 		{"prometheus", "metrics.serviceMonitor.enabled=true,metrics.prometheusRule.enabled=true"},

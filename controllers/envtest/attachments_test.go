@@ -90,6 +90,9 @@ func TestUnwatchedNamespace(t *testing.T) {
 // Any of the objects can be deleted at any time: nothing waits for anything, and what is left says
 // what it misses.
 func TestDeletionInAnyOrder(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 0)
@@ -125,6 +128,9 @@ func TestDeletionInAnyOrder(t *testing.T) {
 
 // Many procedures applied in a row are a few snapshots, and each of them has a status soon after.
 func TestManyProcedures(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	n := min(*largeProcedures/2, 400)
 	w := newWorld(t)

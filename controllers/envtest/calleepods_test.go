@@ -124,6 +124,9 @@ func TestPodsOfAService(t *testing.T) {
 // Only the address or the token of a callee connects it to a pod, and only a pod that opted in, in the namespace of
 // the declaration, is written.
 func TestWhichPodsAreWritten(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	other := newNamespace(t, nil)
 	w := newWorld(t, other)

@@ -44,6 +44,9 @@ func (w *world) template(cluster string) corev1.PodTemplateSpec {
 // Scaling, realms, procedures and a restarted operator leave the pod template as it is: no router
 // is restarted. A new image is the counterexample.
 func TestNothingRestartsRoutersWithoutNeed(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 3)
@@ -187,6 +190,9 @@ func TestContradictionIsUndone(t *testing.T) {
 // What the schema lets pass and Kubernetes refuses is a condition that names it, and keeps nobody
 // from hearing the routers that run, an operator that has just started included.
 func TestRefusedByKubernetes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	cluster, realm := w.cluster("demo", 1), w.realm("realm1", "realm1", "demo")

@@ -13,6 +13,9 @@ import (
 
 // Every object has spec.commonMetadata, and follows changes of it without waiting for a resync.
 func TestCommonMetadata(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newQuietWorld(t)
 	w.resync = time.Hour

@@ -118,6 +118,9 @@ func TestGossipKeyIsReplacedOnRequest(t *testing.T) {
 // Where no router runs there is nobody to wait for; a cluster that is made with a request has a new key
 // anyway; and a pod whose router does not run is not waited for either.
 func TestGossipKeyWithoutRouters(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 0)

@@ -104,6 +104,9 @@ func TestSecondBudget(t *testing.T) {
 }
 
 func TestBudgetThatTheOperatorMayNotDelete(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newQuietWorld(t)
 	w.withoutUpdateRights()

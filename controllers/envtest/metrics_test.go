@@ -15,6 +15,9 @@ import (
 // they are heard, what they are told to serve, and how many procedures are ready, however many there are
 // without a series for each. It goes when the cluster does.
 func TestMetricsOfClusters(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 3)

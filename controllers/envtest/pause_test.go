@@ -14,6 +14,9 @@ import (
 // The objects of a paused WampCluster stay as they are, also after a restart of the operator. The status says what is
 // withheld, and all of it is applied when the pause ends.
 func TestPause(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 1)

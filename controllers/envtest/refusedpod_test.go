@@ -14,6 +14,9 @@ import (
 // Why Kubernetes does not make a pod stands in the WampCluster, in Kubernetes's words: nobody looks for the
 // StatefulSet's events at night. The operator may read them with the role that an installation gives it.
 func TestRefusedPod(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 2)

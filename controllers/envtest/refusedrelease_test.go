@@ -10,6 +10,9 @@ import (
 
 // A release renames a procedure, so each instance lacks one that the other has.
 func TestNoSwitchoverIsAdvisedToARefusedRelease(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	w.startDemo()

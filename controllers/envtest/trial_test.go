@@ -162,6 +162,9 @@ spec:
 }
 
 func TestStatusShowsTheVersions(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 2)

@@ -168,6 +168,9 @@ func TestServiceStatus(t *testing.T) {
 
 // A WampProcedure inside a service refines it. A conflict shows on the younger object, and ends with its cause.
 func TestServiceAndProcedures(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	w.startDemo()
@@ -191,6 +194,9 @@ func TestServiceAndProcedures(t *testing.T) {
 
 // Beside a router of an earlier release, each declaration says what does not hold, and other objects stay ready.
 func TestServiceBesideOlderRouters(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	w := newWorld(t)
 	billing := w.wampService("billing", "com.billing.")

@@ -70,6 +70,9 @@ func mutate(rnd *rand.Rand, spec any) {
 // Whatever other namespaces write, shop is served as declared. The objects are not filtered by the CRDs, so the
 // property does not depend on their rules.
 func TestGeneratedTenantsStopNoOther(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	for seed := range *tenantSeeds {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {

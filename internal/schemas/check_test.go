@@ -93,6 +93,9 @@ func compare(t *testing.T, server *apiServer, what string, file []byte) bool {
 }
 
 func TestCheckRefusesWhatTheAPIServerRefuses(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	for _, kind := range schematest.Kinds {
 		t.Run(kind, func(t *testing.T) {

@@ -17,6 +17,9 @@ var (
 // However replicas start, are replaced and scaled, and whatever DNS answers meanwhile, there is one dealer;
 // and in the end all of them serve.
 func TestFounding(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	for seed := *foundingFirst; seed < *foundingFirst+uint64(*foundingSeeds); seed++ {
 		if k := playFounding(t, seed, registry.FlawNone); len(k.failed) > 0 {

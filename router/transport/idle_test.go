@@ -11,6 +11,9 @@ import (
 // An idle connection is small: 12 KiB are for the whole session. What is measured includes the
 // test's own end of each connection, about 1.5 KiB.
 func TestIdleConnectionIsSmall(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	if raceDetector() {
 		t.Skip("the race detector takes memory of its own")
 	}

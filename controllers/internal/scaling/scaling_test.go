@@ -231,6 +231,9 @@ func TestOneMajorityAtEachMoment(t *testing.T) {
 
 // Routers are lost and return while spec.replicas changes.
 func TestOneMajorityWithLostRouters(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	for seed := range uint64(200) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		m := newModel(1 + rng.IntN(5))

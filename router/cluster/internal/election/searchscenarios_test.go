@@ -260,6 +260,9 @@ func (s *scenario) declarations(version int) map[Key]*registry.Declaration {
 }
 
 func TestSearch(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	scenarios := gate()
 	if *searchLarge {
 		scenarios = share.Of("scenarios", append(scenarios, large()...))

@@ -44,6 +44,9 @@ type simEditedRouter struct {
 
 // TestSimulationOfEditedServices plays the scenarios of package servicetest.
 func TestSimulationOfEditedServices(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	var mu sync.Mutex
 	var total servicetest.Stats

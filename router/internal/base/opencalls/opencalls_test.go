@@ -89,6 +89,9 @@ func check(t *testing.T, s scenario) outcome {
 }
 
 func TestHealthyClientsInGeneratedScenarios(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	for seed := range uint64(120) {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { check(t, generate(seed)) })
 	}
@@ -109,6 +112,9 @@ func TestClientsThatShareASubject(t *testing.T) {
 }
 
 func TestLargeFleetAtAParallelProcedure(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	check(t, scenario{speed: speeds[2], burst: 10_000, deadline: time.Minute})
 	check(t, scenario{speed: fast, burst: 5000, troubled: 5000, refusal: hangs, every: time.Second, lasts: 15 * time.Second, deadline: time.Minute})
 }
@@ -128,6 +134,9 @@ func TestRareHealthyClientAmongHangingOnes(t *testing.T) {
 }
 
 func TestStormEndsWithAboutOneRequestForEachClient(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	for _, c := range []struct {
 		workers, clients int
 		each, stall      time.Duration

@@ -51,6 +51,9 @@ func TestResultStaysBehindQueuedEvents(t *testing.T) {
 
 // One subscriber that is slower than a feed holds up neither another subscriber nor the calls to the publisher.
 func TestSlowSubscriberHoldsUpNoOneElse(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	const size, interval = 50_000, 10 * time.Millisecond // 5 MB/s
 	for _, test := range []struct {

@@ -177,6 +177,9 @@ func TestCallWithAPartOfItsResultIsNotSentAgain(t *testing.T) {
 // A replica is killed without a word, with calls in flight at its callees: no call of an idempotent
 // procedure fails.
 func TestNoIdempotentCallFailsWhenAReplicaIsKilled(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	for _, policy := range []string{"first", "roundrobin"} {
 		t.Run(policy, func(t *testing.T) {

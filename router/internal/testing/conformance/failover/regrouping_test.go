@@ -51,6 +51,9 @@ func TestLeaseAfterASplitHasTheTermOfItsProcedure(t *testing.T) {
 }
 
 func TestRegroupingWaitsForOpenCalls(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	together := serviceOf("svc", belowSvc)
 	procedures := routertest.Procedure("svc.a", "invoke: first, failover: {}") + routertest.Procedure("svc.b", "invoke: first, failover: {}")

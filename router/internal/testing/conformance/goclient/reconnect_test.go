@@ -103,6 +103,9 @@ func TestConnectsAgain(t *testing.T) {
 
 // While one replica after the other stops, each call is answered.
 func TestNoCallIsLostWhenRoutersStop(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	dev := start(t, 3)
 	addresses := []string{raw(dev.Routers[0]), raw(dev.Routers[1]), raw(dev.Routers[2])}
 	for _, first := range []int{0, 2} { // one of the callees is always there

@@ -104,6 +104,9 @@ func postOnce(ctx context.Context, url, body string) (string, error) {
 // All replicas are replaced one after the other, and with them the connections of the only callee. No HTTP
 // request fails, although none is repeated by its client.
 func TestReplacedRoutersFailNoRequest(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	replicas := suite.Processes(t, 3, suite.Declaration("invoke: single", "hold: 1m", "idempotent: true"))
 	service := newService(t, replicas)

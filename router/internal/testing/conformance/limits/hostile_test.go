@@ -130,6 +130,9 @@ func stalls(t *testing.T, dev *router.Dev) (n int) {
 // A callee that stops reading is dropped after the time that is stated, and whoever called it gets an
 // answer; those who called another are not held up.
 func TestCalleeThatStopsReading(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	impatient(t, func(t *testing.T, dev *router.Dev) {
 		const procedure, calls = "com.example.deaf", 150
@@ -179,6 +182,9 @@ func TestCalleeThatStopsReading(t *testing.T) {
 // A subscriber that stops reading is dropped after the time that is stated; the publisher and other
 // subscribers lose nothing.
 func TestSubscriberThatStopsReading(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	impatient(t, func(t *testing.T, dev *router.Dev) {
 		const topic, events = "com.example.deaf", 150

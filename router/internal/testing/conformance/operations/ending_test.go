@@ -61,6 +61,9 @@ const helloInJSON = `[1,"realm1",{"roles":{"caller":{},"subscriber":{}}}]`
 // Whoever's connection the router ends is told why: by ABORT or GOODBYE, and on a WebSocket by its close code,
 // which stands alone where libraries would take a message for the end of the application.
 func TestConnectionsEndWithAReason(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	type ending struct {
 		name   string

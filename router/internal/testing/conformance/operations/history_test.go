@@ -64,6 +64,9 @@ func incidentsAfter(t *testing.T, c *routertest.Cluster, after time.Time) string
 
 // Each fault is one incident, which the routers that remain still know much later.
 func TestHistoryHasOneIncidentForAFault(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	var uris []string
 	for i := range 50 {
 		uris = append(uris, fmt.Sprint("orders.p", i))

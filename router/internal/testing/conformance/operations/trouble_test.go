@@ -198,6 +198,9 @@ func TestSlowCallIsListed(t *testing.T) {
 
 // Whatever a client calls, and however it logs in, it raises no alarm.
 func TestMistakesOfClientsAreNotices(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	runShop(t, routertest.Config{}, "standbys: 0, latencyTarget: 1s", func(s *shop) {
 		s.Declare(strings.Replace(routertest.OpenRealm, "      permissions:\n", "      permissions:\n        - {uri: orders.purge, allow: [register]}\n", 1) +
 			routertest.Service("orders", "standbys: 0, latencyTarget: 1s"))

@@ -131,15 +131,18 @@ gate: ## Run .ci/run, which each change has to pass; as root on Linux (GATE='cod
 # The race detector makes a test five to ten times as slow. So of the slowest packages the gate runs the tests in RACE_SAMPLE,
 # which have routers and clients at work at the same time. Simulation, search, conversion and codecs use one goroutine.
 # The operator and kubectl-wamp are left to test-race-long: for them, Kubernetes' libraries would be compiled a second time.
-RACE_SAMPLED = ./router/cluster $(addprefix $(CONFORMANCE)/,calls events failover limits operations tenants)
-RACE_SAMPLE := StandbyTakesOver ThreeReplicasActAsOne ReplicaLost Relay LinkReplaced BubbleDeath \
+RACE_SAMPLED = ./router/cluster $(addprefix $(CONFORMANCE)/,calls events failover fleet limits operations tenants)
+RACE_SAMPLE := ThreeReplicasActAsOne ReplicaLost Relay LinkReplaced BubbleDeath \
 	EveryTransportReachesEveryOther CallOfALostCalleeIsSentAgain RegroupingWaitsForOpenCalls CallsHaveTheTermOfTheLease \
-	DeclaredConcurrency SubscriberThatStopsReading
+	DeclaredConcurrency SubscriberThatStopsReading EventsReachEverySubscriberInOrder ResumeWithPublishersAtThreeReplicas \
+	LimitsOfSessionsHoldAcrossRoutersDuringABurst SlowAuthenticatorWithoutAQueueGetsManyCalls TestamentBesideSiblings RealmLimits
+RACE_UNKNOWN = $(filter-out $(call tests_in,$(RACE_SAMPLED)),$(addprefix Test,$(RACE_SAMPLE)))
 RACE_WHOLE = $(filter-out $(RACE_SAMPLED) $(ORACLE) $(SIMULATION) $(ELECTION) $(TENURE) $(GROWTH) ./router/config/convert ./router/wamp,$(call packages,./router/... ./cmd/wamp-router/... ./cmd/wamp/...))
 
 # Test router and commands with the race detector; of the slowest packages, a sample.
 .PHONY: test-race
 test-race:
+	$(if $(RACE_UNKNOWN),$(error RACE_SAMPLE names tests that RACE_SAMPLED does not have: $(RACE_UNKNOWN)))
 	@$(GO_TEST_RACE) -p 3 $(RACE_SAMPLED) -run '^Test($(shell echo $(RACE_SAMPLE) | tr ' ' '|'))$$'
 	@$(GO_TEST_RACE) $(ORACLE) -args -oracle.seeds=2
 	@RAPID_CHECKS=50 $(GO_TEST_RACE) -short -p 3 $(RACE_WHOLE)

@@ -6,6 +6,8 @@
 // events that cannot meet the first bound, with the reason and the packages that are concerned. These must meet
 // the second.
 //
+// TestGrowthWithSize sends requests of a size and of ten times that size. Their work may grow in proportion.
+//
 // TestGrowthOfDeclarations fills each list and map of the CRDs, alone and in pairs, and applies the second bound to
 // the work and the allocations of loading, compiling, serving, one scrape and one status. Run it with
 // make test-growth-crds.

@@ -149,11 +149,13 @@ func TestGarbageStreams(t *testing.T) {
 		}
 		garbage := make([]byte, 4096)
 		_, _ = rand.Read(garbage)
-		switch i % 3 {
+		switch i % 4 {
 		case 1: // beyond the handshake
 			copy(garbage, []byte{0x7f, 0xf2, 0, 0})
 		case 2:
 			copy(garbage, "GET /ws HTTP/1.1\r\nHost: x\r\n")
+		case 3: // pipelined requests for a path outside the root
+			copy(garbage, strings.Repeat("GET /../../outside HTTP/1.1\r\nHost: x\r\n\r\n", 90))
 		}
 		_, _ = nc.Write(garbage)
 		_ = nc.(*net.TCPConn).CloseWrite()

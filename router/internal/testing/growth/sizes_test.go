@@ -1,0 +1,81 @@
+package growth
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/share"
+)
+
+// sizedRequest is a request whose length the client chooses.
+type sizedRequest struct {
+	name string
+	// n is the smaller size. The larger one is within the default limits.
+	n int
+	// send sends the request with a number, which makes its URI unique.
+	send func(w *world, number, size int)
+}
+
+var sizedRequests = []sizedRequest{
+	{"components of a wildcard subscription", 10, func(w *world, number, size int) {
+		uri := fmt.Sprintf("many.t%d.", number) + strings.Repeat(".part", size-3)
+		w.subscribe(w.provider, uri, matching("wildcard"))
+	}},
+	{"bytes of a registered URI", 400, func(w *world, number, size int) {
+		prefix := fmt.Sprintf("many.p%d.", number)
+		_, err := w.provider.Register(prefix+strings.Repeat("x", size-len(prefix)), nil, ignore)
+		w.must(err)
+	}},
+	{"bytes of a held call", 10_000, func(w *world, _, size int) {
+		w.caller.StartCall(procedure, strings.Repeat("x", size))
+	}},
+}
+
+// requestsOfASize is enough to outweigh what only the first request causes.
+const requestsOfASize = 50
+
+// proportional allows work in proportion to the size of a request. Work for each pair of its parts exceeds it.
+var proportional = bound{"proportional work", 2 * scale, func(uint64) uint64 { return 10 * requestsOfASize }}
+
+func TestGrowthWithSize(t *testing.T) {
+	if testing.CoverMode() != "atomic" {
+		t.Skip("needs the coverage counters: make test-growth")
+	}
+	for i, request := range share.Of("requests", sizedRequests) {
+		if i%*parts != *part {
+			continue
+		}
+		for _, routers := range []int{1, 3} {
+			t.Run(fmt.Sprintf("%s/%d routers", request.name, routers), func(t *testing.T) {
+				r := result{size: scale * request.n}
+				r.small = request.measure(t, routers, request.n)
+				r.large = request.measure(t, routers, r.size)
+				t.Logf("%d blocks and %d bytes at n = %d, %d and %d at %d",
+					r.small.total(), r.small.allocated, request.n, r.large.total(), r.large.allocated, r.size)
+				if r.large.allocated > proportional.factor*r.small.allocated {
+					t.Errorf("the allocated bytes exceed %s: %d and %d", proportional.name, r.small.allocated, r.large.allocated)
+				}
+				for b := range r.large.blocks {
+					if r.exceeds(b, proportional) {
+						t.Errorf("a block exceeds %s: %s", proportional.name, r.describe(t, b))
+					}
+				}
+			})
+		}
+	}
+}
+
+// measure returns the work for requestsOfASize requests. The procedure has no callee, so its calls are held.
+func (s sizedRequest) measure(t *testing.T, routers, size int) (counted work) {
+	runWorld(t, routers, load{fields: roundRobin + ", hold: 1m"}, func(w *world) {
+		w.settle()
+		counted = count(w.t, func() {
+			for number := range requestsOfASize {
+				s.send(w, number, size)
+				w.settle()
+			}
+		})
+	})
+	return counted
+}

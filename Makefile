@@ -85,9 +85,10 @@ dev: ## Run three replicas on this machine, without Kubernetes (ports 8080, 8090
 ##@ Tests
 
 # The slowest packages start first. The operator's come last: in a first run, test-api-server has compiled their imports by then.
+# The tests of growth need the build of make test-growth.
 SLOWEST := $(SIMULATION) ./router/cluster $(CONFORMANCE)/... ./router/...
 API_SERVER_PACKAGES = $(call packages_that_mention,KUBEBUILDER_ASSETS|"HELM")
-OTHER_PACKAGES = $(filter-out $(API_SERVER_PACKAGES),$(call packages,$(SLOWEST) ./...))
+OTHER_PACKAGES = $(filter-out $(API_SERVER_PACKAGES) $(GROWTH),$(call packages,$(SLOWEST) ./...))
 
 # report is go test -short with a line for each package as it ends. It keeps the results for the summary of make test.
 # Under -short, rapid plays a fifth of its cases and half of its steps, so these are raised to give its defaults.
@@ -119,6 +120,7 @@ test-interfaces: $(GOTESTSUM)
 test-slow: kube-tool ## Run the tests that make test leaves out, which call testing.Short
 	@slow=$$(hack/slow-tests api charts cmd controllers examples hack internal router) && \
 		$(WITH_KUBERNETES) $(LESS_GC) $(GO_TEST) -p 3 $$slow
+	@cd test && $(LESS_GC) $(GO_TEST) -count=1 ./released -run TestInterfaces
 
 # Run the part of make test that needs no API server.
 .PHONY: test-unit

@@ -135,7 +135,7 @@ test-mixed: ## Run the oracle's applications on routers of the previous release 
 
 # The tests below need -count=1: Go's test cache ignores files outside a test's module.
 .PHONY: test-released
-test-released: ## Check that the interfaces of all releases still work (part of make test)
+test-released: ## Check that the interfaces of all releases still work (make test leaves out the commands)
 	@cd test/released && $(GO_TEST) -count=1 ./...
 
 BEHAVIOR = cd $(TEST_SRC) && $(LESS_GC) $(GO_TEST) -timeout 3h -count=1 -v -parallel 3 ./released/behavior -run 'TestReleases/$(BEHAVIOR_RUN)' \

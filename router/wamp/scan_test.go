@@ -77,6 +77,9 @@ func compareScanners(t *testing.T, f Format, b []byte) {
 }
 
 func TestScanAgreesWithTheParser(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	for _, f := range Formats {
 		for _, sample := range scanSamples(t, f) {
@@ -99,6 +102,9 @@ func TestScanAgreesWithTheParser(t *testing.T) {
 
 // Vector instructions read 64 bytes at a time, so every token and fault is tried at every offset of a block.
 func TestScanAcrossBlocks(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	t.Parallel()
 	r := rand.New(rand.NewPCG(3, 4))
 	samples := append(scanSamples(t, JSON), []byte(`{"`+strings.Repeat("k", 200)+`"`+strings.Repeat(" ", 140)+`:1`+strings.Repeat("0", 140)+`.5e1}`),

@@ -62,7 +62,11 @@ func TestMain(m *testing.M) {
 	os.Exit(status)
 }
 
+// program returns the path of a program. Under -short it skips the test, since linking the programs is slow.
 func program(t *testing.T, name string) string {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	if err := build(); err != nil {
 		t.Fatal(err)
 	}

@@ -205,6 +205,9 @@ func TestSteps(t *testing.T) {
 
 // spec.replicas changes at any moment, also back, and new pods may lack room.
 func TestOneMajorityAtEachMoment(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	for seed := range uint64(200) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		m := newModel(1 + rng.IntN(6))

@@ -22,7 +22,7 @@ func forUsers(importPath string) bool {
 }
 
 func TestFrozenPackages(t *testing.T) {
-	now := loadSource(t, *source)
+	now := currentSource(t)
 
 	t.Run("no new names", func(t *testing.T) {
 		records, err := filepath.Glob(filepath.Join("../testdata/v*", recordFile))

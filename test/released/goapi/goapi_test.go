@@ -20,8 +20,19 @@ var (
 
 const recordFile = "packages.apidiff.gz"
 
+// current is the result of currentSource. The tests that use it do not run in parallel, and do not change it.
+var current []*types.Package
+
+// currentSource returns the packages of this source. It loads them once, since that takes seconds.
+func currentSource(t *testing.T) []*types.Package {
+	if current == nil {
+		current = loadSource(t, *source)
+	}
+	return current
+}
+
 func TestInterfaces(t *testing.T) {
-	now := loadSource(t, *source)
+	now := currentSource(t)
 	if *write != "" {
 		writeRecord(t, filepath.Join("../testdata", *write, recordFile), now)
 		return

@@ -43,7 +43,8 @@ func TestLookAfterAnIncident(t *testing.T) {
 	shows(t, "events", `routine orders gained \w+, \w+ and \w+`)
 
 	c.Routers[0].Close()
-	shows(t, "events", `failure dev-0 lost; orders moved .*to three`, "What the callers at .* noticed is missing")
+	// If a router joined after the others began to record, that is part of the same incident.
+	shows(t, "events", `failure (.*joined; )?dev-0 lost; orders moved .*to three`, "What the callers at .* noticed is missing")
 	shows(t, "events orders --details", "three took over orders from", "one left orders at dev-0")
 	shows(t, "events orders -o json", `"kind": "RouterLost"`)
 	shows(t, "events another", "No events")

@@ -18,7 +18,8 @@ LESS_GC := GOGC=400
 
 # make lint runs vet.
 GO_TEST := go test -vet=off -timeout 20m
-GO_TEST_RACE := CGO_ENABLED=1 $(LESS_GC) $(GO_TEST) -race
+# By default, a program with the race detector sleeps for a second before it exits.
+GO_TEST_RACE := CGO_ENABLED=1 GORACE=atexit_sleep_ms=100 $(LESS_GC) $(GO_TEST) -race
 
 # These files work with the make 3.81 and the bash 3.2 of macOS.
 ifeq ($(shell uname),Darwin)
@@ -118,8 +119,17 @@ test-interfaces: $(GOTESTSUM)
 
 .PHONY: test-slow
 test-slow: kube-tool ## Run the tests that make test leaves out, which call testing.Short
-	@slow=$$(hack/slow-tests api charts cmd controllers examples hack internal router) && \
-		$(WITH_KUBERNETES) $(LESS_GC) $(GO_TEST) -p 3 $$slow
+	@$(MAKE) --no-print-directory --keep-going -j 2 slow-packages slow-programs
+
+# The parts of test-slow. The tests of the chart and of the commands run one program after another.
+# They would end long after the others if those had the same priority.
+.PHONY: slow-packages slow-programs
+slow-packages:
+	@slow=$$(hack/slow-tests api cmd controllers examples hack internal router) && \
+		$(WITH_KUBERNETES) $(LESS_GC) nice -n 5 $(GO_TEST) -p 3 $$slow
+
+slow-programs:
+	@slow=$$(hack/slow-tests charts) && $(WITH_KUBERNETES) $(LESS_GC) $(GO_TEST) $$slow
 	@cd test && $(LESS_GC) $(GO_TEST) -count=1 ./released -run TestInterfaces
 
 # Run the part of make test that needs no API server.
@@ -133,11 +143,15 @@ gate: ## Run .ci/run, which each change has to pass; as root on Linux (GATE='cod
 # The race detector makes a test five to ten times as slow. So of the slowest packages the gate runs the tests in RACE_SAMPLE,
 # which have routers and clients at work at the same time. Simulation, search, conversion and codecs use one goroutine.
 # The operator and kubectl-wamp are left to test-race-long: for them, Kubernetes' libraries would be compiled a second time.
-RACE_SAMPLED = ./router/cluster $(addprefix $(CONFORMANCE)/,calls events failover fleet limits operations tenants)
+RACE_SAMPLED = ./router/cluster $(addprefix $(CONFORMANCE)/,access calls events failover fleet goclient http identity limits operations tenants)
 RACE_SAMPLE := ThreeReplicasActAsOne ReplicaLost Relay LinkReplaced BubbleDeath \
 	EveryTransportReachesEveryOther CallOfALostCalleeIsSentAgain RegroupingWaitsForOpenCalls CallsHaveTheTermOfTheLease \
 	DeclaredConcurrency SubscriberThatStopsReading EventsReachEverySubscriberInOrder ResumeWithPublishersAtThreeReplicas \
-	LimitsOfSessionsHoldAcrossRoutersDuringABurst SlowAuthenticatorWithoutAQueueGetsManyCalls TestamentBesideSiblings RealmLimits
+	LimitsOfSessionsHoldAcrossRoutersDuringABurst SlowAuthenticatorWithoutAQueueGetsManyCalls TestamentBesideSiblings RealmLimits \
+	DynamicAuthenticator SlowAuthenticatorHoldsUpNobodyElse AuthorizerIsCached SecretsRotate RenewalKeepsSessionLeaseAndStream \
+	RenewalPassesRequestsThatWait HTTPServiceWhileReplicasStop OutgoingWebhooks StreamsFollowPermissions \
+	ManyCallsAtOnce HandlersMayCall ProgressiveResults Cancel Events ConnectsAgain TakeOver Shutdown OnActive WhileActive \
+	ServiceHandsOverBeforeItUnregisters MovingInstanceKeepsItsPlace BusyCallerLeavesAStoppingRouter
 RACE_UNKNOWN = $(filter-out $(call tests_in,$(RACE_SAMPLED)),$(addprefix Test,$(RACE_SAMPLE)))
 RACE_WHOLE = $(filter-out $(RACE_SAMPLED) $(ORACLE) $(SIMULATION) $(ELECTION) $(TENURE) $(GROWTH) ./router/config/convert ./router/wamp,$(call packages,./router/... ./cmd/wamp-router/... ./cmd/wamp/...))
 

@@ -155,6 +155,9 @@ func (c *memoryClient) answerSome() {
 
 // Whatever becomes of calls, the memory that was taken for them is given back.
 func TestMemoryOfCallsIsGivenBack(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	for seed := range uint64(20) {
 		synctest.Test(t, func(t *testing.T) {
 			w := newMemoryWorld(t, seed, 8<<10, 30<<10)

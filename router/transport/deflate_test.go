@@ -112,6 +112,9 @@ func TestCompressionNegotiation(t *testing.T) {
 // A small message that decompresses to a huge one costs no more than the limit; what cannot be
 // decompressed, and bits that mean nothing, close the connection.
 func TestCompressionFaults(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	const limit = 100_000
 	for what, c := range map[string]struct {
 		frames string

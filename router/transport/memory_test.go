@@ -38,6 +38,9 @@ func allGiven(t *testing.T, memory *budget.Budget) {
 // Many large messages at a time, of which each has a part of the memory, all arrive in the end, whatever way
 // they come, and all memory is given back.
 func TestLargeMessagesTakeTurns(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
 	const size, clients, rounds = 1 << 20, 12, 3
 	for name, c := range map[string]struct {
 		scheme string

@@ -53,7 +53,7 @@ test-clients-unit: clients-tools
 lint-clients: clients-tools
 	'$(CLIENTS_ENV)/bin/ruff' check --no-cache --config clients/python/pyproject.toml $(PYTHON_SOURCES)
 	'$(CLIENTS_ENV)/bin/ruff' format --no-cache --diff --config clients/python/pyproject.toml $(PYTHON_SOURCES)
-	'$(CLIENTS_ENV)/bin/mypy' --cache-dir .cache/mypy --config-file clients/python/pyproject.toml $(filter-out test/chaos/%,$(PYTHON_SOURCES))
+	'$(CLIENTS_ENV)/bin/mypy' --cache-dir '$(CLIENTS_ENV)/mypy-cache' --config-file clients/python/pyproject.toml $(filter-out test/chaos/%,$(PYTHON_SOURCES))
 	clients/node_modules/.bin/eslint --config clients/eslint.config.js $(JAVASCRIPT_SOURCES)
 	clients/node_modules/.bin/tsc --project clients
 

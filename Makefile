@@ -19,7 +19,7 @@ LESS_GC := GOGC=400
 # make lint runs vet.
 GO_TEST := go test -vet=off -timeout 20m
 # By default, a program with the race detector sleeps for a second before it exits.
-GO_TEST_RACE := CGO_ENABLED=1 GORACE=atexit_sleep_ms=100 $(LESS_GC) $(GO_TEST) -race
+GO_TEST_RACE := CGO_ENABLED=1 GORACE="atexit_sleep_ms=100 $$GORACE" $(LESS_GC) $(GO_TEST) -race
 
 # These files work with the make 3.81 and the bash 3.2 of macOS.
 ifeq ($(shell uname),Darwin)
@@ -119,18 +119,21 @@ test-interfaces: $(GOTESTSUM)
 
 .PHONY: test-slow
 test-slow: kube-tool ## Run the tests that make test leaves out, which call testing.Short
-	@$(MAKE) --no-print-directory --keep-going -j 2 slow-packages slow-programs
+	@$(MAKE) --no-print-directory --keep-going -j 2 slow-packages slow-chart slow-commands
 
 # The parts of test-slow. The tests of the chart and of the commands run one program after another.
 # They would end long after the others if those had the same priority.
-.PHONY: slow-packages slow-programs
+.PHONY: slow-packages slow-chart slow-commands
 slow-packages:
 	@slow=$$(hack/slow-tests api cmd controllers examples hack internal router) && \
 		$(WITH_KUBERNETES) $(LESS_GC) nice -n 5 $(GO_TEST) -p 3 $$slow
 
-slow-programs:
-	@slow=$$(hack/slow-tests charts) && $(WITH_KUBERNETES) $(LESS_GC) $(GO_TEST) $$slow
-	@cd test && $(LESS_GC) $(GO_TEST) -count=1 ./released -run TestInterfaces
+# Go's test cache does not see the files that kubectl and make read for these tests.
+slow-chart:
+	@slow=$$(hack/slow-tests charts) && $(WITH_KUBERNETES) $(LESS_GC) $(GO_TEST) -count=1 $$slow
+
+slow-commands:
+	@cd test && $(LESS_GC) $(GO_TEST) -count=1 ./released
 
 # Run the part of make test that needs no API server.
 .PHONY: test-unit
@@ -180,6 +183,15 @@ LONG_TESTS := long-burst long-members long-operator long-no-loop
 .PHONY: test-long $(LONG_TESTS)
 test-long:
 	@$(MAKE) --no-print-directory $(call share,tests,$(LONG_TESTS))
+
+# Test the cluster protocol with its flaws, 300 seeds, 100 members and 10,000 registrations at once.
+.PHONY: test-large
+test-large: test-flaws long-members long-burst
+	@$(MAKE) --no-print-directory sim SEEDS=300
+
+# Run the tests of router, operator and page, also the long ones; needs Linux, root, a C compiler and npm.
+.PHONY: test-all
+test-all: test test-slow test-manifests test-growth test-growth-crds test-chaos test-ui interop test-mixed test-race-long test-flaws test-long
 
 long-burst:
 	$(GO_TEST) ./router/cluster -run TestBurstOfRegistrations -args -burst.registrations=10000

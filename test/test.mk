@@ -110,7 +110,7 @@ interop: interop-libraries ## Test running routers with Autobahn|JS, wampy.js, A
 
 .PHONY: interop-libraries interop-previous
 interop-libraries: $(INTEROP_TOOLS)
-	@$(INTEROP_TEST) ./interop ./demo ./e2e ./day/... ./cmd/day ./figures
+	@$(INTEROP_TEST) ./interop ./demo ./e2e ./day/... ./cmd/day ./figures ./bench/internal/contest
 
 interop-previous: $(INTEROP_TOOLS)
 	@$(INTEROP_TEST) ./previous

@@ -9,7 +9,7 @@ func (s *Scenario) addEditsOfInvoke(random *rand.Rand) {
 	quarter := 0
 	if s.invoke == "single" { // the other scenarios have prefer, which needs standbys
 		policies = append(policies, "single", "single")
-		quarter = 1 // has none of test/seeds.txt, whose scenarios must not change
+		quarter = 1
 	}
 	s.editsInvoke = !s.mayDelete && random.IntN(4) == quarter
 	if s.editsInvoke {

@@ -109,7 +109,7 @@ func Generate(seed uint64) *Scenario {
 	s.first = declaration{homes: []string{"red", "red", pick(random, []string{"red", "red", "green"})}, byPattern: true, leaseDuration: 2 * time.Second}
 	s.first.invoke = s.invoke
 	s.generateSteps(random)
-	// Sources of their own keep the other steps of each seed. They are chosen so that test/seeds.txt keeps its scenarios.
+	// Sources of their own keep the other steps of each seed.
 	s.addEditsOfInvoke(rand.New(rand.NewPCG(seed, 51)))
 	s.addEditsOfOptional(rand.New(rand.NewPCG(seed, 165156)))
 	s.addDrainsOfSingle(rand.New(rand.NewPCG(seed, 165238)))

@@ -16,9 +16,9 @@ import (
 
 const (
 	// Commit is what upgrades are tested from.
-	Commit = "59266c52a40a83c8c1936e94052adca7d2678a4a"
+	Commit = "7fde2f0474fa66db299d53f8b836b3b9c5d4c38e"
 	// Tag is the tag of its images: the appVersion of its chart.
-	Tag = "0.6.0"
+	Tag = "0.7.0"
 )
 
 // Image is an image of that version, and the file that has it.

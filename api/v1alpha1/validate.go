@@ -63,6 +63,9 @@ func (r *WampRealm) Validate() error {
 	if r.Spec.IDs != "" {
 		errs = append(errs, validateEnum(spec.Child("ids"), r.Spec.IDs, IDsShared, IDsPerSession)...)
 	}
+	if r.Spec.SessionMoves != "" {
+		errs = append(errs, validateEnum(spec.Child("sessionMoves"), r.Spec.SessionMoves, SessionMovesEnabled, SessionMovesDisabled)...)
+	}
 	if a := r.Spec.Anonymous; a != nil && !slices.ContainsFunc(r.Spec.Roles, func(role Role) bool { return role.Name == a.Role }) {
 		errs = append(errs, field.Invalid(spec.Child("anonymous", "role"), a.Role, sayAnonymousRole))
 	}

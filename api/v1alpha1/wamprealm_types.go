@@ -56,6 +56,17 @@ const (
 	IDsPerSession IDScope = "PerSession"
 )
 
+// SessionMoves selects whether a busy client may continue at another router while its router stops.
+// +kubebuilder:validation:Enum=Enabled;Disabled
+type SessionMoves string
+
+const (
+	// SessionMovesEnabled lets the client continue in a new session while its open calls finish.
+	SessionMovesEnabled SessionMoves = "Enabled"
+	// SessionMovesDisabled keeps the client in its session until its open calls have finished.
+	SessionMovesDisabled SessionMoves = "Disabled"
+)
+
 // Permission allows a role actions on matching URIs.
 // +kubebuilder:validation:XValidation:rule="!has(self.disclose) || self.disclose != 'Always' || self.allow.exists(a, a == 'call' || a == 'publish')",message="disclose: Always requires call or publish in allow"
 // +kubebuilder:validation:XValidation:rule="self.match != 'exact' || self.uri.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="with match: exact, must be a URI of dot-separated components, without white space and '#', for example com.example.add"
@@ -149,6 +160,11 @@ type WampRealmSpec struct {
 	// PerSession with the dialect Crossbar, else to Shared. A change applies to new sessions.
 	// +optional
 	IDs IDScope `json:"ids,omitempty"`
+	// sessionMoves selects whether a busy client of wamp-service or the Go client continues at another router while
+	// its router stops. Its open calls then finish after wamp.session.on_leave. Set Disabled if the application needs
+	// a session to exist until its calls are answered. Defaults to Enabled.
+	// +optional
+	SessionMoves SessionMoves `json:"sessionMoves,omitempty"`
 	// anonymous, if set, admits unauthenticated clients.
 	// +optional
 	Anonymous *AnonymousAccess `json:"anonymous,omitempty"`

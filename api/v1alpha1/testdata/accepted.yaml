@@ -167,6 +167,11 @@ metadata: {name: ids-per-session}
 spec: {clusterRef: {name: demo}, realm: realm1, ids: PerSession}
 ---
 apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: no-moves}
+spec: {clusterRef: {name: demo}, realm: realm1, sessionMoves: Disabled}
+---
+apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
 metadata: {name: none-for-now}
 spec: {replicas: 0, partitionPolicy: Available}

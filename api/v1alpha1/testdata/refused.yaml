@@ -249,6 +249,11 @@ spec: {clusterRef: {name: demo}, realm: realm1, ids: Random}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
+metadata: {name: bad-moves, annotations: {says: "spec.sessionMoves"}}
+spec: {clusterRef: {name: demo}, realm: realm1, sessionMoves: Sometimes}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
 metadata: {name: bad-realm-uri, annotations: {says: "spec.realm|must be a URI of dot-separated components"}}
 spec: {clusterRef: {name: demo}, realm: realm1.}
 ---

@@ -180,7 +180,7 @@ test-oldest: kube-tool
 test-monitoring:
 	@cd test/monitoring && $(GO_TEST) -count=1 ./...
 
-# Check the manifests of docs/ingress.md on an API server with the definitions of Gateway API.
+# Check the manifests of docs/network.md on an API server with the definitions of Gateway API.
 .PHONY: test-gateway
 test-gateway: kube-tool
 	@$(WITH_KUBERNETES) cd test/gateway && $(GO_TEST) -count=1 ./...

@@ -12,9 +12,11 @@ var (
 	yamlBlock = regexp.MustCompile("(?s)\n```yaml\n(.*?)\n```")
 	// helmCommand is a command of a page, with its further lines.
 	helmCommand = regexp.MustCompile(`(?m)^    (helm (?:install|upgrade) (?:.*\\\n)*.*)$`)
-	// serverless are kinds that no API server knows, since they are for files, and those of KEDA, which
-	// make e2e-keda applies.
-	serverless = regexp.MustCompile(`(?m)^kind: (RouterConfiguration|RouterPeers)$|^# kustomization\.yaml|^apiVersion: keda\.sh|^- seriesQuery`)
+	// upgradeFlags removes the flags of helm upgrade that helm template lacks.
+	upgradeFlags = strings.NewReplacer(" --install", "", " --reset-then-reuse-values", "")
+	// serverless are kinds that no API server knows, since they are for files, and those of other projects. make e2e-keda
+	// applies those of KEDA, and make test-gateway those of Gateway API.
+	serverless = regexp.MustCompile(`(?m)^kind: (RouterConfiguration|RouterPeers|Gateway|Kustomization)$|^# kustomization\.yaml|^apiVersion: keda\.sh|^- seriesQuery`)
 )
 
 // The manifests that the pages show are accepted by an API server, and helm accepts the commands.
@@ -38,13 +40,13 @@ func TestPagesWorkAsPrinted(t *testing.T) {
 		t.Fatal(out)
 	}
 	manifests, commands := 0, 0
-	for _, name := range []string{"install", "operations", "network", "security", "scaling", "tls", "sizing", "failover"} {
+	for _, name := range []string{"install", "operations", "network", "security", "scaling", "production", "failover", "handovers"} {
 		content, err := os.ReadFile("../../docs/" + name + ".md")
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, block := range yamlBlock.FindAllStringSubmatch(string(content), -1) {
-			if serverless.MatchString(block[1]) {
+			if serverless.MatchString(block[1]) || !strings.Contains(block[1], "apiVersion:") {
 				continue
 			}
 			manifests++
@@ -55,7 +57,7 @@ func TestPagesWorkAsPrinted(t *testing.T) {
 		for _, command := range helmCommand.FindAllStringSubmatch(string(content), -1) {
 			commands++
 			// helm template has the flags of helm install, and needs neither a release nor an API server.
-			run := exec.CommandContext(t.Context(), "sh", "-c", `helm() { shift; "$HELM" template "$@"; }; `+strings.Replace(command[1], " --install ", " ", 1))
+			run := exec.CommandContext(t.Context(), "sh", "-c", `helm() { shift; "$HELM" template "$@"; }; `+upgradeFlags.Replace(command[1]))
 			run.Dir = "../.."
 			if out, err := run.CombinedOutput(); err != nil {
 				t.Errorf("%s.md: %s\n%s", name, command[1], out)

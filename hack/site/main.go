@@ -47,6 +47,7 @@ func prepare(repository fs.FS, out string) error {
 	if err := errors.Join(s.checkAllListed(), s.convert()); err != nil {
 		return err
 	}
+	s.addRedirects()
 	pages := filepath.Join(out, "pages")
 	if err := os.RemoveAll(pages); err != nil {
 		return err

@@ -86,3 +86,24 @@ func TestBrokenLinkAndUnlistedPageFail(t *testing.T) {
 		}
 	}
 }
+
+func TestMovedPageRedirects(t *testing.T) {
+	const want = `content="0; url=../network/#tls"`
+	if got := prepared(t, "", "pages/docs/tls/index.html"); !strings.Contains(got, want) {
+		t.Errorf("the redirect lacks %s:\n%s", want, got)
+	}
+}
+
+// MkDocs checks the links of pages, but not the targets of redirects.
+func TestRedirectsLeadToHeadings(t *testing.T) {
+	for name, to := range moved {
+		page, err := os.ReadFile("../../docs/" + to.page + ".md")
+		if err != nil {
+			t.Fatal(err)
+		}
+		heading := "\n## " + strings.ReplaceAll(to.anchor, "-", " ") + "\n"
+		if !strings.Contains(strings.ToLower(string(page)), heading) {
+			t.Errorf("%s redirects to %s.md, which lacks the heading %q", name, to.page, heading)
+		}
+	}
+}

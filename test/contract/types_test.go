@@ -91,7 +91,7 @@ for name in result:
         print("needs", name)
 `
 
-// quicktype makes pydantic models of a description, with the command in docs/types.md.
+// quicktype makes pydantic models of a description, with the command in docs/clients.md.
 func TestGeneratedModels(t *testing.T) {
 	t.Parallel()
 	if *pythonNewest == "" {

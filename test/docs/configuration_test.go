@@ -46,10 +46,10 @@ func declaredInAPI(of reflect.Type, field reflect.StructField) bool {
 	return len(field.Index) == 1 || of.Field(field.Index[0]).Type.PkgPath() == of.PkgPath()
 }
 
-// router-configuration.md has every field, except those of types that it shares with api.md.
+// wamp-router.md has every field, except those of types that it shares with api.md.
 func TestRouterConfigurationIsComplete(t *testing.T) {
 	t.Parallel()
-	page := read(t, "router-configuration.md")
+	page := read(t, "wamp-router.md")
 	var check func(prefix string, of reflect.Type)
 	check = func(prefix string, of reflect.Type) {
 		for field := range of.Fields() {
@@ -63,7 +63,7 @@ func TestRouterConfigurationIsComplete(t *testing.T) {
 			case inner.Kind() == reflect.Struct && strings.HasPrefix(inner.Name(), "Router"):
 				check(prefix+name+".", inner)
 			case !strings.Contains(page, "`"+prefix+name+"`"):
-				t.Errorf("router-configuration.md lacks %s%s", prefix, name)
+				t.Errorf("wamp-router.md lacks %s%s", prefix, name)
 			}
 		}
 	}

@@ -30,7 +30,7 @@ func TestCodeIsAnExcerptOfTheExamples(t *testing.T) {
 		}
 	}
 	block := regexp.MustCompile("(?s)```(?:python|js|ts|go|sh)\n(.*?)```")
-	for _, page := range []string{"clients.md", "types.md", "testing.md"} {
+	for _, page := range []string{"clients.md", "testing.md"} {
 		blocks := block.FindAllStringSubmatch(read(page), -1)
 		if len(blocks) == 0 {
 			t.Errorf("%s has no code", page)

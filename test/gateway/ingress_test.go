@@ -27,17 +27,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
-const page = "../../docs/ingress.md"
+const page = "../../docs/network.md"
 
 var yamlBlock = regexp.MustCompile("(?s)\n```yaml\n(.*?)\n```")
 
-// Every manifest of the page is valid, and those that are shown together fit one another.
+// Every manifest of the section on Gateways is valid, and those that are shown together fit one another.
 func TestManifests(t *testing.T) {
 	text, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)
 	}
-	blocks := yamlBlock.FindAllStringSubmatch(string(text), -1)
+	_, section, _ := strings.Cut(string(text), "\n## Ingress and Gateway API\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	blocks := yamlBlock.FindAllStringSubmatch(section, -1)
 	if len(blocks) < 4 {
 		t.Fatalf("%d blocks of YAML are found", len(blocks))
 	}

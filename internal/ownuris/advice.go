@@ -42,7 +42,8 @@ func Warnings(realm *v1alpha1.WampRealmSpec) (found []Finding) {
 		if head, _, dotted := strings.Cut(p.AuthID, "."); dotted && head != "" {
 			text += fmt.Sprintf(", and its URIs are below those of the authid %q", head)
 		}
-		found = append(found, Finding{Field: fmt.Sprintf("spec.principals[%d].authid", i), Text: text + ": rename the principal"})
+		const remedy = ": rename the principal, or give it a role without " + Placeholder
+		found = append(found, Finding{Field: fmt.Sprintf("spec.principals[%d].authid", i), Text: text + remedy})
 	}
 	var earlier []*v1alpha1.TokenIssuer
 	for i := range realm.Tokens {

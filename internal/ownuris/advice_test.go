@@ -24,6 +24,7 @@ func TestWarnings(t *testing.T) {
 		"principals: [{authid: john, role: own}, {authid: john.doe, role: plain}]":                   "",
 		"principals: [{authid: john.doe, role: own}]":                                                `"john.doe" has a dot`,
 		"principals: [{authid: 'a#b', role: own}]":                                                   "not valid as a component",
+		"principals: [{authid: jane.doe, role: own}]":                                                "or give it a role without {authid}",
 		"tokens: [{issuer: a, authidClaim: email, role: own}]":                                       "spec.tokens[0].authidClaim",
 		"tokens: [{issuer: a, authidClaim: email, roleClaim: groups}]":                               "spec.tokens[0].authidClaim",
 		"tokens: [{issuer: a, authidClaim: email, role: plain}]":                                     "",

@@ -27,6 +27,8 @@ export interface ServiceOptions {
   ticketFile?: string;
   /** Returns the ticket or token to log in with. It is called for each connection, and to renew a token in a session. */
   token?: () => string | Promise<string>;
+  /** Replaces `token` when a token is renewed in a session. Give it if `token` has a cache, which it must bypass. */
+  freshToken?: () => string | Promise<string>;
   /** WAMP_SECRET_FILE */
   secretFile?: string;
   /** WAMP_CA_FILE */

@@ -65,6 +65,16 @@ func TicketFunc(authID string, ticket func() (string, error)) *Login {
 	}}
 }
 
+// TicketFuncs is [TicketFunc] for a source with a cache, which may replace a token too late for the session to go on.
+// Log-ins call ticket. Renewals call fresh, which must bypass the cache. If fresh is nil, they call ticket too.
+func TicketFuncs(authID string, ticket, fresh func() (string, error)) *Login {
+	login := TicketFunc(authID, ticket)
+	if fresh != nil {
+		login.freshTicket = fresh
+	}
+	return login
+}
+
 // CRA logs in with a shared secret by WAMP-CRA. Where the router keeps a salted one, the secret is the password.
 func CRA(authID, secret string) *Login {
 	return &Login{method: "wampcra", authID: authID, begin: func() proof {

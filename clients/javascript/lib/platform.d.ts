@@ -14,6 +14,8 @@ export interface Login {
   authid: string | undefined;
   /** Called for each connection, because tokens are rotated. */
   authenticator(): Authenticator;
+  /** Returns the token for a renewal. Without it, the authenticator does. */
+  freshToken?: (() => Promise<string>) | undefined;
 }
 
 export interface SocketListener {

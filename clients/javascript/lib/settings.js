@@ -12,7 +12,7 @@ const { Losses } = require('./warnings');
 
 const OPTIONS = [
   'address', 'realm', 'instance', 'authid', 'authmethod', 'ticketFile', 'secretFile', 'caFile', 'certFile', 'keyFile',
-  'serverName', 'silenceTimeout', 'redialAfter', 'spread', 'maxMessageSize', 'maxBacklog', 'logger', 'token',
+  'serverName', 'silenceTimeout', 'redialAfter', 'spread', 'maxMessageSize', 'maxBacklog', 'logger', 'token', 'freshToken',
 ];
 
 /** @param {string} level */
@@ -102,18 +102,36 @@ function duration(given, option, env, name) {
  * @returns {Login}
  */
 function login(options, env) {
-  const { token } = options;
-  if (token === undefined) return platform.login(options, env);
-  if (typeof token !== 'function') throw new TypeError('token must be a function that returns the token');
+  const { token, freshToken } = options;
+  if (token === undefined) {
+    if (freshToken !== undefined) throw new TypeError('freshToken needs the option token');
+    return platform.login(options, env);
+  }
+  const sign = tokenSource('token', token);
   if (options.ticketFile || options.secretFile || (options.authmethod ?? 'ticket') !== 'ticket') {
     throw new TypeError('token cannot be combined with ticketFile, secretFile or another authmethod');
   }
-  async function sign() {
-    const ticket = await token?.();
-    if (typeof ticket !== 'string') throw new TypeError(`the function token has returned a value of type ${typeof ticket}`);
-    return ticket;
-  }
-  return { method: 'ticket', authid: options.authid || env.WAMP_AUTHID || undefined, authenticator: () => ({ sign }) };
+  return {
+    method: 'ticket',
+    authid: options.authid || env.WAMP_AUTHID || undefined,
+    authenticator: () => ({ sign }),
+    freshToken: freshToken === undefined ? undefined : tokenSource('freshToken', freshToken),
+  };
+}
+
+/**
+ * Returns a function that checks the result of a program's token function. That gets no arguments, because a
+ * library's function might misread them.
+ * @param {string} name
+ * @param {() => string | Promise<string>} source
+ */
+function tokenSource(name, source) {
+  if (typeof source !== 'function') throw new TypeError(`${name} must be a function that returns the token`);
+  return async () => {
+    const token = await source();
+    if (typeof token !== 'string') throw new TypeError(`the function ${name} has returned a value of type ${typeof token}`);
+    return token;
+  };
 }
 
 module.exports = { readSettings };

@@ -35,7 +35,7 @@ async function renewToken(session) {
     pause = Math.max(MIN_RETRY_PAUSE, left() / 10);
     let token;
     try {
-      token = await login.authenticator().sign?.({});
+      token = await (login.freshToken ? login.freshToken() : login.authenticator().sign?.({}));
       if (token === accepted || token === denied) continue;
       const [, , , [renewed]] = await session.request(CALL, fields({}, 'wamp.session.renew_token', [token])).answer;
       accepted = token;

@@ -135,6 +135,22 @@ test('a fresh token is presented in the session', async (t) => {
   t.mock.restoreAll();
 });
 
+test('freshToken serves only renewals, and neither function gets an argument', async (t) => {
+  const token = (...args) => `cached-${args.length}`;
+  const freshToken = async (...args) => `fresh-${args.length}`;
+  const { service, accept } = await setUp(t, { token, freshToken });
+  assert.throws(() => new service.constructor({ freshToken }), /freshToken needs the option token/);
+  assert.throws(() => new service.constructor({ token, freshToken: 'text' }), /freshToken must be a function/);
+  service.start();
+  const peer = await accept();
+  peer.send(CHALLENGE, 'ticket', {});
+  assert.equal((await peer.expect(AUTHENTICATE))[1], 'cached-0');
+  t.mock.method(performance, 'now', () => 0);
+  peer.send(WELCOME, 1, { roles: {}, x_token_expires_in: 200 });
+  assert.deepEqual(await peer.answer('wamp.session.renew_token', timeout), ['fresh-0']);
+  t.mock.restoreAll();
+});
+
 /** Runs renewToken in virtual time for a token of 100 s, and returns the seconds and tokens of its requests. */
 async function renewals(t, source, answer, abilities = { x_token_expires_in: 100_000 }) {
   let now = 0;

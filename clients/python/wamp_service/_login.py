@@ -1,11 +1,18 @@
 """Log-in methods. Autobahn computes the signatures."""
 
+import asyncio
+import concurrent.futures
 import importlib
+import inspect
+import threading
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from autobahn.wamp import auth
+
+TokenFunction = Callable[[], str | Awaitable[str]]
 
 _WITHOUT_SECRET = ("anonymous", "tls")
 # For each method with a secret: the argument of Autobahn's authenticator, and the modules that it needs.
@@ -23,9 +30,11 @@ class Login:
     method: str
     authid: str | None
     secret_file: str | None
+    token: TokenFunction | None = None  # replaces secret_file
+    fresh_token: TokenFunction | None = None  # replaces token in renewals
 
     def __post_init__(self) -> None:
-        if self.method in _WITHOUT_SECRET:
+        if self.method in _WITHOUT_SECRET or self.token:
             return
         if self.method not in _WITH_SECRET:
             known = ", ".join([*_WITHOUT_SECRET, *_WITH_SECRET])
@@ -47,9 +56,41 @@ class Login:
             return None
         return Path(self.secret_file).read_text().strip()
 
+    async def token_for_renewal(self) -> str | None:
+        function = self.fresh_token or self.token
+        return await fetch_token(function) if function else self.secret()
+
     def authenticator(self, secret: str | None) -> Any:
         """Returns Autobahn's authenticator, or None."""
         if secret is None:
             return None
         arguments = {_WITH_SECRET[self.method][0]: secret, "authid": self.authid or ""}
         return auth.create_authenticator(self.method.removeprefix("wamp-"), **arguments)
+
+
+async def fetch_token(function: TokenFunction) -> str:
+    """Calls a coroutine function on the event loop, and any other in a thread, since it may wait for an issuer."""
+    token: object = function() if inspect.iscoroutinefunction(function) else await _in_daemon_thread(function)
+    if inspect.isawaitable(token):
+        token = await token
+    if not isinstance(token, str):
+        raise TypeError(f"the token function has returned a value of type {type(token).__name__}")
+    return token
+
+
+async def _in_daemon_thread(function: Callable[[], object]) -> object:
+    """Unlike with asyncio.to_thread, a function that hangs does not keep the program from exiting."""
+    result: concurrent.futures.Future[object] = concurrent.futures.Future()
+
+    def run() -> None:
+        if not result.set_running_or_notify_cancel():
+            return
+        try:
+            result.set_result(function())
+        except StopIteration as error:  # a future of asyncio cannot carry it
+            result.set_exception(RuntimeError(f"function raised {error!r}"))
+        except Exception as error:
+            result.set_exception(error)
+
+    threading.Thread(target=run, name="wamp-token", daemon=True).start()
+    return await asyncio.wrap_future(result)

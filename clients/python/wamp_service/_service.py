@@ -15,6 +15,7 @@ from ._description import describe
 from ._events import Event, SubscriptionDeclaration
 from ._jobs import Lease
 from ._lifecycle import Lifecycle
+from ._login import TokenFunction
 from ._main import run_until_signal
 from ._procedures import Invocation, ProcedureDeclaration
 from ._publications import Publication
@@ -72,6 +73,8 @@ class Service:
 
     An argument that is left out is read from the environment: WAMP_ADDRESS, WAMP_REALM, INSTANCE, WAMP_AUTHID and so
     on. A bad setting raises ValueError. Times are in seconds. With spread=False, addresses are tried in their order.
+    `token` returns the ticket or token for each log-in and renewal. If it has a cache, give `fresh_token` too, which
+    is then called for renewals and must bypass the cache. Both may be async.
     `tls` replaces the three files of TLS. `threads` is the number of synchronous handlers that can run at once.
     `max_message_size` is the size in bytes of the largest message that is sent, unless the router announces less.
     With `validate`, arguments are converted and checked by their handler's annotations, which needs pydantic.
@@ -91,6 +94,8 @@ class Service:
         authmethod: str | None = None,
         ticket_file: str | None = None,
         secret_file: str | None = None,
+        token: TokenFunction | None = None,
+        fresh_token: TokenFunction | None = None,
         ca_file: str | None = None,
         cert_file: str | None = None,
         key_file: str | None = None,
@@ -109,7 +114,7 @@ class Service:
             addresses=_settings.addresses(address),
             realm=realm or _settings.variable("WAMP_REALM") or "realm1",
             instance=_settings.instance(instance),
-            login=_settings.login(authid, authmethod, ticket_file, secret_file),
+            login=_settings.login(authid, authmethod, ticket_file, secret_file, token, fresh_token),
             tls=(lambda: tls) if tls else functools.partial(_settings.tls, ca_file, cert_file, key_file),
             server_name=server_name or _settings.variable("WAMP_SERVER_NAME"),
             silence_timeout=_settings.seconds(silence_timeout, "silence_timeout", "WAMP_SILENCE_TIMEOUT"),

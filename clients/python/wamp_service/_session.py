@@ -16,6 +16,7 @@ from autobahn.wamp.types import ComponentConfig
 from . import _json
 from ._errors import AUTHENTICATION_FAILED, TIMEOUT, UNAVAILABLE, CallError, PayloadError, SessionLostError
 from ._json import Message
+from ._login import TokenFunction, fetch_token
 from ._settings import Settings
 from ._transport import Protocol
 
@@ -53,6 +54,7 @@ class Session(ApplicationSession):
         self.address = address
         self.secret = settings.login.secret()
         self._authenticator = settings.login.authenticator(self.secret)
+        self._fetching_token: asyncio.Task[None] | None = None
         self.token_expiry: float | None = None  # in monotonic time; None unless the router can renew the token
         self.connecting_took = 0.0
         self._requests: dict[int, Request] = {}
@@ -102,7 +104,22 @@ class Session(ApplicationSession):
             self.join(self._settings.realm, authmethods=[method], authid=login.authid, authextra=extra)
 
     def onChallenge(self, challenge: Any) -> Any:
-        return self._authenticator.on_challenge(self, challenge)
+        function = self._settings.login.token
+        if function is None:
+            return self._authenticator.on_challenge(self, challenge)
+        answer = asyncio.get_running_loop().create_future()
+        self._fetching_token = asyncio.create_task(self._answer_with_token(function, answer))
+        return answer
+
+    async def _answer_with_token(self, function: TokenFunction, answer: "asyncio.Future[str]") -> None:
+        """Leaves the answer pending after a failure, which Autobahn would log with a traceback at each attempt."""
+        try:
+            self.secret = await fetch_token(function)
+        except Exception as error:
+            self.end(f"cannot get a token: {str(error) or type(error).__name__}")
+            return
+        if not self.ended.is_set():
+            answer.set_result(self.secret)
 
     def onWelcome(self, welcome: Any) -> Any:
         return self._authenticator.on_welcome(self, welcome.authextra) if self._authenticator else None
@@ -119,6 +136,8 @@ class Session(ApplicationSession):
 
     def onDisconnect(self) -> None:
         self.end("the connection was closed")
+        if self._fetching_token:
+            self._fetching_token.cancel()
         super().onDisconnect()
 
     def onMessage(self, msg: Any) -> None:

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from urllib.parse import urlsplit
 
-from ._login import Login
+from ._login import Login, TokenFunction
 
 
 @dataclass(frozen=True)
@@ -81,7 +81,29 @@ def positive_integer(given: int, argument: str) -> int:
     return given
 
 
-def login(authid: str | None, method: str | None, ticket_file: str | None, secret_file: str | None) -> Login:
+def login(
+    authid: str | None,
+    method: str | None,
+    ticket_file: str | None,
+    secret_file: str | None,
+    token: TokenFunction | None,
+    fresh_token: TokenFunction | None,
+) -> Login:
+    for name, function in ("token", token), ("fresh_token", fresh_token):
+        if function is not None and not callable(function):
+            raise ValueError(f"{name} must be a function that returns the token")
+    if token is None:
+        if fresh_token:
+            raise ValueError("fresh_token needs token")
+        return _login_from_files(authid, method, ticket_file, secret_file)
+    if ticket_file or secret_file or method not in (None, "ticket"):
+        raise ValueError("token cannot be combined with ticket_file, secret_file or another authmethod")
+    return Login("ticket", authid or variable("WAMP_AUTHID"), None, token, fresh_token)
+
+
+def _login_from_files(
+    authid: str | None, method: str | None, ticket_file: str | None, secret_file: str | None
+) -> Login:
     method = method or variable("WAMP_AUTHMETHOD")
     if not ticket_file and not secret_file:
         ticket_file = variable("WAMP_TICKET_FILE")

@@ -13,7 +13,7 @@ _MIN_RETRY_PAUSE = 1.0
 
 
 async def renew_token(session: Session, login: Login) -> None:
-    """Presents each new token of the ticket file in the second half of the current token's life."""
+    """Presents each new token of the file or function in the second half of the current token's life."""
     expiry = session.token_expiry
     if expiry is None or login.method != "ticket":
         return
@@ -25,16 +25,17 @@ async def renew_token(session: Session, login: Login) -> None:
         if left <= 0:
             return
         pause = max(_MIN_RETRY_PAUSE, left / 10)
+        token = None
         try:
-            token = login.secret()
+            token = await login.token_for_renewal()
             if not token or token == presented:  # the kubelet replaces the file late in the token's life
                 continue
             result = await session.ask("wamp.session.renew_token", token)
         except SessionLostError:
             return
-        except (OSError, UnicodeError, CallError) as error:
+        except Exception as error:  # the program's function may raise anything
             log.warning("cannot renew the token: %s", error)
-            if isinstance(error, CallError) and error.error != AUTHENTICATION_FAILED:
+            if token and isinstance(error, CallError) and error.error != AUTHENTICATION_FAILED:
                 presented = token
                 pause = max(_MIN_RETRY_PAUSE, left / 2)
         else:

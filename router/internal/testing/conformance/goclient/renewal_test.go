@@ -104,6 +104,26 @@ func TestTokenIsRenewedInsideTheSession(t *testing.T) {
 	}
 }
 
+func TestRenewalBypassesTheCacheOfTokens(t *testing.T) {
+	routertest.Run(t, realmWithTokens(t), func(t *testing.T, c *routertest.Cluster) {
+		start := time.Now()
+		var logins atomic.Int32
+		cached := func() (string, error) {
+			logins.Add(1)
+			return token("ann", start.Add(time.Since(start).Truncate(tokenLifetime*19/20)))
+		}
+		cfg := virtual(c, 0)
+		cfg.Login = client.TicketFuncs("", cached, func() (string, error) { return token("ann", time.Now()) })
+		callee := dial(t, cfg)
+		register(t, callee, "com.example.echo", echo)
+		first := callee.Session().ID
+		time.Sleep(3 * tokenLifetime)
+		if last := callee.Session().ID; last != first || logins.Load() != 1 {
+			t.Errorf("session %d became %d, and the cache was asked %d times", first, last, logins.Load())
+		}
+	})
+}
+
 func TestAttributesReachCalleeAndSubscriber(t *testing.T) {
 	routertest.Run(t, realmWithTokens(t), func(t *testing.T, c *routertest.Cluster) {
 		cfg := virtual(c, 0)

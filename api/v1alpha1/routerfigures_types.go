@@ -26,6 +26,14 @@ type RouterProcedureFigures struct {
 	Sessions []RouterCalleeFigures `json:"sessions,omitempty"`
 	// Traffic has the figures of the callees at this replica by entry of traffic. It is empty without that field.
 	Traffic []RouterTrafficFigures `json:"traffic,omitempty"`
+	// Backlog is the part of Waiting that waits for callees at their concurrency limit, and BacklogMillis is how long
+	// the oldest of these calls has waited.
+	Backlog       int   `json:"backlog,omitempty"`
+	BacklogMillis int64 `json:"backlogMillis,omitempty"`
+	// RecentRefusals is the number of calls that the queue has refused in the last minute.
+	RecentRefusals uint64 `json:"recentRefusals,omitempty"`
+	// Remedy names the settings that would help, in sentences. It is empty without a backlog and recent refusals.
+	Remedy string `json:"remedy,omitempty"`
 }
 
 // RouterTrafficFigures are the figures of the callees that one entry of traffic applies to.

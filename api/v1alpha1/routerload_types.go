@@ -34,4 +34,7 @@ type RouterProcedureLoad struct {
 	// this replica, or their caller is connected to this replica and they are held (hold), wait for
 	// the least busy callee, or keep their caller's connection from being read.
 	Waiting int `json:"waiting"`
+	// Unmet estimates how many more calls would be running if the queue had refused no call of a caller at
+	// this replica.
+	Unmet int `json:"unmet,omitempty"`
 }

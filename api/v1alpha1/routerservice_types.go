@@ -18,6 +18,8 @@ const (
 	FeatureOptionalProcedures RouterFeature = "optionalProcedures"
 	// FeatureDuringHandover is the field duringHandover.
 	FeatureDuringHandover RouterFeature = "duringHandover"
+	// FeaturePools is the fields queue, reroute, instanceConcurrency and outlierDetection.errors.
+	FeaturePools RouterFeature = "pools"
 )
 
 // MaxMissingProcedures is how many missing procedures a RouterServiceState and the status of a WampService name.

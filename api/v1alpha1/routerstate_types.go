@@ -130,8 +130,8 @@ type RouterCalleeState struct {
 	Session uint64 `json:"session"`
 	// EjectedUntil is when an ejected callee gets calls again, in seconds since 1970; 0 for others.
 	EjectedUntil int64 `json:"ejectedUntil,omitempty"`
-	// EjectionIgnored reports that the callee gets calls although it is ejected, because all other callees are ejected
-	// too. EjectedUntil is 0 then. It is never set for a procedure's only callee, or by routers before 0.6.0.
+	// EjectionIgnored reports that the callee gets calls although it is ejected, because too many callees are
+	// ejected. EjectedUntil is 0 then. It is never set for a procedure's only callee, or by routers before 0.6.0.
 	EjectionIgnored bool `json:"ejectionIgnored,omitempty"`
 	// Instance, AuthID and Address describe the callee's session.
 	Instance string `json:"instance,omitempty"`

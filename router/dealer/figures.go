@@ -7,6 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/latency"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/shedding"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/calllog"
 	"github.com/wamp-operator/wamp-operator/router/pattern"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -29,8 +30,10 @@ type Figures struct {
 	URI    string
 	Since  time.Time    // when counting began
 	target atomic.Int64 // see Declared
-	shards [shardCount]atomic.Pointer[shard]
-	causes calllog.Counters
+	// refusals is nil until the queue has refused a call, so that other procedures do not pay for it.
+	refusals atomic.Pointer[shedding.Meter]
+	shards   [shardCount]atomic.Pointer[shard]
+	causes   calllog.Counters
 }
 
 // shard is the part of the figures that some goroutines write, so that processors rarely write to the
@@ -59,6 +62,9 @@ func (f *Figures) count(via *backlog.Via, how Outcome, total, served time.Durati
 	switch {
 	case served > 0:
 		s.waited.Observe(max(0, total-served))
+		if meter := f.refusals.Load(); meter != nil {
+			meter.Served(served)
+		}
 	case how == NoCallee || how == Unavailable:
 		s.waited.Observe(total)
 	}

@@ -1,0 +1,26 @@
+package waiting
+
+import "time"
+
+// AtLimit returns the number of calls that wait for callees at their concurrency, and when the oldest of them began to
+// wait. It visits every lane, so it is for reports and not for the path of a call.
+func (q *Queue) AtLimit() (calls int, since time.Time) {
+	if q.limited == 0 {
+		return 0, time.Time{}
+	}
+	add := func(lanes laneSet) {
+		for _, l := range lanes {
+			if calls == 0 || l.first().Since.Before(since) {
+				since = l.first().Since
+			}
+			calls += len(l.calls)
+		}
+	}
+	add(q.shared)
+	for _, t := range q.tickets {
+		if t.reason == Limit {
+			add(t.lanes)
+		}
+	}
+	return calls, since
+}

@@ -8,7 +8,8 @@ import (
 )
 
 // A handover gives up a stream that is old enough to count as endless, and all streams of a procedure once one of them has
-// outlasted the handover. Each runs on at the old holder until it has that age, so that an import can finish. An exclusive
+// outlasted the handover. Each runs on at the old holder until it has that age, so that an import can finish. An older
+// stream may be a nearly finished export, so it runs on until the handover has been due for finishWithin. An exclusive
 // holder may not work beside its successor, so its streams end with its tenure. A failback gives up no stream, and an
 // instance that is leaving ends its streams itself.
 
@@ -50,13 +51,17 @@ func (m *Machine) endCalls(c *candidate) {
 	endless := contract.EndlessStreams(work.Long, endlessAge)
 	givenUp := c.givenUpStreams(m.now, work.Long)
 	for _, call := range work.Long {
-		left := endlessAge - call.Age
-		if endless[call.ID] || c.list.Exclusive {
+		if !givenUp[call.ID] {
+			continue
+		}
+		left := c.streamLimit() - m.now.Sub(c.runOut.since)
+		switch {
+		case c.list.Exclusive:
 			left = 0
+		case !endless[call.ID]:
+			left = max(left, endlessAge-call.Age)
 		}
-		if givenUp[call.ID] {
-			m.Out.Callbacks = append(m.Out.Callbacks, func() { callee.GiveUpStream(call, left) })
-		}
+		m.Out.Callbacks = append(m.Out.Callbacks, func() { callee.GiveUpStream(call, left) })
 	}
 }
 

@@ -438,10 +438,50 @@ func TestOldStreamIsNotWaitedFor(t *testing.T) {
 		young := w.call(workURI, forever, 0, true)
 		time.Sleep(time.Second)
 		w.atMost("the handover took", w.awaitJobAt(plannedSteps["switchover"](w)), time.Second)
+		w.end()
+		time.Sleep(19 * time.Second)
+		isOpen(w.t, old)
+		isOpen(w.t, young)
+		time.Sleep(2 * time.Second)
 		w.wasEnded(old, "finishWithin")
 		w.wasEnded(young, "finishWithin")
+	})
+}
+
+func TestNearlyFinishedExportOutlastsAHandover(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
+	eachStep(t, "", "Wait", func(w *workday, step string, take func() string) {
+		w.expect(w.call(workURI, 80*time.Second, 0, true), false)
+		time.Sleep(62 * time.Second)
+		w.expect(w.call(workURI, 15*time.Second, 0, true), false)
+		time.Sleep(time.Second)
+		took := w.awaitJobAt(take())
+		if step != "failback" && step != "leave" { // these two wait for all streams
+			w.atMost("the handover took", took, time.Second)
+		}
 		w.end()
 	})
+}
+
+// These are the two ways to have the caller of an old stream reach the successor at once.
+func TestOldStreamEndsAtOnceWithEndOrExclusive(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
+	t.Parallel()
+	for policy, cluster := range map[string]string{"End": "", "Wait": majorityOfThree} {
+		t.Run(policy, func(t *testing.T) {
+			withWorkday(t, cluster, policy, func(_ *testing.T, w *workday) {
+				old := w.call(workURI, forever, 0, true)
+				time.Sleep(61 * time.Second)
+				w.atMost("the handover took", w.awaitJobAt(plannedSteps["switchover"](w)), time.Second)
+				w.wasEnded(old, "again")
+				w.end()
+			})
+		})
+	}
 }
 
 func TestHungInstanceGetsNoRunOut(t *testing.T) {

@@ -22,9 +22,8 @@ type callHistory struct {
 	// took has the durations of the last two calls that have ended. The first call stands for both.
 	took [2]time.Duration
 	// newestAnswered is when the newest call began that the callee has answered.
-	newestAnswered backlog.Moment
-	// timeout is that of the last call that has begun, in milliseconds.
-	timeout         uint32
+	newestAnswered  backlog.Moment
+	timeouts        timeouts
 	finishesStreams bool
 	// unanswered reports for the calls in took whether the callee has sent nothing.
 	unanswered [2]bool
@@ -43,7 +42,9 @@ func (h *callHistory) summary() contract.CallHistory {
 	}
 	return contract.CallHistory{
 		Shorter: min(h.took[0], h.took[1]), Longer: max(h.took[0], h.took[1]), Unanswered: h.unanswered[0] && h.unanswered[1],
-		Timeout: time.Duration(h.timeout) * time.Millisecond, FinishesStreams: h.finishesStreams,
+		Timeout:         time.Duration(h.timeouts.last) * time.Millisecond,
+		ShortestTimeout: time.Duration(h.timeouts.shortest()) * time.Millisecond,
+		FinishesStreams: h.finishesStreams,
 	}
 }
 
@@ -56,7 +57,7 @@ func (cl *Client) noteBegun(inv *invocation, d *cluster.Delivery) {
 	if reg.history == nil {
 		reg.history = &callHistory{}
 	}
-	reg.history.timeout = d.Timeout
+	reg.history.timeouts.add(inv.since, d.Timeout, cl.gap != nil)
 }
 
 // noteAnswered records that the callee has answered a call after some time.

@@ -50,7 +50,7 @@ func (l *longCalls) longest() time.Duration { return max(l.oldest.Age, l.oldest.
 // isAffordable reports whether a call can wait for the open ones and still end within its timeout, or fails anyway.
 func (l *longCalls) isAffordable(s situation) bool {
 	h := l.oldest.History
-	fits := (h.Timeout == 0 || 2*l.longest() <= h.Timeout) && l.longest() <= s.limit && !h.Quick() && !l.open
+	fits := (h.ShortestTimeout == 0 || 2*l.longest() <= h.ShortestTimeout) && l.longest() <= s.limit && !h.Quick() && !l.open
 	return fits || (s.gap.Trailed && !l.open) || l.longest() <= contract.AffordablePause || (h.Unanswered && !l.oldest.Overtaken)
 }
 

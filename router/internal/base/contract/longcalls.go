@@ -51,6 +51,8 @@ type CallHistory struct {
 	Shorter, Longer time.Duration
 	// Timeout is that of the last call that has begun, or 0.
 	Timeout time.Duration
+	// ShortestTimeout is the shortest timeout of that call and of the calls in about the minute before it, or 0 if none had one.
+	ShortestTimeout time.Duration
 	// Unanswered reports that both have timed out or were given up, without a progressive result.
 	Unanswered bool
 	// FinishesStreams reports that the callee has ever sent the final result of a stream.

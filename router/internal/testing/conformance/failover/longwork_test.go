@@ -532,6 +532,39 @@ func TestFailbackFailsNoLongCall(t *testing.T) {
 	})
 }
 
+// The long calls could afford a pause, but the previews among them could not.
+func TestFailbackHeedsTheShortestTimeout(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
+	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
+		w.running.Go(func() {
+			w.repeat(500*time.Millisecond, func() { w.expect(w.call(workURI, 1500*time.Millisecond, packageTimeout, false), false) })
+		})
+		time.Sleep(100 * time.Millisecond)
+		w.begin(longWork{every: 3 * time.Second, least: 15 * time.Second, most: 15 * time.Second, timeout: time.Minute})
+		plannedSteps["failback"](w)
+		time.Sleep(90 * time.Second)
+		w.end()
+		w.atMost("without calls, the handover took", w.awaitJobAt("b"), time.Second)
+	})
+}
+
+// While the job stops, the calls of the first pause are delivered with what is left of their timeouts.
+func TestFailbackPausesAgainAfterASlowJob(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
+	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
+		w.mu.Lock()
+		w.jobs[0].finishing = 5 * time.Second
+		w.mu.Unlock()
+		w.begin(longWork{every: time.Second, least: 15 * time.Second, most: 15 * time.Second, timeout: 35 * time.Second})
+		w.atMost("the handover took", w.awaitJobAt(plannedSteps["failback"](w)), 40*time.Second)
+		w.end()
+	})
+}
+
 // The next call of 25 s would end after the instance has been killed.
 func TestLeavingInstanceGetsNoCallOfASlowProcedure(t *testing.T) {
 	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {

@@ -1,0 +1,63 @@
+package dealer
+
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+)
+
+const (
+	// timeoutMemory is how long the timeout of a call is remembered. It is forgotten within a further timeoutPeriod.
+	timeoutMemory = backlog.Moment(time.Minute)
+	timeoutPeriod = timeoutMemory / 4
+)
+
+// timeouts has the timeouts of the recent calls of a registration, in milliseconds. 0 stands for none.
+type timeouts struct {
+	// periodBegan is when the latest period began.
+	periodBegan backlog.Moment
+	// byPeriod has the shortest timeout in each period, the latest first.
+	byPeriod [timeoutMemory/timeoutPeriod + 1]uint32
+	// last is the timeout of the latest call.
+	last uint32
+}
+
+// add records the timeout of a call that begins.
+//
+// A call that has waited arrives with the rest of its timeout. During a handover, the handover's own pause may have caused
+// that wait, and must not rule out the next pause. So such a call renews the remembered timeout, but does not lower it.
+func (t *timeouts) add(now backlog.Moment, timeout uint32, duringHandover bool) {
+	t.last = timeout
+	if duringHandover && timeout != 0 {
+		timeout = max(timeout, t.remembered())
+	}
+	elapsed := now - t.periodBegan
+	if elapsed >= timeoutMemory+timeoutPeriod || t.periodBegan == 0 {
+		clear(t.byPeriod[:])
+		t.periodBegan = now
+	}
+	for now-t.periodBegan >= timeoutPeriod {
+		copy(t.byPeriod[1:], t.byPeriod[:])
+		t.byPeriod[0] = 0
+		t.periodBegan += timeoutPeriod
+	}
+	t.byPeriod[0] = shorterTimeout(t.byPeriod[0], timeout)
+}
+
+// remembered returns the shortest timeout of all periods.
+func (t *timeouts) remembered() (shortest uint32) {
+	for _, timeout := range t.byPeriod {
+		shortest = shorterTimeout(shortest, timeout)
+	}
+	return shortest
+}
+
+// shortest returns the shortest timeout of all periods and of the latest call.
+func (t *timeouts) shortest() uint32 { return shorterTimeout(t.remembered(), t.last) }
+
+func shorterTimeout(a, b uint32) uint32 {
+	if a == 0 || b == 0 {
+		return max(a, b)
+	}
+	return min(a, b)
+}

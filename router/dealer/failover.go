@@ -9,6 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/longcalls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -33,7 +34,7 @@ func (cl *Client) unfinished(selects func(wamp.ID, wamp.Match, string) bool, end
 	defer cl.mu.Unlock()
 	calling := cl.callsOpen.Load() > 0
 	now := backlog.Now()
-	var long []contract.LongCall
+	var long []longcalls.Call
 	var ending, overlapping []wamp.ID
 	hasShort := false
 	overlapsLong := false
@@ -50,11 +51,11 @@ func (cl *Client) unfinished(selects func(wamp.ID, wamp.Match, string) bool, end
 			continue
 		case callsettings.Overlap:
 			overlapping = append(overlapping, id)
-			overlapsLong = overlapsLong || age >= contract.LongCallAge
+			overlapsLong = overlapsLong || age >= longcalls.LongCallAge
 			continue
 		}
 		work.Add(contract.Work{Oldest: id, Newest: id, Calling: calling && !inv.nested && !inv.callback, HasTerm: inv.hasTerm})
-		if age < contract.LongCallAge && !reg.history.summary().Slow() {
+		if age < longcalls.LongCallAge && !reg.history.Summary().Slow() {
 			hasShort = true
 			continue
 		}

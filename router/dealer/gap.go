@@ -5,7 +5,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/callsettings"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/longcalls"
 )
 
 const (
@@ -22,7 +22,7 @@ type gap struct {
 	began        backlog.Moment
 	// awaitedSince is when the handover began to wait for gaps.
 	awaitedSince backlog.Moment
-	// trailedUntil is when the calls that trail the one before a gap should have ended, or 0; see contract.Gap.
+	// trailedUntil is when the calls that trail the one before a gap should have ended, or 0; see longcalls.Gap.
 	trailedUntil backlog.Moment
 }
 
@@ -42,7 +42,7 @@ func (cl *Client) AwaitGap(awaits bool) {
 
 // beginGap begins a gap after a long call, if a handover waits for one. Called with mu held.
 func (cl *Client) beginGap(ended *invocation) {
-	if cl.gap == nil || ended.age() < contract.QuickCall || cl.policyOf(ended) != callsettings.Wait {
+	if cl.gap == nil || ended.age() < longcalls.QuickCall || cl.policyOf(ended) != callsettings.Wait {
 		return
 	}
 	now := backlog.Now()
@@ -51,25 +51,25 @@ func (cl *Client) beginGap(ended *invocation) {
 	}
 	cl.gap.registration = ended.registration
 	cl.gap.began = now
-	if now >= cl.gap.trailedUntil+gapLength && ended.registration.history.summary().Quick() && cl.isTrailed(ended) {
-		cl.gap.trailedUntil = now + backlog.Moment(contract.AffordablePause)
+	if now >= cl.gap.trailedUntil+gapLength && ended.registration.history.Summary().Quick() && cl.isTrailed(ended) {
+		cl.gap.trailedUntil = now + backlog.Moment(longcalls.AffordablePause)
 	}
 }
 
 // isTrailed reports whether long calls are open, and all of them trail a call that has ended. A call from before the handover
 // trails none, since the handover waits for it without a pause. Called with mu held.
 func (cl *Client) isTrailed(ended *invocation) bool {
-	latest := contract.AffordablePause
-	if timeout := ended.registration.history.summary().Timeout; timeout > 0 {
+	latest := longcalls.AffordablePause
+	if timeout := ended.registration.history.Summary().Timeout; timeout > 0 {
 		latest = min(latest, timeout*4/5) // a paused call has to be executed too
 	}
 	found := false
 	for _, inv := range cl.invocations.All() {
-		if inv.age() < contract.QuickCall || cl.policyOf(&inv) != callsettings.Wait {
+		if inv.age() < longcalls.QuickCall || cl.policyOf(&inv) != callsettings.Wait {
 			continue
 		}
 		later := time.Duration(inv.since - ended.since)
-		trails := later > -contract.QuickCall && later <= latest // an earlier call is already known to be longer
+		trails := later > -longcalls.QuickCall && later <= latest // an earlier call is already known to be longer
 		if !trails || inv.registration != ended.registration || inv.since < cl.gap.awaitedSince {
 			return false
 		}
@@ -79,9 +79,9 @@ func (cl *Client) isTrailed(ended *invocation) bool {
 }
 
 // describeGap returns the gap as the election reads it. Called with mu held.
-func (cl *Client) describeGap() (described contract.Gap) {
+func (cl *Client) describeGap() (described longcalls.Gap) {
 	if reg := cl.inGap(); reg != nil {
-		described.Procedure = &contract.Procedure{Match: reg.match, URI: reg.uri}
+		described.Procedure = &longcalls.Procedure{Match: reg.match, URI: reg.uri}
 	}
 	if cl.gap != nil && cl.gap.trailedUntil != 0 {
 		over := backlog.Now() - cl.gap.trailedUntil

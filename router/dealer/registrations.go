@@ -15,6 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/departure"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/longcalls"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -52,7 +53,7 @@ type registration struct {
 	served         *ServedCounts         // nil if the procedure is not declared
 	entry          *ServedCounts         // of its entry of spec.traffic; nil without that field
 	latest         departure.Durations   // of its last answered calls, other than streams
-	history        *callHistory          // nil until it has got a call
+	history        *longcalls.History    // nil until it has got a call
 	queue          []*queuedCall
 	queuedBytes    int
 }

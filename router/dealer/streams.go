@@ -7,6 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/longcalls"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -55,7 +56,7 @@ func (cl *Client) readsEndingStream(c *call) bool {
 	if !c.Open() || c.figures == nil || c.extras == nil || !c.extras.progress {
 		return false
 	}
-	young := time.Duration(backlog.Now()-c.since) < contract.QuickCall
+	young := time.Duration(backlog.Now()-c.since) < longcalls.QuickCall
 	return !young && cl.dealer.realm.DuringHandover(c.extras.stream.uri, c.figures.Match, c.figures.URI) == callsettings.End
 }
 
@@ -100,7 +101,7 @@ func isEndedByPolicy(a *cluster.Answer) bool {
 const givenUpReason = "the stream was ended because streams of this procedure outlasted failover.finishWithin in a planned handover: open it again"
 
 // GiveUpStream implements contract.SlowCallee. It may be called from any goroutine.
-func (cl *Client) GiveUpStream(call contract.LongCall, after time.Duration) {
+func (cl *Client) GiveUpStream(call longcalls.Call, after time.Duration) {
 	cl.NoteDelay(call)
 	end := func() { cl.EndStreams([]wamp.ID{call.ID}, givenUpReason) }
 	if after <= 0 {

@@ -12,6 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/longcalls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -489,10 +490,10 @@ func (m *Machine) needsCallbacks(c *candidate) bool {
 	closesAt := limit / 2
 	r := m.runOutOf(c)
 	if r != nil {
-		opensAt = min(limit, maxPause) / 8
+		opensAt = min(limit, longcalls.MaxFullPause) / 8
 	}
 	if r != nil && !r.pausesAll { // it serves on if its calls take longer
-		closesAt = min(closesAt, maxPause)
+		closesAt = min(closesAt, longcalls.MaxFullPause)
 	}
 	if c.next.Left || waited < callbacksAfter || waited >= closesAt {
 		return false

@@ -9,10 +9,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/longcalls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A planned handover begins with a run-out: the holder keeps its job, and serves all but the procedures that pause.go
+// A planned handover begins with a run-out: the holder keeps its job, and serves all but the procedures that package longcalls
 // pauses, until no long call is open. If a call turns out to be long only when all calls wait for it, the run-out goes on.
 // The elections of a session run out together, since their calls may depend on each other. Calls whose duringHandover is
 // Overlap or End are not waited for at all; the dealer leaves them out.
@@ -37,20 +38,20 @@ type runOutSeat struct {
 	insists bool
 	// endsStreams reports that the handover ends endless streams.
 	endsStreams       bool
-	hurried, optional bool // see situation
+	hurried, optional bool // see longcalls.Situation
 	// stuck reports that a switchover has waited long enough for a call.
 	stuck bool
 }
 
 // outlasts reports whether a call has been open for a time since the handover became due.
-func (s *runOutSeat) outlasts(now time.Time, call contract.LongCall, limit time.Duration) bool {
+func (s *runOutSeat) outlasts(now time.Time, call longcalls.Call, limit time.Duration) bool {
 	return !s.since.IsZero() && min(call.Age, now.Sub(s.since)) >= limit
 }
 
 // awaited returns those of the long calls of a session that a handover has not given up.
-func (s *seat) awaited(now time.Time, calls []contract.LongCall) []contract.LongCall {
+func (s *seat) awaited(now time.Time, calls []longcalls.Call) []longcalls.Call {
 	streams := s.givenUpStreams(now, calls)
-	return slices.DeleteFunc(slices.Clone(calls), func(call contract.LongCall) bool {
+	return slices.DeleteFunc(slices.Clone(calls), func(call longcalls.Call) bool {
 		return streams[call.ID] || (s.runOut.insists && s.runOut.outlasts(now, call, s.runOut.limit))
 	})
 }
@@ -67,7 +68,7 @@ type runOut struct {
 	// clear reports that no long call was awaited at the last tick. begun reports that a holder has acted on that.
 	clear, begun bool
 	// paused is published in the records of the procedures. pausedSince is when it last grew.
-	paused      pauses
+	paused      longcalls.Pauses
 	pausedSince time.Time
 	// pausesAll reports that the handover goes on although the paused procedures have long calls; see lacksCallbacks.
 	pausesAll bool
@@ -90,7 +91,7 @@ func (m *Machine) joinRunOut(c *candidate, next change) {
 	session := c.entry.Session
 	r := m.runOuts[session]
 	if r == nil {
-		r = &runOut{since: m.now, handle: c.entry.Handle, realm: c.key.Realm, paused: pauses{}, reportAt: m.now.Add(maxPause)}
+		r = &runOut{since: m.now, handle: c.entry.Handle, realm: c.key.Realm, paused: longcalls.Pauses{}, reportAt: m.now.Add(longcalls.MaxFullPause)}
 		m.runOuts[session] = r
 		m.awaitGap(r, true)
 		r.clear = len(allWorkOf(r.handle, noTime).Long) == 0 // otherwise the next tick decides, when the other elections have joined
@@ -149,14 +150,14 @@ func (m *Machine) isPaused(c *candidate) bool {
 	if r == nil {
 		return false
 	}
-	_, paused := r.paused[contract.Procedure{Match: c.key.Match, URI: c.key.URI}]
+	_, paused := r.paused[longcalls.Procedure{Match: c.key.Match, URI: c.key.URI}]
 	return paused
 }
 
 // wakePaused has the records of some procedures derived, which publishes whether they are paused.
-func (m *Machine) wakePaused(realm string, session wamp.ID, procedures pauses) {
-	key := func(p contract.Procedure) Key { return Key{Realm: realm, Match: p.Match, URI: p.URI} }
-	order := func(a, b contract.Procedure) int { return compareKeys(key(a), key(b)) }
+func (m *Machine) wakePaused(realm string, session wamp.ID, procedures longcalls.Pauses) {
+	key := func(p longcalls.Procedure) Key { return Key{Realm: realm, Match: p.Match, URI: p.URI} }
+	order := func(a, b longcalls.Procedure) int { return compareKeys(key(a), key(b)) }
 	for _, p := range slices.SortedFunc(maps.Keys(procedures), order) {
 		m.wakeSession(key(p), session)
 	}
@@ -195,16 +196,16 @@ func (m *Machine) advanceRunOuts() {
 		r := m.runOuts[session]
 		s, leased := m.situationOf(r, session)
 		work := allWorkOf(r.handle, m.now.Add(-r.finishWithin))
-		s.gap = work.Gap
-		open := byProcedure(m.awaitedCalls(r, session, work.Long), s.waited)
+		s.Gap = work.Gap
+		open := longcalls.ByProcedure(m.awaitedCalls(r, session, work.Long), s.Waited)
 		before := maps.Clone(r.paused)
-		if p := s.gap.Procedure; p != nil && r.begun && len(open) == 0 && !r.paused[*p] { // the gap has to last until the job has stopped
+		if p := s.Gap.Procedure; p != nil && r.begun && len(open) == 0 && !r.paused[*p] { // the gap has to last until the job has stopped
 			r.paused[*p] = false
 		}
 		servesOn := m.planPauses(r, session, before, open, s)
 		m.reportDelays(r, open)
-		outlasts := func(l *longCalls) bool { return min(l.oldest.Age, s.waited) >= s.limit }
-		if heldUp := s.optional && slices.ContainsFunc(slices.Collect(maps.Values(open)), outlasts); heldUp != r.heldUp {
+		outlasts := func(l *longcalls.OpenCalls) bool { return min(l.Oldest.Age, s.Waited) >= s.Limit }
+		if heldUp := s.Optional && slices.ContainsFunc(slices.Collect(maps.Values(open)), outlasts); heldUp != r.heldUp {
 			r.heldUp = heldUp
 			m.awaitGap(r, !heldUp)
 		}
@@ -213,7 +214,7 @@ func (m *Machine) advanceRunOuts() {
 			open = nil
 		}
 		allWait := len(m.sessions[session].finishing) > 0
-		tooLong := func(l *longCalls) bool { return l.oldest.Age >= min(maxPause, s.limit) }
+		tooLong := func(l *longcalls.OpenCalls) bool { return l.Oldest.Age >= min(longcalls.MaxFullPause, s.Limit) }
 		resumes := r.begun && slices.ContainsFunc(slices.Collect(maps.Values(open)), tooLong) && (allWait || (servesOn && !leased))
 		if resumes || r.clear != (len(open) == 0) {
 			r.begun = r.begun && !resumes
@@ -235,32 +236,32 @@ func (m *Machine) lacksCallbacks(session wamp.ID) bool {
 }
 
 // situationOf sums up the handovers of a session, and reports whether a job of theirs has its lease.
-func (m *Machine) situationOf(r *runOut, session wamp.ID) (s situation, leased bool) {
-	s = situation{waited: m.now.Sub(r.since), optional: true}
+func (m *Machine) situationOf(r *runOut, session wamp.ID) (s longcalls.Situation, leased bool) {
+	s = longcalls.Situation{Waited: m.now.Sub(r.since), Optional: true}
 	for key := range r.elections {
 		seat := m.elections[key].seats[session]
-		s.limit = max(s.limit, seat.runOut.limit)
-		s.hurried = s.hurried || seat.runOut.hurried
-		s.optional = s.optional && seat.runOut.optional
+		s.Limit = max(s.Limit, seat.runOut.limit)
+		s.Hurried = s.Hurried || seat.runOut.hurried
+		s.Optional = s.Optional && seat.runOut.optional
 		if m.hasLease(key, session) {
 			leased = true
-			s.awaitsJob = s.awaitsJob || (seat.phase == Stopping && m.now.Sub(seat.phaseSince) >= contract.QuickCall)
+			s.AwaitsJob = s.AwaitsJob || (seat.phase == Stopping && m.now.Sub(seat.phaseSince) >= longcalls.QuickCall)
 		}
 	}
 	return s, leased
 }
 
-// planPauses updates and publishes the paused procedures of a session. The result is that of pauses.plan.
-func (m *Machine) planPauses(r *runOut, session wamp.ID, before pauses, open map[contract.Procedure]*longCalls, s situation) bool {
+// planPauses updates and publishes the paused procedures of a session. The result is that of longcalls.Pauses.Plan.
+func (m *Machine) planPauses(r *runOut, session wamp.ID, before longcalls.Pauses, open map[longcalls.Procedure]*longcalls.OpenCalls, s longcalls.Situation) bool {
 	callee, ok := r.handle.(contract.SlowCallee)
-	if ok && s.hurried && !r.hurried {
-		for _, procedure := range callee.SlowProcedures(s.limit / 2) {
+	if ok && s.Hurried && !r.hurried {
+		for _, procedure := range callee.SlowProcedures(s.Limit / 2) {
 			r.paused[procedure] = true
 		}
 	}
-	r.hurried = s.hurried
-	maps.DeleteFunc(r.paused, func(p contract.Procedure, _ bool) bool { return m.pausingHolder(r, p, session) == nil })
-	servesOn := r.paused.plan(open, s)
+	r.hurried = s.Hurried
+	maps.DeleteFunc(r.paused, func(p longcalls.Procedure, _ bool) bool { return m.pausingHolder(r, p, session) == nil })
+	servesOn := r.paused.Plan(open, s)
 	if !maps.Equal(before, r.paused) {
 		m.wakePaused(r.realm, session, before)
 		m.wakePaused(r.realm, session, r.paused)
@@ -272,8 +273,8 @@ func (m *Machine) planPauses(r *runOut, session wamp.ID, before pauses, open map
 }
 
 // awaitedCalls returns the long calls that the handovers of a session wait for.
-func (m *Machine) awaitedCalls(r *runOut, session wamp.ID, all []contract.LongCall) (awaited []contract.LongCall) {
-	calls := map[contract.Procedure][]contract.LongCall{}
+func (m *Machine) awaitedCalls(r *runOut, session wamp.ID, all []longcalls.Call) (awaited []longcalls.Call) {
+	calls := map[longcalls.Procedure][]longcalls.Call{}
 	for _, call := range all {
 		calls[call.Procedure] = append(calls[call.Procedure], call)
 	}
@@ -293,7 +294,7 @@ func (m *Machine) awaitedCalls(r *runOut, session wamp.ID, all []contract.LongCa
 }
 
 // pausingHolder returns the holder in a run-out whose pause would stop the calls of a procedure, or nil.
-func (m *Machine) pausingHolder(r *runOut, p contract.Procedure, session wamp.ID) *candidate {
+func (m *Machine) pausingHolder(r *runOut, p longcalls.Procedure, session wamp.ID) *candidate {
 	procedure := Key{Realm: r.realm, Match: p.Match, URI: p.URI}
 	key := m.electionHeldBy(session, procedure)
 	_, joined := r.elections[key]
@@ -303,15 +304,15 @@ func (m *Machine) pausingHolder(r *runOut, p contract.Procedure, session wamp.ID
 	return m.lookUp(key, session)
 }
 
-// reportDelays reports the calls that have delayed a handover for maxPause, and again every minute.
-func (m *Machine) reportDelays(r *runOut, open map[contract.Procedure]*longCalls) {
+// reportDelays reports the calls that have delayed a handover for longcalls.MaxFullPause, and again every minute.
+func (m *Machine) reportDelays(r *runOut, open map[longcalls.Procedure]*longcalls.OpenCalls) {
 	callee, ok := r.handle.(contract.SlowCallee)
 	if !ok || len(open) == 0 || m.now.Before(r.reportAt) {
 		return
 	}
 	r.reportAt = m.now.Add(time.Minute)
 	for _, l := range open {
-		m.Out.Callbacks = append(m.Out.Callbacks, func() { callee.NoteDelay(l.oldest) })
+		m.Out.Callbacks = append(m.Out.Callbacks, func() { callee.NoteDelay(l.Oldest) })
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/longcalls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -19,12 +20,12 @@ const ejectedReason = "the stream was ended because its callee was ejected: open
 func (s *seat) streamLimit() time.Duration { return max(s.runOut.limit, s.finishWithin()) }
 
 // givenUpStreams returns the streams among long calls that a handover no longer waits for.
-func (s *seat) givenUpStreams(now time.Time, calls []contract.LongCall) map[wamp.ID]bool {
+func (s *seat) givenUpStreams(now time.Time, calls []longcalls.Call) map[wamp.ID]bool {
 	if !s.runOut.endsStreams {
 		return nil
 	}
-	givenUp := contract.EndlessStreams(calls, contract.EndlessAfter*s.streamLimit())
-	outlasting := map[contract.Procedure]bool{}
+	givenUp := longcalls.EndlessStreams(calls, longcalls.EndlessAfter*s.streamLimit())
+	outlasting := map[longcalls.Procedure]bool{}
 	for _, call := range calls {
 		if call.Stream && s.runOut.outlasts(now, call, s.streamLimit()) {
 			outlasting[call.Procedure] = true
@@ -47,8 +48,8 @@ func (m *Machine) endCalls(c *candidate) {
 	}
 	work := m.openWorkOf(c)
 	m.endStreams(callee, work.Ending, contract.EndedByPolicy)
-	endlessAge := contract.EndlessAfter * c.streamLimit()
-	endless := contract.EndlessStreams(work.Long, endlessAge)
+	endlessAge := longcalls.EndlessAfter * c.streamLimit()
+	endless := longcalls.EndlessStreams(work.Long, endlessAge)
 	givenUp := c.givenUpStreams(m.now, work.Long)
 	for _, call := range work.Long {
 		if !givenUp[call.ID] {

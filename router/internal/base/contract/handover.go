@@ -3,6 +3,7 @@ package contract
 import (
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/base/longcalls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -31,15 +32,15 @@ type StreamingCallee interface {
 type SlowCallee interface {
 	StreamingCallee
 	// GiveUpStream reports a stream that a handover has not waited for, and ends it after some time, or at once.
-	GiveUpStream(call LongCall, after time.Duration)
+	GiveUpStream(call longcalls.Call, after time.Duration)
 	// SlowProcedures returns the registrations whose calls a handover waits for, that are not quick, and of which one of the
 	// last two calls took at least some time.
-	SlowProcedures(took time.Duration) []Procedure
+	SlowProcedures(took time.Duration) []longcalls.Procedure
 	// AwaitGap sets whether a registration takes no call for a moment after a long one has ended. Otherwise a caller that
 	// makes one long call after another would leave a handover no time to notice the gap.
 	AwaitGap(awaits bool)
 	// NoteDelay reports to users that a call has delayed a handover, or is ended by it.
-	NoteDelay(call LongCall)
+	NoteDelay(call longcalls.Call)
 }
 
 // EndedByPolicy is the reason for ending a call whose duringHandover is End.
@@ -83,15 +84,15 @@ type Work struct {
 	Waiting []string
 	// HasTerm reports that one of them was sent with a term.
 	HasTerm bool
-	// Long has those that are at least LongCallAge old or belong to a slow procedure. HasShort reports that there are others.
-	Long     []LongCall
+	// Long has those that are at least longcalls.LongCallAge old or belong to a slow procedure. HasShort reports that there are others.
+	Long     []longcalls.Call
 	HasShort bool
 
 	// Ending and Overlapping have the invocations whose duringHandover is End and Overlap. The fields above leave them out.
 	Ending, Overlapping []wamp.ID
-	// OverlapsLong reports that one of Overlapping is at least LongCallAge old.
+	// OverlapsLong reports that one of Overlapping is at least longcalls.LongCallAge old.
 	OverlapsLong bool
-	Gap          Gap
+	Gap          longcalls.Gap
 }
 
 // Streams returns the streams among Long.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/departure"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/longcalls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -25,15 +26,15 @@ type leavingCallee struct {
 	endlessAge time.Duration
 	since      time.Time
 	handsOver  bool
-	reported   map[contract.Procedure]bool
+	reported   map[longcalls.Procedure]bool
 	// ending and endless are the invocations that do not keep the session, as of the last review.
 	ending, endless map[wamp.ID]bool
 }
 
 func (h *handler) newLeavingCallee(s departure.Session, deadline time.Time) *leavingCallee {
 	l := &leavingCallee{
-		Session: s, handler: h, endlessAge: contract.EndlessAfter * time.Until(deadline),
-		since: time.Now(), reported: map[contract.Procedure]bool{},
+		Session: s, handler: h, endlessAge: longcalls.EndlessAfter * time.Until(deadline),
+		since: time.Now(), reported: map[longcalls.Procedure]bool{},
 	}
 	l.Open()
 	return l
@@ -52,13 +53,13 @@ func (l *leavingCallee) review() {
 		l.ending[id] = true
 	}
 	if h.hasJob.Load() {
-		l.endless = contract.EndlessStreams(work.Long, l.endlessAge)
+		l.endless = longcalls.EndlessStreams(work.Long, l.endlessAge)
 		l.reportDelays(work.Long)
 	}
 }
 
 // reportDelays reports each procedure once whose calls keep the job idle, or whose streams are ended.
-func (l *leavingCallee) reportDelays(calls []contract.LongCall) {
+func (l *leavingCallee) reportDelays(calls []longcalls.Call) {
 	for _, call := range calls {
 		delays := min(call.Age, time.Since(l.since)) >= reportedDelay
 		if (delays || l.endless[call.ID]) && !l.reported[call.Procedure] {

@@ -1,4 +1,4 @@
-package contract
+package longcalls
 
 import (
 	"time"
@@ -23,7 +23,7 @@ type Procedure struct {
 	URI   string
 }
 
-// Gap describes the time after a long call has ended; see SlowCallee.AwaitGap.
+// Gap describes the time after a long call has ended; see contract.SlowCallee.AwaitGap.
 type Gap struct {
 	// Procedure is the registration that takes no call at this moment, or nil.
 	Procedure *Procedure
@@ -33,8 +33,8 @@ type Gap struct {
 	Trailed, Overdue bool
 }
 
-// LongCall is an unanswered invocation.
-type LongCall struct {
+// Call is an unanswered invocation.
+type Call struct {
 	ID  wamp.ID
 	Age time.Duration
 	Procedure
@@ -42,11 +42,11 @@ type LongCall struct {
 	Stream, Streamed bool
 	// Overtaken reports that the callee has answered a later call of the procedure.
 	Overtaken bool
-	History   CallHistory
+	History   Summary
 }
 
-// CallHistory describes the last calls of a registration.
-type CallHistory struct {
+// Summary describes the last calls of a registration.
+type Summary struct {
 	// Shorter and Longer are the durations of the last two calls that have ended. Both are 0 until a call has ended.
 	Shorter, Longer time.Duration
 	// Timeout is that of the last call that has begun, or 0.
@@ -60,14 +60,14 @@ type CallHistory struct {
 }
 
 // Quick reports whether one of the last two calls was quick.
-func (h CallHistory) Quick() bool { return h.Shorter != 0 && h.Shorter < QuickCall }
+func (h Summary) Quick() bool { return h.Shorter != 0 && h.Shorter < QuickCall }
 
 // Slow reports whether calls have ended, and neither of the last two was quick.
-func (h CallHistory) Slow() bool { return h.Shorter >= QuickCall }
+func (h Summary) Slow() bool { return h.Shorter >= QuickCall }
 
 // EndlessStreams returns the streams that no handover needs to wait for: those that have reached an age, and their
 // younger siblings if the procedure has never finished a stream.
-func EndlessStreams(calls []LongCall, age time.Duration) map[wamp.ID]bool {
+func EndlessStreams(calls []Call, age time.Duration) map[wamp.ID]bool {
 	endless := map[wamp.ID]bool{}
 	neverFinishes := map[Procedure]bool{}
 	for _, call := range calls {

@@ -1,4 +1,4 @@
-package dealer
+package longcalls
 
 import (
 	"time"

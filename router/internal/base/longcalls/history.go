@@ -1,0 +1,64 @@
+package longcalls
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+)
+
+// History has the last calls of a registration. It is not safe for concurrent use.
+type History struct {
+	// took has the durations of the last two calls that have ended. The first call stands for both.
+	took [2]time.Duration
+	// newestAnswered is when the newest call began that the callee has answered.
+	newestAnswered  backlog.Moment
+	timeouts        timeouts
+	finishesStreams bool
+	// unanswered reports for the calls in took whether the callee has sent nothing.
+	unanswered [2]bool
+}
+
+func (h *History) add(took time.Duration, unanswered bool) {
+	h.unanswered = [2]bool{unanswered, h.unanswered[0]}
+	h.took[1] = cmp.Or(h.took[0], took)
+	h.took[0] = took
+}
+
+// Summary returns the history as the election reads it. h may be nil.
+func (h *History) Summary() Summary {
+	if h == nil {
+		return Summary{}
+	}
+	return Summary{
+		Shorter: min(h.took[0], h.took[1]), Longer: max(h.took[0], h.took[1]), Unanswered: h.unanswered[0] && h.unanswered[1],
+		Timeout:         time.Duration(h.timeouts.last) * time.Millisecond,
+		ShortestTimeout: time.Duration(h.timeouts.shortest()) * time.Millisecond,
+		FinishesStreams: h.finishesStreams,
+	}
+}
+
+// NoteBegun records a call that is being delivered. Its timeout is in milliseconds, or 0.
+func (h *History) NoteBegun(now backlog.Moment, timeout uint32, duringHandover bool) {
+	h.timeouts.add(now, timeout, duringHandover)
+}
+
+// NoteAnswered records a call that the callee has answered. finishedStream is true for the final result of a stream.
+func (h *History) NoteAnswered(began backlog.Moment, took time.Duration, finishedStream bool) {
+	h.add(took, false)
+	h.newestAnswered = max(h.newestAnswered, began)
+	h.finishesStreams = h.finishesStreams || finishedStream
+}
+
+// NoteInterrupted records a call that has ended without an answer. That shows only that the callee needs longer, so a young
+// call is left out.
+func (h *History) NoteInterrupted(age time.Duration, streamed bool) {
+	if age >= QuickCall {
+		h.add(age, !streamed)
+	}
+}
+
+// HasAnsweredAfter reports whether the callee has answered a call that began after a moment. h may be nil.
+func (h *History) HasAnsweredAfter(began backlog.Moment) bool {
+	return h != nil && h.newestAnswered > began
+}

@@ -51,11 +51,11 @@ func (cl *Client) unfinished(selects func(wamp.ID, wamp.Match, string) bool, end
 			continue
 		case callsettings.Overlap:
 			overlapping = append(overlapping, id)
-			overlapsLong = overlapsLong || age >= longcalls.LongCallAge
+			overlapsLong = overlapsLong || age >= longcalls.RunOutAge
 			continue
 		}
 		work.Add(contract.Work{Oldest: id, Newest: id, Calling: calling && !inv.nested && !inv.callback, HasTerm: inv.hasTerm})
-		if age < longcalls.LongCallAge && !reg.history.Summary().Slow() {
+		if age < longcalls.RunOutAge && !reg.history.Summary().Slow() {
 			hasShort = true
 			continue
 		}

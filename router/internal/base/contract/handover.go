@@ -84,13 +84,13 @@ type Work struct {
 	Waiting []string
 	// HasTerm reports that one of them was sent with a term.
 	HasTerm bool
-	// Long has those that are at least longcalls.LongCallAge old or belong to a slow procedure. HasShort reports that there are others.
+	// Long has those that are at least longcalls.RunOutAge old or belong to a slow procedure. HasShort reports that there are others.
 	Long     []longcalls.Call
 	HasShort bool
 
 	// Ending and Overlapping have the invocations whose duringHandover is End and Overlap. The fields above leave them out.
 	Ending, Overlapping []wamp.ID
-	// OverlapsLong reports that one of Overlapping is at least longcalls.LongCallAge old.
+	// OverlapsLong reports that one of Overlapping is at least longcalls.RunOutAge old.
 	OverlapsLong bool
 	Gap          longcalls.Gap
 }

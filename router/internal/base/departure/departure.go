@@ -17,11 +17,11 @@ import (
 )
 
 const (
-	// longCall is the age from which on an invocation keeps no other registration paused. It may be
+	// blockingAge is the age from which on an invocation keeps no other registration paused. It may be
 	// waiting for one of them.
-	longCall = 500 * time.Millisecond
-	// maxPause is the age from which on it does not keep its own registration paused either.
-	maxPause = 3 * longCall
+	blockingAge = 500 * time.Millisecond
+	// maxOwnPause is the age from which on it does not keep its own registration paused either.
+	maxOwnPause = 3 * blockingAge
 	// maxAttempt bounds the wait for the session's own calls. The first attempts are shorter.
 	maxAttempt = 2 * time.Second
 	// rest is the least time between two attempts.
@@ -72,7 +72,7 @@ type Departure struct {
 // other clients the first attempt holds none.
 func New(s Session, now, deadline time.Time, repeats bool) *Departure {
 	last := deadline.Add(-min(LastAttempt, deadline.Sub(now)/2))
-	lastRest := last.Add(-min(longCall, last.Sub(now)/10))
+	lastRest := last.Add(-min(blockingAge, last.Sub(now)/10))
 	return &Departure{session: s, deadline: deadline, last: last, lastRest: lastRest, repeats: repeats}
 }
 
@@ -111,8 +111,8 @@ func (d *Departure) observe(now time.Time) (anyLong bool) {
 		r.observe(w, now, d.last)
 		r.streams = w.Streams
 		r.short = w.Latest.areShort()
-		r.late = w.Latest.outlast(d.deadline.Sub(now) - longCall) // serve reviews the pauses only that often
-		d.registrations[id], anyLong = r, anyLong || r.oldest >= longCall
+		r.late = w.Latest.outlast(d.deadline.Sub(now) - blockingAge) // serve reviews the pauses only that often
+		d.registrations[id], anyLong = r, anyLong || r.oldest >= blockingAge
 	}
 	return anyLong
 }
@@ -126,9 +126,9 @@ func (d *Departure) serve(now time.Time) {
 	if now.Before(d.review) {
 		return
 	}
-	d.review = now.Add(longCall)
+	d.review = now.Add(blockingAge)
 	for id, r := range d.registrations {
-		d.pause(id, r.slow || r.late || r.paused && len(r.seen) > 0 && r.oldest < maxPause && !now.Before(d.next))
+		d.pause(id, r.slow || r.late || r.paused && len(r.seen) > 0 && r.oldest < maxOwnPause && !now.Before(d.next))
 	}
 }
 
@@ -136,7 +136,7 @@ func (d *Departure) serve(now time.Time) {
 func (d *Departure) try(now time.Time, invocations int) {
 	if d.attempt.IsZero() {
 		// Sessions that call each other must not try and give up at the same times.
-		d.attempt, d.until = now, now.Add(min(longCall<<min(d.failed, 2), maxAttempt)+longCall/2+rand.N(longCall/2))
+		d.attempt, d.until = now, now.Add(min(blockingAge<<min(d.failed, 2), maxAttempt)+blockingAge/2+rand.N(blockingAge/2))
 	}
 	if !now.Before(d.until) || !now.Before(d.lastRest) {
 		d.failed++
@@ -145,7 +145,7 @@ func (d *Departure) try(now time.Time, invocations int) {
 		return
 	}
 	// Open invocations may need the registrations that are idle, so these are paused later.
-	all := invocations == 0 || now.Sub(d.attempt) >= longCall/2
+	all := invocations == 0 || now.Sub(d.attempt) >= blockingAge/2
 	for id, r := range d.registrations {
 		d.pause(id, r.paused || r.late || len(r.seen) > 0 || all)
 	}
@@ -157,7 +157,7 @@ func (d *Departure) try(now time.Time, invocations int) {
 // back. While that is possible, idle registrations with short calls serve on, except at the very end.
 func (d *Departure) finish(now time.Time, calls int) {
 	mayAwaitCallback := false
-	if calls > 0 && d.deadline.Sub(now) > longCall {
+	if calls > 0 && d.deadline.Sub(now) > blockingAge {
 		for _, r := range d.registrations {
 			mayAwaitCallback = mayAwaitCallback || len(r.seen) > r.streams
 		}

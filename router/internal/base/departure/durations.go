@@ -21,4 +21,4 @@ func (d *Durations) outlast(left time.Duration) bool {
 }
 
 // areShort reports whether there were calls, and neither was long.
-func (d *Durations) areShort() bool { return d[0] > 0 && max(d[0], d[1]) < longCall }
+func (d *Durations) areShort() bool { return d[0] > 0 && max(d[0], d[1]) < blockingAge }

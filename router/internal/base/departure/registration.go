@@ -45,12 +45,12 @@ func (r *registration) observe(w Workload, now, last time.Time) {
 		if at.After(newest) {
 			newest = at
 		}
-		if now.Sub(at) >= longCall {
+		if now.Sub(at) >= blockingAge {
 			long++
 		}
 		if !at.After(r.since) {
 			before++
-		} else if now.Sub(at) >= longCall {
+		} else if now.Sub(at) >= blockingAge {
 			longSince++
 		}
 	}

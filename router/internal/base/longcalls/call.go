@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	// LongCallAge is the age from which on a handover lets a call run out before it pauses other calls.
-	LongCallAge = 250 * time.Millisecond
+	// RunOutAge is the age from which on a handover lets a call run out before it pauses other calls.
+	RunOutAge = 250 * time.Millisecond
 	// QuickCall is the longest duration of a call that other calls can wait for without harm.
 	QuickCall = time.Second
 	// AffordablePause is how long calls can wait and still end within the default timeout of the packages.

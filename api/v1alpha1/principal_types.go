@@ -196,6 +196,7 @@ type CertificateCredential struct {
 // wampcra it also returns secret, or the derived key with salt, iterations and keylen. For the method ticket, the
 // procedure must check details.ticket. For cryptosign, it must check details.authextra.pubkey, and the router verifies
 // that the client has the private key. An error, or no answer within 5 seconds, refuses the client.
+// +kubebuilder:validation:XValidation:rule="!has(self.cookie) || self.methods.exists(m, m == 'ticket' || m == 'anonymous')",message="cookie requires ticket or anonymous in methods"
 type Authenticator struct {
 	// methods lists the authentication methods that the procedure handles.
 	// +required
@@ -223,6 +224,13 @@ type Authenticator struct {
 	// sessions that the procedure has admitted.
 	// +optional
 	Attributes *AuthenticatorAttributes `json:"attributes,omitempty"`
+	// cookie is the name of a web application's session cookie. If a client without other credentials sends it, the
+	// procedure gets its value as details.ticket, and must return an authid. The cookie counts only for pages of the
+	// router's own host and of origins that allowedOrigins lists, never for "*". Requires ticket or anonymous in methods.
+	// +optional
+	// +kubebuilder:validation:MaxLength=255
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[A-Za-z0-9_.-]+$')",message="must be the name of a cookie, for example session"
+	Cookie string `json:"cookie,omitempty"`
 }
 
 // AuthenticatorCRA holds the PBKDF2-SHA256 parameters of the keys that an authenticator returns.

@@ -5,12 +5,13 @@ package v1alpha1
 // issuer, which the operator reads every minute and after a token with an unknown key. Log-ins keep working while
 // the issuer or the operator is down.
 // +kubebuilder:validation:XValidation:rule="has(self.role) || has(self.roleClaim)",message="must set at least one of role, roleClaim"
+// +kubebuilder:validation:XValidation:rule="has(self.keysRef) || !self.issuer.startsWith('http://')",message="must be an https URL unless keysRef is set",fieldPath=".issuer"
 type TokenIssuer struct {
 	// issuer is the required value of the iss claim, an https URL. Its OpenID Connect discovery document
-	// (/.well-known/openid-configuration) must name it too.
+	// (/.well-known/openid-configuration) must name it too. With keysRef, it can be an http URL.
 	// +required
 	// +kubebuilder:validation:MaxLength=512
-	// +kubebuilder:validation:XValidation:rule="self.matches('^https://[^\\\\s?#@/]+(/[^\\\\s?#]*)?$')",message="must be an https URL, exactly as its tokens have it in iss, for example https://login.example.com/realms/shop"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^https?://[^\\\\s?#@/]+(/[^\\\\s?#]*)?$')",message="must be an https URL, exactly as its tokens have it in iss, for example https://login.example.com/realms/shop"
 	Issuer string `json:"issuer"`
 	// discoveryURL is the full URL of the discovery document, if it is not below issuer, as with Azure AD B2C.
 	// +optional

@@ -27,6 +27,7 @@ const (
 	saySubject           = "must be a subject, for example CN=sensor-7,O=Example"
 	sayAlternativeName   = "must be a name, for example sensor-7.example.com"
 	sayNoMethod          = "must contain at least one of anonymous, ticket, wampcra, cryptosign"
+	sayCookieMethod      = "cookie requires ticket or anonymous in methods"
 	sayMethodTwice       = "each method must be listed in at most one authenticator"
 	sayAnonymousDeclared = "anonymous and an authenticator for the method anonymous are mutually exclusive"
 )
@@ -217,6 +218,10 @@ func validateAuthenticators(spec *field.Path, realm *WampRealmSpec) (errs field.
 		}
 		if a.Attributes != nil {
 			errs = append(errs, validateAttributePaths(at.Child("attributes", "fields"), a.Attributes.Fields)...)
+		}
+		errs = append(errs, validateCookie(at.Child("cookie"), a.Cookie)...)
+		if a.Cookie != "" && !slices.Contains(a.Methods, AuthTicket) && !slices.Contains(a.Methods, AuthAnonymous) {
+			errs = append(errs, field.Invalid(at, a.Cookie, sayCookieMethod))
 		}
 		if c := a.WampCRA; c != nil {
 			if c.Iterations < 100 || c.Iterations > maxPBKDF2Rounds {

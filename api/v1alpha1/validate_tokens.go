@@ -3,6 +3,7 @@ package v1alpha1
 import (
 	"regexp"
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/util/validation/field"
 )
@@ -13,6 +14,7 @@ const (
 	sayNoTokenRole  = "must set at least one of role, roleClaim"
 	sayIssuerTwice  = "each combination of issuer and audience must be unique"
 	sayIssuer       = "must be an https URL, exactly as its tokens have it in iss, for example https://login.example.com/realms/shop"
+	sayPlainIssuer  = "must be an https URL unless keysRef is set"
 	sayDiscoveryURL = "must be an https URL, for example https://login.example.com/.well-known/openid-configuration"
 	sayAudience     = "must be the audience that the tokens have in aud"
 	sayCookie       = "must be the name of a cookie, for example session"
@@ -31,7 +33,7 @@ const (
 )
 
 var (
-	issuerURL    = regexp.MustCompile(`^https://[^\t\n\f\r ?#@/]+(/[^\t\n\f\r ?#]*)?$`)
+	issuerURL    = regexp.MustCompile(`^https?://[^\t\n\f\r ?#@/]+(/[^\t\n\f\r ?#]*)?$`)
 	discoveryURL = regexp.MustCompile(`^https://[^\s?#@/]+/[^\s#]*$`)
 	authIDPrefix = regexp.MustCompile(`^[^\s.#]*$`)
 	cookieName   = regexp.MustCompile(`^[A-Za-z0-9_.-]+$`)
@@ -63,6 +65,9 @@ func validateTokenIssuer(at *field.Path, t *TokenIssuer) (errs field.ErrorList) 
 	if !issuerURL.MatchString(t.Issuer) {
 		errs = append(errs, field.Invalid(at.Child("issuer"), t.Issuer, sayIssuer))
 	}
+	if t.KeysRef == nil && strings.HasPrefix(t.Issuer, "http://") {
+		errs = append(errs, field.Invalid(at.Child("issuer"), t.Issuer, sayPlainIssuer))
+	}
 	errs = append(errs, validateLength(at.Child("discoveryURL"), t.DiscoveryURL, maxDiscoveryURL)...)
 	if t.DiscoveryURL != "" && !discoveryURL.MatchString(t.DiscoveryURL) {
 		errs = append(errs, field.Invalid(at.Child("discoveryURL"), t.DiscoveryURL, sayDiscoveryURL))
@@ -84,14 +89,19 @@ func validateTokenIssuer(at *field.Path, t *TokenIssuer) (errs field.ErrorList) 
 	if t.Role == "" && t.RoleClaim == "" {
 		errs = append(errs, field.Invalid(at, t.Issuer, sayNoTokenRole))
 	}
-	errs = append(errs, validateLength(at.Child("cookie"), t.Cookie, maxClaimLength)...)
-	if t.Cookie != "" && !cookieName.MatchString(t.Cookie) {
-		errs = append(errs, field.Invalid(at.Child("cookie"), t.Cookie, sayCookie))
-	}
+	errs = append(errs, validateCookie(at.Child("cookie"), t.Cookie)...)
 	if t.KeysRef != nil {
 		errs = append(errs, validateSecretKey(at.Child("keysRef"), *t.KeysRef)...)
 	}
 	return append(errs, validateLength(at.Child("certificateAuthority"), t.CertificateAuthority, maxAuthorities)...)
+}
+
+func validateCookie(at *field.Path, name string) field.ErrorList {
+	errs := validateLength(at, name, maxClaimLength)
+	if name != "" && !cookieName.MatchString(name) {
+		errs = append(errs, field.Invalid(at, name, sayCookie))
+	}
+	return errs
 }
 
 func validateServiceAccount(at *field.Path, a *ServiceAccountCredential) (errs field.ErrorList) {

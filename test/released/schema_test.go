@@ -78,6 +78,9 @@ var relaxed = []string{
 	"has(self.ticket) || has(self.wampcra) || has(self.scram) || has(self.cryptosign) || has(self.certificate) || has(self.serviceAccount) || has(self.http)",
 	// url was required, and can come from a Secret instead.
 	"has(self.url) != has(self.urlSecretRef)",
+	// An issuer with keysRef can have an http URL. The two rules replace one that demanded https.
+	`self.matches('^https?://[^\\s?#@/]+(/[^\\s?#]*)?$')`,
+	"has(self.keysRef) || !self.issuer.startsWith('http://')",
 	// allowedOrigins accepts file:// too.
 	`self.all(o, o == '*' || o == 'null' || o == 'file://' || o.matches('^[a-z][a-z0-9+.-]*://([*][.])?[^*/?#@\\s]+$'))`,
 }

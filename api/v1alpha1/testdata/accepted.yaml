@@ -11,6 +11,15 @@ spec: {tracing: {endpoint: "http://otel-collector.observability:4317", samplingR
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
+metadata: {name: web-logins}
+spec:
+  clusterRef: {name: demo}
+  realm: web
+  authenticators: [{methods: [ticket], procedure: com.login, cookie: sessionid}]
+  tokens: [{issuer: "http://localhost:8180/realms/shop", audience: wamp, roleClaim: role, keysRef: {name: issuer, key: keys}}]
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
 metadata: {name: authorized}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a, authorizer: {procedure: com.example.authorize, realm: backend}}]}
 ---

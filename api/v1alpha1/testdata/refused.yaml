@@ -23,6 +23,16 @@ spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], tokens: [{is
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
+metadata: {name: cookie-name, annotations: {says: "spec.authenticators[0].cookie|must be the name of a cookie"}}
+spec: {clusterRef: {name: demo}, realm: realm1, authenticators: [{methods: [ticket], procedure: com.login, cookie: "a=b"}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: cookie-method, annotations: {says: "spec.authenticators[0]|cookie requires ticket or anonymous in methods"}}
+spec: {clusterRef: {name: demo}, realm: realm1, authenticators: [{methods: [wampcra], procedure: com.login, cookie: sessionid}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
 metadata: {name: token-without-role, annotations: {says: "spec.tokens[0]|must set at least one of role, roleClaim"}}
 spec: {clusterRef: {name: demo}, realm: realm1, roles: [{name: a}], tokens: [{issuer: "https://login.example.com", audience: wamp}]}
 ---

@@ -22,8 +22,8 @@ type listIndex struct {
 	services  []string  // the different ones that the standings name
 	members   []*Member // the different ones of the callees
 	ofSession sessionTable
-	// memory begins with the entries of the list, and the rest of it is unused. It is nil once a successor has taken
-	// it. Only the goroutine that changes the table uses this field.
+	// memory is the array behind the list's entries, with its spare capacity. The next list can append a callee there
+	// without copying. Only one list may do so, so handOver sets it to nil. Only the goroutine that changes the table uses it.
 	memory []Entry
 
 	ofInstance lookup[string]

@@ -161,8 +161,9 @@ func (q *Queue) revalidateShared() {
 	}
 }
 
-// stillWaitsFor reports whether all calls of a lane still wait for the room of a ticket's callee. With an
-// open choice they are in that lane because of their keys, or are bound, so each has to be checked.
+// stillWaitsFor reports whether a ticket's callee is still the only one that may take the calls of a lane. With random
+// and roundrobin it reports false: there each call's key or Call.boundTo selects the callee, so the first call does not
+// stand for the others.
 func (q *Queue) stillWaitsFor(l *lane, t *ticket) bool {
 	if q.callees.Open() || l.first().Request.SoleCallee(q.callees) != t.callee {
 		return false

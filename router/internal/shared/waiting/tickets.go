@@ -41,8 +41,8 @@ type ticketSet struct {
 	byStamp map[uint64]*ticket
 	// limited is the number of tickets with reason Limit.
 	limited int
-	// due has every ticket that is new or has a credit, and those that must be repeated. So each call in
-	// ForRoom has asked for room, or will in the next step.
+	// due has the tickets that the next step must handle: new ones, those that have received a credit, and those whose
+	// request must be repeated. So for each call that waits for a credit, a request is either sent or pending here.
 	due []*ticket
 	// renewAt is when the tickets are next checked for those that must be repeated.
 	renewAt time.Time

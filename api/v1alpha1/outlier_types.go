@@ -4,7 +4,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // OutlierDetection temporarily ejects callees that fail consecutive calls. A call counts as failed if the callee
 // does not answer within the timeout, or answers with wamp.error.unavailable or wamp.error.timeout. Other errors
-// do not count. If all callees are ejected, the ejections are ignored.
+// count only if they are listed in errors. If all callees are ejected, the ejections are ignored.
 type OutlierDetection struct {
 	// consecutiveFailures is the number of consecutive failed calls, across all routers, after which a callee is
 	// ejected. From 1 to 1000.
@@ -28,4 +28,23 @@ type OutlierDetection struct {
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('24h')",message="must be a duration between 1s and 24h, for example 5m"
 	MaxEjectionTime *metav1.Duration `json:"maxEjectionTime,omitempty"`
+	// errors lists the application's errors that mean a broken callee, and count as failures too. If there are any,
+	// ejections are ignored while more than half of the callees are ejected. It needs invoke random or roundrobin.
+	// +optional
+	Errors *ErrorURIs `json:"errors,omitempty"`
+}
+
+// ErrorURIs is a list of at most 32 error URIs.
+// +listType=atomic
+// +kubebuilder:validation:MaxItems=32
+// +kubebuilder:validation:items:MaxLength=255
+// +kubebuilder:validation:items:Pattern=`^[^\s.#]+([.][^\s.#]+)*$`
+type ErrorURIs []string
+
+// CountedErrors returns the entries of errors. It returns nil if o is nil.
+func (o *OutlierDetection) CountedErrors() []string {
+	if o == nil || o.Errors == nil {
+		return nil
+	}
+	return *o.Errors
 }

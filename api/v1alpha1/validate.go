@@ -126,7 +126,7 @@ func (s *WampProcedureSpec) validateSettings(spec *field.Path) (errs field.Error
 	errs = append(errs, validateEnum(spec.Child("enforcement"), s.Enforcement, EnforceRequire, EnforceOverride)...)
 	errs = append(errs, validateEnum(spec.Child("rotation"), s.Rotation, RotationCluster, RotationReplica)...)
 	errs = append(errs, s.validateSelection(spec.Child("selection"))...)
-	errs = append(errs, s.OutlierDetection.validate(spec.Child("outlierDetection"))...)
+	errs = append(errs, s.OutlierDetection.validate(spec.Child("outlierDetection"), s.Invoke)...)
 	errs = append(errs, s.validateFailover(spec.Child("failover"))...)
 	if s.DuringHandover != "" && s.Failover == nil {
 		errs = append(errs, field.Invalid(spec.Child("duringHandover"), s.DuringHandover, "duringHandover may only be set together with failover"))
@@ -155,7 +155,7 @@ func (s *WampProcedureSpec) validateLimits(spec *field.Path) (errs field.ErrorLi
 	if n := s.Concurrency; n != nil && (*n < 1 || *n > maxConcurrency) {
 		errs = append(errs, field.Invalid(spec.Child("concurrency"), *n, sayConcurrency))
 	}
-	return errs
+	return append(errs, s.Queue.validate(spec.Child("queue"))...)
 }
 
 // Validate checks what routers read of a WampCluster, as the schema of the API server does; call

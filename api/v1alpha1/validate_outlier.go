@@ -13,6 +13,7 @@ const (
 	minEjectionTime        = time.Second
 	maxBaseEjectionTime    = time.Hour
 	maxMaxEjectionTime     = 24 * time.Hour
+	maxCountedErrors       = 32
 )
 
 // setDefaults fills in what the API server fills in from the schema.
@@ -31,7 +32,7 @@ func (o *OutlierDetection) setDefaults() {
 	}
 }
 
-func (o *OutlierDetection) validate(path *field.Path) (errs field.ErrorList) {
+func (o *OutlierDetection) validate(path *field.Path, invoke InvocationPolicy) (errs field.ErrorList) {
 	if o == nil {
 		return nil
 	}
@@ -43,6 +44,22 @@ func (o *OutlierDetection) validate(path *field.Path) (errs field.ErrorList) {
 	}
 	if d := o.MaxEjectionTime.Duration; d < minEjectionTime || d > maxMaxEjectionTime {
 		errs = append(errs, field.Invalid(path.Child("maxEjectionTime"), d.String(), "must be a duration between 1s and 24h, for example 5m"))
+	}
+	return append(errs, validateCountedErrors(path.Child("errors"), o.CountedErrors(), invoke)...)
+}
+
+func validateCountedErrors(path *field.Path, uris []string, invoke InvocationPolicy) (errs field.ErrorList) {
+	if len(uris) > 0 && invoke.HasActiveCallee() {
+		errs = append(errs, field.Invalid(path, uris, "outlierDetection.errors may only be set when invoke is random or roundrobin"))
+	}
+	if len(uris) > maxCountedErrors {
+		errs = append(errs, field.TooMany(path, len(uris), maxCountedErrors))
+	}
+	for i, uri := range uris {
+		errs = append(errs, validateLength(path.Index(i), uri, MaxURILength)...)
+		if !validURI(uri) {
+			errs = append(errs, field.Invalid(path.Index(i), uri, "should match the form of a URI, without white space and '#', for example com.example.error.broken"))
+		}
 	}
 	return errs
 }

@@ -18,12 +18,20 @@ func (s *WampService) Validate() error {
 		validateName(s.Name),
 		validateClusterRef(spec.Child("clusterRef"), s.Spec.ClusterRef),
 		validateRealm(spec.Child("realm"), s.Spec.Realm),
-		validateServiceProcedures(spec.Child("procedures"), s.Spec.Procedures),
+		validateServiceProcedures(spec.Child("procedures"), s.Spec.Procedures, s.Spec.Invoke),
+		validateInstanceConcurrency(spec.Child("instanceConcurrency"), s.Spec.InstanceConcurrency),
 		settings.validateSettings(spec),
 	).ToAggregate()
 }
 
-func validateServiceProcedures(path *field.Path, entries []ServiceProcedure) (errs field.ErrorList) {
+func validateInstanceConcurrency(path *field.Path, limit *int32) field.ErrorList {
+	if limit != nil && (*limit < 1 || *limit > maxConcurrency) {
+		return field.ErrorList{field.Invalid(path, *limit, sayConcurrency)}
+	}
+	return nil
+}
+
+func validateServiceProcedures(path *field.Path, entries []ServiceProcedure, invoke InvocationPolicy) (errs field.ErrorList) {
 	if len(entries) == 0 {
 		errs = append(errs, field.Required(path, "should have at least 1 items, for example {uri: com.example., match: prefix}"))
 	}
@@ -44,9 +52,11 @@ func validateServiceProcedures(path *field.Path, entries []ServiceProcedure) (er
 			Timeout:        entry.Timeout,
 			LatencyTarget:  entry.LatencyTarget,
 			Concurrency:    entry.Concurrency,
+			Queue:          entry.Queue,
 		}
 		errs = append(errs, validateProcedureURI(at, entry.Match, entry.URI)...)
 		errs = append(errs, limits.validateLimits(at)...)
+		errs = append(errs, entry.OutlierDetection.validate(at.Child("outlierDetection"), invoke)...)
 	}
 	return errs
 }

@@ -13,6 +13,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // +kubebuilder:validation:XValidation:rule="!has(self.duringHandover) || has(self.failover)",message="duringHandover may only be set together with failover",fieldPath=".duringHandover"
 // +kubebuilder:validation:XValidation:rule="!has(self.traffic) || self.invoke == 'random' || self.invoke == 'roundrobin' || self.traffic.all(t, t.percent == 0)",message="percent must be 0 when invoke is single, first or last",fieldPath=".traffic"
 // +kubebuilder:validation:XValidation:rule="!has(self.traffic) || !has(self.http)",message="traffic may not be set together with http",fieldPath=".traffic"
+// +kubebuilder:validation:XValidation:rule="self.invoke == 'random' || self.invoke == 'roundrobin' || !has(self.outlierDetection) || !has(self.outlierDetection.errors) || size(self.outlierDetection.errors) == 0",message="outlierDetection.errors may only be set when invoke is random or roundrobin",fieldPath=".outlierDetection.errors"
 type WampProcedureSpec struct {
 	// clusterRef names the WampCluster that serves the procedure.
 	// +required
@@ -108,6 +109,14 @@ type WampProcedureSpec struct {
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 1000000",message="must be between 1 and 1000000"
 	Concurrency *int32 `json:"concurrency,omitempty"`
+	// queue keeps the callees useful under overload: it bounds the wait for a busy callee, and can let callers take
+	// turns. An empty object bounds the wait to half of each call's timeout. If unset, a call waits until its timeout.
+	// +optional
+	Queue *CallQueue `json:"queue,omitempty"`
+	// reroute lets every callee decline a call with wamp.error.unavailable, as if it had announced call_reroute. The
+	// call then goes to another callee, so a handler must raise that error only before it has done any work.
+	// +optional
+	Reroute bool `json:"reroute,omitempty"`
 	// standbys is the number of additional callees required for the Redundant condition, from 0 to 1000. It does not
 	// affect routing. Ignored for invoke: single, where Redundant is True with the reason SingleCallee.
 	// +optional

@@ -35,6 +35,7 @@ func (s *WampService) Default() {
 	spec.OutlierDetection.setDefaults()
 	for i := range spec.Procedures {
 		spec.Procedures[i].Match = cmp.Or(spec.Procedures[i].Match, MatchExact)
+		spec.Procedures[i].OutlierDetection.setDefaults()
 	}
 
 	spec.Failover = cmp.Or(spec.Failover, &ServiceFailover{})
@@ -78,6 +79,8 @@ func (s *WampServiceSpec) ProcedureSpec(policy PartitionPolicy) WampProcedureSpe
 		Timeout:          s.Timeout,
 		LatencyTarget:    s.LatencyTarget,
 		Concurrency:      s.Concurrency,
+		Queue:            s.Queue,
+		Reroute:          s.Reroute,
 		Standbys:         s.Standbys,
 	}
 	if len(s.Traffic) > 0 {

@@ -7,6 +7,8 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // +kubebuilder:validation:XValidation:rule="!has(self.failover) || !has(self.failover.prefer) || size(self.failover.prefer) == 0 || self.invoke == 'first' || self.invoke == 'last'",message="prefer may only be set when invoke is first or last",fieldPath=".failover.prefer"
 // +kubebuilder:validation:XValidation:rule="!has(self.failover) || !has(self.failover.exclusive) || !self.failover.exclusive || self.invoke == 'single' || self.invoke == 'first' || self.invoke == 'last'",message="exclusive may only be set when invoke is single, first or last",fieldPath=".failover.exclusive"
 // +kubebuilder:validation:XValidation:rule="!has(self.traffic) || self.invoke == 'random' || self.invoke == 'roundrobin' || self.traffic.all(t, t.percent == 0)",message="percent must be 0 when invoke is single, first or last",fieldPath=".traffic"
+// +kubebuilder:validation:XValidation:rule="self.invoke == 'random' || self.invoke == 'roundrobin' || !has(self.outlierDetection) || !has(self.outlierDetection.errors) || size(self.outlierDetection.errors) == 0",message="outlierDetection.errors may only be set when invoke is random or roundrobin",fieldPath=".outlierDetection.errors"
+// +kubebuilder:validation:XValidation:rule="self.invoke == 'random' || self.invoke == 'roundrobin' || self.procedures.all(p, !has(p.outlierDetection) || !has(p.outlierDetection.errors) || size(p.outlierDetection.errors) == 0)",message="outlierDetection.errors may only be set when invoke is random or roundrobin",fieldPath=".procedures"
 type WampServiceSpec struct {
 	// clusterRef names the WampCluster that serves the service.
 	// +required
@@ -97,6 +99,20 @@ type WampServiceSpec struct {
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 1000000",message="must be between 1 and 1000000"
 	Concurrency *int32 `json:"concurrency,omitempty"`
+	// instanceConcurrency is the maximum number of concurrent calls per session over all procedures of the service,
+	// from 1 to 1000000. Further calls wait, and the procedures take turns. Mark a procedure that the service's own
+	// handlers call as exempt. If unset, only concurrency applies.
+	// +optional
+	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 1000000",message="must be between 1 and 1000000"
+	InstanceConcurrency *int32 `json:"instanceConcurrency,omitempty"`
+	// queue keeps the callees useful under overload: it bounds the wait for a busy callee, and can let callers take
+	// turns. An empty object bounds the wait to half of each call's timeout. If unset, a call waits until its timeout.
+	// +optional
+	Queue *CallQueue `json:"queue,omitempty"`
+	// reroute lets every callee decline a call with wamp.error.unavailable, as if it had announced call_reroute. The
+	// call then goes to another callee, so a handler must raise that error only before it has done any work.
+	// +optional
+	Reroute bool `json:"reroute,omitempty"`
 	// standbys is the number of additional instances required for the Redundant condition, from 0 to 1000. It does
 	// not affect routing. Ignored for invoke: single.
 	// +optional
@@ -153,6 +169,19 @@ type ServiceProcedure struct {
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 1000000",message="must be between 1 and 1000000"
 	Concurrency *int32 `json:"concurrency,omitempty"`
+	// exempt excludes the selected procedures from spec.instanceConcurrency: their calls neither count toward that
+	// limit nor wait for it.
+	// +optional
+	Exempt bool `json:"exempt,omitempty"`
+	// queue overrides those fields of spec.queue that it sets.
+	// +optional
+	Queue *CallQueue `json:"queue,omitempty"`
+	// reroute overrides spec.reroute.
+	// +optional
+	Reroute *bool `json:"reroute,omitempty"`
+	// outlierDetection overrides spec.outlierDetection as a whole.
+	// +optional
+	OutlierDetection *OutlierDetection `json:"outlierDetection,omitempty"`
 }
 
 // ServiceFailover configures how a standby takes over a WampService. It has the same fields as Failover, with defaults

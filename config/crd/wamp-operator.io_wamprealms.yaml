@@ -903,6 +903,15 @@ spec:
                 x-kubernetes-validations:
                 - message: role names must be unique
                   rule: self.all(r, self.exists_one(s, s.name == r.name))
+              sessionMoves:
+                description: |-
+                  sessionMoves selects whether a busy client of wamp-service or the Go client continues at another router while
+                  its router stops. Its open calls then finish after wamp.session.on_leave. Set Disabled if the application needs
+                  a session to exist until its calls are answered. Defaults to Enabled.
+                enum:
+                - Enabled
+                - Disabled
+                type: string
               tokens:
                 description: tokens admits clients with JSON Web Tokens of these issuers,
                   such as Keycloak or Microsoft Entra ID.

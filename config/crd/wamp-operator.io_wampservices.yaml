@@ -263,6 +263,16 @@ spec:
                   idempotent allows calls to be executed more than once. A call that is lost with its callee or router is sent
                   to the next callee instead of failing with wamp.error.canceled.
                 type: boolean
+              instanceConcurrency:
+                description: |-
+                  instanceConcurrency is the maximum number of concurrent calls per session over all procedures of the service,
+                  from 1 to 1000000. Further calls wait, and the procedures take turns. Mark a procedure that the service's own
+                  handlers call as exempt. If unset, only concurrency applies.
+                format: int32
+                type: integer
+                x-kubernetes-validations:
+                - message: must be between 1 and 1000000
+                  rule: self >= 1 && self <= 1000000
               invoke:
                 default: first
                 description: |-
@@ -311,6 +321,17 @@ spec:
                     x-kubernetes-validations:
                     - message: must be between 1 and 1000
                       rule: self >= 1 && self <= 1000
+                  errors:
+                    description: |-
+                      errors lists the application's errors that mean a broken callee, and count as failures too. If there are any,
+                      ejections are ignored while more than half of the callees are ejected. It needs invoke random or roundrobin.
+                    items:
+                      maxLength: 255
+                      pattern: ^[^\s.#]+([.][^\s.#]+)*$
+                      type: string
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: atomic
                   maxEjectionTime:
                     default: 5m
                     description: |-
@@ -347,6 +368,11 @@ spec:
                       - Overlap
                       - End
                       type: string
+                    exempt:
+                      description: |-
+                        exempt excludes the selected procedures from spec.instanceConcurrency: their calls neither count toward that
+                        limit nor wait for it.
+                      type: boolean
                     hold:
                       description: hold overrides spec.hold.
                       maxLength: 32
@@ -383,6 +409,109 @@ spec:
                       description: |-
                         optional marks the selected procedures as ones that a successor need not have. An instance without them can
                         become active, and its pod passes the readiness gate. Set it before a release that removes a procedure.
+                      type: boolean
+                    outlierDetection:
+                      description: outlierDetection overrides spec.outlierDetection
+                        as a whole.
+                      properties:
+                        baseEjectionTime:
+                          default: 30s
+                          description: |-
+                            baseEjectionTime is the duration of the first ejection. The duration doubles if the first call after an ejection
+                            fails, and decreases again while calls succeed. A duration from 1s to 1h.
+                          maxLength: 32
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be a duration between 1s and 1h, for example
+                              30s
+                            rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$')
+                              && duration(self) >= duration('1s') && duration(self)
+                              <= duration('1h')
+                        consecutiveFailures:
+                          default: 5
+                          description: |-
+                            consecutiveFailures is the number of consecutive failed calls, across all routers, after which a callee is
+                            ejected. From 1 to 1000.
+                          format: int32
+                          type: integer
+                          x-kubernetes-validations:
+                          - message: must be between 1 and 1000
+                            rule: self >= 1 && self <= 1000
+                        errors:
+                          description: |-
+                            errors lists the application's errors that mean a broken callee, and count as failures too. If there are any,
+                            ejections are ignored while more than half of the callees are ejected. It needs invoke random or roundrobin.
+                          items:
+                            maxLength: 255
+                            pattern: ^[^\s.#]+([.][^\s.#]+)*$
+                            type: string
+                          maxItems: 32
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        maxEjectionTime:
+                          default: 5m
+                          description: |-
+                            maxEjectionTime is the maximum duration of an ejection. If it is less than baseEjectionTime, baseEjectionTime is
+                            used. A duration from 1s to 24h.
+                          maxLength: 32
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be a duration between 1s and 24h, for example
+                              5m
+                            rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$')
+                              && duration(self) >= duration('1s') && duration(self)
+                              <= duration('24h')
+                      type: object
+                    queue:
+                      description: queue overrides those fields of spec.queue that
+                        it sets.
+                      properties:
+                        fairness:
+                          description: fairness lets the waiting calls of different
+                            callers take turns. If unset, the oldest call goes first.
+                          properties:
+                            attribute:
+                              description: attribute is the name of the session's
+                                attribute, for example tenant. It is required when
+                                by is Attribute.
+                              maxLength: 63
+                              type: string
+                              x-kubernetes-validations:
+                              - message: must have 1 to 63 letters, digits and '_',
+                                  with a letter first, for example tenant
+                                rule: self.matches('^[A-Za-z][A-Za-z0-9_]*$')
+                            by:
+                              description: |-
+                                by is what the calls of a flow have in common: the caller's Session, its AuthID, or the value of an Attribute.
+                                Callers without a verified authid, or without the attribute, share one flow.
+                              enum:
+                              - Session
+                              - AuthID
+                              - Attribute
+                              type: string
+                          required:
+                          - by
+                          type: object
+                          x-kubernetes-validations:
+                          - fieldPath: .attribute
+                            message: attribute must be set when by is Attribute, and
+                              only then
+                            rule: has(self.attribute) == (self.by == 'Attribute')
+                        timeout:
+                          description: |-
+                            timeout is how long a call may wait for a busy callee. After that, the call fails with wamp.error.timeout and
+                            refused_by_router, and has not run. A duration from 0s, which means no wait, to 24h. If unset, only half of the
+                            call's timeout bounds the wait.
+                          maxLength: 32
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be a duration between 0s and 24h, for example
+                              1s
+                            rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$')
+                              && duration(self) <= duration('24h')
+                      type: object
+                    reroute:
+                      description: reroute overrides spec.reroute.
                       type: boolean
                     timeout:
                       description: timeout overrides spec.timeout.
@@ -427,6 +556,54 @@ spec:
                 - uri
                 - match
                 x-kubernetes-list-type: map
+              queue:
+                description: |-
+                  queue keeps the callees useful under overload: it bounds the wait for a busy callee, and can let callers take
+                  turns. An empty object bounds the wait to half of each call's timeout. If unset, a call waits until its timeout.
+                properties:
+                  fairness:
+                    description: fairness lets the waiting calls of different callers
+                      take turns. If unset, the oldest call goes first.
+                    properties:
+                      attribute:
+                        description: attribute is the name of the session's attribute,
+                          for example tenant. It is required when by is Attribute.
+                        maxLength: 63
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must have 1 to 63 letters, digits and '_', with
+                            a letter first, for example tenant
+                          rule: self.matches('^[A-Za-z][A-Za-z0-9_]*$')
+                      by:
+                        description: |-
+                          by is what the calls of a flow have in common: the caller's Session, its AuthID, or the value of an Attribute.
+                          Callers without a verified authid, or without the attribute, share one flow.
+                        enum:
+                        - Session
+                        - AuthID
+                        - Attribute
+                        type: string
+                    required:
+                    - by
+                    type: object
+                    x-kubernetes-validations:
+                    - fieldPath: .attribute
+                      message: attribute must be set when by is Attribute, and only
+                        then
+                      rule: has(self.attribute) == (self.by == 'Attribute')
+                  timeout:
+                    description: |-
+                      timeout is how long a call may wait for a busy callee. After that, the call fails with wamp.error.timeout and
+                      refused_by_router, and has not run. A duration from 0s, which means no wait, to 24h. If unset, only half of the
+                      call's timeout bounds the wait.
+                    maxLength: 32
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be a duration between 0s and 24h, for example
+                        1s
+                      rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
+                        <= duration('24h')
+                type: object
               realm:
                 description: realm is the URI of the realm, as clients send it in
                   HELLO; a WampRealm of the same cluster must declare it.
@@ -441,6 +618,11 @@ spec:
                   rule: self != 'wamp' && !self.startsWith('wamp.')
                 - message: 'field is immutable: delete and recreate the WampService'
                   rule: self == oldSelf
+              reroute:
+                description: |-
+                  reroute lets every callee decline a call with wamp.error.unavailable, as if it had announced call_reroute. The
+                  call then goes to another callee, so a handler must raise that error only before it has done any work.
+                type: boolean
               rotation:
                 default: Cluster
                 description: |-
@@ -584,6 +766,18 @@ spec:
               message: percent must be 0 when invoke is single, first or last
               rule: '!has(self.traffic) || self.invoke == ''random'' || self.invoke
                 == ''roundrobin'' || self.traffic.all(t, t.percent == 0)'
+            - fieldPath: .outlierDetection.errors
+              message: outlierDetection.errors may only be set when invoke is random
+                or roundrobin
+              rule: self.invoke == 'random' || self.invoke == 'roundrobin' || !has(self.outlierDetection)
+                || !has(self.outlierDetection.errors) || size(self.outlierDetection.errors)
+                == 0
+            - fieldPath: .procedures
+              message: outlierDetection.errors may only be set when invoke is random
+                or roundrobin
+              rule: self.invoke == 'random' || self.invoke == 'roundrobin' || self.procedures.all(p,
+                !has(p.outlierDetection) || !has(p.outlierDetection.errors) || size(p.outlierDetection.errors)
+                == 0)
           status:
             default:
               observedGeneration: -1

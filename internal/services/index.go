@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"k8s.io/utils/ptr"
+
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
@@ -82,6 +84,19 @@ func (x *Index) Optional(realm string, match v1alpha1.MatchPolicy, uri string) b
 	return slices.ContainsFunc(x.realms[realm].selecting(match, uri), func(e entry) bool { return e.Optional })
 }
 
+// InstanceConcurrency returns the limit that a registration shares with the others of its service. It returns 0 if
+// there is none, or if an entry with exempt: true selects the registration. The cost is that of Lookup.
+func (x *Index) InstanceConcurrency(realm string, match v1alpha1.MatchPolicy, uri string) int {
+	if x == nil {
+		return 0
+	}
+	selecting := x.realms[realm].selecting(match, uri)
+	if len(selecting) == 0 || slices.ContainsFunc(selecting, func(e entry) bool { return e.Exempt }) {
+		return 0
+	}
+	return int(ptr.Deref(selecting[0].service.Spec.InstanceConcurrency, 0))
+}
+
 // override applies an entry of spec.procedures.
 func override(spec *v1alpha1.WampProcedureSpec, entry *v1alpha1.ServiceProcedure) {
 	if entry.Idempotent != nil {
@@ -92,6 +107,18 @@ func override(spec *v1alpha1.WampProcedureSpec, entry *v1alpha1.ServiceProcedure
 	spec.Timeout = cmp.Or(entry.Timeout, spec.Timeout)
 	spec.LatencyTarget = cmp.Or(entry.LatencyTarget, spec.LatencyTarget)
 	spec.Concurrency = cmp.Or(entry.Concurrency, spec.Concurrency)
+	spec.Queue = mergeQueues(entry.Queue, spec.Queue)
+	spec.Reroute = ptr.Deref(entry.Reroute, spec.Reroute)
+	spec.OutlierDetection = cmp.Or(entry.OutlierDetection, spec.OutlierDetection)
+}
+
+// mergeQueues returns base with the fields that over sets, so that a procedure with its own timeout keeps the fairness
+// of its service. Both may be nil.
+func mergeQueues(over, base *v1alpha1.CallQueue) *v1alpha1.CallQueue {
+	if over == nil || base == nil {
+		return cmp.Or(over, base)
+	}
+	return &v1alpha1.CallQueue{Timeout: cmp.Or(over.Timeout, base.Timeout), Fairness: cmp.Or(over.Fairness, base.Fairness)}
 }
 
 // refine applies a WampProcedure inside a service. The API server fills in defaults, so a field that has its
@@ -103,6 +130,8 @@ func refine(spec, by *v1alpha1.WampProcedureSpec) {
 	spec.Timeout = cmp.Or(by.Timeout, spec.Timeout)
 	spec.LatencyTarget = cmp.Or(by.LatencyTarget, spec.LatencyTarget)
 	spec.Concurrency = cmp.Or(by.Concurrency, spec.Concurrency)
+	spec.Queue = mergeQueues(by.Queue, spec.Queue)
+	spec.Reroute = spec.Reroute || by.Reroute
 	spec.Selection = cmp.Or(by.Selection, spec.Selection)
 	spec.OutlierDetection = cmp.Or(by.OutlierDetection, spec.OutlierDetection)
 	if by.Enforcement == v1alpha1.EnforceOverride {

@@ -37,6 +37,15 @@ func (r *Realm) DuringHandover(called string, match registry.Match, registered s
 	return r.node.calls.Declared(r.name).DuringHandover(called, callsettings.Name{Match: match, URI: registered})
 }
 
+// Pool returns the settings for overload of a registration. It never returns nil.
+func (r *Realm) Pool(match registry.Match, uri string) *callsettings.Pool {
+	declared := r.node.table.Declaration(ProcedureKey{Realm: r.name, Match: match, URI: uri})
+	if declared == nil {
+		return callsettings.NoPool
+	}
+	return &declared.Pool
+}
+
 // Serving returns the registration id of the procedure that gets a call of the URI now, or 0.
 func (r *Realm) Serving(uri string) wamp.ID {
 	p := r.serving(uri)

@@ -93,6 +93,7 @@ func (cl *Client) ApplyDeclared() {
 func (cl *Client) applyDeclaration(reg *registration) {
 	reg.declaredAs = cl.dealer.declaredID(reg)
 	reg.limit = cl.dealer.concurrencyLimit(reg.declaredAs, reg.asked)
+	reg.pool = cl.dealer.realm.Pool(reg.match, reg.uri)
 	reg.measure(cl.dealer, reg.declaredAs)
 	reg.entry = cl.entryCounts(reg.declaredAs)
 }

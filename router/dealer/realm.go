@@ -26,6 +26,7 @@ type clusterRealm interface {
 	AwaitCalls(ctx context.Context, via *backlog.Via, o *cluster.Order, registration wamp.ID)
 	DeclaredTimeout(registration wamp.ID) time.Duration
 	DuringHandover(called string, match cluster.Match, registered string) callsettings.HandoverPolicy
+	Pool(match cluster.Match, uri string) *callsettings.Pool
 }
 
 var _ clusterRealm = (*cluster.Realm)(nil)
@@ -73,3 +74,5 @@ func (basicRealm) DeclaredTimeout(wamp.ID) time.Duration { return 0 }
 func (basicRealm) DuringHandover(string, cluster.Match, string) callsettings.HandoverPolicy {
 	return callsettings.Wait
 }
+
+func (basicRealm) Pool(cluster.Match, string) *callsettings.Pool { return callsettings.NoPool }

@@ -56,6 +56,7 @@ type registration struct {
 	history        *longcalls.History    // nil until it has got a call
 	queue          []*queuedCall
 	queuedBytes    int
+	pool           *callsettings.Pool // never nil
 }
 
 // registrationSize is what a registration takes in the dealer and in the index of its session, besides its URI.

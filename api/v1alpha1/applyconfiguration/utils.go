@@ -38,6 +38,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.CalleeStatusApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("CallKey"):
 		return &apiv1alpha1.CallKeyApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("CallQueue"):
+		return &apiv1alpha1.CallQueueApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("CertificateCredential"):
 		return &apiv1alpha1.CertificateCredentialApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("ClientCA"):
@@ -104,6 +106,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.PrincipalAttributesApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("ProxyProtocolOptions"):
 		return &apiv1alpha1.ProxyProtocolOptionsApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("QueueFairness"):
+		return &apiv1alpha1.QueueFairnessApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("RealmLimit"):
 		return &apiv1alpha1.RealmLimitApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Role"):

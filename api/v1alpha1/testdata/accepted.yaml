@@ -372,3 +372,13 @@ apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
 metadata: {name: canary}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.a, invoke: random, traffic: [{instances: canary-*, percent: 100}, {instances: b, percent: 0}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: no-wait}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.a, invoke: random, reroute: true, queue: {timeout: 0s, fairness: {by: AuthID}}, outlierDetection: {errors: [com.a.broken]}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: workers}
+spec: {clusterRef: {name: demo}, realm: realm1, invoke: roundrobin, instanceConcurrency: 1, queue: {}, procedures: [{uri: com.a, exempt: true, reroute: false, queue: {fairness: {by: Attribute, attribute: tenant}}, outlierDetection: {errors: [com.a.broken]}}]}

@@ -1091,3 +1091,53 @@ apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
 metadata: {name: traffic-with-http, annotations: {says: "spec.traffic|traffic may not be set together with http"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.a, invoke: random, http: {url: "https://example.com"}, traffic: [{instances: a, percent: 0}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: long-queue, annotations: {says: "spec.queue.timeout|must be a duration between 0s and 24h"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.a, queue: {timeout: 25h}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: negative-queue, annotations: {says: "spec.procedures[0].queue.timeout|must be a duration between 0s and 24h"}}
+spec: {clusterRef: {name: demo}, realm: realm1, procedures: [{uri: com.a, queue: {timeout: -1s}}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: unknown-flow, annotations: {says: "spec.queue.fairness.by|Unsupported value"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.a, queue: {fairness: {by: Tenant}}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: flow-without-attribute, annotations: {says: "spec.queue.fairness.attribute|attribute must be set when by is Attribute"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.a, queue: {fairness: {by: Attribute}}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: session-with-attribute, annotations: {says: "spec.queue.fairness.attribute|and only then"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.a, queue: {fairness: {by: Session, attribute: tenant}}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: flow-attribute-name, annotations: {says: "spec.queue.fairness.attribute|must have 1 to 63 letters"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.a, queue: {fairness: {by: Attribute, attribute: org.id}}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: no-instance-concurrency, annotations: {says: "spec.instanceConcurrency|must be between 1 and 1000000"}}
+spec: {clusterRef: {name: demo}, realm: realm1, procedures: [{uri: com.a}], instanceConcurrency: 0}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: errors-with-standby, annotations: {says: "spec.outlierDetection.errors|may only be set when invoke is random or roundrobin"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.a, invoke: first, outlierDetection: {errors: [com.a.broken]}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: entry-errors-with-standby, annotations: {says: "spec.procedures|outlierDetection.errors may only be set when invoke is random or roundrobin"}}
+spec: {clusterRef: {name: demo}, realm: realm1, procedures: [{uri: com.a, outlierDetection: {errors: [com.a.broken]}}]}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: error-is-no-uri, annotations: {says: "spec.outlierDetection.errors[0]|should match"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.a, invoke: random, outlierDetection: {errors: [out of memory]}}

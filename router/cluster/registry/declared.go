@@ -28,6 +28,8 @@ type Declaration struct {
 	Concurrency int
 	// Outliers ejects callees that fail. nil means that none is ejected.
 	Outliers *OutlierDetection
+	// Pool has the settings for overload and for broken workers.
+	Pool callsettings.Pool
 	// KeyWaits makes a call wait for the callee of its key when that one is at its concurrency.
 	KeyWaits bool
 	// Failover is nil if the procedure declares none.

@@ -153,6 +153,15 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: keyword
       type:
         scalar: string
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.CallQueue
+  map:
+    fields:
+    - name: fairness
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.QueueFairness
+    - name: timeout
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.CalleeSelection
   map:
     fields:
@@ -314,6 +323,11 @@ var schemaYAML = typed.YAMLObject(`types:
           elementRelationship: atomic
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.EnforcementPolicy
   scalar: string
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.ErrorURIs
+  list:
+    elementType:
+      scalar: string
+    elementRelationship: atomic
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.EventHistory
   map:
     fields:
@@ -366,6 +380,8 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: unresponsiveAfter
       type:
         namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.FlowSource
+  scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.GossipKeyStatus
   map:
     fields:
@@ -687,6 +703,9 @@ var schemaYAML = typed.YAMLObject(`types:
       type:
         scalar: numeric
       default: 5
+    - name: errors
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.ErrorURIs
     - name: maxEjectionTime
       type:
         namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
@@ -828,6 +847,15 @@ var schemaYAML = typed.YAMLObject(`types:
           elementType:
             scalar: string
           elementRelationship: atomic
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.QueueFairness
+  map:
+    fields:
+    - name: attribute
+      type:
+        scalar: string
+    - name: by
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.FlowSource
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.RealmLimit
   map:
     fields:
@@ -956,6 +984,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: duringHandover
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.HandoverPolicy
+    - name: exempt
+      type:
+        scalar: boolean
     - name: hold
       type:
         namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
@@ -970,6 +1001,15 @@ var schemaYAML = typed.YAMLObject(`types:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.MatchPolicy
       default: exact
     - name: optional
+      type:
+        scalar: boolean
+    - name: outlierDetection
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.OutlierDetection
+    - name: queue
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.CallQueue
+    - name: reroute
       type:
         scalar: boolean
     - name: timeout
@@ -1026,6 +1066,8 @@ var schemaYAML = typed.YAMLObject(`types:
       type:
         namedType: io.k8s.api.core.v1.ServiceType
       default: ClusterIP
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.SessionMoves
+  scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.SignatureCredential
   map:
     fields:
@@ -1341,9 +1383,15 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: outlierDetection
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.OutlierDetection
+    - name: queue
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.CallQueue
     - name: realm
       type:
         scalar: string
+    - name: reroute
+      type:
+        scalar: boolean
     - name: rotation
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.RotationScope
@@ -1496,6 +1544,9 @@ var schemaYAML = typed.YAMLObject(`types:
           elementType:
             namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.Role
           elementRelationship: atomic
+    - name: sessionMoves
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.SessionMoves
     - name: tokens
       type:
         list:
@@ -1571,6 +1622,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: idempotent
       type:
         scalar: boolean
+    - name: instanceConcurrency
+      type:
+        scalar: numeric
     - name: invoke
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.InvocationPolicy
@@ -1590,9 +1644,15 @@ var schemaYAML = typed.YAMLObject(`types:
           keys:
           - uri
           - match
+    - name: queue
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.CallQueue
     - name: realm
       type:
         scalar: string
+    - name: reroute
+      type:
+        scalar: boolean
     - name: rotation
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.RotationScope

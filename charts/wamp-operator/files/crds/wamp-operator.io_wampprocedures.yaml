@@ -495,6 +495,17 @@ spec:
                     x-kubernetes-validations:
                     - message: must be between 1 and 1000
                       rule: self >= 1 && self <= 1000
+                  errors:
+                    description: |-
+                      errors lists the application's errors that mean a broken callee, and count as failures too. If there are any,
+                      ejections are ignored while more than half of the callees are ejected. It needs invoke random or roundrobin.
+                    items:
+                      maxLength: 255
+                      pattern: ^[^\s.#]+([.][^\s.#]+)*$
+                      type: string
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: atomic
                   maxEjectionTime:
                     default: 5m
                     description: |-
@@ -507,6 +518,54 @@ spec:
                         5m
                       rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
                         >= duration('1s') && duration(self) <= duration('24h')
+                type: object
+              queue:
+                description: |-
+                  queue keeps the callees useful under overload: it bounds the wait for a busy callee, and can let callers take
+                  turns. An empty object bounds the wait to half of each call's timeout. If unset, a call waits until its timeout.
+                properties:
+                  fairness:
+                    description: fairness lets the waiting calls of different callers
+                      take turns. If unset, the oldest call goes first.
+                    properties:
+                      attribute:
+                        description: attribute is the name of the session's attribute,
+                          for example tenant. It is required when by is Attribute.
+                        maxLength: 63
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must have 1 to 63 letters, digits and '_', with
+                            a letter first, for example tenant
+                          rule: self.matches('^[A-Za-z][A-Za-z0-9_]*$')
+                      by:
+                        description: |-
+                          by is what the calls of a flow have in common: the caller's Session, its AuthID, or the value of an Attribute.
+                          Callers without a verified authid, or without the attribute, share one flow.
+                        enum:
+                        - Session
+                        - AuthID
+                        - Attribute
+                        type: string
+                    required:
+                    - by
+                    type: object
+                    x-kubernetes-validations:
+                    - fieldPath: .attribute
+                      message: attribute must be set when by is Attribute, and only
+                        then
+                      rule: has(self.attribute) == (self.by == 'Attribute')
+                  timeout:
+                    description: |-
+                      timeout is how long a call may wait for a busy callee. After that, the call fails with wamp.error.timeout and
+                      refused_by_router, and has not run. A duration from 0s, which means no wait, to 24h. If unset, only half of the
+                      call's timeout bounds the wait.
+                    maxLength: 32
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be a duration between 0s and 24h, for example
+                        1s
+                      rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
+                        <= duration('24h')
                 type: object
               realm:
                 description: realm is the URI of the realm, as clients send it in
@@ -522,6 +581,11 @@ spec:
                   rule: self != 'wamp' && !self.startsWith('wamp.')
                 - message: 'field is immutable: delete and recreate the WampProcedure'
                   rule: self == oldSelf
+              reroute:
+                description: |-
+                  reroute lets every callee decline a call with wamp.error.unavailable, as if it had announced call_reroute. The
+                  call then goes to another callee, so a handler must raise that error only before it has done any work.
+                type: boolean
               rotation:
                 default: Cluster
                 description: |-
@@ -700,6 +764,12 @@ spec:
             - fieldPath: .traffic
               message: traffic may not be set together with http
               rule: '!has(self.traffic) || !has(self.http)'
+            - fieldPath: .outlierDetection.errors
+              message: outlierDetection.errors may only be set when invoke is random
+                or roundrobin
+              rule: self.invoke == 'random' || self.invoke == 'roundrobin' || !has(self.outlierDetection)
+                || !has(self.outlierDetection.errors) || size(self.outlierDetection.errors)
+                == 0
           status:
             default:
               observedGeneration: -1

@@ -100,6 +100,8 @@ type Set struct {
 	refusedSessions uint64
 
 	largeServices atomic.Pointer[map[string]bool] // see IsLargeService
+	// pools is what the last call of Declare has declared, by realm.
+	pools map[string]realmPools
 }
 
 // principalKey identifies a principal of a realm.

@@ -18,6 +18,7 @@ import (
 func (r *Set) Declare(declared map[cluster.ProcedureKey]cluster.Declaration) {
 	r.Node.SetDeclared(declared)
 	r.declareSilences(declared)
+	r.declarePools(declared)
 }
 
 // Serve applies documents. Rules has their compiled realms; others are no longer served.

@@ -88,9 +88,15 @@ func DeclarationsOf(docs *config.Documents) (map[cluster.ProcedureKey]cluster.De
 		d := declared[key]
 		d.Service = p.service.ID()
 		d.Refined = p.refined
+		d.Pool.InstanceConcurrency = unrefined.InstanceConcurrency(p.Spec.Realm, p.Spec.Match, p.Spec.URI)
+		if d.Pool.InstanceConcurrency > 0 {
+			d.Pool.Service = d.Service
+		}
 		if p.covers {
 			d.Covers = new(covering[key])
 			d.Covers.Service = d.Service
+			d.Covers.Pool.InstanceConcurrency = d.Pool.InstanceConcurrency
+			d.Covers.Pool.Service = d.Pool.Service
 		}
 		declared[key] = d
 	}

@@ -3,6 +3,7 @@
 package v1alpha1
 
 import (
+	apiv1alpha1 "github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	v1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -11,7 +12,7 @@ import (
 //
 // OutlierDetection temporarily ejects callees that fail consecutive calls. A call counts as failed if the callee
 // does not answer within the timeout, or answers with wamp.error.unavailable or wamp.error.timeout. Other errors
-// do not count. If all callees are ejected, the ejections are ignored.
+// count only if they are listed in errors. If all callees are ejected, the ejections are ignored.
 type OutlierDetectionApplyConfiguration struct {
 	// consecutiveFailures is the number of consecutive failed calls, across all routers, after which a callee is
 	// ejected. From 1 to 1000.
@@ -22,6 +23,9 @@ type OutlierDetectionApplyConfiguration struct {
 	// maxEjectionTime is the maximum duration of an ejection. If it is less than baseEjectionTime, baseEjectionTime is
 	// used. A duration from 1s to 24h.
 	MaxEjectionTime *v1.Duration `json:"maxEjectionTime,omitempty"`
+	// errors lists the application's errors that mean a broken callee, and count as failures too. If there are any,
+	// ejections are ignored while more than half of the callees are ejected. It needs invoke random or roundrobin.
+	Errors *apiv1alpha1.ErrorURIs `json:"errors,omitempty"`
 }
 
 // OutlierDetectionApplyConfiguration constructs a declarative configuration of the OutlierDetection type for use with
@@ -51,5 +55,13 @@ func (b *OutlierDetectionApplyConfiguration) WithBaseEjectionTime(value v1.Durat
 // If called multiple times, the MaxEjectionTime field is set to the value of the last call.
 func (b *OutlierDetectionApplyConfiguration) WithMaxEjectionTime(value v1.Duration) *OutlierDetectionApplyConfiguration {
 	b.MaxEjectionTime = &value
+	return b
+}
+
+// WithErrors sets the Errors field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Errors field is set to the value of the last call.
+func (b *OutlierDetectionApplyConfiguration) WithErrors(value apiv1alpha1.ErrorURIs) *OutlierDetectionApplyConfiguration {
+	b.Errors = &value
 	return b
 }

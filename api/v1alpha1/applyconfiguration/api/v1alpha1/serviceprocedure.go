@@ -33,6 +33,15 @@ type ServiceProcedureApplyConfiguration struct {
 	LatencyTarget *v1.Duration `json:"latencyTarget,omitempty"`
 	// concurrency overrides spec.concurrency.
 	Concurrency *int32 `json:"concurrency,omitempty"`
+	// exempt excludes the selected procedures from spec.instanceConcurrency: their calls neither count toward that
+	// limit nor wait for it.
+	Exempt *bool `json:"exempt,omitempty"`
+	// queue overrides those fields of spec.queue that it sets.
+	Queue *CallQueueApplyConfiguration `json:"queue,omitempty"`
+	// reroute overrides spec.reroute.
+	Reroute *bool `json:"reroute,omitempty"`
+	// outlierDetection overrides spec.outlierDetection as a whole.
+	OutlierDetection *OutlierDetectionApplyConfiguration `json:"outlierDetection,omitempty"`
 }
 
 // ServiceProcedureApplyConfiguration constructs a declarative configuration of the ServiceProcedure type for use with
@@ -110,5 +119,37 @@ func (b *ServiceProcedureApplyConfiguration) WithLatencyTarget(value v1.Duration
 // If called multiple times, the Concurrency field is set to the value of the last call.
 func (b *ServiceProcedureApplyConfiguration) WithConcurrency(value int32) *ServiceProcedureApplyConfiguration {
 	b.Concurrency = &value
+	return b
+}
+
+// WithExempt sets the Exempt field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Exempt field is set to the value of the last call.
+func (b *ServiceProcedureApplyConfiguration) WithExempt(value bool) *ServiceProcedureApplyConfiguration {
+	b.Exempt = &value
+	return b
+}
+
+// WithQueue sets the Queue field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Queue field is set to the value of the last call.
+func (b *ServiceProcedureApplyConfiguration) WithQueue(value *CallQueueApplyConfiguration) *ServiceProcedureApplyConfiguration {
+	b.Queue = value
+	return b
+}
+
+// WithReroute sets the Reroute field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Reroute field is set to the value of the last call.
+func (b *ServiceProcedureApplyConfiguration) WithReroute(value bool) *ServiceProcedureApplyConfiguration {
+	b.Reroute = &value
+	return b
+}
+
+// WithOutlierDetection sets the OutlierDetection field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the OutlierDetection field is set to the value of the last call.
+func (b *ServiceProcedureApplyConfiguration) WithOutlierDetection(value *OutlierDetectionApplyConfiguration) *ServiceProcedureApplyConfiguration {
+	b.OutlierDetection = value
 	return b
 }

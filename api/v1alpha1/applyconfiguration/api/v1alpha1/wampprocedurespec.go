@@ -66,6 +66,12 @@ type WampProcedureSpecApplyConfiguration struct {
 	// concurrency is the maximum number of concurrent calls per callee, from 1 to 1000000. A callee may register with
 	// a lower limit. Further calls wait. If unset, only the callee's own limit applies.
 	Concurrency *int32 `json:"concurrency,omitempty"`
+	// queue keeps the callees useful under overload: it bounds the wait for a busy callee, and can let callers take
+	// turns. An empty object bounds the wait to half of each call's timeout. If unset, a call waits until its timeout.
+	Queue *CallQueueApplyConfiguration `json:"queue,omitempty"`
+	// reroute lets every callee decline a call with wamp.error.unavailable, as if it had announced call_reroute. The
+	// call then goes to another callee, so a handler must raise that error only before it has done any work.
+	Reroute *bool `json:"reroute,omitempty"`
 	// standbys is the number of additional callees required for the Redundant condition, from 0 to 1000. It does not
 	// affect routing. Ignored for invoke: single, where Redundant is True with the reason SingleCallee.
 	Standbys *int32 `json:"standbys,omitempty"`
@@ -214,6 +220,22 @@ func (b *WampProcedureSpecApplyConfiguration) WithLatencyTarget(value v1.Duratio
 // If called multiple times, the Concurrency field is set to the value of the last call.
 func (b *WampProcedureSpecApplyConfiguration) WithConcurrency(value int32) *WampProcedureSpecApplyConfiguration {
 	b.Concurrency = &value
+	return b
+}
+
+// WithQueue sets the Queue field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Queue field is set to the value of the last call.
+func (b *WampProcedureSpecApplyConfiguration) WithQueue(value *CallQueueApplyConfiguration) *WampProcedureSpecApplyConfiguration {
+	b.Queue = value
+	return b
+}
+
+// WithReroute sets the Reroute field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Reroute field is set to the value of the last call.
+func (b *WampProcedureSpecApplyConfiguration) WithReroute(value bool) *WampProcedureSpecApplyConfiguration {
+	b.Reroute = &value
 	return b
 }
 

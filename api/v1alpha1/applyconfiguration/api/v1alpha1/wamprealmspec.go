@@ -25,6 +25,10 @@ type WampRealmSpecApplyConfiguration struct {
 	// Autobahn|Python programs that reuse their session object after a reconnect need PerSession. Defaults to
 	// PerSession with the dialect Crossbar, else to Shared. A change applies to new sessions.
 	IDs *apiv1alpha1.IDScope `json:"ids,omitempty"`
+	// sessionMoves selects whether a busy client of wamp-service or the Go client continues at another router while
+	// its router stops. Its open calls then finish after wamp.session.on_leave. Set Disabled if the application needs
+	// a session to exist until its calls are answered. Defaults to Enabled.
+	SessionMoves *apiv1alpha1.SessionMoves `json:"sessionMoves,omitempty"`
 	// anonymous, if set, admits unauthenticated clients.
 	Anonymous *AnonymousAccessApplyConfiguration `json:"anonymous,omitempty"`
 	// principals lists the identities that may join, at most 512 with unique authids. Use an authenticator for more.
@@ -89,6 +93,14 @@ func (b *WampRealmSpecApplyConfiguration) WithDialect(value apiv1alpha1.Dialect)
 // If called multiple times, the IDs field is set to the value of the last call.
 func (b *WampRealmSpecApplyConfiguration) WithIDs(value apiv1alpha1.IDScope) *WampRealmSpecApplyConfiguration {
 	b.IDs = &value
+	return b
+}
+
+// WithSessionMoves sets the SessionMoves field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the SessionMoves field is set to the value of the last call.
+func (b *WampRealmSpecApplyConfiguration) WithSessionMoves(value apiv1alpha1.SessionMoves) *WampRealmSpecApplyConfiguration {
+	b.SessionMoves = &value
 	return b
 }
 

@@ -60,6 +60,16 @@ type WampServiceSpecApplyConfiguration struct {
 	// concurrency is the maximum number of concurrent calls of each procedure per callee, from 1 to 1000000. Further
 	// calls wait. If unset, only the callee's own limit applies.
 	Concurrency *int32 `json:"concurrency,omitempty"`
+	// instanceConcurrency is the maximum number of concurrent calls per session over all procedures of the service,
+	// from 1 to 1000000. Further calls wait, and the procedures take turns. Mark a procedure that the service's own
+	// handlers call as exempt. If unset, only concurrency applies.
+	InstanceConcurrency *int32 `json:"instanceConcurrency,omitempty"`
+	// queue keeps the callees useful under overload: it bounds the wait for a busy callee, and can let callers take
+	// turns. An empty object bounds the wait to half of each call's timeout. If unset, a call waits until its timeout.
+	Queue *CallQueueApplyConfiguration `json:"queue,omitempty"`
+	// reroute lets every callee decline a call with wamp.error.unavailable, as if it had announced call_reroute. The
+	// call then goes to another callee, so a handler must raise that error only before it has done any work.
+	Reroute *bool `json:"reroute,omitempty"`
 	// standbys is the number of additional instances required for the Redundant condition, from 0 to 1000. It does
 	// not affect routing. Ignored for invoke: single.
 	Standbys *int32 `json:"standbys,omitempty"`
@@ -201,6 +211,30 @@ func (b *WampServiceSpecApplyConfiguration) WithLatencyTarget(value v1.Duration)
 // If called multiple times, the Concurrency field is set to the value of the last call.
 func (b *WampServiceSpecApplyConfiguration) WithConcurrency(value int32) *WampServiceSpecApplyConfiguration {
 	b.Concurrency = &value
+	return b
+}
+
+// WithInstanceConcurrency sets the InstanceConcurrency field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the InstanceConcurrency field is set to the value of the last call.
+func (b *WampServiceSpecApplyConfiguration) WithInstanceConcurrency(value int32) *WampServiceSpecApplyConfiguration {
+	b.InstanceConcurrency = &value
+	return b
+}
+
+// WithQueue sets the Queue field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Queue field is set to the value of the last call.
+func (b *WampServiceSpecApplyConfiguration) WithQueue(value *CallQueueApplyConfiguration) *WampServiceSpecApplyConfiguration {
+	b.Queue = value
+	return b
+}
+
+// WithReroute sets the Reroute field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Reroute field is set to the value of the last call.
+func (b *WampServiceSpecApplyConfiguration) WithReroute(value bool) *WampServiceSpecApplyConfiguration {
+	b.Reroute = &value
 	return b
 }
 

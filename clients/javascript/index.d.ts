@@ -337,7 +337,8 @@ export class Service<Api = any> {
   ): () => void;
   /**
    * In a job: yields the events of a topic, also those of this Service, until the job has to return. It reads in a session
-   * of its own, and throws CallError if a router refuses the subscription.
+   * of its own, and throws CallError if a router refuses the subscription. Read the saved position in a transaction that
+   * is fenced by lease.term, or an event may take effect twice.
    */
   events<Args extends any[] = any, Keywords = Kwargs>(topic: string, options?: EventsOptions): AsyncGenerator<ReadEvent<Args, Keywords>, void>;
   /**

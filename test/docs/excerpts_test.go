@@ -17,7 +17,6 @@ func TestCodeIsAnExcerptOfTheExamples(t *testing.T) {
 		}
 		return string(content)
 	}
-	withoutIndentation := func(code string) string { return strings.Join(strings.Fields(code), " ") }
 	var sources strings.Builder
 	for _, pattern := range []string{
 		"../examples/*.sh", "../examples/*/*.py", "../examples/*/*.js", "../examples/*/*.html", "../examples/go/*/*.go",
@@ -42,3 +41,20 @@ func TestCodeIsAnExcerptOfTheExamples(t *testing.T) {
 		}
 	}
 }
+
+// Users copy the job that handles each event once, so each language's tests run it as printed.
+func TestRecipeForEventsIsTested(t *testing.T) {
+	for _, recipe := range []struct{ page, language, source string }{
+		{"events.md", "python", "../examples/shop/orders/orders.py"},
+		{"events.md", "js", "../clients/javascript/test/recipe.test.js"},
+		{"go-client.md", "go", "../router/client/clienttest/recipe_test.go"},
+	} {
+		block := regexp.MustCompile("```" + recipe.language + "\n([^`]*service\\.[eE]vents\\([^`]*)```")
+		found := block.FindStringSubmatch(read(t, recipe.page))
+		if found == nil || !strings.Contains(withoutIndentation(read(t, recipe.source)), withoutIndentation(found[1])) {
+			t.Errorf("%s does not print the job of %s", recipe.page, recipe.source)
+		}
+	}
+}
+
+func withoutIndentation(code string) string { return strings.Join(strings.Fields(code), " ") }

@@ -204,6 +204,8 @@ class Service:
         They begin behind the saved position in resume, or else now. Save Event.position together with the effect of
         each event. on_position gets the positions that come without an event, such as the first; save them too. on_gap
         is called if events may be missing. The iteration raises CallError if the router refuses it.
+
+        Read the saved position in a transaction that is fenced by Lease.term, or an event may take effect twice.
         """
         check_uri(topic, match)
         if resume is not None and not isinstance(resume, str):

@@ -58,9 +58,10 @@ class Ledger:
             self._database.execute("UPDATE orders SET state = 'shipped' WHERE state = 'placed'")
         return [row["id"] for row in rows]
 
-    def position(self) -> str | None:
-        """Returns how far the events of placed orders have been read."""
-        row = self._database.execute("SELECT position FROM positions WHERE topic = 'placed'").fetchone()
+    def position(self, term: int) -> str | None:
+        """Returns how far the events of placed orders have been read. The fence keeps earlier terms from going on."""
+        with self._transaction(term):
+            row = self._database.execute("SELECT position FROM positions WHERE topic = 'placed'").fetchone()
         return row["position"] if row else None
 
     def save_position(self, term: int, position: str | None) -> None:

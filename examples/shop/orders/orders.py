@@ -66,12 +66,17 @@ async def confirm(lease: Lease) -> None:
     """Queues one mail for each placed order. With subscribe, the standby would queue a second one."""
     placed = service.events(
         "com.shop.news.placed",
-        resume=ledger.position(),
+        resume=ledger.position(lease.term),
         on_position=lambda position: ledger.save_position(lease.term, position),
         on_gap=lambda: print("some orders may lack their mail", file=sys.stderr),
     )
     async for event in placed:
-        ledger.confirm(lease.term, event.args[0], event.position)
+        match event.args:
+            case [str(order_id), *_]:
+                ledger.confirm(lease.term, order_id, event.position)
+            case _:
+                print("skipped an invalid event", file=sys.stderr)
+                ledger.save_position(lease.term, event.position)
 
 
 @service.job

@@ -5,9 +5,10 @@ import importlib.util
 import json
 import unittest
 from pathlib import Path
+from unittest import mock
 
 import orders
-from ledger import Ledger
+from ledger import FencedError, Ledger
 from wamp_service import CallError
 from wamp_service.testing import TestClient
 
@@ -40,8 +41,8 @@ class OrdersTest(unittest.IsolatedAsyncioTestCase):
 
     async def test_job_that_fails_leaves_no_work_running(self) -> None:
         async with TestClient(orders.service) as client, client.lease():
-            with self.assertRaises(IndexError):
-                await client.deliver("com.shop.news.placed")  # without an order
+            with mock.patch.object(orders.ledger, "confirm", side_effect=OSError), self.assertRaises(OSError):
+                await client.deliver("com.shop.news.placed", "o1")
             running = [repr(task.get_coro()) for task in asyncio.all_tasks()]
             self.assertEqual([name for name in running if "object ship " in name], [])
 
@@ -56,3 +57,20 @@ class OrdersTest(unittest.IsolatedAsyncioTestCase):
             async with client.lease():
                 await client.call("com.shop.orders.place", "o3", "lamp")
             self.assertEqual(orders.ledger.mails(), ["o1", "o2", "o3"])
+
+    async def test_invalid_event_is_skipped_and_a_failed_one_is_repeated(self) -> None:
+        async with TestClient(orders.service) as client:
+            async with client.lease():
+                await client.deliver("com.shop.news.placed")
+                await client.deliver("com.shop.news.placed", {"id": 1})
+                await client.deliver("com.shop.news.placed", "o1")
+                with mock.patch.object(orders.ledger, "confirm", side_effect=OSError), self.assertRaises(OSError):
+                    await client.deliver("com.shop.news.placed", "o2")
+            async with client.lease():
+                await client.deliver("com.shop.news.placed", "o3")
+            self.assertEqual(orders.ledger.mails(), ["o1", "o2", "o3"])
+
+    def test_replaced_instance_cannot_advance_a_position_that_was_read(self) -> None:
+        orders.ledger.position(term=2)
+        with self.assertRaises(FencedError):
+            orders.ledger.confirm(1, "o1", "later")

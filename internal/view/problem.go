@@ -29,6 +29,8 @@ const (
 	CallsDenied       Reason = "CallsDenied"
 	CalleeCrashes     Reason = "CalleeCrashes"
 	JobFails          Reason = "JobFails"
+	JobLostEvents     Reason = "JobLostEvents"
+	JobBehindHistory  Reason = "JobBehindHistory"
 	JobNotRunning     Reason = "JobNotRunning"
 	CallsHang         Reason = "CallsHang"
 	// AuthenticatorMissing and AuthenticatorSilent are the reasons of a realm whose log-ins fail.
@@ -41,7 +43,7 @@ const (
 // bySeverity has the reasons, the most severe first.
 var bySeverity = []Reason{
 	RouterFull, AuthenticatorMissing, AuthenticatorSilent, NoCallee, NoUsableCallee, ProceduresMissing,
-	CallsUnserved, CallsDenied, CallsFail, CallsHang, JobFails, JobNotRunning,
+	CallsUnserved, CallsDenied, CallsFail, CallsHang, JobLostEvents, JobFails, JobNotRunning, JobBehindHistory,
 	CalleeCrashes, CallsSlow, PolicyDiffers, CalleesFailing, StandbyMissing, GuaranteeLimited,
 }
 
@@ -119,6 +121,8 @@ type Problems struct {
 	Omitted int `json:"omitted,omitempty"`
 	// Answering has the sorted names of the authenticators that have answered the router within AnsweringFor.
 	Answering []string `json:"answering,omitempty"`
+	// Readings are those of the jobs that read events.
+	Readings []Reading `json:"readings,omitempty"`
 }
 
 // NewProblems sorts problems and returns the most severe ones.
@@ -147,8 +151,10 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 	position := map[identity]int{}
 	omitted := 0
 	var answering []string
+	var readings []Reading
 	for _, answer := range answers {
 		answering = append(answering, answer.Answering...)
+		readings = append(readings, answer.Readings...)
 	}
 	for _, router := range slices.Sorted(maps.Keys(answers)) {
 		omitted = max(omitted, answers[router].Omitted)
@@ -169,6 +175,7 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 	}
 	list := NewProblems(all)
 	list.Omitted += omitted
+	list.Readings = MergeReadings(readings)
 	return list
 }
 

@@ -62,6 +62,7 @@ type Broker struct {
 	memory     *budget.Budget // of retained events and history
 	clock      clock
 	journal    journal
+	evictions  evictions
 	departures departures
 	successors successors
 	counts     counts

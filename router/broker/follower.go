@@ -82,9 +82,11 @@ func (b *Broker) catchUp(s *subscription) (more bool) {
 	}
 	f, to := s.follower, s.client.session
 	p := b.pageAfter(to, s.match, s.uri, f.at, s.answer.Load())
-	if f.at = p.start; p.gap || f.gap {
+	from := f.at
+	f.at = p.start
+	if p.gap || f.gap {
 		f.gap = false
-		s.notify(cursor.Gap)
+		b.notifySkip(s, from)
 	}
 	for _, e := range p.events {
 		f.at = f.at.With(e.Origin, place(e))
@@ -140,10 +142,16 @@ func (b *Broker) sendWithPosition(s *subscription, e *cluster.Event) {
 }
 
 // notify sends a notice with the position. Called with s.mu held.
-func (s *subscription) notify(kind string) {
+func (s *subscription) notify(kind string) { s.sendNotice(kind, false) }
+
+// sendNotice is notify for a notice that may report a proven loss.
+func (s *subscription) sendNotice(kind string, lost bool) {
 	to := s.client.session
 	w := wamp.StartDict(to.Format(), nil)
 	w.Str(cursor.NoticeKey, kind)
+	if lost {
+		w.Bool(cursor.LostKey, true)
+	}
 	w.Str(cursor.Key, s.follower.at.String())
 	_ = to.Send(&wamp.Message{Type: wamp.Event, ID: s.id, Publication: wamp.RandomID(), Dict: w.Dict()})
 }
@@ -178,9 +186,10 @@ func (b *Broker) reportGap(s *subscription) {
 	if f.at.Includes(missing) {
 		return
 	}
+	from := f.at
 	f.at, f.gap = b.present().Union(f.at).Union(missing), true
 	if s.ready {
-		s.notify(cursor.Gap)
+		b.notifySkip(s, from)
 	}
 }
 

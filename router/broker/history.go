@@ -44,6 +44,8 @@ type topicHistory struct {
 
 	dropped cursor.Position // those events, and the ones before the rule
 	since   uint64          // when the rule began, on any replica whose history this one has
+
+	evictions *evictions // those of the broker
 }
 
 // SetHistory sets the rules of the event history. Events that no rule covers any more are dropped.
@@ -61,7 +63,9 @@ func (b *Broker) SetHistory(rules []HistoryRule) {
 		if rule.Limit <= 0 {
 			rule.Limit = defaultHistory
 		}
-		next.topics = append(next.topics, &topicHistory{rule: rule, byOrigin: originIndex{}, dropped: b.journal.admitted, since: b.clock.next()})
+		next.topics = append(next.topics, &topicHistory{
+			rule: rule, byOrigin: originIndex{}, dropped: b.journal.admitted, since: b.clock.next(), evictions: &b.evictions,
+		})
 	}
 	last := b.history.Swap(next)
 	if last == nil {
@@ -185,6 +189,7 @@ func (t *topicHistory) forget(n int) {
 		t.byOrigin.remove(e)
 		t.bytes -= eventSize(e)
 		t.dropped = t.dropped.With(e.Origin, place(e))
+		t.evictions.note(t.rule, e)
 	}
 	clear(t.events[:n])
 	t.events, t.full = t.events[n:], true

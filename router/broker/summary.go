@@ -22,7 +22,7 @@ func (b *Broker) historyWithSummary() []*cluster.Event {
 		return nil
 	}
 	events := h.all()
-	summary := map[string]any{"admitted": j.admitted.Exact(), "lost": j.lost.Exact()}
+	summary := map[string]any{"admitted": j.admitted.Exact(), "lost": j.lost.Exact(), "evicted": b.evictions.encode()}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, t := range h.topics {
@@ -52,6 +52,9 @@ func (b *Broker) applySummary(summary wamp.Dict) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	theirs := field("admitted")
+	if evicted, given := summary.Get("evicted"); given {
+		b.evictions.merge(evicted)
+	}
 	j.lost = j.lost.Union(field("lost").Beyond(j.admitted))
 	h := b.history.Load()
 	h.mu.Lock()

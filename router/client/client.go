@@ -107,6 +107,8 @@ type Client struct {
 	waiters     sync.Pool
 	// jobFailed is set from the failure of a Service's job until the next request about the lease reports it.
 	jobFailed atomic.Bool
+	// progress is that of the loops over Service.Events, which requests about the lease report.
+	progress readingProgress
 	// loginMu is held while the program is asked for a ticket, which a log-in and a renewal may need at the same time.
 	loginMu sync.Mutex
 

@@ -22,6 +22,8 @@ type following struct {
 	// positions. When the queue is full, it gets this event as the last one, and overflowed is set.
 	overflow   *Event
 	overflowed bool
+	// onLoss may be nil. It is called as soon as a gap notice with a proven loss arrives.
+	onLoss func()
 }
 
 // Follow is Subscribe for events that must not be missed unnoticed. After a reconnect, the handler gets the events
@@ -106,6 +108,9 @@ func (sub *Subscription) track(e *Event) bool {
 		}
 	}
 	if notice == cursor.Gap {
+		if lost, _ := e.details.Bool(cursor.LostKey); lost && f.onLoss != nil {
+			f.onLoss()
+		}
 		sub.queueGap()
 	}
 	return !isNotice || f.overflow != nil

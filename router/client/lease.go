@@ -207,6 +207,9 @@ func (r *Registration) leaseArguments() Kwargs {
 	if r.c.jobFailed.Swap(false) {
 		arguments["failed"] = true
 	}
+	if readings := r.c.progress.report(); len(readings) > 0 {
+		arguments["reading"] = readings
+	}
 	return arguments
 }
 

@@ -22,8 +22,9 @@ type Entry struct {
 // Events reads a topic of the realm's eventHistory from a position, until ctx ends. The empty position means from now on.
 //
 // To handle each event in one instance, call it in a job with the job's context. Store the position of each entry in the transaction
-// that handles the entry, fenced by [Lease.Term], and begin at the stored one. Then each event takes effect once, or an entry
-// reports a gap.
+// that handles the entry, fenced by [Lease.Term], and begin at the stored one. Read that in a fenced transaction too, or the
+// previous instance may still advance it. Then each event takes effect once, or an entry reports a gap. Also store the position
+// of an invalid event: a job that returns an error gets the same event again.
 //
 // The reading has a session of its own, so it includes the service's own events. A slow loop catches up from the history.
 // An error is the last value: the router has refused or revoked the subscription.
@@ -78,7 +79,7 @@ func (r *reading) read(parent context.Context) (again bool) {
 		}
 	}
 	defer close(processed)
-	f := &following{onGap: func() { offer(nil) }, position: r.position, overflow: new(Event)}
+	f := &following{onGap: func() { offer(nil) }, position: r.position, overflow: new(Event), onLoss: func() { r.noteGap(true) }}
 	sub := &Subscription{handler: offer, following: f}
 	sub.resumeOptions = sub.withPosition
 	if _, err := c.subscribe(ctx, sub, r.topic, []Options{r.options}); err != nil {
@@ -87,7 +88,10 @@ func (r *reading) read(parent context.Context) (again bool) {
 	}
 	r.service.readings.Store(sub, nil)
 	defer r.service.readings.Delete(sub)
+	progress := &r.service.client.progress
+	defer progress.end(sub)
 	for {
+		progress.advance(sub, r.position)
 		select {
 		case <-ctx.Done():
 			return false
@@ -114,6 +118,7 @@ func (r *reading) take(ctx context.Context, e *Event) bool {
 	first := !r.begun
 	r.begun = true
 	if e == nil {
+		r.noteGap(false)
 		return r.yield(Entry{Gap: true, Position: r.position}, nil)
 	}
 	position, hasHistory := e.details.Str(cursor.Key)
@@ -131,6 +136,10 @@ func (r *reading) take(ctx context.Context, e *Event) bool {
 		e.details = cursor.Without(e.details)
 	}
 	return r.yield(Entry{Event: e, Position: r.position}, nil)
+}
+
+func (r *reading) noteGap(lost bool) {
+	r.service.client.progress.noteGap(newReadTopic(r.topic, r.options), lost)
 }
 
 func (r *reading) fail(ctx context.Context, err error) {

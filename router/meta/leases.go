@@ -125,6 +125,7 @@ func (m *Meta) startLease(realm serviceRealm, a *arguments, done func(wamp.Paylo
 			done(wamp.Payload{}, l.Error)
 		}
 	})
+	m.noteReadings(a, target.procedure) // last, so that it cannot delay the renewal
 }
 
 // runningJobsOf returns the running jobs of a session. Only for the goroutine that reads its connection.
@@ -144,6 +145,7 @@ func (m *Meta) releaseLease(a *arguments) (result, error) {
 		m.noteJobFailure(a, target.procedure)
 		m.noteJob(contract.JobReleased, a.caller, target.procedure)
 		realm.ReleaseLease(target.procedure, a.caller.ID)
+		m.noteReadings(a, target.procedure)
 	}
 	return result{}, err
 }

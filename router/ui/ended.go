@@ -43,6 +43,11 @@ func (h *hub) notices() []problemView {
 		}
 	}
 	out := []problemView{}
+	for _, notice := range view.ReadingNotices(h.reported.Readings, time.Now()) {
+		card := shown(&notice)
+		card.Severity = noticed
+		out = append(out, card)
+	}
 	for _, notice := range view.Notices(view.MergeEndedCalls(answers), time.Now()) {
 		out = append(out, problemView{
 			Problem:  Problem{Title: notice.Title(), Text: notice.Text},

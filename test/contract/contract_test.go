@@ -22,6 +22,7 @@ var scenarios = []struct {
 	{"Attributes", attributes, false},
 	{"Resume", resume, false},
 	{"ReadingJob", readingJob, false},
+	{"ReadingBacklog", readingBacklog, false},
 	{"Spread", spread, false},
 	{"Switchover", switchover, false},
 	{"SIGTERM", sigterm, false},

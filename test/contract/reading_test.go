@@ -1,10 +1,13 @@
 package contract
 
 import (
+	"encoding/json"
+	"net/http"
 	"path/filepath"
 	"slices"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -45,4 +48,40 @@ func readingJob(t *testing.T, w *world) {
 	if first := three.first("received", ""); first.Args[0] != 16 || len(three.all("gap", "")) == 0 {
 		t.Errorf("the job went on with event %d, after %d gaps", first.Args[0], len(three.all("gap", "")))
 	}
+}
+
+// A job reports its backlog to its router, and its successor the loss of that backlog.
+func readingBacklog(t *testing.T, w *world) {
+	w.start(setup{lease: "5s"})
+	file := "POSITION_FILE=" + filepath.Join(w.dir, "position")
+	one := w.active("one", "reading", file, "STUCK_AT=4")
+	one.first("position", "")
+	peer := w.peer(0)
+	publish := func(first, last int) {
+		for n := first; n <= last; n++ {
+			must(t, peer.Publish(t.Context(), "com.news", n, client.PublishOptions{Acknowledge: true}))
+		}
+	}
+	publish(1, 13)
+	w.awaitReading("half of the history", func(r view.Reading) bool { return r.Backlog == 10 && r.HistoryShare == 0.5 })
+	publish(14, 30)
+	w.awaitReading("more than the history", func(r view.Reading) bool { return r.Backlog == 27 && r.Uncovered && r.LastGap.IsZero() })
+	one.stop()
+	w.active("two", "reading", file)
+	w.awaitReading("a loss", func(r view.Reading) bool { return r.Backlog == 0 && !r.LastLoss.IsZero() })
+}
+
+// awaitReading waits until the first router reports a reading.
+func (w *world) awaitReading(what string, wanted func(view.Reading) bool) {
+	w.t.Helper()
+	eventually(w.t, "a reading with "+what, func() bool {
+		request, err := http.NewRequestWithContext(w.t.Context(), http.MethodGet, "http://"+w.replicas[0].Admin+"/v1/problems", http.NoBody)
+		must(w.t, err)
+		response, err := http.DefaultClient.Do(request)
+		must(w.t, err)
+		defer response.Body.Close()
+		var reported view.Problems
+		must(w.t, json.NewDecoder(response.Body).Decode(&reported))
+		return slices.ContainsFunc(reported.Readings, wanted)
+	})
 }

@@ -125,6 +125,8 @@ var faults = map[string]string{
 	"WampProcedureNotServed":   problem("NoCallee"),
 	"WampProcedureAtRisk":      problem("StandbyMissing"),
 	"WampServiceUnstable":      problem("JobFails"),
+	"WampJobLostEvents":        problem("JobLostEvents"),
+	"WampJobFallsBehind":       `wamp_router_job_history_usage_ratio{` + procedure + `, topic="t"} 0.6x60`,
 	"WampRouterFull":           problem("RouterFull"),
 	"WampWebhookDropsEvents":   `wamp_router_webhook_events_total{` + webhook + `, outcome="overflow"} 0+50x60`,
 	"WampClientsTooSlow":       `wamp_router_connections_dropped_total{` + where + `, reason="stall"} 0+1x60`,
@@ -152,6 +154,7 @@ func problem(reason string) string {
 }
 
 var calm = map[string]string{
+	"WampJobFallsBehind": `wamp_router_job_history_usage_ratio{` + procedure + `, topic="t"} 0.4x60`,
 	// What the routers do not report as a problem is none.
 	"WampProcedureHasNoCallee": faults["WampProcedureHasNoCallee"] + "\n  " + `wamp_router_problems{` + where + `} 0x60`,
 	"WampClusterDown":          `wamp_operator_cluster_condition{` + where + `, type="Available"} 0x60` + "\n  " + `wamp_operator_cluster_routers{` + where + `, state="wanted"} 0x60`,

@@ -21,6 +21,8 @@ const { handling } = require('./traces');
  * @property {() => unknown} [onGap]
  * @property {(error: unknown) => void} [onRefused] gets a router's refusal of the subscription
  * @property {(position: string) => unknown} [onPosition] gets the positions that come without an event
+ * @property {() => void} [onQueued] is called for each event that will reach the handler
+ * @property {() => void} [onLoss] is called when a gap notice arrives in which the router has proven a loss
  */
 
 /** @typedef {{kind: 'event' | 'gap' | 'position', position: string | undefined}} Note */
@@ -81,6 +83,7 @@ class Subscription {
   receive(details, data, message) {
     if (this.#closed) return;
     const notice = details._notice;
+    if (notice === 'gap' && details._lost) this.declaration.onLoss?.();
     if (this.position !== undefined) this.position = details._position ?? this.position;
     if (notice === undefined && (this.#dropped > 0 || this.#queue.full)) this.#drop();
     else if (notice === undefined) this.#push('event', data, message);
@@ -108,6 +111,7 @@ class Subscription {
    */
   #push(kind, data, message) {
     this.#queue.push({ kind, position: this.position }, data, message);
+    if (kind === 'event') this.declaration.onQueued?.();
     if (!this.#delivering) void this.#deliver();
   }
 

@@ -8,6 +8,7 @@ const { Flag, settled, waitAny } = require('./flag');
 const { fields } = require('./json');
 const { CALL } = require('./messages');
 const { platform } = require('./node/index');
+const { Progress } = require('./progress');
 const { scopes } = require('./scope');
 
 /** @import { Job, Kwargs, Lease } from '..' */
@@ -29,10 +30,14 @@ class Tenure {
   finish = new Flag();
   #loss = new AbortController();
 
-  /** @param {Grant} grant */
-  constructor(grant) {
+  /**
+   * @param {Grant} grant
+   * @param {Progress} progress
+   */
+  constructor(grant, progress = new Progress()) {
     const tenure = this;
     this.until = grant.until;
+    this.progress = progress;
     /** What jobs see. @type {Lease} */
     this.lease = {
       term: grant.term,
@@ -61,10 +66,10 @@ class Tenure {
    * @param {Owner} owner
    */
   async run(job, owner) {
-    const { lease, finish } = this;
+    const { lease, finish, progress } = this;
     const returned = new Flag();
     try {
-      await scopes.run({ owner, term: lease.term, job: { lease, finish, returned } }, () => job.call(null, lease));
+      await scopes.run({ owner, term: lease.term, job: { lease, finish, returned, progress } }, () => job.call(null, lease));
     } finally {
       returned.set();
     }
@@ -89,6 +94,7 @@ class Jobs {
   #failed = false;
   /** The last refusal that was logged. */
   #refusal = '';
+  #progress = new Progress();
 
   /**
    * @param {Job[]} jobs
@@ -151,7 +157,7 @@ class Jobs {
       if (!this.#tryNext(anchor)) await waitAny([this.#stopping, session.retired], REFUSED_PAUSE);
     } else if (grant.held) {
       const usable = !grant.recalled && performance.now() < grant.until;
-      if (usable) await this.#hold(session, anchor, new Tenure(grant));
+      if (usable) await this.#hold(session, anchor, new Tenure(grant, this.#progress));
       await this.#release(session, anchor);
       if (!usable) await waitAny([this.#stopping], RECALLED_PAUSE);
     }
@@ -290,7 +296,8 @@ class Jobs {
   async #call(session, anchor, uri, kwargs) {
     const failed = this.#failed || undefined;
     this.#failed = false;
-    const { answer } = session.request(CALL, fields({}, uri, [anchor.uri], { ...kwargs, match: anchor.match, failed }));
+    const reading = this.#progress.report();
+    const { answer } = session.request(CALL, fields({}, uri, [anchor.uri], { ...kwargs, match: anchor.match, failed, reading }));
     await waitAny([settled(answer), session.retired]);
     if (session.retired.isSet) throw new SessionLostError('the session has no registrations any more', false);
     return answer;

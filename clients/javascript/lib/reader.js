@@ -30,6 +30,7 @@ async function* readEvents(uri, { match, resume, onGap, onPosition }, job, follo
   let item = {};
   // A router names a position before the first event, unless the topic has no history. That counts as a gap.
   let begun = false;
+  const reading = { topic: uri, match, position: resume, waiting: 0 };
 
   /** @param {Item} next */
   function offer(next) {
@@ -37,6 +38,11 @@ async function* readEvents(uri, { match, resume, onGap, onPosition }, job, follo
     taken.clear();
     offered.set();
     return waitAny([taken, ...ends]);
+  }
+
+  function offerGap() {
+    job.progress.noteGap(reading, false);
+    return offer({ notify: onGap });
   }
 
   const unfollow = follow({
@@ -47,18 +53,28 @@ async function* readEvents(uri, { match, resume, onGap, onPosition }, job, follo
       refusal = error;
       closed.set();
     },
-    onGap: () => offer({ notify: onGap }),
-    onPosition(position) {
+    onGap: offerGap,
+    onLoss: () => job.progress.noteGap(reading, true),
+    onQueued: () => reading.waiting++,
+    async onPosition(position) {
       begun = true;
-      return offer({ notify: () => onPosition?.(position) });
+      await offer({ notify: () => onPosition?.(position) });
+      reading.position = position;
     },
     async handler(args, kwargs, event) {
-      if (!begun && event.details._position === undefined) await offer({ notify: onGap });
+      if (!begun && event.details._position === undefined) await offerGap();
       begun = true;
       await offer({ event: { ...event, position: event.position ?? '', args, kwargs } });
+      reading.position = event.position ?? '';
+      reading.waiting--;
     },
   });
-  void waitAny(ends).then(unfollow); // also if the job never asks again
+  job.progress.readings.add(reading);
+  // This also runs if the job never asks again.
+  void waitAny(ends).then(() => {
+    job.progress.readings.delete(reading);
+    unfollow();
+  });
   try {
     for (;;) {
       await waitAny([offered, ...ends]);

@@ -16,6 +16,7 @@ const { platform } = require('./node/index');
  * @property {import('..').Lease} lease
  * @property {import('./flag').Flag} finish set when the job has to return
  * @property {import('./flag').Flag} returned
+ * @property {import('./progress').Progress} progress
  */
 
 /** @type {{getStore(): Scope | undefined, run<R>(scope: Scope, action: () => R): R}} */

@@ -17,6 +17,7 @@ from typing import Any
 from . import _json
 from ._errors import INVALID_ARGUMENT, CallError, SessionLostError
 from ._procedures import Procedure
+from ._progress import Progress
 from ._session import Session
 from ._tasks import cancel, log, on_loop, running_loop, wait_any
 from ._threads import Threads, Worker
@@ -41,6 +42,7 @@ class Lease:
         self._finishing_in_threads = threading.Event()
         self._lost = asyncio.Event()
         self._loop = running_loop()
+        self._progress = Progress()
 
     @property
     def finishing(self) -> bool:
@@ -126,6 +128,7 @@ class Jobs:
         self._leaseless: dict[Procedure, CallError] = {}  # the router's answers that a procedure has no lease
         self._failed = False  # a job has failed since the last request, which the next one reports for the status
         self._refusal = ""  # the last one that was logged
+        self._progress = Progress()
 
     def offer(self, session: Session | None) -> None:
         """Sets the session, after the router has answered its registrations."""
@@ -194,6 +197,7 @@ class Jobs:
 
     async def _hold(self, session: Session, anchor: Procedure, lease: Lease) -> None:
         log.info("lease acquired in term %d", lease.term)
+        lease._progress = self._progress
         renewing = asyncio.create_task(self._renew(session, anchor, lease))
         changed = asyncio.Event()
         running: dict[int, asyncio.Task[None]] = {}
@@ -294,6 +298,8 @@ class Jobs:
 
     def _call(self, session: Session, anchor: Procedure, uri: str, **kwargs: Any) -> Any:
         kwargs["match"] = anchor.match
+        if reading := self._progress.report():
+            kwargs["reading"] = reading
         if self._failed:
             kwargs["failed"] = True
             self._failed = False

@@ -15,6 +15,7 @@ from ._errors import UNAVAILABLE, CallError, SessionLostError
 from ._events import Event, event_of
 from ._jobs import Lease
 from ._json import Message
+from ._progress import Entry
 from ._session import Session
 from ._tasks import block_on, cancel, log, on_loop, running_loop, wait_any
 from ._topics import Inbox, Topic
@@ -39,6 +40,9 @@ class Reader(Inbox):
         self._heard = False  # the router has sent an event or notice
         self._settled = False  # the subscription needs no request
         self._waiting = False  # the job waits for an event
+        self._match = match
+        self._handled = position  # behind all that the job has handled
+        self._in_hand: Event | None = None  # what the job is handling
         self._topic = Topic(uri, match, self._changed.set)
         self._topic.add(self, position)
 
@@ -60,23 +64,36 @@ class Reader(Inbox):
         if not self.dropped:
             self._push(position, data, None)
 
+    def put_gap(self, position: str | None) -> None:
+        self._lease._progress.note_gap(self.uri, self._match, lost=False)
+        super().put_gap(position)
+
+    def note_loss(self) -> None:
+        self._lease._progress.note_gap(self.uri, self._match, lost=True)
+
     async def run(self, connect: Callable[[Serve, OnDown], Connection]) -> None:
         """Keeps the session open until the reading or the lease ends."""
         connection = connect(self._serve, self._on_down)
         self.connection = connection
         connecting = asyncio.create_task(connection.run())
+        self._lease._progress.readings.append(self._describe)
         try:
             await wait_any(self.closed, self._lease._finishing)
             await connection.leave()
         finally:
+            self._lease._progress.readings.remove(self._describe)
             await cancel(connecting)
 
     async def next(self) -> Event | None:
         """Returns the next event or notice, or None when the job has to return."""
+        if self._in_hand:
+            self._handled = self._in_hand.position or ""
+            self._in_hand = None
         await asyncio.sleep(0)  # a backlog must not block renewals of the lease
         while not self._lease.finishing:
             if self.queue:
-                return event_of(self.uri, *self.take())
+                self._in_hand = event_of(self.uri, *self.take())
+                return self._in_hand
             if self._error:
                 raise self._error
             self._arrived.clear()
@@ -86,6 +103,10 @@ class Reader(Inbox):
             finally:
                 self._waiting = False
         return None
+
+    def _describe(self) -> Entry:
+        waiting = len(self.queue) + (1 if self._in_hand else 0)
+        return {"topic": self.uri, "match": self._match, "position": self._handled, "waiting": waiting}
 
     async def _serve(self, session: Session) -> None:
         while True:

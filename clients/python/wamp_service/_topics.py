@@ -51,6 +51,9 @@ class Inbox:
     def put_position(self, position: str | None, data: bytes) -> None:
         """Gets a notice that moves the position without an event."""
 
+    def note_loss(self) -> None:
+        """Is called for a gap notice in which the router has proven that events are missing."""
+
     def take(self) -> tuple[str | None, Message]:
         item = self.queue.pop()
         if not self.queue.half_full:
@@ -182,6 +185,8 @@ class Topic:
                 inbox.put_event(self.position, data, decoded)
                 decoded = None  # each handler gets its own arguments
             elif notice == "gap":
+                if details.get("_lost"):
+                    inbox.note_loss()
                 inbox.put_gap(self.position)
             else:
                 inbox.put_position(self.position, data)

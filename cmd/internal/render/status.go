@@ -122,6 +122,7 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 		s.countUndeclared(c)
 	}
 	s.Notices = view.Notices(view.MergeEndedCalls(c.Ended), now)
+	s.Notices = append(s.Notices, view.ReadingNotices(reported.Readings, now)...)
 	s.Risks = risks(c)
 	s.NeedsAttention = s.needsAttention(c)
 	return s

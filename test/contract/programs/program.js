@@ -75,8 +75,11 @@ function addProcedures(service) {
   service.procedure('com.billing.whoami', (...[, , { details, attributes }]) => ({ authid: details.caller_authid, attributes }));
 }
 
-/** @param {Service} service */
-async function readNews(service) {
+/**
+ * @param {Service} service
+ * @param {Parameters<Job>[0]} lease
+ */
+async function readNews(service, lease) {
   const file = process.env.POSITION_FILE ?? '';
   const events = service.events('com.news', {
     resume: existsSync(file) ? readFileSync(file, 'utf8') : '',
@@ -87,6 +90,10 @@ async function readNews(service) {
     },
   });
   for await (const { args, position } of events) {
+    if (String(args[0]) === process.env.STUCK_AT) {
+      await lease.sleep();
+      return;
+    }
     emit('received', { args });
     writeFileSync(file, position);
   }
@@ -102,7 +109,7 @@ function makeJob(service, job) {
     emit('job_started', { job, term: lease.term });
     try {
       if (job === 'failing') throw new Error('database is down');
-      if (job === 'reading') await readNews(service);
+      if (job === 'reading') await readNews(service, lease);
       if (job !== 'returning') await lease.sleep();
       if (job === 'slow') {
         emit('job_finishing', { job });

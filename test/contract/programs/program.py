@@ -99,13 +99,16 @@ def save_position(position: str | None) -> None:
     Path(os.environ["POSITION_FILE"]).write_text(position or "")
 
 
-async def read_news(service: Service) -> None:
+async def read_news(service: Service, lease: Lease) -> None:
     def on_position(position: str) -> None:
         save_position(position)
         emit("position")
 
     news = service.events("com.news", resume=load_position(), on_gap=lambda: emit("gap"), on_position=on_position)
     async for event in news:
+        if str(event.args[0]) == os.environ.get("STUCK_AT"):
+            await lease.sleep()
+            return
         emit("received", args=event.args)
         save_position(event.position)
 
@@ -117,7 +120,7 @@ def make_job(service: Service, name: str) -> Callable[[Lease], Awaitable[None]]:
             if name == "failing":
                 raise TimeoutError("database is down")
             if name == "reading":
-                await read_news(service)
+                await read_news(service, lease)
             elif name != "returning":
                 await lease.sleep()
             if name == "slow":

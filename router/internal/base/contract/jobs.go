@@ -1,6 +1,10 @@
 package contract
 
-import "github.com/wamp-operator/wamp-operator/router/wamp"
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
 
 // JobEvent is what a call about a lease shows of the caller's job.
 type JobEvent struct {
@@ -10,6 +14,8 @@ type JobEvent struct {
 	Realm string
 	Match wamp.Match
 	URI   string
+	// Readings measures the readings of JobReads. It may be called only before the receiver of the event returns.
+	Readings func() []Reading
 }
 
 // JobEventKind is the kind of a JobEvent.
@@ -26,4 +32,27 @@ const (
 	JobReleased
 	// JobFailed is a call with the keyword argument failed: the job has raised an error since the last call.
 	JobFailed
+	// JobReads is any call about a lease. It states which topics the job reads, if any.
+	JobReads
 )
+
+// MaxReadings is how many readings of one call count.
+const MaxReadings = 32
+
+// Reading is how far a job has read a topic or pattern.
+type Reading struct {
+	Topic string
+	Unread
+	// LastGap is the time of the job's last gap notice, and LastLoss that of the last one with a proven loss. Each is
+	// zero if there was none recently.
+	LastGap, LastLoss time.Time
+}
+
+// Unread describes the events that a reader has yet to handle.
+type Unread struct {
+	Events int
+	// Share is the part of the history, from 0 to 1, that lies between the oldest of these events and the present.
+	Share float64
+	// Evicted reports that the history has dropped one of them, so a successor would miss it.
+	Evicted bool
+}

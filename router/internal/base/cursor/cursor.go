@@ -22,6 +22,8 @@ const (
 	NoticeKey = "_notice"
 	Start     = "start"
 	Gap       = "gap"
+	// LostKey is true in a gap notice if the history is known to have dropped an event that the subscriber lacks.
+	LostKey = "_lost"
 )
 
 const (

@@ -38,6 +38,7 @@ type Collector struct {
 	Webhooks    *outgoing.Webhooks
 	Memory      *budget.Budget
 	Problems    func() []view.Problem
+	Readings    func() []view.Reading
 
 	// ownTraffic has the procedures of large services that had series of spec.traffic in the last scrape.
 	ownTraffic atomic.Pointer[map[cluster.ProcedureKey]bool]
@@ -81,7 +82,7 @@ func (r *Collector) Describe(out chan<- *prometheus.Desc) {
 		descReady, descSessions, descConnections, descCalls, descMessages, descBytes, descDropped, descRefused, descPauses,
 		descRegistrations, descCallees, descUnreachable, descTopics, descMembers, descDocuments, descReloadOK,
 		descBuild, descCertEnds, descCertOK, descLoopStalls, descOmitted,
-	}, slices.Concat(descMemory, descRPC, descPubSub, descProcedures, descProblems, descTraffic, descOutgoing)...) {
+	}, slices.Concat(descMemory, descRPC, descPubSub, descProcedures, descProblems, descJobs, descTraffic, descOutgoing)...) {
 		out <- d
 	}
 }
@@ -134,6 +135,7 @@ func (r *Collector) Collect(metrics chan<- prometheus.Metric) {
 	r.collectPubSub(out)
 	r.collectOutgoing(out)
 	r.collectProblems(out)
+	r.collectJobs(out)
 	r.collectProcedures(out)
 	out.gauge(descOmitted, float64(out.omitted))
 }

@@ -76,6 +76,7 @@ func (f *ProblemFinder) Problems() *view.Problems {
 	if docs == nil {
 		return out
 	}
+	out.Readings = f.Readings()
 	for _, a := range f.authenticators(docs) {
 		if a.IsAnswering(time.Now()) {
 			out.Answering = append(out.Answering, a.Name())

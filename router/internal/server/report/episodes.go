@@ -69,7 +69,8 @@ func (r *Recorder) recordProblems(found []view.Problem, steps map[view.Subject]*
 		switch p.Reason {
 		case view.NoCallee, view.StandbyMissing, view.PolicyDiffers, view.GuaranteeLimited: // other changes show the cause
 		case view.AuthenticatorSilent: // it may be answering other routers
-		case view.NoUsableCallee, view.CalleesFailing, view.ProceduresMissing, view.CallsSlow, view.JobNotRunning, view.AuthenticatorMissing:
+		case view.NoUsableCallee, view.CalleesFailing, view.ProceduresMissing, view.CallsSlow, view.JobNotRunning, view.AuthenticatorMissing,
+			view.JobBehindHistory:
 			r.recordState(key, e, p, first, now)
 		default:
 			r.recordFailures(key, e, p, steps[key.subject], now)

@@ -38,6 +38,8 @@ type Jobs struct {
 	ran map[view.Subject]time.Time
 	// complete reports that all other routers tell of their releases.
 	complete bool
+	// gaps has the recent gaps of the jobs here, by the procedure of their lease.
+	gaps map[cluster.ProcedureKey][]view.Reading
 }
 
 type jobKey struct {
@@ -49,6 +51,8 @@ type job struct {
 	// waiting is since when the session has asked without getting the lease. It is zero while it has the lease.
 	waiting, last time.Time
 	failures      view.Repeats
+	// readings are those of the last call. The slice is replaced, never changed.
+	readings []contract.Reading
 }
 
 type refusedJob struct {
@@ -58,13 +62,22 @@ type refusedJob struct {
 
 // NewJobs returns an empty Jobs.
 func NewJobs() *Jobs {
-	return &Jobs{accepted: map[jobKey]*job{}, refused: map[wamp.ID]*refusedJob{}, released: map[cluster.ProcedureKey]bool{}}
+	return &Jobs{
+		accepted: map[jobKey]*job{},
+		refused:  map[wamp.ID]*refusedJob{},
+		released: map[cluster.ProcedureKey]bool{},
+		gaps:     map[cluster.ProcedureKey][]view.Reading{},
+	}
 }
 
 // Note adds an event. It never blocks for long.
 func (j *Jobs) Note(e contract.JobEvent) {
 	now := time.Now()
 	key := jobKey{e.Session, cluster.ProcedureKey{Realm: e.Realm, Match: e.Match, URI: e.URI}}
+	if e.Kind == contract.JobReads {
+		j.noteReadings(key, e.Readings)
+		return
+	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	known := j.accepted[key]

@@ -127,6 +127,7 @@ func (f *ProblemFinder) ofFailures(docs *config.Documents) []view.Problem {
 	found := slices.Concat(
 		f.ofCalls(), f.ofRejections(docs), f.ofDenials(), f.ofAuthenticators(docs),
 		f.recorder.Jobs.find(f.reporter), f.recorder.crashes.find(), f.full.find(f.reporter),
+		view.JudgeReadings(f.Readings(), time.Now()),
 	)
 	slices.SortFunc(found, func(a, b view.Problem) int {
 		return cmp.Or(orderSubjects(a.Subject, b.Subject), cmp.Compare(a.Reason, b.Reason), a.Since.Compare(b.Since), cmp.Compare(a.Text, b.Text))

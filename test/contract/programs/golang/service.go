@@ -152,6 +152,10 @@ func read(ctx context.Context, service *client.Service, file string) error {
 			continue
 		}
 		if entry.Event != nil {
+			if fmt.Sprint(entry.Event.Args()...) == os.Getenv("STUCK_AT") {
+				<-ctx.Done()
+				return nil
+			}
 			emit("received", fields{"args": entry.Event.Args()})
 		}
 		if err := os.WriteFile(file, []byte(entry.Position), 0o600); err != nil {

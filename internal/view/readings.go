@@ -1,0 +1,124 @@
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+)
+
+const (
+	// GapShownFor is how long a job's gap remains a notice, and its loss a problem.
+	GapShownFor = 5 * time.Minute
+	// leastBacklog is the number of unhandled events from which a job is said to be behind.
+	leastBacklog = 10
+	// warningShare is the share of the history from which a notice warns. The alert WampJobFallsBehind has the same.
+	warningShare = 0.5
+	// maxReadingNotices is how many readings are notices.
+	maxReadingNotices = 10
+
+	historyAdvice = "Raise the limit of the topic's eventHistory above the largest backlog, or make the job faster."
+)
+
+// The reasons of notices about readings.
+const (
+	JobBehind Reason = "JobBehind"
+	JobGap    Reason = "JobGap"
+)
+
+// Reading is how far the job of a service has read a topic or pattern.
+type Reading struct {
+	Subject
+	Topic string `json:"topic"`
+	// Backlog is the number of events that the job has yet to handle.
+	Backlog int `json:"backlog"`
+	// HistoryShare is the part of the history, from 0 to 1, that a successor would need. It is 0 without a history.
+	HistoryShare float64 `json:"historyShare"`
+	// Uncovered reports that the history has dropped an event of the backlog.
+	Uncovered bool `json:"uncovered,omitempty"`
+	// LastGap is the time of the last gap notice, and LastLoss that of the last one with a proven loss.
+	LastGap  time.Time `json:"lastGap,omitzero"`
+	LastLoss time.Time `json:"lastLoss,omitzero"`
+}
+
+// MergeReadings returns one reading for each subject and topic, with the worst figures. They are sorted by name.
+func MergeReadings(all []Reading) []Reading {
+	order := func(a, b Reading) int {
+		return cmp.Or(
+			cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.Service, b.Service), cmp.Compare(a.URI, b.URI),
+			cmp.Compare(a.Match, b.Match), cmp.Compare(a.Topic, b.Topic),
+		)
+	}
+	var merged []Reading
+	for _, r := range slices.SortedFunc(slices.Values(all), order) {
+		if len(merged) == 0 || order(merged[len(merged)-1], r) != 0 {
+			merged = append(merged, r)
+			continue
+		}
+		known := &merged[len(merged)-1]
+		known.Backlog = max(known.Backlog, r.Backlog)
+		known.HistoryShare = max(known.HistoryShare, r.HistoryShare)
+		known.Uncovered = known.Uncovered || r.Uncovered
+		if r.LastGap.After(known.LastGap) {
+			known.LastGap = r.LastGap
+		}
+		if r.LastLoss.After(known.LastLoss) {
+			known.LastLoss = r.LastLoss
+		}
+	}
+	return merged
+}
+
+// JudgeReadings returns the problems of jobs that have lost events, or would lose some if they stopped now.
+func JudgeReadings(readings []Reading, now time.Time) []Problem {
+	var found []Problem
+	for _, r := range readings {
+		if now.Sub(r.LastLoss) < GapShownFor {
+			found = append(found, Problem{
+				Reason: JobLostEvents, Subject: r.Subject, Summary: "the job has lost events", Since: r.LastLoss, Last: r.LastLoss,
+				Text: fmt.Sprintf("The history dropped events of %s before the job had handled them. %s", r.Topic, historyAdvice),
+			})
+		}
+		if r.Uncovered {
+			found = append(found, Problem{
+				Reason: JobBehindHistory, Subject: r.Subject, Summary: "the job is further behind than the history reaches",
+				Text: r.describeBacklog() + " It loses some if it stops now, so postpone rollouts until it has caught up. " + historyAdvice,
+			})
+		}
+	}
+	return found
+}
+
+// ReadingNotices returns the backlogs and gaps that are no problems, those with the largest share of a history first.
+func ReadingNotices(readings []Reading, now time.Time) []Problem {
+	byShare := func(a, b Reading) int { return cmp.Compare(b.HistoryShare, a.HistoryShare) }
+	var found []Problem
+	for _, r := range slices.SortedStableFunc(slices.Values(readings), byShare) {
+		if !r.Uncovered && (r.Backlog >= leastBacklog || r.HistoryShare > warningShare) {
+			found = append(found, r.backlogNotice())
+		}
+		if now.Sub(r.LastGap) < GapShownFor && now.Sub(r.LastLoss) >= GapShownFor {
+			found = append(found, Problem{
+				Reason: JobGap, Subject: r.Subject, Summary: "the job may have missed events", Since: r.LastGap, Last: r.LastGap,
+				Text: fmt.Sprintf("It got a gap notice for %s. A router was lost, or the topic has no eventHistory of its own.", r.Topic),
+			})
+		}
+	}
+	return found[:min(len(found), maxReadingNotices)]
+}
+
+func (r *Reading) backlogNotice() Problem {
+	p := Problem{Reason: JobBehind, Subject: r.Subject, Summary: "the job is behind", Text: r.describeBacklog()}
+	if r.HistoryShare > 0 {
+		p.Text += fmt.Sprintf(" That takes %.0f%% of the history.", 100*r.HistoryShare)
+	}
+	if r.HistoryShare > warningShare {
+		p.Summary = "the job's backlog may outgrow the history"
+		p.Text += " " + historyAdvice
+	}
+	return p
+}
+
+func (r *Reading) describeBacklog() string {
+	return fmt.Sprintf("The job has yet to handle %s of %s.", count(uint64(r.Backlog), "event"), r.Topic)
+}

@@ -1,0 +1,77 @@
+package broker
+
+import (
+	"math"
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
+	"github.com/wamp-operator/wamp-operator/router/pattern"
+	"github.com/wamp-operator/wamp-operator/router/session"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Unread measures what the history has of a topic or pattern beyond a reader's position. Its work grows with the
+// number of stored events beyond that position.
+func (b *Broker) Unread(reader *session.Session, match wamp.Match, uri string, from cursor.Position) contract.Unread {
+	h := b.history.Load()
+	wanted := topicsOf(reader, match, uri, nil)
+	dropped, _ := h.bounds(match, uri)
+	unread := contract.Unread{Evicted: b.evictions.anyBetween(from, dropped, wanted)}
+	for _, t := range h.topics {
+		if !t.rule.overlaps(match, uri) {
+			continue
+		}
+		// From the reader's oldest event on, the events of other topics take room too.
+		var own, events, bytes int
+		for _, e := range h.tail(t, from) {
+			if place(e) > from.Of(e.Origin) && wanted(e.Topic) && isAddressedTo(reader, e) {
+				own++
+			}
+			if own > 0 {
+				events++
+				bytes += eventSize(e)
+			}
+		}
+		unread.Events = max(unread.Events, own) // rules may overlap
+		unread.Share = max(unread.Share, float64(events)/float64(t.rule.Limit), float64(bytes)/float64(max(h.bytes, 1)))
+	}
+	if unread.Evicted {
+		unread.Share = 1
+	}
+	return unread
+}
+
+// topicsOf returns a function that reports whether a subscription gets the events of a topic.
+func topicsOf(reader *session.Session, match wamp.Match, uri string, answer *access.Answer) func(topic string) bool {
+	return func(topic string) bool {
+		return pattern.Matches(match, uri, topic) && (match == wamp.Exact || access.Receives(reader.Role(), topic, answer))
+	}
+}
+
+func isAddressedTo(reader *session.Session, e *cluster.Event) bool {
+	o, err := parseForwarded(e.Options)
+	return err == nil && o.audience.admits(reader)
+}
+
+// tail returns a copy of a rule's events from the first one that a position does not include.
+func (h *history) tail(t *topicHistory, from cursor.Position) []*cluster.Event {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	first := len(t.events)
+	for origin, list := range t.byOrigin {
+		if later := between(list, from.Of(origin), math.MaxUint64); len(later) > 0 {
+			at, _ := slices.BinarySearchFunc(t.events, later[0], compareEvents)
+			first = min(first, at)
+		}
+	}
+	return slices.Clone(t.events[first:])
+}
+
+// notifySkip sends the gap notice of a follower that has skipped from a position to its present one. Called with s.mu held.
+func (b *Broker) notifySkip(s *subscription, from cursor.Position) {
+	lost := b.evictions.anyBetween(from, s.follower.at, topicsOf(s.client.session, s.match, s.uri, s.answer.Load()))
+	s.sendNotice(cursor.Gap, lost)
+}

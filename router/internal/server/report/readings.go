@@ -1,0 +1,77 @@
+package report
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/view"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+)
+
+// A backlog is shown until the job's next call about its lease, or the end of its session. A gap is shown for
+// view.GapShownFor. Both this router and the client remember it for that long, so it outlasts either of them.
+
+// noteReadings replaces the readings of a job. Any client may send some, so only those of an instance are measured.
+func (j *Jobs) noteReadings(key jobKey, measure func() []contract.Reading) {
+	j.mu.Lock()
+	known := j.accepted[key]
+	j.mu.Unlock()
+	if known == nil {
+		return
+	}
+	readings := measure()
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	known.readings = readings
+	for _, r := range readings {
+		if time.Since(r.LastGap) < view.GapShownFor {
+			gap := view.Reading{Topic: r.Topic, LastGap: r.LastGap, LastLoss: r.LastLoss}
+			gaps := view.MergeReadings(append(j.gaps[key.procedure], gap))
+			j.gaps[key.procedure] = gaps[:min(len(gaps), contract.MaxReadings)]
+		}
+	}
+}
+
+// recentGaps returns copies of the gaps, and forgets the old ones.
+func (j *Jobs) recentGaps(now time.Time) map[cluster.ProcedureKey][]view.Reading {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	recent := map[cluster.ProcedureKey][]view.Reading{}
+	for procedure, gaps := range j.gaps {
+		gaps = slices.DeleteFunc(gaps, func(r view.Reading) bool { return now.Sub(r.LastGap) >= view.GapShownFor })
+		j.gaps[procedure] = gaps
+		recent[procedure] = slices.Clone(gaps)
+	}
+	maps.DeleteFunc(j.gaps, func(_ cluster.ProcedureKey, gaps []view.Reading) bool { return len(gaps) == 0 })
+	return recent
+}
+
+// Readings returns how far the jobs of the sessions here have read their topics.
+func (f *ProblemFinder) Readings() []view.Reading {
+	now := time.Now()
+	byProcedure := f.recorder.Jobs.recentGaps(now)
+	accepted, _ := f.recorder.Jobs.current(now)
+	for key, one := range accepted {
+		if _, connected := f.reporter.instanceName(key.session); !connected {
+			continue
+		}
+		for _, r := range one.readings {
+			backlog := view.Reading{Topic: r.Topic, Backlog: r.Events, HistoryShare: r.Share, Uncovered: r.Evicted}
+			byProcedure[key.procedure] = append(byProcedure[key.procedure], backlog)
+		}
+	}
+	var all []view.Reading
+	for procedure, readings := range byProcedure {
+		subject, declared := f.reporter.subjectOf(procedure)
+		if !declared {
+			continue
+		}
+		for _, r := range readings {
+			r.Subject = subject
+			all = append(all, r)
+		}
+	}
+	return view.MergeReadings(all)
+}

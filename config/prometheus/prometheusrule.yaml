@@ -311,6 +311,24 @@ spec:
         summary: A job or instance of {{ $labels.procedure }}{{ $labels.wamp_service }} in {{ $labels.realm }} of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} does not keep running ({{ $labels.reason }}).
         description: For 10 minutes a job has kept failing or has run nowhere, or an instance has kept crashing.
         runbook: kubectl wamp status names the instance. Its log has the error.
+    - alert: WampJobFallsBehind
+      expr: max by (namespace, wamp_cluster, realm, wamp_service, procedure, match, topic) (wamp_router_job_history_usage_ratio) > 0.5
+      for: 1m
+      labels:
+        severity: warning
+      annotations:
+        summary: The job of {{ $labels.procedure }}{{ $labels.wamp_service }} in {{ $labels.realm }} of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} is behind in {{ $labels.topic }} by {{ $value | humanizePercentage }} of its history.
+        description: A job's backlog takes more than half of the history. If it outgrows the history, the job loses events when it stops.
+        runbook: Raise the limit in eventHistory, or make the job faster. Postpone rollouts until it has caught up.
+    - alert: WampJobLostEvents
+      expr: max by (namespace, wamp_cluster, realm, wamp_service, procedure, match) (wamp_router_problem{reason="JobLostEvents"})
+      for: 1m
+      labels:
+        severity: warning
+      annotations:
+        summary: The job of {{ $labels.procedure }}{{ $labels.wamp_service }} in {{ $labels.realm }} of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} has lost events.
+        description: The history dropped events before a job had handled them.
+        runbook: kubectl wamp status names the topic. Recover the missed work from the publisher's data, and raise the limit in eventHistory.
     - alert: WampRouterFull
       expr: max by (namespace, wamp_cluster, pod) (wamp_router_problem{reason="RouterFull"})
       for: 5m

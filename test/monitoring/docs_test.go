@@ -67,16 +67,17 @@ Routers also have the metrics of the Go runtime and of the process (` + "`go_…
 ## Alerts
 
 The chart creates them with ` + "`metrics.prometheusRule.enabled`" + `, kustomize with ` + "`config/prometheus`" + `.
-Prometheus fills in the words in capitals, such as NAMESPACE.
+Each alert carries a description and a runbook, which [alerts.yaml](../charts/wamp-operator/files/alerts.yaml) also has.
+Prometheus fills in the words in capitals.
+
+| alert | severity | after | summary |
+|---|---|---|---|
 `)
 	var file rules
 	read(t, "../../charts/wamp-operator/files/alerts.yaml", &file)
 	for _, group := range file.Groups {
 		for _, rule := range group.Rules {
-			text := rule.Annotations
-			fmt.Fprintf(&b, "\n### %s\n\n", rule.Alert)
-			b.WriteString(wrap(filled(fmt.Sprintf("%s after %s: %s %s", rule.Labels["severity"], rule.For, text["summary"], text["description"]))))
-			b.WriteString("\n" + wrap(filled("To do: "+text["runbook"])))
+			fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", rule.Alert, rule.Labels["severity"], rule.For, cell(filled(rule.Annotations["summary"])))
 		}
 	}
 	return b.String()
@@ -124,26 +125,6 @@ func filled(text string) string {
 	return template.ReplaceAllStringFunc(text, func(t string) string {
 		return strings.ToUpper(template.FindStringSubmatch(t)[1])
 	})
-}
-
-// wrap returns a text as lines of at most 100 characters.
-func wrap(text string) string {
-	var b strings.Builder
-	width := 0
-	for word := range strings.FieldsSeq(text) {
-		switch {
-		case width == 0:
-		case width+1+len(word) > 100:
-			b.WriteByte('\n')
-			width = 0
-		default:
-			b.WriteByte(' ')
-			width++
-		}
-		b.WriteString(word)
-		width += len(word)
-	}
-	return b.String() + "\n"
 }
 
 // cell returns a text as one cell of a table.

@@ -302,6 +302,8 @@ func (v *CalleeList) pick(cursor uint64, s *Skip) *Entry {
 		return v.pickByKey(s)
 	case v.Selection == LeastBusy && s.Load != nil:
 		return v.pickLeastBusy(cursor, s)
+	case v.Selection == ByPolicy && v.Invoke == Random:
+		return v.pickEvenly(s)
 	}
 	start, step := 0, 1
 	switch v.Invoke {

@@ -58,6 +58,29 @@ func (v *CalleeList) declare(d *Declaration) {
 	}
 }
 
+// pickEvenly returns one of the callees that may get the call, each with the same probability, or nil. It first draws
+// from the whole list, so that a few skipped callees do not cost a pass over all.
+func (v *CalleeList) pickEvenly(s *Skip) *Entry {
+	for range 1 + len(v.Entries)/4 {
+		e := &v.Entries[s.Random(len(v.Entries))]
+		if s.allows(e) {
+			return e
+		}
+	}
+	var chosen *Entry
+	allowed := 0
+	for i := range v.Entries {
+		if !s.allows(&v.Entries[i]) {
+			continue
+		}
+		allowed++
+		if allowed == 1 || s.Random(allowed) == 0 { // reservoir sampling
+			chosen = &v.Entries[i]
+		}
+	}
+	return chosen
+}
+
 // pickByKey returns the callee with the highest weight for the key in rendezvous hashing; see
 // Score. When a callee registers or leaves, only its share of the keys moves. The calls of a callee
 // that is skipped go to the next one in the order of the key. An instance keeps its keys while it is away.

@@ -2,6 +2,7 @@ package registry
 
 import (
 	"math"
+	"math/rand/v2"
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -37,6 +38,40 @@ func TestKeysMoveWithTheirCallee(t *testing.T) {
 	for stamp, n := range share {
 		if math.Abs(float64(n)*callees/keys-1) > 0.1 {
 			t.Errorf("callee %d has %d of %d keys", stamp, n, keys)
+		}
+	}
+}
+
+// The neighbour of skipped callees gets no more calls than the others.
+func TestRandomDrawsEvenly(t *testing.T) {
+	const drawsEach = 1000
+	for reason, exclude := range map[string]func(*Entry, *Skip){
+		"ejected":      func(e *Entry, _ *Skip) { e.EjectedUntil = 1 },
+		"out of reach": func(e *Entry, _ *Skip) { e.Member = testMember(false, false) },
+		"leaving":      func(e *Entry, _ *Skip) { e.Member = testMember(true, true) },
+		"busy":         func(e *Entry, s *Skip) { s.Limited = append(s.Limited, e.Stamp) },
+		"declined":     func(e *Entry, s *Skip) { s.Tried = append(s.Tried, e.Stamp) },
+	} {
+		for _, size := range []struct{ skipped, serving int }{{0, 3}, {1, 2}, {3, 3}, {5, 1}, {100, 3}, {10, 30}} {
+			declared := &Declaration{Invoke: Random, Outliers: &OutlierDetection{}}
+			skip := Skip{Random: rand.New(rand.NewPCG(1, 2)).IntN}
+			v := NoCallees
+			for i := range size.skipped + size.serving {
+				e := Entry{Stamp: uint64(i + 1), Session: wamp.ID(i + 1), Invoke: Random, Member: testMember(true, false)}
+				if i < size.skipped {
+					exclude(&e, &skip)
+				}
+				v = v.with(&e, nil, declared)
+			}
+			calls := map[uint64]float64{}
+			for range drawsEach * size.serving {
+				calls[v.Choose(0, &skip).Stamp]++
+			}
+			for stamp, n := range calls {
+				if stamp <= uint64(size.skipped) || math.Abs(n/drawsEach-1) > 0.15 {
+					t.Errorf("%s, %+v: callee %d got %v calls", reason, size, stamp, n)
+				}
+			}
 		}
 	}
 }

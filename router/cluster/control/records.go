@@ -24,7 +24,7 @@ func parseSession(who *registry.Member, e *registry.Record) (*registry.Session, 
 	if details != string(d.Details) {
 		details = string(d.Details)
 	}
-	return &registry.Session{SessionInfo: registry.SessionInfo{
+	return &registry.Session{Stamp: e.Stamp, SessionInfo: registry.SessionInfo{
 		Realm: e.Key.Realm, Session: e.Key.Session, Replica: who.Replica,
 		AuthID: d.AuthID, AuthRole: d.AuthRole, Details: details, Member: who,
 	}}, nil

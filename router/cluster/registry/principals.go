@@ -8,6 +8,8 @@ type Session struct {
 	previous, next *Session
 	// Remote reports that the session is connected to another replica. It is set before Add.
 	Remote bool
+	// Stamp is that of the session's record, so all routers order sessions alike by it.
+	Stamp uint64
 }
 
 // principals finds the sessions of a principal. Each login counts them, so this must be fast when

@@ -42,6 +42,9 @@ func (m *Machine) describe(c *candidate) {
 	if s.Left {
 		return
 	}
+	if s.Identity == sessionIdentity(c.entry.Session) { // it only assigns keys, and gives neither place nor rank
+		s.Identity = 0
+	}
 	if s.Service != "" { // the candidacy has rank and place
 		s.Instance = c.instance
 		s.Identity = c.identity
@@ -55,6 +58,10 @@ func (m *Machine) describe(c *candidate) {
 		s.Incomplete = m.isIncomplete(c.election, c.entry)
 	}
 	s.Returns = s.Identity != 0 && c.declared.ReturnWithin > 0 && !m.isPool(c.key)
+	if s.Identity == 0 && m.sharesKeys(c) {
+		s.Identity = sessionIdentity(c.entry.Session)
+		s.Principal = c.principal
+	}
 }
 
 // drains reports whether the declarations of this router give an instance no calls.

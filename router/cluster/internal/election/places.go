@@ -106,6 +106,9 @@ func (m *Machine) deriveName(c *candidate) {
 		twin = twin || (other.SameInstance(&own) && !other.Left && e.Member.Up.Load())
 		c.nameTaken = c.nameTaken || (!other.SameInstance(&own) && other.Rank > 0)
 	}
+	if m.sharesKeys(c) {
+		twin = m.hasOlderNamesake(c)
+	}
 	s := &c.next
 	if twin && (s.Identity != 0 || s.Instance == "") {
 		m.logger.Warn("two callees have the same instance; the younger one is treated as unnamed",

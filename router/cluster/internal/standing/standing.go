@@ -58,7 +58,7 @@ type Standing struct {
 	Declared  bool `cbor:"2,keyasint,omitempty"`
 	Exclusive bool `cbor:"3,keyasint,omitempty"`
 	// Instance is the callee's name. Identity is a hash of name and principal; it is 0 without a name,
-	// and while an older callee has the same one.
+	// and while an older callee has the same one. In a service that selects by key, it then identifies the session.
 	Instance string `cbor:"4,keyasint,omitempty"`
 	Identity uint64 `cbor:"5,keyasint,omitempty"`
 	// Principal is the role and the authid in Identity.

@@ -58,6 +58,7 @@ class TracesTest(RouterTest):
         spans: Any = exporter.get_finished_spans()
         self.assertEqual({span.name for span in spans}, {"device.*.reboot"})
         self.assertEqual([span.attributes["rpc.method"] for span in spans], uris)
+        self.assertEqual({span.attributes["rpc.response.status_code"] for span in spans}, {"OK"})
 
     @unittest.skipUnless(importlib.util.find_spec("opentelemetry"), "OpenTelemetry is not installed")
     async def test_handlers_and_requests_are_spans(self) -> None:
@@ -79,6 +80,12 @@ class TracesTest(RouterTest):
                 ("com.outer.", "SERVER", "com.sold_out"),
             ],
         )
+        for name, values in {
+            "server.address": ["127.0.0.1"] * 3,
+            "rpc.response.status_code": [None, "com.sold_out", "com.sold_out"],
+            "messaging.operation.name": ["publish", None, None],
+        }.items():
+            self.assertEqual([span.attributes.get(name) for span in spans], values)
         self.assertEqual(spans[2].attributes["rpc.method"], "com.outer.d1")
         self.assertEqual(f"{spans[2].parent.span_id:x}", "b" * 16)
         for span, options in zip(spans, sent, strict=False):

@@ -14,6 +14,7 @@ from autobahn.wamp.types import CallResult
 from ._errors import CallError
 from ._events import Event
 from ._jobs import Lease
+from ._middleware import Incoming
 from ._procedures import Invocation
 from ._publications import PublishOptions
 from ._readers import Events
@@ -26,6 +27,7 @@ __all__ = [
     "CallResult",
     "Event",
     "Events",
+    "Incoming",
     "Invocation",
     "Lease",
     "PublishOptions",

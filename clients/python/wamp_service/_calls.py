@@ -20,6 +20,8 @@ from ._session import REFUSALS, Receiver, Request, Session
 from ._uris import check_uri
 
 DEFAULT_TIMEOUT = 10.0
+# The ability with which the test client names the URI of a refusal that no repeat would change.
+FINAL_REFUSAL = "final_refusal"
 _FIRST_BACKOFF = 0.02
 _MAX_BACKOFF = 0.5
 # A repeat with less time than this would turn a refusal into a timeout, which says less.
@@ -63,7 +65,7 @@ class Call:
 
     async def perform(self, connection: Connection, local: Callable[[str], LocalSession | None]) -> Any:
         """Returns the result. An attempt goes to the routers unless local returns a session for its URI."""
-        with _traces.sending(self.uri, "CLIENT") as trace, waiting_for(self._transaction_hash):
+        with _traces.sending(self.uri, "CLIENT", connection.address) as trace, waiting_for(self._transaction_hash):
             options: dict[str, Any] = {"transaction_hash": self._transaction_hash, **trace}
             if self.on_progress:
                 options["receive_progress"] = True
@@ -97,7 +99,7 @@ class Call:
             try:
                 return await self._attempt(session, options)
             except CallError as error:
-                repeat = self._may_repeat(error, bool(session.abilities.get("x_marks_refusals")))
+                repeat = self._may_repeat(error, session.abilities)
                 if failure and not failure.not_executed:  # an earlier attempt may have been executed
                     error.not_executed = False
                 failure = error
@@ -108,12 +110,12 @@ class Call:
             await asyncio.sleep(min(pause, repeat_until - time.monotonic() - _MIN_ATTEMPT))
             backoff = min(2 * backoff, _MAX_BACKOFF)
 
-    def _may_repeat(self, error: CallError, marks_refusals: bool) -> bool:
+    def _may_repeat(self, error: CallError, abilities: Mapping[str, Any]) -> bool:
         if self._progressed or error.error in (PAYLOAD_SIZE_EXCEEDED, TIMEOUT):
             return False
         if error.not_executed:
-            return True
-        perhaps_refused = error.error in REFUSALS and not marks_refusals
+            return error.error != abilities.get(FINAL_REFUSAL)
+        perhaps_refused = error.error in REFUSALS and not abilities.get("x_marks_refusals")
         return self._idempotent and (isinstance(error, SessionLostError) or error.error == CANCELED or perhaps_refused)
 
     async def _attempt(self, session: Session | LocalSession, options: dict[str, Any]) -> Any:

@@ -78,6 +78,13 @@ class Connection:
         refusal = self._refusal()
         return CallError(NOT_CONNECTED, [self._failure], {"cause": refusal} if refusal else None, not_executed=True)
 
+    def address(self) -> str | None:
+        """Returns the address of the router that gets a new request, or None while that is not known."""
+        if self.session:
+            return self.session.address
+        addresses = self._settings.addresses
+        return addresses[0] if len(addresses) == 1 else None
+
     def at_once(self) -> Session | None:
         """Returns the session for a new request, or None if the request has to wait."""
         return None if self._waiting or self._holding else self.session

@@ -1,26 +1,20 @@
 """Describes procedures as the routers' HTTP routes, in OpenAPI 3.1."""
 
-import collections.abc
+import collections
 import functools
 import inspect
-import typing
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from typing import Any
 from urllib.parse import quote
 
 from autobahn.wamp.types import CallResult
 
 from ._procedures import ProcedureDeclaration
+from ._results import awaited, is_generator, is_stream
 from ._types import Parameter, Parameters, blaming, require_pydantic
 
 Schema = dict[str, Any]
 _Kind = inspect.Parameter
-_GENERATORS = (
-    collections.abc.Iterator,
-    collections.abc.Generator,
-    collections.abc.AsyncIterator,
-    collections.abc.AsyncGenerator,
-)
 _ARGUMENTS: Schema = {"args": {"type": "array", "items": {}}, "kwargs": {"type": "object"}}
 
 
@@ -29,11 +23,11 @@ def describe(realm: str, procedures: Iterable[ProcedureDeclaration], title: str,
     described = []
     adapters: list[tuple[tuple[str, str], str, Any]] = []  # by URI and parameter, as json_schemas takes them
     for procedure in procedures:
-        if procedure.match != "exact" or _is_generator(procedure.handler):
+        if procedure.match != "exact" or is_generator(procedure.handler):
             continue
         parameters = Parameters(procedure.uri, procedure.handler)
-        result = _awaited(parameters.returns)
-        if (typing.get_origin(result) or result) in _GENERATORS:
+        result = awaited(parameters.returns)
+        if is_stream(result):
             continue
         own = [((procedure.uri, name), "validation", p.adapter) for name, p in parameters.all.items() if p.adapter]
         with blaming(procedure.uri):
@@ -58,17 +52,6 @@ def describe(realm: str, procedures: Iterable[ProcedureDeclaration], title: str,
         "paths": paths,
         "components": {"schemas": shared.get("$defs", {})},
     }
-
-
-def _is_generator(handler: Callable[..., Any]) -> bool:
-    functions = (handler, inspect.unwrap(handler))
-    return any(inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function) for function in functions)
-
-
-def _awaited(annotation: Any) -> Any:
-    if typing.get_origin(annotation) in (collections.abc.Awaitable, collections.abc.Coroutine):
-        return typing.get_args(annotation)[-1]
-    return annotation
 
 
 @functools.cache

@@ -2,13 +2,16 @@
 
 import asyncio
 import contextlib
+import functools
 import logging
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from typing import Any
 
 from . import _json, _traces
+from ._errors import CallError
 from ._json import Message
+from ._middleware import Chain, Incoming
 from ._refusals import RefusalLog
 from ._runtime import Runtime
 from ._tasks import log
@@ -62,6 +65,7 @@ class SubscriptionDeclaration:
     position: str | None
     retained: bool
     alone: bool  # it began at a saved position, so it cannot share the session's subscription
+    on_refused: Callable[[CallError], Any] | None = None
     ended: bool = False  # set by any thread
 
 
@@ -76,11 +80,26 @@ class EventHandler(Inbox):
         self._runtime = runtime
         self.delivering = False  # a task empties the queue
         self._mismatches = RefusalLog(logging.ERROR)
+        self._reports: set[asyncio.Task[None]] = set()  # the running calls of on_refused
 
     def on_arrival(self) -> None:
         if self.queue and not self.delivering and not self.declaration.ended:
             self.delivering = True
             self._runtime.spawn(self._deliver()).add_done_callback(self._on_done)
+
+    def on_refused(self, error: CallError) -> None:
+        if self.declaration.on_refused:
+            # A stop does not wait for the function, which may be what stops the service.
+            task = asyncio.create_task(self._report(self.declaration.on_refused, error))
+            self._reports.add(task)
+            task.add_done_callback(self._reports.discard)
+
+    async def _report(self, on_refused: Callable[[CallError], Any], error: CallError) -> None:
+        try:
+            with contextlib.closing(Worker(self._runtime.threads, self)) as worker:
+                await worker.invoke(on_refused, [error], {})
+        except Exception:
+            log.exception("on_refused of %s failed", self.uri)
 
     def _on_done(self, _: object) -> None:
         self.delivering = False
@@ -96,7 +115,7 @@ class EventHandler(Inbox):
     async def _process(self, event: Event) -> None:
         self._runtime.current.set(event)
         try:
-            with _traces.handling(event.topic, "CONSUMER", event.details, self.uri):
+            with _traces.handling(event.topic, "CONSUMER", event.details, self.uri, self._runtime.address):
                 await self._handle(event)
         except MismatchError as error:
             self._mismatches.write(f"dropped an event of {event.topic}: {error}")
@@ -108,10 +127,20 @@ class EventHandler(Inbox):
     async def _handle(self, event: Event) -> None:
         with contextlib.closing(Worker(self._runtime.threads, self)) as worker:
             if event.details.get("_notice") is None:
-                arguments = (event.args, event.kwargs)
-                args, kwargs = self._parameters.convert(*arguments) if self._parameters else arguments
-                await worker.invoke(self.declaration.handler, args, kwargs)
+                invoke = self._invoke_in_hooks if self._runtime.hooks else self._invoke
+                await invoke(worker, event)
             elif self.declaration.on_gap:
                 await worker.invoke(self.declaration.on_gap, (), {})
             else:
                 log.warning("events of %s may be missing", self.uri)
+
+    def _invoke(self, worker: Worker, event: Event) -> Awaitable[Any]:
+        arguments = (event.args, event.kwargs)
+        args, kwargs = self._parameters.convert(*arguments) if self._parameters else arguments
+        return worker.invoke(self.declaration.handler, args, kwargs)
+
+    def _invoke_in_hooks(self, worker: Worker, event: Event) -> Awaitable[Any]:
+        incoming = Incoming("event", event.topic, event.details, event.args, event.kwargs)
+        chain = Chain(incoming, worker, self.declaration.handler, functools.partial(self._invoke, worker, event))
+        # A task has its own context, so no variable that a hook sets reaches the next event.
+        return asyncio.create_task(chain.run(self._runtime.hooks))

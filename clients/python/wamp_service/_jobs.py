@@ -129,6 +129,7 @@ class Jobs:
         self._failed = False  # a job has failed since the last request, which the next one reports for the status
         self._refusal = ""  # the last one that was logged
         self._progress = Progress()
+        self._awaited: Procedure | None = None  # the unregistered procedure for which the jobs wait
 
     def offer(self, session: Session | None) -> None:
         """Sets the session, after the router has answered its registrations."""
@@ -143,6 +144,7 @@ class Jobs:
             session = self._session
             pause = min(job.due for job in self._jobs) - time.monotonic()
             anchor = self._anchor(session) if session and not session.retired.is_set() else None
+            self._note_awaited(session)
             if not session or not anchor:
                 self._offered.clear()
                 await wait_any(self._offered, self._stopping)
@@ -161,6 +163,16 @@ class Jobs:
         """Returns the procedure that names the service in requests for the lease, or None while it is unregistered."""
         candidates = self._candidates(session)
         return candidates[0] if candidates and candidates[0].is_open(session) else None
+
+    def _note_awaited(self, session: Session | None) -> None:
+        """Logs the procedure whose registration the jobs wait for, once for each wait."""
+        if not session or session.retired.is_set() or session.router_stops.is_set():
+            return
+        candidates = self._candidates(session)
+        awaited = candidates[0] if candidates and not candidates[0].is_open(session) else None
+        if awaited and awaited is not self._awaited:
+            log.warning("no job runs until %s is registered", awaited.uri)
+        self._awaited = awaited
 
     async def _turn(self, session: Session, anchor: Procedure) -> None:
         """Asks for the lease once, and runs the jobs if it is granted."""

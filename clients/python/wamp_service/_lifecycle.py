@@ -32,14 +32,20 @@ class Lifecycle:
     """The private part of a Service. It is an object of its own, so that a subclass can use any private name."""
 
     def __init__(
-        self, service: "Service", settings: _settings.Settings, declared: Declarations, given_instance: str | None
+        self,
+        service: "Service",
+        settings: _settings.Settings,
+        declared: Declarations,
+        given_instance: str | None,
+        autostart: bool,
     ) -> None:
         self.service = service
         self.settings = settings
         self.declared = declared
+        self.autostart = autostart
         self.current: ContextVar[Invocation | Event | Lease | None] = ContextVar("wamp_service", default=None)
         self.run = Run(settings, declared, self.current)  # the latest one, which may be yet to start
-        self.in_thread = False  # sync has started the run
+        self.in_thread = False  # sync or autostart has started the run
         self._given_instance = given_instance
         self._starting = threading.Lock()
         self._process = os.getpid()  # to which the run belongs
@@ -57,17 +63,27 @@ class Lifecycle:
             self.in_thread = False
             self.run.start(asyncio.get_running_loop())
 
+    def start_on_demand(self) -> None:
+        """Starts the service in a thread of its own, unless this process has started it before."""
+        self.notice_fork()
+        start = None
+        with self._starting:
+            if not self.run.task:
+                start = start_in_thread(self.run)
+                self.in_thread = True
+        if start:
+            start()
+
+    def run_for_request(self) -> Run:
+        """Returns the run for an async request. It does not start on the asking loop, which may end with one view."""
+        if self.autostart:
+            self.start_on_demand()
+        return self.run
+
     def block(self, coroutine: Coroutine[Any, Any, Result]) -> Result:
         """Runs a request of sync."""
-        self.notice_fork()
         try:
-            start = None
-            with self._starting:
-                if not self.run.task:
-                    start = start_in_thread(self.run)
-                    self.in_thread = True
-            if start:
-                start()
+            self.start_on_demand()
         except BaseException:
             coroutine.close()
             raise

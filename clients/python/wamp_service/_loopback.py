@@ -2,10 +2,11 @@
 
 import asyncio
 import itertools
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from . import _json
+from ._calls import FINAL_REFUSAL
 from ._connection import Connection, OnDown, Serve
 from ._errors import CANCELED, INVALID_ARGUMENT
 from ._json import Message
@@ -14,6 +15,7 @@ from ._settings import Settings
 from ._transport import Protocol
 
 _Key = tuple[str, str]  # a URI and its match
+_NO_SUCH_PROCEDURE = "wamp.error.no_such_procedure"
 _PRECEDENCE = ("exact", "prefix", "wildcard")
 
 
@@ -40,10 +42,22 @@ class _Stored:
         return bool(self.event.options.keys() - {"retain", "exclude_me"})
 
 
+@dataclass
+class _Limit:
+    """The concurrency of a registration. An invocation counts until its callee has answered, also if it is canceled."""
+
+    callee: Session
+    concurrency: int
+    running: set[int] = field(default_factory=set)
+    waiting: dict[int, Message] = field(default_factory=dict)  # by invocation, oldest first
+
+
 class Router:
     """Its client is the session of the test. All other sessions belong to the service under test."""
 
-    def __init__(self) -> None:
+    def __init__(self, realistic: bool) -> None:
+        self._realistic = realistic
+        self._limits: dict[int, _Limit] = {}  # by registration
         self.client: Session | None = None
         self.identity: dict[str, Any] = {}  # authid, authrole and attributes of the client
         self.term = 0
@@ -78,6 +92,8 @@ class Router:
         if kind == _json.REGISTER:
             key = (msg[3], msg[2].get("match", "exact"))
             registration = next(self._ids) if key in self._callees else self.register(session, key)  # a stand-in stays
+            if self._realistic and msg[2].get("concurrency"):
+                self._limits[registration] = _Limit(session, msg[2]["concurrency"])
             self._send(session, _json.REGISTERED, msg[1], registration)
         elif kind == _json.UNREGISTER:
             self._callees = {key: callee for key, callee in self._callees.items() if callee[1] != msg[2]}
@@ -93,25 +109,49 @@ class Router:
             self._call(session, msg)
         elif kind == _json.CANCEL:
             self._cancel(session, msg[1])
-        elif kind == _json.YIELD and msg[1] in self._calls:
-            caller, request, _ = self._calls[msg[1]] if msg[2].get("progress") else self._calls.pop(msg[1])
-            self._send(caller, _json.RESULT, request, *msg[2:])
-        elif kind == _json.ERROR and msg[2] in self._calls:
-            caller, request, _ = self._calls.pop(msg[2])
-            self._send(caller, _json.ERROR, _json.CALL, request, *msg[3:])
+        elif kind == _json.YIELD:
+            self._answer(msg[1], [_json.RESULT], msg[2:], final=not msg[2].get("progress"))
+        elif kind == _json.ERROR:
+            self._answer(msg[2], [_json.ERROR, _json.CALL], msg[3:], final=True)
+
+    def _answer(self, invocation: int, head: Message, rest: Message, final: bool) -> None:
+        if invocation in self._calls:
+            caller, request, _ = self._calls[invocation]
+            self._send(caller, *head, request, *rest)
+        if final:
+            self._calls.pop(invocation, None)
+            for limit in self._limits.values():
+                limit.running.discard(invocation)
+                self._admit(limit)
+
+    def _admit(self, limit: _Limit) -> None:
+        while limit.waiting and len(limit.running) < limit.concurrency:
+            invocation = next(iter(limit.waiting))
+            msg = limit.waiting.pop(invocation)
+            if invocation in self._calls:  # it was not canceled
+                limit.running.add(invocation)
+                self._send(limit.callee, *msg)
 
     def _call(self, caller: Session, msg: Message) -> None:
         uri = msg[3]
         matching = [key for key in self._callees if _matches(key, uri)]
-        if not matching:  # not marked as a refusal, so that the call fails at once
+        if not matching:
             text = f"{uri} has no handler and no stand-in"
-            self._send(caller, _json.ERROR, _json.CALL, msg[1], {}, "wamp.error.no_such_procedure", [text])
+            self._send(
+                caller, _json.ERROR, _json.CALL, msg[1], {}, _NO_SUCH_PROCEDURE, [text], {"refused_by_router": True}
+            )
             return
         callee, registration = self._callees[min(matching, key=lambda key: (_PRECEDENCE.index(key[1]), -len(key[0])))]
         invocation = next(self._ids)
         self._calls[invocation] = (caller, msg[1], callee)
         details = {**msg[2], **self._disclosed(caller, "caller"), "procedure": uri, "_term": self.term}
-        self._send(callee, _json.INVOCATION, invocation, registration, details, *msg[4:])
+        message = [_json.INVOCATION, invocation, registration, details, *msg[4:]]
+        limit = self._limits.get(registration)
+        if limit:
+            limit.waiting[invocation] = message
+            self._admit(limit)
+        else:
+            self._send(callee, *message)
 
     def _cancel(self, session: Session, request: int) -> None:
         for invocation, (caller, number, callee) in list(self._calls.items()):
@@ -213,7 +253,7 @@ class _Protocol(Protocol):
 class _Session(Session):
     def __init__(self, router: Router, settings: Settings) -> None:
         super().__init__(settings, "the test client")
-        self.abilities = {"roles": {}, "x_marks_refusals": True}
+        self.abilities = {"roles": {}, "x_marks_refusals": True, FINAL_REFUSAL: _NO_SUCH_PROCEDURE}
         self.protocol = _Protocol(router, self)
         self.protocol.intercept = self._intercept
 

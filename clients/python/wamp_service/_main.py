@@ -4,10 +4,12 @@ import asyncio
 import logging
 import signal
 import threading
+import time
 from collections.abc import Awaitable, Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from ._tasks import cancel, log, wait_any
+from ._threads import lasting_threads
 
 if TYPE_CHECKING:
     from ._service import Service
@@ -16,12 +18,33 @@ Main = Callable[[], Awaitable[Any]]
 # Returns the events that are set when the started services begin to stop.
 Stopping = Callable[[], list[asyncio.Event]]
 
+# Threads that still run this long after the end of the main thread are logged.
+_EXIT_PATIENCE = 2.0
+
 
 def run_until_signal(services: Sequence["Service"], stopping: Stopping, main: Main | None) -> None:
     if not log.hasHandlers():
         logging.basicConfig(format="%(asctime)s %(levelname)s %(message)s")
         log.setLevel(logging.INFO)
-    asyncio.run(_run(services, stopping, main))
+    try:
+        asyncio.run(_run(services, stopping, main))
+    finally:
+        if threading.current_thread() is threading.main_thread() and lasting_threads():
+            threading.Thread(target=_log_lasting_threads, name="wamp-exit", daemon=True).start()
+
+
+def _log_lasting_threads() -> None:
+    threading.main_thread().join()  # the program may go on after run, and executors end their threads only then
+    time.sleep(_EXIT_PATIENCE)
+    names = ", ".join(map(_name_of, lasting_threads()))
+    if names:
+        log.warning("these threads keep the stopped process alive: %s; end them, or set daemon=True", names)
+
+
+def _name_of(thread: threading.Thread) -> str:
+    if isinstance(thread, threading.Timer):  # its default name is only a number
+        return f"{thread.name} (Timer of {getattr(thread.function, '__name__', 'a function')})"
+    return thread.name
 
 
 async def _run(services: Sequence["Service"], stopping: Stopping, main: Main | None) -> None:

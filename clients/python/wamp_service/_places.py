@@ -17,7 +17,12 @@ import time
 from collections.abc import Iterator
 from contextlib import AbstractContextManager
 
+from ._tasks import log
+
 _STALL = 2.0
+# A wait of this many seconds for a place is logged, at most once in _WARNING_INTERVAL.
+_LONG_WAIT = 3.0
+_WARNING_INTERVAL = 60.0
 
 # The turns whose threads wait for the asking code, the innermost one last.
 _waiting: contextvars.ContextVar[tuple["Turn", ...]] = contextvars.ContextVar("wamp_service_waiting", default=())
@@ -49,9 +54,11 @@ class Turn:
         self.loan = _Queue(1)  # this turn's place, for the calls that it waits for
         self.source: _Queue | None = None  # where the place came from; None before the beginning and after the end
         self.admitted = asyncio.Event()
+        self.queued_at = 0.0
         self._queues: list[_Queue] = []
 
     def enqueue(self, queues: list[_Queue]) -> None:
+        self.queued_at = time.monotonic()
         self._queues = queues
         for queue in queues:
             queue.turns[self] = None
@@ -92,6 +99,8 @@ class Places:
         self._spare: dict[object, _Queue] = collections.defaultdict(lambda: _Queue(0))  # by owner
         self._has_spares = limit > 1
         self._timer: asyncio.TimerHandle | None = None
+        self._limit = limit
+        self._watching = False  # _watch_waits is scheduled
 
     def request(self, owner: object, outer: tuple[Turn, ...]) -> Turn:
         """Returns a turn that is admitted or waits. outer has the turns that wait for it. The caller has to end it."""
@@ -106,7 +115,22 @@ class Places:
         turn.enqueue([*queues, self._spare[owner]] if self._has_spares else queues)
         if self._has_spares and not self._timer:
             self._resolve_stall()
+        if not self._watching:
+            self._watch_waits()
         return turn
+
+    def _watch_waits(self) -> None:
+        turns = self._shared.turns
+        self._watching = bool(turns)
+        if not turns:
+            return
+        waited = time.monotonic() - next(iter(turns)).queued_at
+        pause = _LONG_WAIT - waited
+        if pause <= 0:
+            text = "%d calls and events wait for a thread, the oldest for %.0f s; the limit is threads=%d"
+            log.warning(text, len(turns), waited, self._limit)
+            pause = _WARNING_INTERVAL
+        asyncio.get_running_loop().call_later(pause, self._watch_waits)
 
     def _resolve_stall(self) -> None:
         self._timer = None

@@ -2,11 +2,12 @@
 
 import asyncio
 import contextlib
+import functools
 import inspect
 import logging
 from collections.abc import AsyncGenerator, Callable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, cast
 
 from autobahn.wamp.exception import ApplicationError
 from autobahn.wamp.types import CallResult
@@ -15,7 +16,9 @@ from . import _json, _traces
 from ._errors import CANCELED, INVALID_ARGUMENT, INVALID_PAYLOAD, PAYLOAD_SIZE_EXCEEDED, CallError, PayloadError
 from ._json import Message
 from ._local import LocalSession
+from ._middleware import Chain, Incoming
 from ._refusals import RefusalLog
+from ._results import result_converter
 from ._runtime import Runtime
 from ._session import Request, Session
 from ._tasks import log
@@ -102,6 +105,7 @@ class Procedure:
         self._handler = declaration.handler
         self._options = declaration.options
         self._parameters = Parameters(self.uri, self._handler) if runtime.validate else None
+        self._convert_result = result_converter(self.uri, self._handler) if runtime.validate_results else None
         self._runtime = runtime
         self._session: Session | None = None  # to which _registration belongs
         self._registration = 0
@@ -184,48 +188,83 @@ class Procedure:
         invocation = execution.invocation
         self._runtime.current.set(invocation)
         try:
-            with _traces.handling(invocation.procedure, "SERVER", invocation.details, self.uri):
-                session.send(_json.YIELD, msg[1], await self._result(session, msg, execution))
+            with _traces.handling(
+                invocation.procedure, "SERVER", invocation.details, self.uri, self._runtime.address
+            ) as span:
+                worker = Worker(self._runtime.threads, self, invocation.transaction_hash)
+                execution.worker = worker
+                result = self._result_in_hooks if self._runtime.hooks else self._result
+                try:
+                    session.send(_json.YIELD, msg[1], await result(session, msg, execution, worker))
+                except Exception as error:
+                    _traces.set_status(span, self._error_uri(msg, error))
+                    raise
+                finally:
+                    worker.close()
         except Exception as error:
             try:
                 session.send(_json.ERROR, msg[1], self._failure(msg, invocation, error))
             except PayloadError as unsendable:
                 session.send(_json.ERROR, msg[1], self._failure(msg, invocation, unsendable))
 
-    async def _result(self, session: Session | LocalSession, msg: Message, execution: _Execution) -> bytes:
-        """Runs the handler, and returns the fields of its final YIELD."""
+    async def _result_in_hooks(
+        self, session: Session | LocalSession, msg: Message, execution: _Execution, worker: Worker
+    ) -> bytes:
         invocation = execution.invocation
+        incoming = Incoming("call", invocation.procedure, invocation.details, *_json.arguments(msg, 4))
+        handle = functools.partial(self._result, session, msg, execution, worker)
+        result: bytes = await Chain(incoming, worker, self._handler, handle).run(self._runtime.hooks)
+        return result
+
+    async def _result(
+        self, session: Session | LocalSession, msg: Message, execution: _Execution, worker: Worker
+    ) -> bytes:
+        """Runs the handler, and returns the fields of its final YIELD."""
         args, kwargs = _json.arguments(msg, 4)
         if self._parameters:
             args, kwargs = self._parameters.convert(args, kwargs)
-        with contextlib.closing(Worker(self._runtime.threads, self, invocation.transaction_hash)) as worker:
-            execution.worker = worker
-            result = await worker.invoke(self._handler, args, kwargs)
-            if inspect.isgenerator(result):
-                result = _in_thread(worker, result)
-            if inspect.isasyncgen(result):
-                execution.streaming = True
-                return await _stream(session, msg[1], invocation, result)
-            return b",{}" + _payload(result)
+        result = await worker.invoke(self._handler, args, kwargs)
+        if inspect.isgenerator(result):
+            result = _in_thread(worker, result)
+        if inspect.isasyncgen(result):
+            execution.streaming = True
+            worker.release_place()  # a slow reader must not keep other handlers waiting
+            return await _stream(session, msg[1], execution.invocation, result)
+        if self._convert_result:
+            result = self._convert_result(result)
+        return b",{}" + _payload(result)
+
+    def _error_uri(self, msg: Message, error: Exception) -> str:
+        """Returns the URI that the caller gets for an exception."""
+        if isinstance(error, PayloadError):
+            return error.error
+        if isinstance(error, CallError) and error.error.startswith("wamp."):
+            # The URI describes the handler's own call. The caller must not take it for the fate of this one.
+            return _RUNTIME_ERROR
+        if isinstance(error, ApplicationError) and is_uri(error.error):
+            return cast(str, error.error)
+        if isinstance(error, MismatchError) or (isinstance(error, TypeError) and not self._accepts(msg)):
+            return INVALID_ARGUMENT
+        return _RUNTIME_ERROR
 
     def _failure(self, msg: Message, invocation: Invocation, error: Exception) -> bytes:
         """Returns the fields of the ERROR for an exception. It raises PayloadError."""
+        uri = self._error_uri(msg, error)
         if isinstance(error, PayloadError):
             text = f"the answer of {invocation.procedure} cannot be sent: {error}"
-            self._refusals[error.error].write(text)
-            return _error(error.error, [text[:_MAX_TEXT]])
+            self._refusals[uri].write(text)
+            return _error(uri, [text[:_MAX_TEXT]])
         if isinstance(error, CallError) and error.error.startswith("wamp."):
-            # The URI describes the handler's own call. The caller must not take it for the fate of this one.
             log.error("the handler of %s failed", invocation.procedure, exc_info=error)
-            return _error(_RUNTIME_ERROR, [str(error)], {"cause": error.error})
-        if isinstance(error, ApplicationError) and is_uri(error.error):
-            return _error(error.error, error.args, error.kwargs)
-        if isinstance(error, MismatchError) or (isinstance(error, TypeError) and not self._accepts(msg)):
+            return _error(uri, [str(error)], {"cause": error.error})
+        if isinstance(error, ApplicationError) and uri == error.error:
+            return _error(uri, error.args, error.kwargs)
+        if uri == INVALID_ARGUMENT:
             text = str(error)[:_MAX_TEXT]
-            self._refusals[INVALID_ARGUMENT].write(f"refused the arguments of {invocation.procedure}: {text}")
-            return _error(INVALID_ARGUMENT, [text])
+            self._refusals[uri].write(f"refused the arguments of {invocation.procedure}: {text}")
+            return _error(uri, [text])
         log.error("the handler of %s failed", invocation.procedure, exc_info=error)
-        return _error(_RUNTIME_ERROR, [f"{type(error).__name__}: {error}"])
+        return _error(uri, [f"{type(error).__name__}: {error}"])
 
     def _accepts(self, msg: Message) -> bool:
         """Reports whether the arguments of a call fit the handler's parameters."""

@@ -109,7 +109,7 @@ class Publisher:
         self._session: Session | None = None  # of the latest attempt
 
     async def publish(self, publication: Publication) -> None:
-        with _traces.sending(publication.topic, "PRODUCER") as trace:
+        with _traces.sending(publication.topic, "PRODUCER", self._connection.address) as trace:
             publication.options.update(trace)
             self._open[publication] = None
             try:

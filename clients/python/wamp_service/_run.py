@@ -14,6 +14,7 @@ from ._errors import NOT_CONNECTED, UNAVAILABLE, CallError, SessionLostError
 from ._events import EventHandler, SubscriptionDeclaration
 from ._jobs import Job, Jobs, Lease
 from ._local import LocalSession
+from ._middleware import Hook
 from ._procedures import Invocation, Procedure, ProcedureDeclaration
 from ._publications import Publication, Publisher
 from ._readers import Reader
@@ -41,6 +42,8 @@ class Declarations:
     threads: int
     max_backlog: int
     grace_period: float
+    validate_results: bool
+    hooks: list[Hook] = field(default_factory=list)  # the outermost one first
     procedures: dict[tuple[str, str], ProcedureDeclaration] = field(default_factory=dict)  # by URI and match
     subscriptions: dict[tuple[str, str], list[SubscriptionDeclaration]] = field(default_factory=dict)
     jobs: list[Callable[[Lease], Any]] = field(default_factory=list)
@@ -48,7 +51,9 @@ class Declarations:
     listeners: list[Listener] = field(default_factory=list)
 
     def without_handlers(self) -> "Declarations":
-        return Declarations(self.validate, self.threads, self.max_backlog, self.grace_period)
+        return Declarations(
+            self.validate, self.threads, self.max_backlog, self.grace_period, self.validate_results, self.hooks
+        )
 
 
 class Run:
@@ -59,9 +64,18 @@ class Run:
     ) -> None:
         # Not the loop's default executor: that one resolves host names, which busy handlers must not delay.
         threads = Threads(declared.threads, "wamp-handler")
-        self.runtime = Runtime(declared.validate, declared.max_backlog, declared.grace_period, threads, current)
         self.status = Status(declared.listeners)
         self.connection = connect(settings, self._serve, self.status.set_down)
+        self.runtime = Runtime(
+            declared.validate,
+            declared.max_backlog,
+            declared.grace_period,
+            threads,
+            current,
+            declared.validate_results,
+            declared.hooks,
+            self.connection.address,
+        )
         self.loop: asyncio.AbstractEventLoop | None = None  # set by start
         self.task: asyncio.Task[None] | None = None  # set by start, and done when the service has stopped
         self.ready = asyncio.Event()
@@ -305,3 +319,5 @@ async def _open(handler: Procedure | Topic, session: Session, refusals: dict[Pro
         if refusals.get(handler) != error.error:
             log.warning("cannot %s, and will try again: %s", handler, error)
         refusals[handler] = error.error
+        if isinstance(handler, Topic) and error.error != UNAVAILABLE:
+            handler.report_refusal(error)

@@ -6,6 +6,7 @@ from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import Any
 
+from ._middleware import Hook
 from ._threads import Threads
 
 
@@ -16,6 +17,9 @@ class Runtime:
     grace_period: float
     threads: Threads
     current: ContextVar[Any]  # the Invocation, Event or Lease of the asking code
+    validate_results: bool
+    hooks: list[Hook]
+    address: Callable[[], str | None]  # returns that of the router, for spans
     # Gets the errors that no caller sees, after they were logged. The test client raises them, so call it from a
     # coroutine that returns next: assertRaises closes the coroutines in a traceback.
     on_failure: Callable[[Exception], None] = lambda _: None

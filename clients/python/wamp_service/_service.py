@@ -12,11 +12,13 @@ from . import _settings
 from ._backlog import DEFAULT_LIMIT
 from ._calls import DEFAULT_TIMEOUT, Call
 from ._description import describe
+from ._errors import CallError
 from ._events import Event, SubscriptionDeclaration
 from ._jobs import Lease
 from ._lifecycle import Lifecycle
 from ._login import TokenFunction
 from ._main import run_until_signal
+from ._middleware import Hook, check_hook
 from ._procedures import Invocation, ProcedureDeclaration
 from ._publications import Publication
 from ._readers import Events
@@ -31,6 +33,7 @@ from ._uris import check_uri
 Match = Literal["exact", "prefix", "wildcard"]
 Policy = Literal["single", "first", "last", "roundrobin", "random"]
 Handler = TypeVar("Handler", bound=Callable[..., Any])
+HookFunction = TypeVar("HookFunction", bound=Hook)
 JobFunction = TypeVar("JobFunction", bound=Callable[[Lease], Any])
 Result = TypeVar("Result")
 Step = TypeVar("Step", bound=Callable[[], Any])
@@ -78,6 +81,9 @@ class Service:
     `tls` replaces the three files of TLS. `threads` is the number of synchronous handlers that can run at once.
     `max_message_size` is the size in bytes of the largest message that is sent, unless the router announces less.
     With `validate`, arguments are converted and checked by their handler's annotations, which needs pydantic.
+    With `validate_results`, so are results. They are sent with the fields that describe lists, whatever a subclass or
+    an overridden model_dump would add or remove. Streams are not checked.
+    With `autostart`, the first call, stream, publish or ready in a process starts the Service, as sync does.
     `max_backlog` is the number of bytes that can wait for each event handler, and for the reader of each stream.
     `grace_period` is the time for which an async handler may go on after its session has ended.
 
@@ -107,6 +113,8 @@ class Service:
         threads: int = 32,
         max_message_size: int = 16 << 20,
         validate: bool = False,
+        validate_results: bool = False,
+        autostart: bool = False,
         max_backlog: int = DEFAULT_LIMIT,
         grace_period: float = 30,
     ) -> None:
@@ -128,13 +136,16 @@ class Service:
         """The name of this instance in the status of its WampService."""
         if validate:
             require_pydantic("validate")
+        if validate_results:
+            require_pydantic("validate_results")
         declared = Declarations(
             validate,
             _settings.positive_integer(threads, "threads"),
             _settings.positive_integer(max_backlog, "max_backlog"),
             _settings.duration(grace_period, "grace_period"),
+            validate_results,
         )
-        self._wamp_service = Lifecycle(self, settings, declared, instance)
+        self._wamp_service = Lifecycle(self, settings, declared, instance, autostart)
         self.sync = Sync(self, self._wamp_service.block)
         """Blocking forms of call and publish."""
 
@@ -172,21 +183,27 @@ class Service:
         resume: bool | str = False,
         on_gap: Callable[[], Any] | None = None,
         retained: bool = False,
+        on_refused: Callable[[CallError], Any] | None = None,
     ) -> Subscription:
         """Returns a decorator that subscribes a handler in each session. The handler gets one event at a time.
 
         It works at any time, and ready waits until the router has accepted it. Every instance gets every event.
         With resume, the handler also gets the events of the topic's history that it has missed during a reconnect. Pass
         a saved Event.position instead of True to begin there. on_gap is called if events may be missing. With retained,
-        it first gets the retained events, in each session.
+        it first gets the retained events, in each session. on_refused gets the error when a router begins to refuse
+        the subscription. The Service keeps trying, and ready keeps waiting, until you unsubscribe.
         """
         check_uri(topic, match)
         position = resume if isinstance(resume, str) else "" if resume else None
         if on_gap and position is None:
             raise ValueError("on_gap needs resume")
+        if on_refused is not None and not callable(on_refused):
+            raise TypeError(f"on_refused: {on_refused!r} is not a function")
 
         def declare(handler: Callable[..., Any]) -> SubscriptionDeclaration:
-            return SubscriptionDeclaration(topic, match, handler, on_gap, position, retained, alone=bool(position))
+            return SubscriptionDeclaration(
+                topic, match, handler, on_gap, position, retained, alone=bool(position), on_refused=on_refused
+            )
 
         return Subscription(self._wamp_service, declare)
 
@@ -214,6 +231,19 @@ class Service:
         if not isinstance(lease, Lease):
             raise RuntimeError("events is available only in a job of this Service; elsewhere, use subscribe")
         return Events(self._wamp_service.run, lease, topic, match, resume or "", on_gap, on_position)
+
+    def use(self, hook: HookFunction) -> HookFunction:
+        """Runs hook(incoming) around the handler of each call and event. The first hook is the outermost.
+
+        A hook is a generator that yields once. The yield validates the arguments, runs the handler to the end of its
+        stream, and raises its error. Raise an error to refuse a call, or to replace the handler's error. A plain hook
+        runs in the handler's thread, which for an async handler is the event loop's. An async hook runs on the loop.
+        """
+        check_hook(hook)
+        if self._wamp_service.run.active:
+            raise RuntimeError("add hooks before the Service is started")
+        self._wamp_service.declared.hooks.append(hook)
+        return hook
 
     def on_session(self, step: Step) -> Step:
         """Runs step() in each new session, after its registrations and subscriptions. A step that fails is repeated.
@@ -295,7 +325,8 @@ class Service:
         """
         convert = take_converter(uri, more)
         call = Call(uri, args, {**(kwargs or {}), **more}, idempotent, timeout, transaction_hash)
-        return convert(await on_loop(self._wamp_service.run.loop, self._wamp_service.run.call(call)))
+        run = self._wamp_service.run_for_request()
+        return convert(await on_loop(run.loop, run.call(call)))
 
     @overload
     def stream(
@@ -342,7 +373,7 @@ class Service:
         """
         convert = take_converter(uri, more)
         call = Call(uri, args, {**(kwargs or {}), **more}, idempotent, timeout, transaction_hash)
-        loop = self._wamp_service.run.loop
+        loop = self._wamp_service.run_for_request().loop
         stream = Stream(call, self._wamp_service.run.call, self._wamp_service.declared.max_backlog)
         try:
             while True:
@@ -360,7 +391,8 @@ class Service:
         and all others are data.
         """
         publication = Publication(topic, args, kwargs)
-        await on_loop(self._wamp_service.run.loop, self._wamp_service.run.publish(publication))
+        run = self._wamp_service.run_for_request()
+        await on_loop(run.loop, run.publish(publication))
 
     def from_thread(self, coroutine: Coroutine[Any, Any, Result]) -> Result:
         """Runs a coroutine, such as call or publish, for a synchronous handler or job, and returns its result."""
@@ -420,7 +452,7 @@ class Service:
 
     async def ready(self) -> None:
         """Waits until the service is connected, and has registered and subscribed everything, or is stopping."""
-        run = self._wamp_service.run
+        run = self._wamp_service.run_for_request()
         await on_loop(run.loop, wait_any(run.ready, run.stopping))
 
     def run(self, main: Callable[[], Awaitable[Any]] | None = None) -> None:

@@ -36,6 +36,12 @@ class _Thread(threading.Thread):
             del work  # an idle thread keeps no arguments alive
 
 
+def lasting_threads() -> list[threading.Thread]:
+    """Returns the threads for which Python waits at exit."""
+    others = [thread for thread in threading.enumerate() if thread is not threading.main_thread()]
+    return [thread for thread in others if not thread.daemon and not isinstance(thread, _Thread)]
+
+
 class Threads:
     """A pool of threads."""
 
@@ -75,7 +81,8 @@ class Worker:
         self._owner = owner
         self._outer = inherit(transaction_hash)
         self._thread: _Thread | None = None
-        self._context: contextvars.Context | None = None
+        self.context: contextvars.Context | None = None  # that of the steps in _thread
+        self._reserved: Turn | None = None  # set by reserve; without a source once its place is released
         self.queued = False  # a step waits for a place
 
     async def invoke(self, function: Callable[..., Any], args: Sequence[Any], kwargs: Mapping[str, Any]) -> Any:
@@ -87,31 +94,55 @@ class Worker:
         result = await self.run(functools.partial(function, *args, **kwargs))
         if not inspect.isawaitable(result):
             return result
-        self.close()
+        if self._reserved:
+            self.release_place()
+        else:
+            self.close()
         return await result
+
+    async def reserve(self) -> None:
+        """Takes one place for all following steps, and keeps the thread until close.
+
+        If a hook and its handler queued separately, each waiting call would occupy a thread in between.
+        """
+        if not self._reserved:
+            self._reserved = self._threads.places.request(self._owner, self._outer)
+            await self._admission(self._reserved)
+
+    def release_place(self) -> None:
+        """Makes each following step wait for a place again."""
+        if self._reserved:
+            self._reserved.end()
 
     async def run(self, function: Callable[[], Any]) -> Any:
         """Runs a function in the thread. A thread cannot be interrupted, so a cancellation waits for its end."""
+        if self._reserved and self._reserved.source:
+            return await uninterrupted(self._submit(self._reserved, function))
         turn = self._threads.places.request(self._owner, self._outer)
         try:
-            self.queued = True
-            await turn.admitted.wait()
-            self.queued = False
-            return await _uninterrupted(self._submit(turn, function))
+            await self._admission(turn)
+            return await uninterrupted(self._submit(turn, function))
         finally:
             turn.end()
 
     def close(self) -> None:
+        if self._reserved:
+            self._reserved.end()
         if self._thread:
             self._threads.put_back(self._thread)
             self._thread = None
-            self._context = None
+            self.context = None
+
+    async def _admission(self, turn: Turn) -> None:
+        self.queued = True
+        await turn.admitted.wait()
+        self.queued = False
 
     def _submit(self, turn: Turn, function: Callable[[], Any]) -> "asyncio.Future[Any]":
-        if not self._thread or self._context is None:
+        if not self._thread or self.context is None:
             self._thread = self._threads.take()
-            self._context = contextvars.copy_context()
-        context = self._context
+            self.context = contextvars.copy_context()
+        context = self.context
         context.run(turn.enter_thread, self._outer)
         loop = asyncio.get_running_loop()
         result = loop.create_future()
@@ -128,7 +159,7 @@ class Worker:
         return result
 
 
-async def _uninterrupted(result: "asyncio.Future[Any]") -> Any:
+async def uninterrupted(result: "asyncio.Future[Any]") -> Any:
     try:
         return await asyncio.shield(result)
     except asyncio.CancelledError:

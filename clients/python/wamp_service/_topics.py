@@ -29,10 +29,14 @@ class Inbox:
         self.topic: Topic | None = None  # set while the inbox gets events
         # Counts the events since the queue was full. While it is not 0, all are dropped, which makes them one gap.
         self.dropped = 0
+        self.refusal: str | None = None  # the URI that on_refused has got since the last accepted SUBSCRIBE
         self._reports_drops = reports_drops
 
     def on_arrival(self) -> None:
         raise NotImplementedError
+
+    def on_refused(self, error: CallError) -> None:
+        """Gets the router's refusal of the subscription."""
 
     def put_event(self, position: str | None, data: bytes, decoded: Message | None) -> None:
         if not self.dropped and not self.queue.full:
@@ -113,6 +117,12 @@ class Topic:
         self.continue_if_room()
         self._on_change()
 
+    def report_refusal(self, error: CallError) -> None:
+        for inbox in self.inboxes:
+            if inbox.refusal != error.error:
+                inbox.refusal = error.error
+                inbox.on_refused(error)
+
     def continue_if_room(self) -> None:
         if self._paused and not any(inbox.resumes and inbox.queue.half_full for inbox in self.inboxes):
             self._paused = False
@@ -148,6 +158,8 @@ class Topic:
             if epoch != self._epoch:
                 return
             self._began = True
+            for inbox in self.inboxes:
+                inbox.refusal = None
             self._get_retained = [inbox for inbox in asking if inbox.topic]
             self._lack_retained = [inbox for inbox in self._lack_retained if inbox not in asking]
             if missed and self.position == "":  # no router has named a position to resume from

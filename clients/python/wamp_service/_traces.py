@@ -1,34 +1,52 @@
 """Passes W3C Trace Context from a handler to its calls, and records spans if the program uses OpenTelemetry."""
 
+import asyncio
 import contextlib
 import functools
 import sys
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import AbstractContextManager
 from contextvars import ContextVar
 from typing import Any
+from urllib.parse import urlsplit
 
 from autobahn.wamp.exception import ApplicationError
 
+from ._errors import CANCELED
+
+Address = Callable[[], str | None]  # returns the URL of the router, if it is known
+
+_OPERATIONS = {"PRODUCER": "publish", "CONSUMER": "process"}
 # The details of the INVOCATION or EVENT that is being handled, by any Service of the process.
 _handled: ContextVar[Mapping[str, Any] | None] = ContextVar("wamp_service_trace", default=None)
 
 
-def sending(uri: str, kind: str) -> AbstractContextManager[dict[str, str]]:
+def sending(uri: str, kind: str, address: Address) -> AbstractContextManager[dict[str, str]]:
     """Encloses a call or publication, and provides its options. kind is the name of a SpanKind."""
     tracer = _tracer()
     if not tracer:
         return contextlib.nullcontext(_as_options(_carrier(_handled.get())))
-    return _span(tracer, uri, uri, kind, None)
+    return _sending_span(tracer, uri, kind, address())
 
 
-def handling(uri: str, kind: str, details: Mapping[str, Any], declared: str) -> AbstractContextManager[object]:
-    """Encloses a handler. The span has the name of the declared URI, because a pattern can match any number."""
+def handling(
+    uri: str, kind: str, details: Mapping[str, Any], declared: str, address: Address
+) -> AbstractContextManager[Any]:
+    """Encloses a handler, and provides its span or None.
+
+    The span has the name of the declared URI, because a pattern can match any number.
+    """
     _handled.set(details)
     tracer = _tracer()
     if not tracer:
         return contextlib.nullcontext()
-    return _span(tracer, declared or "*", uri, kind, _propagator().extract(_carrier(details)))
+    return _span(tracer, declared or "*", uri, kind, address(), _propagator().extract(_carrier(details)))
+
+
+def set_status(span: Any, code: str) -> None:
+    """Records how a call has ended: OK, or the URI of its error. The span may be None."""
+    if span:
+        span.set_attribute("rpc.response.status_code", code)
 
 
 def _tracer() -> Any:
@@ -55,23 +73,48 @@ def _propagator() -> Any:
 
 
 @contextlib.contextmanager
-def _span(tracer: Any, name: str, uri: str, kind: str, parent: Any) -> Iterator[dict[str, str]]:
-    from opentelemetry.trace import SpanKind
-
-    if kind in ("CLIENT", "SERVER"):
-        attributes = {"rpc.system.name": "wamp", "rpc.method": uri}
-    else:
-        attributes = {"messaging.system": "wamp", "messaging.destination.name": uri}
-    with tracer.start_as_current_span(name, parent, SpanKind[kind], attributes) as span:
+def _sending_span(tracer: Any, uri: str, kind: str, address: str | None) -> Iterator[dict[str, str]]:
+    with _span(tracer, uri, uri, kind, address, None) as span:
         carrier: dict[str, str] = {}
         _propagator().inject(carrier)
         try:
             yield _as_options(carrier or _carrier(_handled.get()))
+        except ApplicationError as error:
+            if kind == "CLIENT":
+                set_status(span, error.error)
+            raise
+
+
+@contextlib.contextmanager
+def _span(tracer: Any, name: str, uri: str, kind: str, address: str | None, parent: Any) -> Iterator[Any]:
+    from opentelemetry.trace import SpanKind
+
+    is_call = kind not in _OPERATIONS
+    if is_call:
+        attributes = {"rpc.system.name": "wamp", "rpc.method": uri}
+    else:
+        attributes = {
+            "messaging.system": "wamp",
+            "messaging.destination.name": uri,
+            "messaging.operation.name": _OPERATIONS[kind],
+        }
+    host = urlsplit(address or "").hostname
+    if host:
+        attributes["server.address"] = host
+    with tracer.start_as_current_span(name, parent, SpanKind[kind], attributes) as span:
+        try:
+            yield span
+        except asyncio.CancelledError:
+            if is_call:
+                set_status(span, CANCELED)
+            raise
         except Exception as error:
             span.set_attribute(
                 "error.type", error.error if isinstance(error, ApplicationError) else type(error).__name__
             )
             raise
+        if is_call:
+            set_status(span, "OK")
 
 
 def _carrier(details: Mapping[str, Any] | None) -> dict[str, str]:

@@ -45,7 +45,7 @@ def take_converter(uri: str, keywords: dict[str, Any]) -> Callable[[Any], Any]:
 
     def convert(value: Any) -> Any:
         try:
-            return _validate(adapter, value, "result")
+            return validate(adapter, value, "result")
         except MismatchError as error:
             raise CallError(INVALID_ARGUMENT, [f"{uri}: {error}"]) from None
 
@@ -79,10 +79,7 @@ class Parameters:
         require_pydantic("validate")
         with blaming(uri):
             self._signature = inspect.signature(handler, eval_str=True)
-            annotations = {name: parameter.annotation for name, parameter in self._signature.parameters.items()}
-            annotations["return"] = self._signature.return_annotation
-            if inspect.isroutine(handler):  # also resolves list["Order"]
-                annotations.update(typing.get_type_hints(handler, include_extras=True))
+            annotations = annotations_of(handler)
             self.all = {name: _parameter(each, annotations[name]) for name, each in self._signature.parameters.items()}
         self.returns = annotations["return"]
         self._aliases = {each.keyword: name for name, each in self.all.items() if each.keyword != name}
@@ -108,6 +105,16 @@ class Parameters:
         if filled:
             bound.apply_defaults()  # a positional argument cannot follow an omitted one
         return list(bound.args), bound.kwargs
+
+
+def annotations_of(handler: Callable[..., Any]) -> dict[str, Any]:
+    """Returns the annotations of all parameters, and that of the result as "return"."""
+    signature = inspect.signature(handler, eval_str=True)
+    annotations = {name: parameter.annotation for name, parameter in signature.parameters.items()}
+    annotations["return"] = signature.return_annotation
+    if inspect.isroutine(handler):  # also resolves list["Order"]
+        annotations.update(typing.get_type_hints(handler, include_extras=True))
+    return annotations
 
 
 def _parameter(declared: inspect.Parameter, annotation: Any) -> Parameter:
@@ -145,10 +152,10 @@ def _converted(parameter: Parameter, value: Any) -> Any:
     if not adapter:
         return value
     if parameter.declared.kind is inspect.Parameter.VAR_POSITIONAL:
-        return [_validate(adapter, item, f"{parameter.keyword}.{i}") for i, item in enumerate(value)]
+        return [validate(adapter, item, f"{parameter.keyword}.{i}") for i, item in enumerate(value)]
     if parameter.declared.kind is inspect.Parameter.VAR_KEYWORD:
-        return {key: _validate(adapter, item, key) for key, item in value.items()}
-    return _validate(adapter, value, parameter.keyword)
+        return {key: validate(adapter, item, key) for key, item in value.items()}
+    return validate(adapter, value, parameter.keyword)
 
 
 @contextlib.contextmanager
@@ -159,7 +166,7 @@ def blaming(uri: str) -> Iterator[None]:
         raise TypeError(f"the annotations of the handler of {uri} cannot be used by pydantic: {error}") from error
 
 
-def _validate(adapter: Any, value: Any, name: str) -> Any:
+def validate(adapter: Any, value: Any, name: str) -> Any:
     from pydantic import ValidationError
 
     try:

@@ -24,15 +24,16 @@ _POLL = 0.001
 class TestClient:
     """Starts a Service for an `async with` block, and plays its callers, publishers and routers.
 
-    Values are encoded and validated as they are with a router. Jobs run only inside `lease`.
+    Values are encoded and validated as they are with a router. Jobs run only inside `lease`. With `realistic`, calls
+    beyond the `concurrency` of their procedure wait.
     """
 
     __test__ = False  # pytest would collect it by its name
 
-    def __init__(self, service: Service, *, term: int = 1) -> None:
+    def __init__(self, service: Service, *, term: int = 1, realistic: bool = False) -> None:
         self._service = service
         self._lifecycle = service._wamp_service
-        self._router = Router()
+        self._router = Router(realistic)
         self._router.term = term
         self._client = Service("ws://test-client", authmethod="anonymous")
         self._stand_ins: list[ProcedureDeclaration] = []  # those that wait for the start

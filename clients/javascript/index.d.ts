@@ -5,6 +5,8 @@ export type Policy = 'single' | 'first' | 'last' | 'roundrobin' | 'random';
 export type Kwargs = Record<string, any>;
 export type Attributes = Readonly<Record<string, string | undefined>>;
 
+type Token = string | null | undefined;
+
 export interface Logger {
   info(message: string): void;
   warn(message: string): void;
@@ -25,10 +27,13 @@ export interface ServiceOptions {
   authmethod?: 'anonymous' | 'ticket' | 'wampcra' | 'cryptosign' | 'tls';
   /** WAMP_TICKET_FILE */
   ticketFile?: string;
-  /** Returns the ticket or token to log in with. It is called for each connection, and to renew a token in a session. */
-  token?: () => string | Promise<string>;
+  /**
+   * Returns the ticket or token to log in with. It is called for each connection, and to renew a token in a session.
+   * Without a token, the state is refused. If the function throws, the state is connecting.
+   */
+  token?: () => Token | Promise<Token>;
   /** Replaces `token` when a token is renewed in a session. Give it if `token` has a cache, which it must bypass. */
-  freshToken?: () => string | Promise<string>;
+  freshToken?: () => Token | Promise<Token>;
   /** WAMP_SECRET_FILE */
   secretFile?: string;
   /** WAMP_CA_FILE */
@@ -88,6 +93,16 @@ export interface SubscribeOptions {
   onGap?: () => unknown;
   /** Also delivers the retained events, with details.retained, when the subscription begins and after each reconnect. */
   retained?: boolean;
+  /** Called when a router begins to refuse the subscription. The Service keeps trying, and ready keeps waiting, until you end it. */
+  onRefused?: (error: CallError) => unknown;
+}
+
+export interface StopOptions {
+  /**
+   * After this many milliseconds, which may be 0, the Service disconnects. Open calls and streams then fail, and the signals
+   * of handlers and jobs are aborted. stop still waits until those have returned.
+   */
+  timeout?: number;
 }
 
 export interface EventsOptions {
@@ -189,6 +204,28 @@ export interface Lease {
   sleep(milliseconds?: number): Promise<void>;
 }
 
+/** The call or event that a hook encloses. */
+export interface Incoming {
+  readonly kind: 'call' | 'event';
+  /** The procedure that was called or the topic of the event, also if the handler has a pattern. */
+  readonly uri: string;
+  /** The arguments before their validation. */
+  readonly args: any[];
+  readonly kwargs: Kwargs;
+  /** Those of the caller or publisher, if the router discloses it. */
+  readonly authid: string | undefined;
+  readonly authrole: string | undefined;
+  readonly attributes: Attributes;
+  /** All details of the INVOCATION or EVENT. */
+  readonly details: Kwargs;
+}
+
+/**
+ * next validates the arguments, runs the handler to the end of its stream, and rejects with its error. Throw to refuse a call,
+ * or to replace the handler's error. A hook cannot change a result.
+ */
+export type Hook = (incoming: Incoming, next: () => Promise<void>) => unknown;
+
 /** A generator function streams its items as partial results. */
 export type Handler<Args extends any[] = any, Keywords = Kwargs, Answer = unknown, Context = Invocation> =
   (args: Args, kwargs: Keywords, invocation: Context) => Answer;
@@ -198,6 +235,8 @@ export type Job = (lease: Lease) => unknown;
 
 // Methods have one overload for a Service without an Api, and a last one that fits both kinds. TypeScript 7 reports only
 // why the last overload fails, and Parameters and ReturnType read only that one.
+//
+// `& Function` makes the compiler compare handlers in both directions, so that an override can take a plain Handler.
 
 /** Any string for a Service without an Api, and otherwise never. */
 type AnyUri<Api> = string extends keyof Api ? string : never;
@@ -207,7 +246,10 @@ type ReturnOf<Signature> = Signature extends (...args: any) => infer Value ? Awa
 type Request<Signature> = [] extends ArgsOf<Signature>
   ? [args?: Readonly<ArgsOf<Signature>>, options?: CallOptions]
   : [args: Readonly<ArgsOf<Signature>>, options?: CallOptions];
-type AnswerOf<Value> = [Value] extends [AsyncIterable<infer Item>] ? AsyncGenerator<Item> | Generator<Item> : Value | PromiseLike<Value>;
+type AnswerOf<Value> =
+  unknown extends Value ? unknown
+  : [Value] extends [AsyncIterable<infer Item>] ? AsyncGenerator<Item> | Generator<Item>
+  : Value | PromiseLike<Value>;
 type ResultOf<Value> = Value extends AsyncIterable<infer Item> ? Received<Item>[] : Received<Value>;
 type ItemOf<Value> = Value extends AsyncIterable<infer Item> ? Received<Item> : Received<Value>;
 /** Without an Api, each URI has this signature. */
@@ -284,7 +326,8 @@ export class CallError extends ApplicationError {
  * Api maps URIs to signatures, such as `{'com.example.greet': (name: string) => string}`, and then types procedure, call
  * and stream. A procedure that streams returns an AsyncIterable there.
  */
-export class Service<Api = any> {
+// @ts-ignore: a Service with more procedures fits where fewer are needed, which the compiler cannot prove
+export class Service<out Api = any> {
   /** Throws if a setting is bad. */
   constructor(options?: ServiceOptions);
   /** The name of this instance in the status of its WampService. */
@@ -311,10 +354,12 @@ export class Service<Api = any> {
    */
   onSession(step: () => unknown): () => void;
 
+  /** Runs a hook around the handler of each call and event. The first hook is the outermost. Add all before the start. */
+  use(hook: Hook): void;
   /** Registers a handler in each session. */
   procedure<Args extends any[] = any, Keywords = Kwargs>(
     uri: AnyUri<Api>,
-    handler: Handler<Args, Keywords, unknown, Required<Invocation>>,
+    handler: Handler<Args, Keywords, unknown, Required<Invocation>> & Function,
     options?: ProcedureOptions<Args, Keywords>,
   ): void;
   procedure<
@@ -323,18 +368,20 @@ export class Service<Api = any> {
     Check extends ArgsSchema<SignatureOf<Api, Name>> = ArgsSchema<SignatureOf<Api, Name>>,
   >(
     uri: Name,
-    handler: Handler<HandlerArgs<SignatureOf<Api, Name>, Check>, Keywords, AnswerOf<ReturnOf<SignatureOf<Api, Name>>>, Required<Invocation>>,
+    handler: Handler<HandlerArgs<SignatureOf<Api, Name>, Check>, Keywords, AnswerOf<ReturnOf<SignatureOf<Api, Name>>>, Required<Invocation>>
+      & Function,
     options?: Omit<ProcedureOptions<any, Keywords>, 'args'> & { args?: Check },
   ): void;
   /**
    * Subscribes a handler in each session, until the returned function is called. The handler gets one event at a time.
-   * It works before and after start, and ready waits for it.
+   * It works before and after start, and ready waits for it. The result has the type any, so that mocks and overrides may
+   * return nothing.
    */
   subscribe<Args extends any[] = any, Keywords = Kwargs>(
     topic: string,
-    handler: EventHandler<Args, Keywords, Required<Event>>,
+    handler: EventHandler<Args, Keywords, Required<Event>> & Function,
     options?: SubscribeOptions,
-  ): () => void;
+  ): any;
   /**
    * In a job: yields the events of a topic, also those of this Service, until the job has to return. It reads in a session
    * of its own, and throws CallError if a router refuses the subscription. Read the saved position in a transaction that
@@ -377,6 +424,7 @@ export class Service<Api = any> {
   /** Resolves when the service is connected, and has registered and subscribed everything, or is stopping. */
   ready(): Promise<void>;
   /** Finishes the jobs, releases the lease, unregisters, finishes the open calls and disconnects. */
+  stop(options: StopOptions | undefined): Promise<void>;
   stop(): Promise<void>;
 }
 

@@ -39,10 +39,18 @@ export interface RunningJobs {
   lose(): Promise<void>;
 }
 
+export interface TestClientOptions {
+  /**
+   * Calls beyond the concurrency of their procedure wait. The Service's own events reach its reading jobs, and with
+   * excludeMe: false its handlers. The steps of onSession run before the first call, stream, deliver or settle.
+   */
+  realistic?: boolean;
+}
+
 /** Takes the place of the routers. Values are encoded and checked as for a real call. */
 export class TestClient {
   /** The Service must have its procedures and jobs, and must not be started. */
-  constructor(service: Service<any>);
+  constructor(service: Service<any>, options?: TestClientOptions);
   /** What the Service has published, oldest first. */
   readonly published: Published[];
 
@@ -56,6 +64,8 @@ export class TestClient {
    * or rejects with the error of a handler.
    */
   deliver(topic: string, args?: readonly any[], options?: DeliverOptions): Promise<string>;
+  /** With realistic: waits for the steps of onSession and for the Service's own events. It rejects with their errors. */
+  settle(): Promise<void>;
   /** Starts the jobs. The default term is 1. */
   startJobs(options?: { term?: number }): RunningJobs;
   /** Finishes the jobs and handlers. The Service can then be started, or get another TestClient. */

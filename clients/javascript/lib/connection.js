@@ -77,6 +77,12 @@ class Connection {
     return [...this.#refusals.values()].at(-1);
   }
 
+  /** The address of the router that gets a new request, or undefined while that is not known. */
+  get address() {
+    const { addresses } = this.#settings;
+    return this.session?.address ?? (addresses.length === 1 ? addresses[0] : undefined);
+  }
+
   /** The limit in the latest session. */
   get maxMessageSize() {
     return (this.#session ?? this.#settings).maxMessageSize;

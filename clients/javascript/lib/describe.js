@@ -2,7 +2,7 @@
 'use strict';
 const { text } = require('./errors');
 
-/** @import { DescribeOptions, Schema } from '..' */
+/** @import { DescribeOptions, Logger, Schema } from '..' */
 /** @import { ProcedureDeclaration } from './procedures' */
 /** @typedef {Record<string, any>} JsonSchema */
 
@@ -12,13 +12,37 @@ const ERROR = {
   properties: { error: { type: 'string' }, args: { type: 'array' }, kwargs: { type: 'object' } },
 };
 
-// zod refuses to describe a Date, which is a string in JSON.
-const ZOD_OPTIONS = {
-  unrepresentable: 'any',
-  override(/** @type {any} */ { zodSchema, jsonSchema }) {
-    if (zodSchema._zod.def.type === 'date') Object.assign(jsonSchema, { type: 'string', format: 'date-time' });
-  },
-};
+/**
+ * Returns zod's options for a conversion. By default zod refuses to describe a Date, which is a string in JSON.
+ * @param {any[]} parts gets the definition of each part of the schema
+ */
+function zodOptions(parts) {
+  return {
+    unrepresentable: 'any',
+    override(/** @type {any} */ { zodSchema, jsonSchema }) {
+      parts.push(zodSchema._zod.def);
+      if (zodSchema._zod.def.type === 'date') Object.assign(jsonSchema, { type: 'string', format: 'date-time' });
+    },
+  };
+}
+
+/**
+ * Reports whether the parts of a zod schema demand a Date, which no caller can send.
+ * @param {any[]} parts
+ */
+function demandsDate(parts) {
+  if (parts.some((part) => part.type === 'pipe' && part.in._zod.def.type === 'transform')) return false; // z.preprocess may convert it
+  const alternatives = parts.flatMap((part) => (part.type === 'union' ? part.options : [])).map((option) => option._zod.def);
+  return parts.some((part) => part.type === 'date' && !part.coerce && !alternatives.includes(part));
+}
+
+/**
+ * Reports whether a zod schema lets a result be undefined, which is sent as null.
+ * @param {any} schema
+ */
+function isOptional(schema) {
+  return schema?._zod?.optout === 'optional';
+}
 
 /**
  * Reports whether a handler is a generator function.
@@ -33,17 +57,22 @@ function streams(handler) {
  * @param {string} realm
  * @param {Iterable<ProcedureDeclaration>} procedures
  * @param {DescribeOptions} options
+ * @param {Logger} logger
  */
-function describe(realm, procedures, { title = realm, version = '1' }) {
+function describe(realm, procedures, { title = realm, version = '1' }, logger) {
   /** @type {Record<string, JsonSchema>} */
   const schemas = {};
   /** @type {Record<string, any>} */
   const paths = {};
   for (const { uri, match, handler, options } of procedures) {
     if (match !== 'exact' || streams(handler)) continue;
-    const args = convert(options.args, 'input', `${uri}.args`, schemas) ?? { type: 'array' };
-    const kwargs = convert(options.kwargs, 'input', `${uri}.kwargs`, schemas);
-    const result = convert(options.returns, 'output', `${uri}.returns`, schemas) ?? {};
+    /** @type {any[]} */
+    const parts = [];
+    const args = convert(options.args, 'input', `${uri}.args`, schemas, parts) ?? { type: 'array' };
+    const kwargs = convert(options.kwargs, 'input', `${uri}.kwargs`, schemas, parts);
+    if (demandsDate(parts)) logger.warn(`${uri} refuses each argument for z.date(), which arrives as a string: use z.coerce.date()`);
+    const returned = convert(options.returns, 'output', `${uri}.returns`, schemas) ?? {};
+    const result = isOptional(options.returns) ? { anyOf: [returned, { type: 'null' }] } : returned;
     paths[`/${encodeURIComponent(realm)}/call/${encodeURIComponent(uri)}`] = { post: operation(uri, args, kwargs, result) };
   }
   return { openapi: '3.1.0', info: { title, version }, paths, components: { schemas } };
@@ -94,15 +123,16 @@ function byLength(tuple) {
  * @param {'input' | 'output'} side
  * @param {string} name
  * @param {Record<string, JsonSchema>} components
+ * @param {any[]} parts gets the definitions of a zod schema's parts
  * @returns {JsonSchema | undefined}
  */
-function convert(schema, side, name, components) {
+function convert(schema, side, name, components, parts = []) {
   if (!schema) return undefined;
   const { jsonSchema, vendor } = /** @type {any} */ (schema['~standard']);
   let converted;
   try {
     if (!jsonSchema) throw new Error('its library does not implement Standard JSON Schema');
-    converted = jsonSchema[side]({ target: 'draft-2020-12', libraryOptions: vendor === 'zod' ? ZOD_OPTIONS : undefined });
+    converted = jsonSchema[side]({ target: 'draft-2020-12', libraryOptions: vendor === 'zod' ? zodOptions(parts) : undefined });
   } catch (error) {
     throw new TypeError(`cannot describe ${name}: ${text(error)}`, { cause: error });
   }

@@ -50,6 +50,9 @@ class SessionLostError extends CallError {
   }
 }
 
+/** The function token has returned none, as in a page whose user is logged out. */
+class NoTokenError extends Error {}
+
 /** A message cannot be sent. */
 class PayloadError extends Error {
   /**
@@ -104,5 +107,5 @@ function trace(error) {
 
 module.exports = {
   CANCELED, INVALID_ARGUMENT, INVALID_PAYLOAD, PAYLOAD_SIZE_EXCEEDED, TIMEOUT,
-  ApplicationError, CallError, PayloadError, SessionLostError, notConnected, text, trace,
+  ApplicationError, CallError, NoTokenError, PayloadError, SessionLostError, notConnected, text, trace,
 };

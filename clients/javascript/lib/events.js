@@ -3,10 +3,11 @@
 const { toAttributes } = require('./attributes');
 const { Backlog } = require('./backlog');
 const { trace } = require('./errors');
+const { runHooks, sender } = require('./middleware');
 const { platform } = require('./node/index');
 const { handling } = require('./traces');
 
-/** @import { Event, EventHandler, Kwargs } from '..' */
+/** @import { CallError, Event, EventHandler, Hook, Incoming, Kwargs } from '..' */
 /** @import { Owner } from './procedures' */
 
 /**
@@ -16,10 +17,11 @@ const { handling } = require('./traces');
  * @property {EventHandler<any, Kwargs, Required<Event>>} handler
  * @property {string | undefined} position where the next start of the Service resumes: behind the last event that the
  *   handler has got. It is undefined without resume
+ * @property {Hook[]} [hooks] the reading of a job has none
  * @property {boolean} [retained]
  * @property {boolean} [saved] the program has given the first position, so no other handler may have the topic
  * @property {() => unknown} [onGap]
- * @property {(error: unknown) => void} [onRefused] gets a router's refusal of the subscription
+ * @property {(error: CallError) => unknown} [onRefused] gets a router's refusal of the subscription
  * @property {(position: string) => unknown} [onPosition] gets the positions that come without an event
  * @property {() => void} [onQueued] is called for each event that will reach the handler
  * @property {() => void} [onLoss] is called when a gap notice arrives in which the router has proven a loss
@@ -35,6 +37,8 @@ class Subscription {
   confirmed = false;
   /** Is called once, when half of the queue is free. @type {(() => void) | undefined} */
   onRoom;
+  /** The URI that onRefused has got since the last accepted SUBSCRIBE. @type {string | undefined} */
+  refusal;
 
   #owner;
   /** @type {Backlog<Note>} */
@@ -96,6 +100,18 @@ class Subscription {
     if (this.position !== undefined && this.#dropped === 0 && !this.#closed) this.#push('gap');
   }
 
+  /** @param {CallError} error */
+  async reportRefusal(error) {
+    if (this.refusal === error.error) return;
+    this.refusal = error.error;
+    const { uri, onRefused } = this.declaration;
+    try {
+      await onRefused?.(error);
+    } catch (failure) {
+      this.#owner.logger.error(`onRefused of ${uri} failed: ${trace(failure)}`);
+    }
+  }
+
   #drop() {
     if (this.#dropped === 0) {
       this.#owner.logger.warn(`dropping events of ${this.declaration.uri}: its handler is ${this.#queue.limit} behind (maxBacklog)`);
@@ -116,7 +132,8 @@ class Subscription {
   }
 
   async #deliver() {
-    const { handlers, logger } = this.#owner;
+    const { connection, handlers, logger } = this.#owner;
+    const source = /** @type {const} */ ({ kind: 'CONSUMER', connection });
     const { declaration } = this;
     this.#delivering = true;
     handlers.add();
@@ -127,7 +144,7 @@ class Subscription {
       if (!this.#queue.halfFull) this.#useRoom();
       declaration.position = note.position;
       try {
-        if (message) await handling(declaration.uri, 'CONSUMER', message[3], {}, () => handleEvent(declaration, message, note.position));
+        if (message) await handling(declaration.uri, source, message[3], {}, () => handleEvent(declaration, message, note.position));
         else await this.#notify(note);
       } catch (error) {
         logger.error(`the handler of ${declaration.uri} failed: ${trace(error)}`);
@@ -159,10 +176,13 @@ class Subscription {
  * @param {any[]} message
  * @param {string | undefined} position
  */
-function handleEvent({ uri, handler }, [, , , details, args, kwargs], position) {
+function handleEvent({ uri, handler, hooks }, [, , , details, args, kwargs], position) {
   /** @type {Required<Event>} */
   const event = { topic: details.topic ?? uri, position, attributes: toAttributes(details.publisher_attributes), details };
-  return handler(args ?? [], kwargs ?? {}, event);
+  if (!hooks?.length) return handler(args ?? [], kwargs ?? {}, event);
+  /** @type {Incoming} */
+  const incoming = { kind: 'event', uri: event.topic, args: args ?? [], kwargs: kwargs ?? {}, ...sender('publisher', event) };
+  return runHooks(hooks, incoming, () => handler(incoming.args, incoming.kwargs, event));
 }
 
 module.exports = { Subscription, handleEvent };

@@ -34,6 +34,8 @@ class Handlers {
   #changed = new Flag();
   /** The latest session in which each registration and subscription has had an answer. @type {Session | undefined} */
   #answered;
+  /** The refused procedure for which the jobs wait. @type {Procedure | undefined} */
+  #awaited;
 
   /**
    * @param {Declarations} declared
@@ -178,6 +180,9 @@ class Handlers {
     const candidates = procedures.filter((procedure) => !procedure.refusedWithoutLease);
     const refused = candidates.findIndex((procedure) => !procedure.isOpen(session));
     jobs.offer(session, refused < 0 ? candidates : candidates.slice(0, refused));
+    const awaited = refused === 0 && refusals.has(candidates[0]) ? candidates[0] : undefined;
+    if (awaited && awaited !== this.#awaited) this.#run.logger.warn(`no job runs until ${awaited.uri} is registered`);
+    this.#awaited = awaited;
   }
 
   /**

@@ -20,6 +20,8 @@ class LocalSession {
   /** @type {Map<number, () => void>} */
   invocations = new Map();
   backlog = 0;
+  /** Is called when the handler has ended. @type {(() => void) | undefined} */
+  onAnswered;
 
   #request = new Request(CALL, 1);
   #procedure;
@@ -79,6 +81,7 @@ class LocalSession {
   /** @param {number} request */
   forget(request) {
     this.invocations.delete(request);
+    this.onAnswered?.();
   }
 
   /**

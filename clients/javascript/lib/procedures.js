@@ -6,20 +6,23 @@ const { ApplicationError, CANCELED, CallError, PayloadError, text, trace } = req
 const { waitAny } = require('./flag');
 const { fields, payload } = require('./json');
 const { ERROR, REGISTER, UNREGISTER, YIELD } = require('./messages');
+const { runHooks, sender } = require('./middleware');
 const { platform } = require('./node/index');
 const { ArgumentError, validate, validateResult } = require('./schemas');
 const { handling } = require('./traces');
 const { Throttle } = require('./warnings');
 
-/** @import { Handler, Invocation, Kwargs, Logger, ProcedureOptions } from '..' */
+/** @import { Handler, Hook, Incoming, Invocation, Kwargs, Logger, ProcedureOptions } from '..' */
+/** @import { Connection } from './connection' */
 /** @import { Counter } from './flag' */
 /** @import { OnLoss } from './json' */
 /** @import { LocalSession } from './local' */
 /** @import { Request, Session } from './session' */
+/** @import { Source } from './traces' */
 /** @import { Losses } from './warnings' */
 /** @typedef {Handler<any, Kwargs, unknown, Required<Invocation>>} CalledHandler */
-/** @typedef {{uri: string, match: string, handler: CalledHandler, options: ProcedureOptions}} ProcedureDeclaration */
-/** @typedef {{handlers: Counter, logger: Logger, losses: Losses, maxBacklog: number}} Owner */
+/** @typedef {{uri: string, match: string, handler: CalledHandler, options: ProcedureOptions, hooks?: Hook[]}} ProcedureDeclaration */
+/** @typedef {{connection: Connection, handlers: Counter, logger: Logger, losses: Losses, maxBacklog: number}} Owner */
 
 const RUNTIME_ERROR = 'wamp.error.runtime_error';
 // A generator is paused while more bytes than this wait to be sent.
@@ -29,6 +32,7 @@ const BACKLOG_POLL = 10;
 /** A handler, with its registration in the current session. */
 class Procedure {
   #handler;
+  #hooks;
   #options;
   #owner;
   #onLoss;
@@ -43,11 +47,12 @@ class Procedure {
    * @param {ProcedureDeclaration} declaration
    * @param {Owner} owner
    */
-  constructor({ uri, match, handler, options }, owner) {
+  constructor({ uri, match, handler, options, hooks = [] }, owner) {
     this.uri = uri;
     this.match = match;
     this.action = `register ${uri}`;
     this.#handler = handler;
+    this.#hooks = hooks;
     this.#options = options;
     this.#owner = owner;
     this.#onLoss = owner.losses.inValues(uri);
@@ -113,13 +118,47 @@ class Procedure {
       finish();
     };
     const scope = { owner: this.#owner, term: invocation.term, inProcedure: true, trace: undefined };
-    const answer = () => this.#answer(session, request, args ?? [], kwargs ?? {}, invocation);
+    const answer = this.#hooks.length > 0
+      ? () => this.#answerInHooks(session, request, args ?? [], kwargs ?? {}, invocation)
+      : () => this.#answer(session, request, args ?? [], kwargs ?? {}, invocation);
+    /** @type {Source} */
+    const source = { kind: 'SERVER', connection: this.#owner.connection, errorUri: (error) => errorUri(error, invocation) };
     this.#owner.handlers.add();
-    /** @type {Promise<void>} */ (handling(this.uri, 'SERVER', details, scope, answer)).then(finish, fail);
+    /** @type {Promise<void>} */ (handling(this.uri, source, details, scope, answer)).then(finish, fail);
   }
 
   /**
-   * Runs the handler, and sends its result.
+   * Runs the handler inside the hooks, and sends its result when they have ended.
+   * @param {Session | LocalSession} session
+   * @param {number} request
+   * @param {any[]} args
+   * @param {Kwargs} kwargs
+   * @param {Required<Invocation>} invocation
+   */
+  async #answerInHooks(session, request, args, kwargs, invocation) {
+    const { handlers } = this.#owner;
+    /** @type {Incoming} */
+    const incoming = { kind: 'call', uri: invocation.procedure, args, kwargs, ...sender('caller', invocation) };
+    let running = 0;
+    const handle = async () => {
+      running++;
+      handlers.add();
+      try {
+        return await this.#answer(session, request, args, kwargs, invocation);
+      } finally {
+        running--;
+        handlers.done();
+      }
+    };
+    try {
+      session.send(YIELD, request, /** @type {string} */ (await runHooks(this.#hooks, incoming, handle)));
+    } finally {
+      if (running > 0) session.invocations.get(request)?.(); // a hook has given up, as one with a timeout does
+    }
+  }
+
+  /**
+   * Runs the handler, and returns the fields of its final YIELD. Without hooks it sends them too, which saves a promise.
    * @param {Session | LocalSession} session
    * @param {number} request
    * @param {any[]} args
@@ -135,7 +174,9 @@ class Procedure {
     if (typeof result?.then === 'function') result = await result;
     if (isGenerator(result)) result = await stream(session, request, result, invocation, this.#onLoss);
     else if (schemas.returns) result = await validateResult(schemas.returns, result);
-    session.send(YIELD, request, `,{}${toPayload(result, this.#onLoss)}`);
+    const rest = `,{}${toPayload(result, this.#onLoss)}`;
+    if (this.#hooks.length === 0) session.send(YIELD, request, rest);
+    return rest;
   }
 
   /**
@@ -174,16 +215,42 @@ class Procedure {
     if (error instanceof ArgumentError) {
       this.#badArguments.log(`refused the arguments of ${invocation.procedure}: ${JSON.stringify(error.args[0])}`);
     }
-    // Such a URI describes the handler's own call. The caller must not take it for the fate of this one.
-    const nested = error instanceof CallError && error.error.startsWith('wamp.');
-    if (!nested && (error instanceof ApplicationError || platform.isLibraryError(error)) && isUri(error.error)) {
+    if (isChosen(error)) {
       return fields({}, error.error) + payload(error.args, error.kwargs, this.#owner.losses.inErrors(this.uri));
     }
-    if (invocation.signal.aborted && error?.name === 'AbortError') return toError(CANCELED, ['the handler was canceled']);
+    if (errorUri(error, invocation) === CANCELED) return toError(CANCELED, ['the handler was canceled']);
     logger.error(`the handler of ${invocation.procedure} failed: ${trace(error)}`);
-    if (nested) return toError(RUNTIME_ERROR, [error.message], { cause: error.error });
+    if (isNested(error)) return toError(RUNTIME_ERROR, [error.message], { cause: error.error });
     return toError(RUNTIME_ERROR, [text(error)]);
   }
+}
+
+/**
+ * Reports whether an error's URI describes the handler's own call. The caller must not take it for the fate of its call.
+ * @param {unknown} error
+ */
+function isNested(error) {
+  return error instanceof CallError && error.error.startsWith('wamp.');
+}
+
+/**
+ * Reports whether a handler has chosen an error as its answer.
+ * @param {any} error
+ * @returns {boolean}
+ */
+function isChosen(error) {
+  return !isNested(error) && (error instanceof ApplicationError || platform.isLibraryError(error)) && isUri(error.error);
+}
+
+/**
+ * Returns the URI that the caller gets for a thrown value.
+ * @param {any} error
+ * @param {Invocation} invocation
+ * @returns {string}
+ */
+function errorUri(error, invocation) {
+  if (error instanceof PayloadError || isChosen(error)) return error.error;
+  return invocation.signal.aborted && error?.name === 'AbortError' ? CANCELED : RUNTIME_ERROR;
 }
 
 /**

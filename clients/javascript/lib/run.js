@@ -13,7 +13,7 @@ const { Publisher } = require('./publications');
 const { scopes } = require('./scope');
 const { sending } = require('./traces');
 
-/** @import { Job, State } from '..' */
+/** @import { Hook, Job, State } from '..' */
 /** @import { Call } from './calls' */
 /** @import { SubscriptionDeclaration } from './events' */
 /** @import { ProcedureDeclaration } from './procedures' */
@@ -29,6 +29,7 @@ const { sending } = require('./traces');
  * @property {Set<SubscriptionDeclaration>} subscriptions
  * @property {Set<Step>} steps
  * @property {Job[]} jobs
+ * @property {Hook[]} hooks the outermost one first
  */
 
 // A stopped service refuses a call after this pause, so that a loop of calls cannot block the event loop.
@@ -38,7 +39,7 @@ const RESTART_PATIENCE = 2000;
 
 /** @returns {Declarations} */
 function noDeclarations() {
-  return { procedures: new Map(), subscriptions: new Set(), steps: new Set(), jobs: [] };
+  return { procedures: new Map(), subscriptions: new Set(), steps: new Set(), jobs: [], hooks: [] };
 }
 
 /** A Service has a new Run for each start. */
@@ -64,6 +65,8 @@ class Run {
   #jobs;
   /** The run that was still stopping when this one started, until this one connects. @type {Run | undefined} */
   #previous;
+  /** The same run, until it has stopped. @type {Run | undefined} */
+  #unfinished;
   /** True from the moment at which a stopping service begins to unregister. */
   #unregistered = false;
   /** Jobs and handlers have finished, and new calls are refused. */
@@ -104,9 +107,19 @@ class Run {
     }
     if (jobs.length > 0) this.#jobs = new Jobs(jobs, this, this.stopping);
     this.#previous = previous;
+    this.#unfinished = previous;
+    void previous?.running?.then(() => {
+      this.#unfinished = undefined;
+    });
     this.active = true;
     this.#report('connecting');
     this.running = this.#run();
+  }
+
+  /** Ends the sessions of a stopping run and of earlier ones. That fails open calls, and aborts handlers and jobs. */
+  disconnect() {
+    this.#unfinished?.disconnect();
+    void this.connection.leave();
   }
 
   /** @param {SubscriptionDeclaration} declaration */
@@ -149,7 +162,7 @@ class Run {
   /** @param {Call} call */
   call(call) {
     if (!this.running || this.#closed.isSet) return this.#refuse();
-    return sending(call.uri, 'CLIENT', (trace) => call.perform(this, trace));
+    return sending(call.uri, { kind: 'CLIENT', connection: this.connection }, (trace) => call.perform(this, trace));
   }
 
   /** @param {Publication} publication */
@@ -157,7 +170,8 @@ class Run {
     if (!this.running || this.#closed.isSet) await this.#refuse();
     this.requests.add();
     try {
-      await sending(publication.topic, 'PRODUCER', (trace) => this.#publisher.publish(publication, trace));
+      const { connection } = this;
+      await sending(publication.topic, { kind: 'PRODUCER', connection }, (trace) => this.#publisher.publish(publication, trace));
     } finally {
       this.requests.done();
     }

@@ -1,7 +1,7 @@
 // The class Service. index.d.ts documents its members.
 'use strict';
 const { Call, DEFAULT_TIMEOUT } = require('./calls');
-const { checkChoice, checkFunction, checkOptions, checkPositiveInteger, checkUri } = require('./checks');
+const { checkChoice, checkFunction, checkOptions, checkPositiveInteger, checkUri, isDuration } = require('./checks');
 const { describe, streams } = require('./describe');
 const { PayloadError, text } = require('./errors');
 const { waitAny } = require('./flag');
@@ -136,7 +136,7 @@ class Service {
     this.#checkNotStarted();
     const key = `${match} ${uri}`;
     if (this.#declared.procedures.has(key)) throw new Error(`${uri} already has a handler`);
-    this.#declared.procedures.set(key, { uri, match, handler, options });
+    this.#declared.procedures.set(key, { uri, match, handler, options, hooks: this.#declared.hooks });
   }
 
   /**
@@ -146,12 +146,14 @@ class Service {
    */
   subscribe(topic, handler, options = {}) {
     checkFunction(handler);
-    checkOptions(options, ['match', 'resume', 'retained', 'onGap']);
-    const { match = 'exact', resume = false, retained = false, onGap } = options;
+    checkOptions(options, ['match', 'resume', 'retained', 'onGap', 'onRefused']);
+    const { match = 'exact', resume = false, retained = false, onGap, onRefused } = options;
+    if (onRefused !== undefined) checkFunction(onRefused);
     const position = resume === true ? '' : resume === false ? undefined : resume;
     if (onGap && position === undefined) throw new TypeError('onGap needs resume');
     checkUri(topic, match);
-    const declaration = { uri: topic, match, handler, onGap, position, retained, saved: Boolean(position) };
+    const { hooks } = this.#declared;
+    const declaration = { uri: topic, match, handler, hooks, onGap, onRefused, position, retained, saved: Boolean(position) };
     const key = `${match} ${topic}`;
     const sharing = this.#byTopic.get(key) ?? new Set();
     const [other] = sharing;
@@ -191,7 +193,14 @@ class Service {
   /** @param {api.DescribeOptions} options */
   describe(options = {}) {
     checkOptions(options, ['title', 'version']);
-    return describe(this.#settings.realm, this.#declared.procedures.values(), options);
+    return describe(this.#settings.realm, this.#declared.procedures.values(), options, this.#settings.logger);
+  }
+
+  /** @param {api.Hook} hook */
+  use(hook) {
+    checkFunction(hook);
+    if (this.#run.active) throw new Error('add hooks before the Service is started');
+    this.#declared.hooks.push(hook);
   }
 
   /** @param {api.Job} job */
@@ -261,9 +270,17 @@ class Service {
     return waitAny([this.#run.ready, this.#run.stopping]);
   }
 
-  async stop() {
-    this.#run.stopping.set();
-    await this.#run.running;
+  /** @param {api.StopOptions} [options] not checked for other fields: as a listener, stop gets a signal or an event */
+  async stop(options) {
+    const timeout = options?.timeout;
+    if (timeout !== undefined && timeout !== 0 && !isDuration(timeout)) {
+      throw new TypeError(`timeout: ${text(timeout)} is not a number of milliseconds`);
+    }
+    const latest = this.#run;
+    latest.stopping.set();
+    const timer = timeout === undefined ? undefined : setTimeout(() => latest.disconnect(), timeout);
+    await latest.running;
+    clearTimeout(timer);
   }
 
   #checkNotStarted() {

@@ -3,7 +3,7 @@
 // The package writes and reads its messages itself. Autobahn hides details such as _term, cannot cancel a call or
 // interrupt a handler, and does not build for a browser without shims.
 'use strict';
-const { CallError, PayloadError, SessionLostError, TIMEOUT, text } = require('./errors');
+const { CallError, NoTokenError, PayloadError, SessionLostError, TIMEOUT, text } = require('./errors');
 const { Flag } = require('./flag');
 const { decode, encode } = require('./json');
 const messages = require('./messages');
@@ -95,7 +95,7 @@ class Session {
   id = 0;
   /** Why the session has ended. */
   cause = '';
-  /** The reason of the router's ABORT. @type {string | undefined} */
+  /** The reason of the router's ABORT, or the one that it would give for a missing token. @type {string | undefined} */
   aborted;
   /** The answer to the router's challenge, which with the method ticket is the ticket. @type {string | undefined} */
   signature;
@@ -329,6 +329,7 @@ class Session {
       this.signature = await this.#authenticator.sign(challenge);
       this.#write([messages.AUTHENTICATE, this.signature, {}]);
     } catch (error) {
+      if (error instanceof NoTokenError) this.aborted = 'wamp.error.authentication_denied';
       this.end(`the log-in failed: ${text(error)}`);
     }
   }

@@ -2,7 +2,7 @@
 'use strict';
 const { DEFAULT_LIMIT } = require('./backlog');
 const { checkOptions, checkPositiveInteger, isDuration } = require('./checks');
-const { text } = require('./errors');
+const { NoTokenError, text } = require('./errors');
 const { platform } = require('./node/index');
 const { Losses } = require('./warnings');
 
@@ -123,12 +123,13 @@ function login(options, env) {
  * Returns a function that checks the result of a program's token function. That gets no arguments, because a
  * library's function might misread them.
  * @param {string} name
- * @param {() => string | Promise<string>} source
+ * @param {NonNullable<ServiceOptions['token']>} source
  */
 function tokenSource(name, source) {
   if (typeof source !== 'function') throw new TypeError(`${name} must be a function that returns the token`);
   return async () => {
     const token = await source();
+    if (token === null || token === undefined) throw new NoTokenError(`the function ${name} has returned no token`);
     if (typeof token !== 'string') throw new TypeError(`the function ${name} has returned a value of type ${typeof token}`);
     return token;
   };

@@ -7,6 +7,7 @@ const { handleEvent } = require('./events');
 const { Flag, settled, waitAny } = require('./flag');
 const { Tenure } = require('./jobs');
 const { decode, encode, fields } = require('./json');
+const { LimitedProcedure } = require('./limited');
 const { LocalSession } = require('./local');
 const { EVENT, PUBLISH } = require('./messages');
 const { Procedure } = require('./procedures');
@@ -20,7 +21,7 @@ const { sending } = require('./traces');
 /** @import { Handler } from '..' */
 /** @import { SubscriptionDeclaration } from './events' */
 /** @import { Publication } from './publications' */
-/** @import { Declarations } from './run' */
+/** @import { Declarations, Step } from './run' */
 /** @import { Settings } from './settings' */
 /** @typedef {{topic: string, position: string, data: string}} Delivered */
 
@@ -37,18 +38,27 @@ class TestRun extends Run {
   /** The readers of jobs, each with the delivery of its latest event. @type {Map<SubscriptionDeclaration, Promise<unknown>>} */
   readers = new Map();
   readerAdded = new Flag();
+  /** The errors of steps, and of handlers that got the Service's own events, until the test has them. @type {unknown[]} */
+  failures = [];
   #procedures;
+  /** The steps of onSession that have begun. @type {Map<Step, Promise<unknown>>} */
+  #steps = new Map();
+  /** Settles when the handlers have processed the Service's own events. @type {Promise<unknown>} */
+  #ownEvents = Promise.resolve();
 
   /**
    * @param {Settings} settings
    * @param {Declarations} declared
+   * @param {boolean} realistic
    */
-  constructor(settings, declared) {
+  constructor(settings, declared, realistic) {
     super(settings, declared, () => {});
     this.settings = settings;
     this.declared = declared;
+    this.realistic = realistic;
     this.active = true;
-    this.#procedures = [...declared.procedures.values()].map((declaration) => new Procedure(declaration, this));
+    const Kind = realistic ? LimitedProcedure : Procedure;
+    this.#procedures = [...declared.procedures.values()].map((declaration) => new Kind(declaration, this));
     this.#procedures.sort((a, b) => MATCHES.indexOf(a.match) - MATCHES.indexOf(b.match) || b.uri.length - a.uri.length);
     this.ready.set();
   }
@@ -69,7 +79,8 @@ class TestRun extends Run {
     const named = procedure.match === 'exact' ? details : { ...details, procedure: call.uri };
     const localSession = () => new LocalSession(procedure, named, connection.maxMessageSize);
     try {
-      return await sending(call.uri, 'CLIENT', (trace) => call.perform({ connection, deadlines, requests, localSession }, trace));
+      const caller = { connection, deadlines, requests, localSession };
+      return await sending(call.uri, { kind: 'CLIENT', connection }, (trace) => call.perform(caller, trace));
     } finally {
       if (!requests.busy) deadlines.close(); // the timer would keep a test alive that does not call close
     }
@@ -88,6 +99,56 @@ class TestRun extends Run {
     } catch (/** @type {any} */ error) {
       throw error.forCaller();
     }
+    const addressed = Object.keys(options).some((name) => name !== 'retain' && name !== 'exclude_me');
+    if (!this.realistic || addressed) return;
+    const event = this.store(topic, {}, payload);
+    if (options.exclude_me !== false) return;
+    this.#ownEvents = this.#ownEvents.then(() => this.passToHandlers(event)).catch((error) => this.failures.push(error));
+  }
+
+  /**
+   * Adds an event to the history, and passes it to the reading jobs.
+   * @param {string} topic
+   * @param {object} publisher the details that disclose it
+   * @param {string} payload
+   */
+  store(topic, publisher, payload) {
+    const position = String(this.history.length + 1);
+    const details = { topic, _position: position, ...publisher };
+    const event = { topic, position, data: encode(EVENT, 1, fields(1, details) + payload, this.settings.maxMessageSize) };
+    this.history.push(event);
+    for (const reader of this.readers.keys()) this.passToReader(reader, event);
+    return event;
+  }
+
+  /** @param {Delivered} event */
+  passToHandlers(event) {
+    const handlers = [...this.declared.subscriptions].filter((declaration) => matches(declaration, event.topic));
+    return Promise.all(handlers.map((declaration) => pass(declaration, event)));
+  }
+
+  /** Runs the steps of onSession that have not begun, and waits for all. */
+  async runSteps() {
+    for (const step of this.declared.steps) {
+      if (this.#steps.has(step)) continue;
+      this.#steps.set(step, Promise.resolve().then(() => step.run.call(null)).catch((error) => this.failures.push(error)));
+    }
+    await Promise.all(this.#steps.values());
+    this.#throwFailure();
+  }
+
+  /** Waits until handlers and reading jobs have processed all events, also those that they publish meanwhile. */
+  async finishEvents() {
+    let stored;
+    do {
+      stored = this.history.length;
+      await Promise.all([this.#ownEvents, ...this.readers.values()]);
+    } while (stored < this.history.length);
+    this.#throwFailure();
+  }
+
+  #throwFailure() {
+    if (this.failures.length > 0) throw this.failures.splice(0)[0];
   }
 
   /** @param {SubscriptionDeclaration} declaration */
@@ -117,13 +178,23 @@ class TestClient {
   #jobs = new Set();
   #closed = false;
 
-  /** @param {any} service */
-  constructor(service) {
+  /**
+   * @param {any} service
+   * @param {api.TestClientOptions} options
+   */
+  constructor(service, options = {}) {
+    checkOptions(options, ['realistic']);
+    const { realistic = false } = options;
     if (!(service instanceof Service)) throw new TypeError('TestClient takes a Service');
-    const { replacement, restore } = replaceRun(service, (settings, declared) => new TestRun(settings, declared));
+    const { replacement, restore } = replaceRun(service, (settings, declared) => new TestRun(settings, declared, realistic));
     this.#run = replacement;
     this.#restore = restore;
     this.published = this.#run.published;
+  }
+
+  async settle() {
+    if (this.#run.realistic) await this.#run.runSteps();
+    await this.#run.finishEvents();
   }
 
   /**
@@ -162,6 +233,7 @@ class TestClient {
    * @param {number} term
    */
   async #invoke(call, caller, term) {
+    if (this.#run.realistic) await this.#run.runSteps();
     return this.#run.invoke(call, this.#run.ownProcedure(call.uri), { _term: term, ...disclose('caller', caller) });
   }
 
@@ -174,15 +246,11 @@ class TestClient {
     checkUri(topic);
     checkOptions(options, ['kwargs', 'publisher']);
     const run = this.#run;
-    const position = String(run.history.length + 1);
-    const details = { topic, _position: position, ...disclose('publisher', options.publisher) };
     const payload = encodeArguments(args, options.kwargs, run.losses.inValues(topic));
-    const event = { topic, position, data: encode(EVENT, 1, fields(1, details) + payload, run.settings.maxMessageSize) };
-    run.history.push(event);
-    for (const reader of run.readers.keys()) run.passToReader(reader, event);
-    const handlers = [...run.declared.subscriptions].filter((declaration) => matches(declaration, topic));
-    await Promise.all([...handlers.map((declaration) => pass(declaration, event)), ...run.readers.values()]);
-    return position;
+    if (run.realistic) await run.runSteps();
+    const event = run.store(topic, disclose('publisher', options.publisher), payload);
+    await Promise.all([run.passToHandlers(event), ...run.readers.values()]);
+    return event.position;
   }
 
   /** @returns {api.RunningJobs} */
@@ -232,6 +300,7 @@ class TestClient {
     try {
       await Promise.all([...this.#jobs].map((jobs) => jobs.finish()));
       await this.#run.handlers.idle();
+      await this.#run.finishEvents();
     } finally {
       this.#restore();
     }

@@ -121,7 +121,7 @@ class Topic {
     answer.catch((error) => {
       this.#settle();
       if (error instanceof SessionLostError || error.error === 'wamp.error.unavailable') return;
-      for (const { declaration } of this.subscriptions) declaration.onRefused?.(error);
+      for (const subscription of [...this.subscriptions]) void subscription.reportRefusal(error);
     });
     return answer;
   }
@@ -145,6 +145,7 @@ class Topic {
       if (fresh && subscription.confirmed && subscription.position === '') subscription.reportGap(); // there is nothing to resume from
       if (retained.has(subscription)) this.#wantRetained.delete(subscription);
       subscription.confirmed = true;
+      subscription.refusal = undefined;
     }
   }
 

@@ -9,7 +9,17 @@ const { scopes } = require('./scope');
 /** @typedef {{_traceparent: string, _tracestate?: string}} TraceOptions */
 /** @typedef {'CLIENT' | 'SERVER' | 'PRODUCER' | 'CONSUMER'} Kind */
 
+/**
+ * Where a span comes from.
+ * @typedef {object} Source
+ * @property {Kind} kind
+ * @property {{address: string | undefined}} connection
+ * @property {(error: unknown) => string} [errorUri] returns the URI that the caller gets for the error of a handler
+ */
+
 const NAME = 'wamp-service';
+const STATUS_CODE = 'rpc.response.status_code';
+const OPERATIONS = { PRODUCER: 'publish', CONSUMER: 'process' };
 const TRACEPARENT = /^[0-9a-f]{2}-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})/;
 
 /** @type {typeof import('@opentelemetry/api')} */
@@ -34,36 +44,36 @@ function findTracer() {
  * Runs a call or publication, and passes it its options.
  * @template T
  * @param {string} uri
- * @param {Kind} kind
+ * @param {Source} source
  * @param {(trace: TraceOptions | undefined) => Promise<T>} send
  */
-function sending(uri, kind, send) {
+function sending(uri, source, send) {
   const inherited = scopes.getStore()?.trace;
   const tracer = findTracer();
   if (!tracer) return send(inherited);
   const active = api.context.active();
   const parent = api.trace.getSpan(active) ? active : withParent(active, inherited);
-  return inSpan(tracer, uri, kind, parent, (span) => send(toOptions(span) ?? inherited));
+  return inSpan(tracer, uri, source, parent, (span) => send(toOptions(span) ?? inherited));
 }
 
 /**
  * Runs a handler in its scope.
  * @param {string} uri as it is registered or subscribed, so that a pattern has one span name for all its URIs
- * @param {Kind} kind
+ * @param {Source} source
  * @param {Kwargs} details of the INVOCATION or EVENT
  * @param {Scope} scope
  * @param {() => unknown} handle
  */
-function handling(uri, kind, details, scope, handle) {
+function handling(uri, source, details, scope, handle) {
   const parent = details._traceparent ?? details.traceparent;
   const state = details._tracestate ?? details.tracestate;
   if (typeof parent === 'string') scope.trace = { _traceparent: parent, _tracestate: typeof state === 'string' ? state : undefined };
   const tracer = findTracer();
   // Once a scope is used, each promise of the process costs more.
   if (!tracer) return scope.owner || scope.trace ? scopes.run(scope, handle) : handle();
-  return inSpan(tracer, uri, kind, withParent(api.ROOT_CONTEXT, scope.trace), (span) => {
+  return inSpan(tracer, uri, source, withParent(api.ROOT_CONTEXT, scope.trace), (span) => {
     const actual = details.procedure ?? details.topic;
-    if (actual) span.setAttribute(kind === 'SERVER' ? 'rpc.method' : 'messaging.destination.name', actual);
+    if (actual) span.setAttribute(source.kind === 'SERVER' ? 'rpc.method' : 'messaging.destination.name', actual);
     scope.trace = toOptions(span) ?? scope.trace;
     return scopes.run(scope, handle);
   });
@@ -73,19 +83,26 @@ function handling(uri, kind, details, scope, handle) {
  * @template T
  * @param {Tracer} tracer
  * @param {string} uri
- * @param {Kind} kind
+ * @param {Source} source
  * @param {Context} parent
  * @param {(span: Span) => T} action
  * @returns {Promise<Awaited<T>>}
  */
-async function inSpan(tracer, uri, kind, parent, action) {
-  const attributes = kind === 'CLIENT' || kind === 'SERVER'
+async function inSpan(tracer, uri, { kind, connection, errorUri }, parent, action) {
+  const isCall = kind === 'CLIENT' || kind === 'SERVER';
+  /** @type {Record<string, string>} */
+  const attributes = isCall
     ? { 'rpc.system.name': 'wamp', 'rpc.method': uri }
-    : { 'messaging.system': 'wamp', 'messaging.destination.name': uri };
+    : { 'messaging.system': 'wamp', 'messaging.destination.name': uri, 'messaging.operation.name': OPERATIONS[kind] };
+  if (connection.address) attributes['server.address'] = new URL(connection.address).hostname.replace(/^\[|\]$/g, '');
   const span = tracer.startSpan(uri, { kind: api.SpanKind[kind], attributes }, parent);
   try {
-    return await api.context.with(api.trace.setSpan(parent, span), () => action(span));
+    const result = await api.context.with(api.trace.setSpan(parent, span), () => action(span));
+    if (isCall) span.setAttribute(STATUS_CODE, 'OK');
+    return result;
   } catch (/** @type {any} */ error) {
+    if (errorUri) span.setAttribute(STATUS_CODE, errorUri(error));
+    else if (isCall && error instanceof ApplicationError) span.setAttribute(STATUS_CODE, error.error);
     span.setAttribute('error.type', error instanceof ApplicationError ? error.error : (error?.name ?? '_OTHER'));
     span.setStatus({ code: api.SpanStatusCode.ERROR, message: text(error) });
     throw error;

@@ -51,3 +51,26 @@ test('each reference of a recursive schema leads to a component', () => {
 test('a schema without JSON Schema is named', () => {
   assert.throws(() => describe({ returns: { '~standard': { validate: (value) => ({ value }) } } }), /cannot describe com.p.returns/);
 });
+
+test('an optional result may be null', () => {
+  const service = new Service();
+  service.procedure('com.p', () => {}, { returns: z.string().optional() });
+  const { schema } = Object.values(service.describe().paths)[0].post.responses[200].content['application/json'];
+  assert.deepEqual(schema.properties.args.prefixItems, [{ anyOf: [{ type: 'string' }, { type: 'null' }] }]);
+});
+
+test('a date that refuses its described argument is logged', () => {
+  const toDate = (value) => new Date(value);
+  for (const date of [
+    z.date(), z.date().optional(), z.date().min(new Date(0)), z.coerce.date(), z.preprocess(toDate, z.date()),
+    z.string().transform(toDate).pipe(z.date()), z.date().or(z.string()),
+  ]) {
+    const warned = [];
+    const service = new Service({ logger: { warn: (line) => warned.push(line.split(' ')[0]) } });
+    service.procedure('com.args', () => {}, { args: z.tuple([z.array(date)]) });
+    service.procedure('com.kwargs', () => {}, { kwargs: z.object({ date }) });
+    service.procedure('com.returns', () => {}, { returns: date });
+    service.describe();
+    assert.deepEqual(warned, date.safeParse('2026-05-01T09:00:00Z').success ? [] : ['com.args', 'com.kwargs']);
+  }
+});

@@ -92,3 +92,15 @@ test('a Service has one TestClient at a time', async (t) => {
   assert.deepEqual([service.state, service.stopping], ['stopped', false]);
   await new TestClient(service).close();
 });
+
+test('a realistic client runs steps with their stand-ins, and reports the errors of own events', async () => {
+  const service = new Service();
+  service.onSession(async () => service.publish('com.t', [await service.call('com.other')], { excludeMe: false }));
+  service.subscribe('com.t', ([text]) => Promise.reject(new Error(text)));
+  const client = new TestClient(service, { realistic: true });
+  client.standIn('com.other', () => 'from the stand-in');
+  await assert.rejects(client.settle(), /from the stand-in/);
+  await client.settle();
+  assert.equal(client.published.length, 1);
+  await client.close();
+});

@@ -45,6 +45,10 @@ for (const [name, contextManager] of [['with', undefined], ['without', null]]) {
     assert.deepEqual(spans.map((span) => [span.name, SpanKind[span.kind], span.attributes['error.type']]), [
       ['com.t', 'PRODUCER', undefined], ['com.inner', 'CLIENT', 'com.sold_out'], ['com.outer', 'SERVER', 'com.sold_out'],
     ]);
+    const values = (attribute) => spans.map((span) => span.attributes[attribute]);
+    assert.deepEqual(values('server.address'), Array(3).fill('127.0.0.1'));
+    assert.deepEqual(values('rpc.response.status_code'), [undefined, 'com.sold_out', 'com.sold_out']);
+    assert.deepEqual(values('messaging.operation.name'), ['publish', undefined, undefined]);
     assert.equal(spans[2].parentSpanContext.spanId, 'b'.repeat(16));
     for (const [i, options] of sent.entries()) {
       assert.equal(spans[i].parentSpanContext.spanId, spans[2].spanContext().spanId);
@@ -69,4 +73,5 @@ test('the handler of a pattern has one span name, and the URI in an attribute', 
   const [event, call] = exporter.getFinishedSpans();
   assert.deepEqual([event.name, event.attributes['messaging.destination.name']], ['com.state.', 'com.state.7']);
   assert.deepEqual([call.name, call.attributes['rpc.method']], ['com.device.', 'com.device.7']);
+  assert.deepEqual([event.attributes['messaging.operation.name'], call.attributes['rpc.response.status_code']], ['process', 'OK']);
 });

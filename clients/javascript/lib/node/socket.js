@@ -27,6 +27,8 @@ class NodeSocket {
   };
   /** About how many bytes were sent since the last READ_PING. */
   #unread = 0;
+  /** Counts the frames that have arrived. It shows activity under Bun, whose sockets do not count bytes. */
+  #frames = 0;
   #caughtUp = Promise.resolve();
   #onCaughtUp = () => {};
 
@@ -41,8 +43,13 @@ class NodeSocket {
       this.#stream = response.socket;
     });
     this.#socket.on('open', listener.onOpen);
-    this.#socket.on('message', (data) => listener.onMessage(data.toString()));
+    this.#socket.on('message', (data) => {
+      this.#frames++;
+      listener.onMessage(data.toString());
+    });
+    this.#socket.on('ping', () => this.#frames++);
     this.#socket.on('pong', (data) => {
+      this.#frames++;
       if (data.toString() === READ_PING) this.#onCaughtUp();
     });
     this.#socket.on('error', (error) => listener.onClose(error.message || text(/** @type {any} */ (error).code)));
@@ -54,7 +61,7 @@ class NodeSocket {
   }
 
   get activity() {
-    return this.#stream?.bytesRead ?? 0;
+    return (this.#stream?.bytesRead ?? 0) + this.#frames;
   }
 
   get backlog() {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/ownuris"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/attributes"
 )
 
@@ -34,6 +35,8 @@ type Realm struct {
 	// offered are the methods that some client can use.
 	offered map[string]bool
 	tokens  tokens
+	// attributeNames are the attributes that any log-in declares.
+	attributeNames map[string]bool
 	// key is the secret of the decoys.
 	key      []byte
 	problems []Problem
@@ -79,6 +82,7 @@ func CompileWith(r *v1alpha1.WampRealm, with Options) *Realm {
 		principals: make(map[string]*principal, len(r.Spec.Principals)), byKey: map[string]*principal{},
 		authenticators: map[string]*authenticator{}, offered: map[string]bool{}, warn: with.Warn, warned: new(sync.Map),
 	}
+	realm.attributeNames = ownuris.DeclaredAttributes(&r.Spec)
 	realm.ownIDs = r.Spec.IDs == v1alpha1.IDsPerSession || r.Spec.IDs == "" && realm.crossbar
 	for i := range r.Spec.Roles {
 		role := compileRole(&r.Spec.Roles[i])
@@ -114,6 +118,9 @@ func (r *Realm) OwnIDs() bool { return r != nil && r.ownIDs }
 
 // HTTP reports whether the realm can be used by HTTP requests. It is false for a nil Realm.
 func (r *Realm) HTTP() bool { return r != nil && r.http }
+
+// DeclaresAttribute reports whether any log-in of the realm declares an attribute. It is false for a nil Realm.
+func (r *Realm) DeclaresAttribute(name string) bool { return r != nil && r.attributeNames[name] }
 
 // Problems returns the principals that cannot authenticate as declared. It is empty for a nil
 // Realm.

@@ -17,14 +17,16 @@ type audience struct {
 	excludeAuthID, eligibleAuthID     []string
 	excludeAuthRole, eligibleAuthRole []string
 	attributes                        []attributeList
-	thruway                           bool // it has an option of Thruway
+	// rewritten reports that eligibleAuthID or eligibleAuthRole differ from the options with these names.
+	rewritten bool
 }
 
 // attributeList is an option exclude_NAME or eligible_NAME, as in nexus. It selects subscribers by
-// the attributes in their HELLO.Details.
+// the attributes in their HELLO.Details, unless it is verified; see verified.go.
 type attributeList struct {
 	name     string
 	eligible bool // otherwise excluded
+	verified bool
 	values   []string
 }
 
@@ -64,7 +66,7 @@ func (a *audience) withStandardNames(given wamp.Dict) wamp.Dict {
 
 // option reads an option that selects subscribers.
 func (a *audience) option(key string, value wamp.Value) (err error) {
-	a.thruway = a.thruway || key == thruwayAuthIDs || key == thruwayAuthRoles
+	a.rewritten = a.rewritten || key == thruwayAuthIDs || key == thruwayAuthRoles
 	switch key {
 	case "exclude":
 		a.exclude, err = sessions(key, value)
@@ -87,12 +89,9 @@ func (a *audience) option(key string, value wamp.Value) (err error) {
 // attribute reads an option about an attribute. One that is not a list of strings is ignored, as in
 // nexus.
 func (a *audience) attribute(key string, value wamp.Value) error {
-	name, eligible := strings.CutPrefix(key, "eligible_")
-	if !eligible {
-		var excluded bool
-		if name, excluded = strings.CutPrefix(key, "exclude_"); !excluded {
-			return nil
-		}
+	name, eligible, ok := attributeIn(key)
+	if !ok {
+		return nil
 	}
 	values, err := names(key, value)
 	if err != nil || len(values) == 0 {
@@ -101,7 +100,7 @@ func (a *audience) attribute(key string, value wamp.Value) error {
 	if len(a.attributes) == maxAttributes {
 		return fmt.Errorf("option %s: a publication may name at most %d subscriber attributes", key, maxAttributes)
 	}
-	a.attributes = append(a.attributes, attributeList{name, eligible, values})
+	a.attributes = append(a.attributes, attributeList{name: name, eligible: eligible, values: values})
 	return nil
 }
 
@@ -116,12 +115,33 @@ func (a *audience) admits(s *session.Session) bool {
 
 func (a *audience) admitsAttributes(s *session.Session) bool {
 	for i := range a.attributes {
-		l := &a.attributes[i]
-		if value := s.Attribute(l.name); (value != "" && within(l.values, value)) != l.eligible {
+		if !a.attributes[i].admits(s) {
 			return false
 		}
 	}
 	return true
+}
+
+func (l *attributeList) admits(s *session.Session) bool {
+	switch {
+	case !l.verified:
+		return l.has(s.Attribute(l.name)) == l.eligible
+	case l.eligible:
+		return l.has(s.Identity.Attributes.Get(l.name))
+	}
+	return !l.has(s.Identity.Attributes.Get(l.name)) && !l.has(s.Attribute(l.name))
+}
+
+func (l *attributeList) has(value string) bool { return value != "" && within(l.values, value) }
+
+// attributeIn returns the attribute by which an option selects subscribers, if it does.
+func attributeIn(key string) (name string, eligible, ok bool) {
+	name, eligible = strings.CutPrefix(key, "eligible_")
+	ok = eligible
+	if !eligible {
+		name, ok = strings.CutPrefix(key, "exclude_")
+	}
+	return name, eligible, ok && name != "authid" && name != "authrole" && key != "exclude_me"
 }
 
 // choosesAttributes reports whether only subscribers with some attribute are eligible.

@@ -68,6 +68,8 @@ type Broker struct {
 	counts     counts
 	log        *slog.Logger
 	lines      [reasons]loglimit.Limit // of the log
+
+	malformedLines loglimit.Limit // see verifyAudience
 }
 
 // New returns the broker of a realm.
@@ -171,7 +173,7 @@ func (b *Broker) Event(e *cluster.Event) cluster.Waiter {
 		b.evicted(e)
 		return nil
 	}
-	o, err := parseForwarded(e.Options)
+	o, err := parseForDelivery(e.Options, b.rules())
 	if err != nil {
 		return nil // other replicas only forward valid options
 	}

@@ -104,7 +104,7 @@ func (b *Broker) deliverToFollowers(e *cluster.Event) {
 	if !b.journal.followed {
 		return
 	}
-	o, err := parseForwarded(e.Options)
+	o, err := parseForDelivery(e.Options, b.rules())
 	if err != nil {
 		return
 	}

@@ -275,7 +275,7 @@ func (b *Broker) History(to *session.Session, match wamp.Match, uri string, f Fi
 
 // mayRead reports whether a session may get a stored event.
 func mayRead(to *session.Session, e *cluster.Event, answer *access.Answer) bool {
-	o, err := parseForwarded(e.Options)
+	o, err := parseForDelivery(e.Options, to.Access.Load())
 	return err == nil && o.audience.admits(to) && access.Receives(to.Role(), e.Topic, answer)
 }
 

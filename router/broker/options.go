@@ -65,6 +65,7 @@ type options struct {
 	passthru    bool
 	traced      bool
 	transparent bool      // the older form of passthru
+	byAttribute bool      // an option names an attribute, whatever its value
 	audience    *audience // nil: everyone
 	// publisher of a retained event that must not be sent to the publisher itself. It is set by the
 	// publisher's replica.
@@ -85,7 +86,8 @@ const amongOption = "among"
 
 // write writes the audience of an event for other replicas.
 func (a *audience) write(w *wamp.DictWriter, given wamp.Dict) {
-	if a.thruway {
+	a.writeVerified(w)
+	if a.rewritten {
 		given = a.withStandardNames(given)
 	}
 	if !a.choosesAttributes() {
@@ -106,6 +108,7 @@ func (a *audience) write(w *wamp.DictWriter, given wamp.Dict) {
 func parseForwarded(d wamp.Dict) (o options, err error) {
 	o, err = parseOptions(d)
 	_, o.recorded = d.Get(originOption)
+	o.audience.readVerified(d)
 	if err != nil || !o.audience.choosesAttributes() {
 		return o, err
 	}
@@ -126,6 +129,9 @@ func parseOptions(d wamp.Dict) (o options, err error) {
 	}
 	found := error(nil)
 	for key, value := range d.All() {
+		if _, _, ok := attributeIn(key); ok {
+			o.byAttribute = true
+		}
 		if value.IsNull() { // not given
 			continue
 		}

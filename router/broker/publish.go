@@ -34,6 +34,7 @@ func (c *Client) Publish(m *wamp.Message) {
 		}
 		return
 	}
+	c.verifyAudience(m.URI, &o, m.Dict)
 	// A composite literal would be built on the stack and then copied.
 	c.event = cluster.Event{}
 	c.event.Via = s.Via()

@@ -197,7 +197,7 @@ func latest(s *subscription, events []*cluster.Event) (found []*cluster.Event) {
 		if topics[e.Topic] {
 			continue
 		}
-		o, err := parseForwarded(e.Options)
+		o, err := parseForDelivery(e.Options, to.Access.Load())
 		if err != nil || o.publisher == to.ID || !o.audience.admits(to) || !s.receives(e.Topic) {
 			continue
 		}

@@ -205,7 +205,7 @@ func (b *Broker) unlessSucceeded(e *cluster.Event, retain bool, store func()) bo
 
 // publishForSession publishes an event that the router makes for a session here, unless the session has a successor.
 func (b *Broker) publishForSession(e *cluster.Event, except *Client) {
-	o, err := parseForwarded(e.Options)
+	o, err := parseForDelivery(e.Options, b.rules())
 	if err == nil && b.unlessSucceeded(e, o.retain, func() { b.storeAndDeliver(e, &o, except) }) {
 		b.realm.Publish(e)
 		b.export(e, o.audience)

@@ -65,6 +65,7 @@ func (c *Client) AddTestament(topic string, payload wamp.Payload, given wamp.Dic
 	if refusal := c.mayPublish(topic, &o, given); refusal != nil {
 		return refusal
 	}
+	c.verifyAudience(topic, &o, given)
 	e := cluster.Event{Topic: topic, Publication: wamp.RandomID(), Payload: payload}
 	c.describe(&e, &o, given)
 	if o.retain {
@@ -177,7 +178,7 @@ func (b *Broker) Testament(content []byte) {
 	if !access.Decide(b.access.Load().Role(role).WithAuthID(authID), r, authorizerOf(content)).Allows(auth.Publish) {
 		return
 	}
-	o, err := parseForwarded(e.Options)
+	o, err := parseForDelivery(e.Options, b.rules())
 	if by, named := authorOf(e); err != nil || named && b.listed(by.session) { // its replica is back already
 		return
 	}

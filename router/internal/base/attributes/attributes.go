@@ -73,6 +73,14 @@ func textOf(value any) (string, error) {
 	return strings.TrimSuffix(text.String(), "\n"), nil
 }
 
+// Get returns the value of an attribute, or "".
+func (s *Set) Get(name string) string {
+	value, _ := s.dict().Str(name)
+	return value
+}
+
+func (s *Set) dict() wamp.Dict { return wamp.Dict{Format: wamp.CBOR, Raw: s.Value().Raw} }
+
 // Equal reports whether two sets have the same names and values.
 func (s *Set) Equal(other *Set) bool { return slices.Equal(s.Value().Raw, other.Value().Raw) }
 

@@ -18,7 +18,7 @@ func (r *Realm) Renew(ctx context.Context, current Identity, token string) (Iden
 		return Identity{}, refusedToken("the token has another authid than the session")
 	case renewed.Role.Name != current.Role.Name:
 		return Identity{}, refusedToken("the token has another role than the session")
-	case !renewed.Attributes.Equal(current.Attributes):
+	case !renewed.Attributes.Equivalent(current.Attributes):
 		return Identity{}, refusedToken("the token has other attributes than the session")
 	case renewed.PodNamespace != current.PodNamespace || current.PodNamespace != "" && renewed.Instance != current.Instance:
 		return Identity{}, refusedToken("the token is bound to another pod than the session")

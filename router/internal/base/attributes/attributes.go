@@ -84,6 +84,41 @@ func (s *Set) dict() wamp.Dict { return wamp.Dict{Format: wamp.CBOR, Raw: s.Valu
 // Equal reports whether two sets have the same names and values.
 func (s *Set) Equal(other *Set) bool { return slices.Equal(s.Value().Raw, other.Value().Raw) }
 
+// Equivalent is Equal, but ignores the order of the elements of lists, which issuers do not keep from token to token.
+func (s *Set) Equivalent(other *Set) bool {
+	return s.Equal(other) || maps.Equal(s.unordered(), other.unordered())
+}
+
+// unordered returns the values by name, with all lists sorted.
+func (s *Set) unordered() map[string]string {
+	values := map[string]string{}
+	for name, value := range s.dict().All() {
+		text, _ := value.Str()
+		values[name] = string(sortLists(json.RawMessage(text)))
+	}
+	return values
+}
+
+// sortLists returns a JSON list or object with its lists sorted at any depth, and any other text unchanged.
+func sortLists(text json.RawMessage) json.RawMessage {
+	var list []json.RawMessage
+	var object map[string]json.RawMessage
+	switch {
+	case json.Unmarshal(text, &list) == nil && list != nil:
+		for i := range list {
+			list[i] = sortLists(list[i])
+		}
+		slices.SortFunc(list, slices.Compare)
+		text, _ = json.Marshal(list) // its parts have just been parsed
+	case json.Unmarshal(text, &object) == nil && object != nil:
+		for key := range object {
+			object[key] = sortLists(object[key])
+		}
+		text, _ = json.Marshal(object)
+	}
+	return text
+}
+
 // Value returns the set as a dictionary. That of the empty set is the zero Value.
 func (s *Set) Value() wamp.Value {
 	if s == nil {

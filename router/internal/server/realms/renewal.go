@@ -118,8 +118,9 @@ func (h *handler) answerRenewal(request wamp.ID, err error) {
 		return
 	}
 	if err != nil {
-		refusal := &auth.Refusal{URI: wamp.ErrAuthenticationFailed, Message: "the router cannot check the token at the moment"}
+		refusal := &auth.Refusal{URI: wamp.ErrAuthenticationFailed, Message: "the router cannot check the token at the moment", Cause: err}
 		errors.As(err, &refusal)
+		h.set.Log.RenewalFailed(h.session, refusal)
 		h.session.Refuse(wamp.Call, request, refusal.URI, refusal.Message)
 		return
 	}

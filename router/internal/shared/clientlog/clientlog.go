@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/loglimit"
 	"github.com/wamp-operator/wamp-operator/router/session"
 )
@@ -20,7 +21,7 @@ type Log struct {
 	*slog.Logger
 	Level slog.Level // of events
 
-	endings, refusals loglimit.Limit
+	endings, refusals, renewals loglimit.Limit
 }
 
 // Event logs an event that concerns a client, and how many before it were left out.
@@ -50,6 +51,22 @@ func (l *Log) Refused(remote net.Addr, why string) {
 	if ok, leftOut := l.refusals.Take(time.Now()); ok {
 		l.Event("connection refused", leftOut, "peer", address(remote), "message", Truncate(why))
 	}
+}
+
+// RenewalFailed logs why the router has not accepted a session's new token.
+func (l *Log) RenewalFailed(s *session.Session, refusal *auth.Refusal) {
+	ok, leftOut := l.renewals.Take(time.Now())
+	if !ok {
+		return
+	}
+	attributes := []any{
+		"peer", address(s.Info().Peer), "realm", s.Realm, "session", uint64(s.ID), "authid", Truncate(s.Identity.AuthID),
+		"reason", refusal.URI, "error", Truncate(refusal.Message),
+	}
+	if refusal.Cause != nil {
+		attributes = append(attributes, "cause", Truncate(refusal.Cause.Error()))
+	}
+	l.Event("token renewal failed", leftOut, attributes...)
 }
 
 // address returns a client's address in the format of the session meta API.

@@ -52,13 +52,17 @@ router would misread it, such as a fraction in place of a whole number.`,
 					fmt.Fprintf(cmd.OutOrStdout(), "note: Secret %s must come from elsewhere\n", secret)
 				}
 			}
+			var fetchedKeys []string
+			if externalSecrets && file == "" { // a router with a configuration of its own has no operator
+				warnings, fetchedKeys = withoutFetchedKeys(warnings)
+			}
 			warn(cmd.OutOrStdout(), warnings)
 			for _, realm := range docs.Realms {
 				for _, narrowed := range realm.NarrowedPermissions() {
 					fmt.Fprintf(cmd.OutOrStdout(), "note: realm %s: %s\n", realm.Spec.Realm, narrowed)
 				}
 			}
-			for _, note := range slices.Concat(idlePlaceholders(docs), undeclaredNames(docs), hangingCalls(docs), docs.Ignored) {
+			for _, note := range slices.Concat(fetchedKeys, idlePlaceholders(docs), undeclaredNames(docs), hangingCalls(docs), docs.Ignored) {
 				fmt.Fprintln(cmd.OutOrStdout(), "note:", note)
 			}
 			if docs.Refused > 0 {

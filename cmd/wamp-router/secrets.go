@@ -26,6 +26,22 @@ func withoutExternalSecrets(warnings []string, docs *config.Documents) (remainin
 	return remaining, slices.Compact(external)
 }
 
+// unfetchedKeys is the part of a warning of package auth about keys that only the operator provides.
+const unfetchedKeys = "the operator has not read the keys of the issuer"
+
+// withoutFetchedKeys removes the warnings about the keys of token issuers and ServiceAccounts that the operator fetches,
+// and returns a note for each.
+func withoutFetchedKeys(warnings []string) (remaining, notes []string) {
+	for _, warning := range warnings {
+		if consequence, _, found := strings.Cut(warning, ": "+unfetchedKeys); found {
+			notes = append(notes, consequence+" until the operator has fetched the issuer's keys")
+		} else {
+			remaining = append(remaining, warning)
+		}
+	}
+	return remaining, notes
+}
+
 // hasSecret reports whether the documents have a Secret. A name alone may be in the namespace of any realm or procedure.
 func hasSecret(docs *config.Documents, reference string) bool {
 	namespace, name, qualified := strings.Cut(reference, "/")

@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/http"
 	"reflect"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -164,7 +163,7 @@ func Start(cfg Config) (*Router, error) {
 	r.recorder.Past.Realms = r.realms
 	r.joinWaitOver = make(chan struct{})
 	r.logins = login.New(r.ctx, login.Config{
-		Realms: r.realms, Log: events, AnyOrigin: slices.Contains(cfg.Configuration.WebSocket.AllowedOrigins, "*"),
+		Realms: r.realms, Log: events, Origins: cfg.Configuration.WebSocket.AllowedOrigins,
 		AwaitJoined: r.awaitJoined, AuthenticatorWait: cfg.AuthenticatorWait, PromptRefusals: cfg.PromptRefusals,
 	})
 	r.served.Store(&v1alpha1.RouterDocumentsState{})

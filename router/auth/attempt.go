@@ -27,6 +27,10 @@ type Attempt struct {
 	Connection *transport.Info
 	// AnyOrigin reports whether pages of every web site may connect.
 	AnyOrigin bool
+	// Origins are the allowed origins.
+	Origins []string
+	// OnCookie is called with the value of a session cookie before an authenticator is asked about it. It may be nil.
+	OnCookie func(value string)
 	// Transport returns the description of the connection for authenticators; it may be nil.
 	Transport func() map[string]any
 	// Challenge sends a CHALLENGE, at most once. Admit returns its errors unchanged.
@@ -44,6 +48,8 @@ type Attempt struct {
 
 	// ignoresCookies is set for requests that name their credentials themselves.
 	ignoresCookies bool
+	// byCookie is set while a session cookie is the ticket.
+	byCookie bool
 }
 
 // Admit returns the identity of a client, or why it is refused: a *Refusal, or the error of
@@ -64,6 +70,9 @@ func (r *Realm) Admit(ctx context.Context, a *Attempt) (Identity, error) {
 	for _, method := range methods[:min(len(methods), maxMethods)] {
 		switch method {
 		case Anonymous:
+			if by, value := r.sessionCookie(a); by != nil {
+				return r.admitByCookie(ctx, a, by, value)
+			}
 			if r.anonymous != nil {
 				return Identity{AuthID: a.Guest, Method: Anonymous, Provider: static, Role: r.anonymous}, nil
 			}

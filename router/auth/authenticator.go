@@ -44,6 +44,10 @@ const answerTime = 5 * time.Second
 // authenticator is a procedure that authenticates clients.
 type authenticator struct {
 	realm, procedure string
+	// method is its key in Realm.authenticators. A log-in by cookie has the method ticket, whatever the key.
+	method string
+	// cookie is the name of its session cookie, or empty.
+	cookie string
 	// attributeFields has the field of the answer for each attribute.
 	attributeFields map[string]string
 	// cra is the declared derivation of keys. Decoys use the same parameters.
@@ -74,8 +78,8 @@ func (by *authenticator) String() string {
 // decoySalt has the format of the decoys' salts: 16 bytes in base64.
 var decoySalt = base64.StdEncoding.EncodeToString(make([]byte, 16))
 
-func newAuthenticator(declared *v1alpha1.Authenticator, realm string, warn func(string)) *authenticator {
-	by := &authenticator{procedure: declared.Procedure, realm: orElse(declared.Realm, realm), warn: warn}
+func newAuthenticator(declared *v1alpha1.Authenticator, realm, method string, warn func(string)) *authenticator {
+	by := &authenticator{procedure: declared.Procedure, realm: orElse(declared.Realm, realm), method: method, cookie: declared.Cookie, warn: warn}
 	if declared.Attributes != nil {
 		by.attributeFields = declared.Attributes.Fields
 	}
@@ -126,7 +130,7 @@ func (r *Realm) ask(ctx context.Context, by *authenticator, method string, a *At
 		details["authextra"] = map[string]any{}
 	}
 	if a.Transport != nil {
-		details["transport"] = a.Transport()
+		details["transport"] = a.transportFor(by)
 	}
 	if r.crossbar && (method == WampCRA || method == Cryptosign) {
 		details["authid"], details["authrole"] = textOrNull(a.AuthID), textOrNull(a.AuthRole)
@@ -262,7 +266,7 @@ func (r *Realm) verdict(by *authenticator, method string, a *Attempt, args []any
 	if allow, given := answer["allow"]; given && allow != true { // such as 0 or null from a database
 		return nil, fmt.Errorf("its answer has allow %s: write true or false", describeValue(allow))
 	}
-	realm, err := r.joinedRealm(by, method, a, answer["realm"])
+	realm, err := r.joinedRealm(by, a, answer["realm"])
 	if err != nil {
 		return nil, err
 	}
@@ -282,7 +286,7 @@ func (r *Realm) verdict(by *authenticator, method string, a *Attempt, args []any
 		return nil, err
 	}
 	v.extra, _ = answer["extra"].(map[string]any)
-	v.attributeFields = realm.authenticators[method].attributeFields
+	v.attributeFields = realm.authenticators[by.method].attributeFields
 	if v.attributes, err = attributes.Select(v.attributeFields, func(path string) any { return claimAt(answer, path) }); err != nil {
 		return nil, fmt.Errorf("in its answer, %w", err)
 	}
@@ -294,7 +298,7 @@ func (r *Realm) verdict(by *authenticator, method string, a *Attempt, args []any
 
 // joinedRealm returns the realm that the client joins: the one in the answer, or else its own. An
 // authenticator can only select realms that declare it.
-func (r *Realm) joinedRealm(by *authenticator, method string, a *Attempt, answered any) (*Realm, error) {
+func (r *Realm) joinedRealm(by *authenticator, a *Attempt, answered any) (*Realm, error) {
 	name, ok := answered.(string)
 	switch {
 	case answered != nil && !ok:
@@ -313,10 +317,13 @@ func (r *Realm) joinedRealm(by *authenticator, method string, a *Attempt, answer
 	case other == nil:
 		return nil, &Refusal{URI: wamp.ErrNoSuchRealm, Message: "the authenticator named a realm that is not served here",
 			Cause: fmt.Errorf("%v: its answer has the realm %s, which no WampRealm declares", by, describeValue(name))}
-	case !by.same(other.authenticators[method]):
+	case !by.same(other.authenticators[by.method]):
 		return nil, &Refusal{URI: wamp.ErrNotAuthorized, Message: "the authenticator named a realm that does not trust it",
 			Cause: fmt.Errorf("%v: its answer has the realm %s, which does not trust it: add {methods: [%s], procedure: %s, realm: %s} to spec.authenticators there",
-				by, name, method, by.procedure, by.realm)}
+				by, name, by.method, by.procedure, by.realm)}
+	case a.evadesCookieRules(by, other.authenticators[by.method]):
+		return nil, &Refusal{URI: wamp.ErrNotAuthorized, Message: "the authenticator named a realm that does not accept this cookie",
+			Cause: fmt.Errorf("%v: its answer has the realm %s: declare the same cookie for it in each realm", by, name)}
 	}
 	return other, nil
 }

@@ -102,7 +102,7 @@ func CompileWith(r *v1alpha1.WampRealm, with Options) *Realm {
 	realm.ofTenant = r.Spec.ClusterRef.Key(r.Namespace).Namespace != r.Namespace
 	for _, a := range r.Spec.Authenticators {
 		for _, method := range a.Methods {
-			realm.authenticators[string(method)] = newAuthenticator(&a, realm.name, with.Warn)
+			realm.authenticators[string(method)] = newAuthenticator(&a, realm.name, string(method), with.Warn)
 			realm.offered[string(method)] = true
 		}
 	}

@@ -11,7 +11,8 @@ import (
 // AdmitAnonymous is Admit for a request without credentials. It is quick where anonymous clients are
 // admitted.
 func (r *Realm) AdmitAnonymous(ctx context.Context, a *Attempt) (Identity, error) {
-	if r.anonymous != nil && len(a.Methods) == 1 && !r.tokens.any() { // which may be in a cookie
+	byCookie, _ := r.sessionCookie(a)
+	if r.anonymous != nil && byCookie == nil && len(a.Methods) == 1 && !r.tokens.any() { // which may be in a cookie
 		return Identity{AuthID: a.Guest, Method: Anonymous, Provider: static, Role: r.anonymous}, nil
 	}
 	return r.Admit(ctx, a)

@@ -144,6 +144,12 @@ func (c *Config) originAllowed(r *http.Request) bool {
 	return slices.ContainsFunc(c.Origins, func(allowed string) bool { return allows(allowed, o) })
 }
 
+// ListsOrigin reports whether allowed origins name that of a web site. "*" names none.
+func ListsOrigin(origins []string, text string) bool {
+	o, ok := parseOrigin(text)
+	return ok && slices.ContainsFunc(origins, func(allowed string) bool { return allows(allowed, o) })
+}
+
 // isHostOf reports whether the origin has the host to which a request was sent.
 func (o origin) isHostOf(r *http.Request) bool {
 	own, ok := parseOrigin("http://" + r.Host)

@@ -3,6 +3,7 @@ package login
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -21,7 +22,8 @@ func (g *Gate) newAttempt(s *session.Session, hello *session.Hello) (*auth.Attem
 		Session:    uint64(wamp.RandomID()),
 		Connection: s.Info(), Transport: func() map[string]any { return connectionDetails(s, g.Realms.Access(hello.Realm).Crossbar()) },
 		Caller: g.Realms, AuthenticatorWait: g.AuthenticatorWait, OtherRealm: g.Realms.Access,
-		AnyOrigin: g.AnyOrigin, AwaitTurn: g.turns(s, hello, &ticket),
+		Origins: g.Origins, AnyOrigin: slices.Contains(g.Origins, "*"),
+		OnCookie: func(value string) { ticket = value }, AwaitTurn: g.turns(s, hello, &ticket),
 	}
 	var err error
 	if a.Extra, err = sizelimit.DecodeExtra(hello.AuthExtra); err != nil {

@@ -28,9 +28,9 @@ import (
 
 // Config configures a Gate. Its last fields are described in router.Config.
 type Config struct {
-	Realms    *realms.Set
-	Log       *clientlog.Log
-	AnyOrigin bool // pages of all sites may connect
+	Realms  *realms.Set
+	Log     *clientlog.Log
+	Origins []string // whose pages may connect
 	// AwaitJoined returns when the router has the lists of the others, or has waited long enough for them.
 	AwaitJoined func(context.Context)
 

@@ -1,0 +1,129 @@
+package auth
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/router/transport"
+)
+
+// An authenticator can name the session cookie of a web application. A client that would otherwise be anonymous then
+// logs in with the method ticket, and the cookie's value is its ticket. Browsers add cookies to the requests of any page,
+// so the authenticator never sees the cookie of a request from a page that is not trusted.
+
+// cookieMethods are the methods whose authenticators can admit a client by a cookie.
+var cookieMethods = [...]string{Ticket, Anonymous}
+
+// sessionCookie returns the authenticator whose cookie counts for a client, and the cookie's value. It returns nil if
+// there is none.
+func (r *Realm) sessionCookie(a *Attempt) (*authenticator, string) {
+	for _, method := range cookieMethods {
+		by := r.authenticators[method]
+		if by == nil {
+			continue
+		}
+		if value := a.cookie(by.cookie); value != "" && a.trustsSessionCookies() {
+			return by, value
+		}
+	}
+	return nil, ""
+}
+
+// admitByCookie asks an authenticator who has a session cookie.
+func (r *Realm) admitByCookie(ctx context.Context, claimed *Attempt, by *authenticator, value string) (Identity, error) {
+	a := *claimed
+	a.AuthID = "" // an authenticator may answer with the name that it was given
+	a.byCookie = true
+	if a.OnCookie != nil {
+		a.OnCookie(value)
+	}
+	v, err := r.ask(ctx, by, Ticket, &a, &value)
+	switch {
+	case err != nil:
+		return Identity{}, err
+	case !v.acceptsTicket(value):
+		return Identity{}, denied()
+	case v.authID == "":
+		return Identity{}, failed(fmt.Errorf("%v: its answer for the cookie %s has no authid", by, by.cookie), "the authenticator's answer is invalid")
+	}
+	id := v.identity(&a, Ticket)
+	fields := v.attributeFields
+	id.basis.again = func(now *Realm) bool {
+		for _, method := range cookieMethods {
+			if current := now.authenticators[method]; current.selects(fields) && current.cookie == by.cookie {
+				return true
+			}
+		}
+		return false
+	}
+	return id, nil
+}
+
+// headers returns those of the client's HTTP request, or nil. A later session of a connection has only some of them.
+func (a *Attempt) headers() http.Header {
+	switch {
+	case a.Connection == nil:
+		return nil
+	case a.Connection.Request == nil:
+		return a.Connection.Header
+	}
+	return a.Connection.Request
+}
+
+// cookie returns the value of a cookie, or "". Of several it returns the last one, as http_cookies does.
+func (a *Attempt) cookie(name string) string {
+	if name == "" {
+		return ""
+	}
+	found := (&http.Request{Header: a.headers()}).CookiesNamed(name)
+	if len(found) == 0 {
+		return ""
+	}
+	return found[len(found)-1].Value
+}
+
+// trustsSessionCookies reports whether a request comes from a page of the router's own host or of a listed origin, or
+// from no page at all.
+func (a *Attempt) trustsSessionCookies() bool {
+	request := a.headers()
+	if origin := request.Get("Origin"); origin != "" {
+		return a.trustsPage(request) || transport.ListsOrigin(a.Origins, origin)
+	}
+	// Links, images and scripts send no Origin. A later session of a connection no longer knows Sec-Fetch-Site.
+	return a.Connection != nil && a.Connection.Request != nil && request.Get("Sec-Fetch-Site") != "cross-site"
+}
+
+// transportFor returns the description of the connection for an authenticator, without its cookie unless that counts.
+func (a *Attempt) transportFor(by *authenticator) map[string]any {
+	about := a.Transport()
+	if by.cookie == "" || a.trustsSessionCookies() {
+		return about
+	}
+	cookies, _ := about["http_cookies"].(map[string]any)
+	delete(cookies, by.cookie)
+	headers, _ := about["http_headers_received"].(map[string]any)
+	delete(headers, "cookie")
+	if others := withoutCookie(a.headers(), by.cookie); others != "" && headers != nil {
+		headers["cookie"] = others
+	}
+	return about
+}
+
+// withoutCookie returns the header Cookie without the cookies of one name.
+func withoutCookie(request http.Header, name string) string {
+	var others []string
+	for pair := range strings.SplitSeq(strings.Join(request.Values("Cookie"), ";"), ";") {
+		if key, _, _ := strings.Cut(pair, "="); strings.TrimSpace(key) != name {
+			others = append(others, strings.TrimSpace(pair))
+		}
+	}
+	return strings.ToValidUTF8(strings.Join(others, "; "), "?")
+}
+
+// evadesCookieRules reports whether an authenticator, as one realm declares it, may have relied on a cookie that would not
+// have counted in the realm that it has selected.
+func (a *Attempt) evadesCookieRules(asked, selected *authenticator) bool {
+	return asked.cookie != selected.cookie && (a.byCookie || a.cookie(selected.cookie) != "" && !a.trustsSessionCookies())
+}

@@ -48,15 +48,15 @@ func checkEgress(cluster *v1alpha1.WampCluster) error {
 func encode(object client.Object, kind string, spec any) ([]byte, error) {
 	metadata := map[string]any{"name": object.GetName(), "namespace": object.GetNamespace()}
 	if realm, ok := spec.(v1alpha1.WampRealmSpec); ok {
-		if reduced := ownuris.ForOlderRouters(realm.Roles); reduced != nil {
-			roles, err := json.Marshal(realm.Roles)
-			if err != nil {
-				return nil, err
-			}
-			metadata["annotations"] = map[string]string{ownuris.RolesAnnotation: string(roles)}
-			realm.Roles = reduced
-			spec = realm
+		roles, annotations, err := ownuris.ForSnapshot(realm.Roles)
+		if err != nil {
+			return nil, err
 		}
+		if len(annotations) > 0 {
+			metadata["annotations"] = annotations
+		}
+		realm.Roles = roles
+		spec = realm
 	}
 	body, ok := roundTrip(map[string]any{"apiVersion": v1alpha1.GroupVersion.String(), "kind": kind, "spec": spec, "metadata": metadata})
 	if !ok {

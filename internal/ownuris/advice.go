@@ -30,8 +30,12 @@ func Flaw(authID string) string {
 	return "is not valid as a component of a URI"
 }
 
-// Warnings returns the clients of a realm that the placeholder does not serve, or does not keep apart.
-func Warnings(realm *v1alpha1.WampRealmSpec) (found []Finding) {
+// Warnings returns the clients of a realm that the placeholders do not serve, or do not keep apart.
+func Warnings(realm *v1alpha1.WampRealmSpec) []Finding {
+	return slices.Concat(authIDWarnings(realm), attributeWarnings(realm))
+}
+
+func authIDWarnings(realm *v1alpha1.WampRealmSpec) (found []Finding) {
 	confined := confinedRoles(realm)
 	for i := range realm.Principals {
 		p := &realm.Principals[i]
@@ -90,8 +94,12 @@ var braces = regexp.MustCompile(`\{[^{}]*\}`)
 func Notes(object any) (found []Finding) {
 	outside := func(field, uri string) {
 		if word := braces.FindString(uri); word != "" {
+			meant := Placeholder
+			if isPlaceholder(word) {
+				meant = word
+			}
 			found = append(found, Finding{Field: field, Text: fmt.Sprintf(
-				"%s in the uri %q is only text: %s works in permissions alone; use match: prefix or wildcard here", word, uri, Placeholder)})
+				"%s in the uri %q is only text: %s works in permissions alone; use match: prefix or wildcard here", word, uri, meant)})
 		}
 	}
 	switch o := object.(type) {
@@ -118,9 +126,9 @@ func notesOnRoles(realm *v1alpha1.WampRealmSpec) (found []Finding) {
 	for i := range realm.Roles {
 		for j, p := range realm.Roles[i].Permissions {
 			for _, word := range braces.FindAllString(p.URI, -1) {
-				if word != Placeholder {
+				if !isPlaceholder(word) {
 					found = append(found, Finding{Field: fmt.Sprintf("spec.roles[%d].permissions[%d]", i, j), Text: fmt.Sprintf(
-						"%s in the uri %q is only text: the only placeholder is %s", word, p.URI, Placeholder)})
+						"%s in the uri %q is only text: the placeholders are %s and {attribute:NAME}", word, p.URI, Placeholder)})
 				}
 			}
 		}

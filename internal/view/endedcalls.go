@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"k8s.io/utils/ptr"
+
+	"github.com/wamp-operator/wamp-operator/internal/ownuris"
 )
 
 // Cause is why a call is in the list of failed and slow calls. Later releases may add values.
@@ -118,6 +120,8 @@ type CallGroup struct {
 	Permission string `json:"permission,omitempty"`
 	// AuthID is the proven authid of the latest denied caller, which {authid} in a permission stands for.
 	AuthID string `json:"authid,omitempty"`
+	// Attributes are those of that caller, or nil. They do not leave its router.
+	Attributes ownuris.Attributes `json:"-"`
 	// Detail is the router's reason for the latest refusal or denial.
 	Detail string `json:"detail,omitempty"`
 	// Latest has the last calls, the newest first.

@@ -116,5 +116,5 @@ func (r *Role) decides(match wamp.Match, uri string) bool {
 			}
 		}
 	}
-	return false
+	return r.unfilled.forSomeValue(match, uri, func(filled *Role) bool { return filled.decides(match, uri) })
 }

@@ -3,7 +3,6 @@ package auth
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/ownuris"
@@ -33,19 +32,47 @@ func (v *verdict) vouchesForName(a *Attempt, method string) bool {
 
 // WithAuthID returns a copy of r that also grants the permissions with {authid}, expanded with a client's proven authid.
 // It returns r itself, which grants none of them, if r is nil or declares none, or if authID is not one plain URI component.
-func (r *Role) WithAuthID(authID string) *Role {
-	if r == nil || len(r.own) == 0 || !ownuris.Plain(authID) {
+func (r *Role) WithAuthID(authID string) *Role { return r.ForClient(authID, nil) }
+
+// ForClient is WithAuthID for a client with attributes, which may be nil. The result also grants the permissions with
+// {attribute:NAME}, if the value of that attribute is one plain URI component.
+func (r *Role) ForClient(authID string, attributes ownuris.Attributes) *Role {
+	if r == nil || len(r.own) == 0 {
 		return r
 	}
+	if !ownuris.Plain(authID) {
+		authID = ""
+	}
+	if r.unfilled != nil && attributes != nil {
+		if value := attributes.Get(r.unfilled.attribute); ownuris.ValueFlaw(value) == "" {
+			return r.expand(authID, value)
+		}
+	}
+	if authID == "" {
+		return r
+	}
+	role := r.expand(authID, "")
+	if r.unfilled != nil {
+		role.unfilled = new(*r.unfilled)
+		role.unfilled.authID = authID
+	}
+	return role
+}
+
+// expand returns a copy of r with its placeholders replaced. Permissions that need an empty authID or value are left out.
+func (r *Role) expand(authID, value string) *Role {
 	role := *r
 	role.own = nil
-	role.registrable = r.registrable.WithAuthID(authID)
+	role.unfilled = nil
+	if r.registrable != nil {
+		role.registrable = r.registrable.expand(authID, value)
+	}
 	var exact []v1alpha1.Permission
 	var ends map[string]Action
 	for _, p := range r.own {
-		endsWithName := p.Match == v1alpha1.PatternPrefix && strings.HasSuffix("."+p.URI, "."+ownuris.Placeholder)
+		endsWithName := p.Match == v1alpha1.PatternPrefix && ownuris.EndsWithPlaceholder(p.URI)
 		var ok bool
-		if p.URI, ok = ownuris.Expand(p.URI, authID); !ok {
+		if p.URI, ok = ownuris.Expand(p.URI, authID, value); !ok {
 			continue
 		}
 		switch {
@@ -74,7 +101,7 @@ func (r *Role) WithAuthID(authID string) *Role {
 	return &role
 }
 
-// addUpToName adds a prefix permission that ends with the authid. As a prefix it would also match longer authids, so it
+// addUpToName adds a prefix permission that ends with a placeholder. As a prefix it would also match longer names, so it
 // is added for the URI itself and for the URIs below it, with the actions that the prefix would give there.
 func (r *Role) addUpToName(uri string, allow Action) {
 	asText := *r

@@ -103,10 +103,11 @@ func TestAuthIDStandsForItsTextAndOlderRoutersAllowNoMore(t *testing.T) {
 			return role
 		}
 		role, asText := compile(declared).WithAuthID("d1"), compile(written)
-		older := role
-		if reduced := ownuris.ForOlderRouters([]v1alpha1.Role{declared}); reduced != nil {
-			older = compile(reduced[0])
+		reduced, _, err := ownuris.ForSnapshot([]v1alpha1.Role{declared})
+		if err != nil {
+			t.Fatal(err)
 		}
+		older := compile(reduced[0])
 		for _, uri := range uris {
 			if got, want := role.Actions(uri), asText.Actions(uri); got != want || older.Actions(uri)&^got != 0 {
 				t.Fatalf("%v: %s allows %b, want %b; an older router allows %b", declared.Permissions, uri, got, want, older.Actions(uri))

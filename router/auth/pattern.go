@@ -20,6 +20,9 @@ func (r *Role) AllowsPattern(action Action, match wamp.Match, uri string) bool {
 	if r == nil {
 		return false
 	}
+	if r.unfilled.forSomeValue(match, uri, func(filled *Role) bool { return !filled.AllowsPattern(action, match, uri) }) {
+		return false
+	}
 	if r.registrable != nil {
 		r = r.registrable
 	}

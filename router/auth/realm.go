@@ -85,9 +85,10 @@ func CompileWith(r *v1alpha1.WampRealm, with Options) *Realm {
 	realm.attributeNames = ownuris.DeclaredAttributes(&r.Spec)
 	realm.ownIDs = r.Spec.IDs == v1alpha1.IDsPerSession || r.Spec.IDs == "" && realm.crossbar
 	for i := range r.Spec.Roles {
-		role := compileRole(&r.Spec.Roles[i])
+		served := ownuris.Served(r.Spec.Roles[i])
+		role := compileRole(&served)
 		role.setWildcardFirst(realm.crossbar)
-		role.authorizer = newAuthorizer(r.Spec.Roles[i].Authorizer, realm.name)
+		role.authorizer = newAuthorizer(served.Authorizer, realm.name)
 		realm.roles[role.Name] = role
 	}
 	if r.Spec.Anonymous != nil {

@@ -28,7 +28,9 @@ type Role struct {
 
 	authorizer *Authorizer // asked where no permission matches; nil without one
 
-	own []v1alpha1.Permission // those with {authid}, which count only in the result of WithAuthID
+	own []v1alpha1.Permission // those with placeholders, which grant only in the result of ForClient
+	// unfilled is nil unless permissions use an attribute whose value is not filled in.
+	unfilled *unfilled
 
 	registrable *Role // see withRegistrable; nil when it is the same
 }
@@ -51,7 +53,7 @@ func compileRole(r *v1alpha1.Role) *Role {
 	var own []v1alpha1.Permission
 	for i := range r.Permissions {
 		p := &r.Permissions[i]
-		if ownuris.Has(*p) {
+		if ownuris.HasAny(*p) {
 			own = append(own, *p)
 			continue
 		}
@@ -65,6 +67,7 @@ func compileRole(r *v1alpha1.Role) *Role {
 		}
 	}
 	role := &Role{Name: r.Name, trust: r.TrustLevel, exact: exact, own: own}
+	role.unfilled = newUnfilled(role)
 	for uri, allow := range prefixes {
 		role.prefix = append(role.prefix, prefix{uri, allow})
 	}
@@ -122,6 +125,15 @@ func (r *Role) Actions(uri string) Action {
 	if r == nil {
 		return 0
 	}
+	allow := r.granted(uri)
+	if r.unfilled != nil && allow != 0 {
+		return r.unfilled.restrict(allow, uri)
+	}
+	return allow
+}
+
+// granted is Actions without the permissions that are unfilled.
+func (r *Role) granted(uri string) Action {
 	if allow, ok := r.exact[uri]; ok {
 		return allow
 	}

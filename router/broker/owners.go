@@ -12,12 +12,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A retained event has an owner if its publisher may use the topic only because of a permission with {authid}. Such
-// clients are kept apart, so one of them must not displace the events of the others. When a realm has too many
-// retained events, the owner that stores most therefore loses its oldest one.
+// A retained event has an owner if its publisher may use the topic only because of a permission with {authid} or an
+// attribute. Such clients or tenants are kept apart, so one of them must not displace the events of the others. When a
+// realm has too many retained events, the owner that stores most therefore loses its oldest one.
 
 const (
-	// ownerOption is the option that holds a hash of the owner's authid between replicas. Older routers ignore it.
+	// ownerOption is the option that holds a hash of the owner's name between replicas. Older routers ignore it.
 	ownerOption = "owner"
 	// ownerBits keeps that hash exact in all serializations.
 	ownerBits = 53
@@ -34,11 +34,15 @@ func (c *Client) markOwner(e *cluster.Event) {
 	if own == shared || shared.Allows(auth.Publish, e.Topic) || !own.Allows(auth.Publish, e.Topic) {
 		return
 	}
+	name := s.Identity.AuthID
+	if shared.ForClient("", s.Identity.Attributes).Allows(auth.Publish, e.Topic) {
+		name = "." + s.Identity.Attributes.Get(shared.UnfilledAttribute()) // an authid with a dot owns nothing
+	}
 	w := wamp.StartDict(e.Options.Format, make([]byte, 0, len(e.Options.Raw)+32))
 	for key, value := range e.Options.All() {
 		w.Value(key, value)
 	}
-	w.Uint(ownerOption, xxhash.Sum64String(s.Identity.AuthID)>>(64-ownerBits))
+	w.Uint(ownerOption, xxhash.Sum64String(name)>>(64-ownerBits))
 	e.Options = w.Dict()
 }
 

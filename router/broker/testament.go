@@ -175,7 +175,7 @@ func (b *Broker) Testament(content []byte) {
 	}
 	r := access.Request{Action: auth.Publish, URI: e.Topic}
 	authID, _ := wamp.Dict{Format: wamp.MessagePack, Raw: content}.Str("authid")
-	if !access.Decide(b.access.Load().Role(role).WithAuthID(authID), r, authorizerOf(content)).Allows(auth.Publish) {
+	if !access.Decide(b.access.Load().Role(role).ForClient(authID, testamentAttributes(content)), r, authorizerOf(content)).Allows(auth.Publish) {
 		return
 	}
 	o, err := parseForDelivery(e.Options, b.rules())
@@ -219,7 +219,25 @@ func encodeTestament(e *cluster.Event, who *auth.Identity, stamp uint64) []byte 
 		"options": e.Options.Raw, "options_format": uint64(e.Options.Format),
 		"args": e.Payload.Args, "kwargs": e.Payload.Kwargs,
 	})
-	return d.Raw
+	if who.Attributes == nil {
+		return d.Raw
+	}
+	// All of them, since the role may use another one when the testament is published.
+	return extend(d, wamp.MessagePack, nil, func(w *wamp.DictWriter) { who.Attributes.AddTo(w, "attributes") }).Raw
+}
+
+// testamentAttributes reads the attributes of a session from its encoded testament.
+type testamentAttributes []byte
+
+// Get implements ownuris.Attributes.
+func (content testamentAttributes) Get(name string) string {
+	field, ok := wamp.Dict{Format: wamp.MessagePack, Raw: content}.Get("attributes")
+	if !ok {
+		return ""
+	}
+	all, _ := field.Dict()
+	value, _ := all.Str(name)
+	return value
 }
 
 func decodeTestament(content []byte) (e *cluster.Event, role string, ok bool) {

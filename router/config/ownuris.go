@@ -11,7 +11,11 @@ import (
 
 // restoreRoles replaces the roles that the operator has reduced for older routers by the declared ones.
 func restoreRoles(realm *v1alpha1.WampRealm) error {
-	text, reduced := realm.Annotations[ownuris.RolesAnnotation]
+	annotation := ownuris.AttributeRolesAnnotation
+	if realm.Annotations[annotation] == "" {
+		annotation = ownuris.RolesAnnotation
+	}
+	text, reduced := realm.Annotations[annotation]
 	if !reduced {
 		return nil
 	}
@@ -19,7 +23,7 @@ func restoreRoles(realm *v1alpha1.WampRealm) error {
 	decoder.DisallowUnknownFields() // they may restrict access
 	realm.Spec.Roles = nil
 	if err := decoder.Decode(&realm.Spec.Roles); err != nil {
-		return fmt.Errorf("annotation %s: %w", ownuris.RolesAnnotation, err)
+		return fmt.Errorf("annotation %s: %w", annotation, err)
 	}
 	realm.Default()
 	return realm.Validate()

@@ -154,8 +154,9 @@ func (cl *Client) denyCall(m *wamp.Message) {
 
 	ended := calllog.Call{Cause: calllog.Denied, URI: m.URI, Error: errorURI, Role: string(*cl.role), Detail: text}
 	ended.AuthID = s.Identity.ProvenAuthID()
+	ended.Attributes = s.Identity.Attributes
 	log := cl.dealer.ended
-	if log != nil && s.LastAnswer() == nil && log.Past.CouldCall(cl.dealer.name, ended.Role, ended.AuthID, m.URI) {
+	if log != nil && s.LastAnswer() == nil && log.Past.CouldCall(cl.dealer.name, ended.Role, ended.AuthID, ended.Attributes, m.URI) {
 		ended.Cause = calllog.PermissionRemoved
 	}
 	figures := cl.figuresOf(m.URI)

@@ -154,13 +154,13 @@ type roleIn struct {
 	role  *auth.Role
 }
 
-// RoleIn returns the session's role in some rules, with the permissions for its authid, or nil. It may be called from
-// any goroutine.
+// RoleIn returns the session's role in some rules, with the permissions for its authid and attributes, or nil. It may
+// be called from any goroutine.
 func (s *Session) RoleIn(rules *auth.Realm) *auth.Role {
 	if last := s.lastRole.Load(); last != nil && last.rules == rules {
 		return last.role
 	}
-	role := rules.Role(s.Identity.Role.Name).WithAuthID(s.Identity.ProvenAuthID())
+	role := rules.Role(s.Identity.Role.Name).ForClient(s.Identity.ProvenAuthID(), s.Identity.Attributes)
 	if rules == s.Access.Load() {
 		s.lastRole.Store(&roleIn{rules, role})
 	}
@@ -221,7 +221,8 @@ func (s *Session) Denial(action auth.Action, uri string) (errorURI, text string)
 // Denied returns the text for an action that is not allowed.
 func (s *Session) Denied(action auth.Action, uri string) string {
 	text := fmt.Sprintf("the role %q may not %s %s in the realm %s", s.Identity.Role.Name, action, uri, s.Realm)
-	if blame := access.BlameAuthID(s.Role(), s.Identity.ProvenAuthID(), access.Request{Action: action, URI: uri}); blame != "" {
+	declared := s.Access.Load().Role(s.Identity.Role.Name)
+	if blame := access.Blame(declared, s.Identity.ProvenAuthID(), s.Identity.Attributes, access.Request{Action: action, URI: uri}); blame != "" {
 		text += ": " + blame
 	}
 	return text

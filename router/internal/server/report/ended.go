@@ -74,23 +74,37 @@ func (r *Reporter) completeGroup(group *view.CallGroup) {
 // explainDenial sets the permission that denied calls lack. It proposes none that gives all clients of a role the URI of
 // one of them.
 func explainDenial(group *view.CallGroup, role *auth.Role) {
-	own := role.WithAuthID(group.AuthID)
+	own := role.ForClient(group.AuthID, group.Attributes)
 	call := access.Request{Action: auth.Call, URI: group.URI}
-	components := strings.Split(group.URI, ".")
-	named := slices.Index(components, group.AuthID)
-	blame := access.BlameAuthID(role, group.AuthID, call)
+	general := withPlaceholders(group, role.UnfilledAttribute())
+	blame := access.Blame(role, group.AuthID, group.Attributes, call)
 	switch {
 	case own.Asks(cluster.Exact, group.URI) != nil: // an authorizer decides
 	case blame != "":
 		group.Detail = blame
-	case own != role && named >= 0:
-		components[named] = ownuris.Placeholder
-		group.Permission = fmt.Sprintf("{uri: %q, allow: [call]}", strings.Join(components, "."))
+	case own != role && general != group.URI:
+		group.Permission = fmt.Sprintf("{uri: %q, allow: [call]}", general)
 	case !own.Allows(auth.Call, group.URI) && !access.RefusesAll(role, call):
 		group.Detail = fmt.Sprintf("the role %s has %s in this permission, and the URI does not name a proven authid of the caller", group.Role, ownuris.Placeholder)
 	default:
 		group.Permission = fmt.Sprintf("{uri: %s, allow: [call]}", yamlText(group.URI))
 	}
+}
+
+// withPlaceholders returns the called URI with placeholders where it names the caller's authid, or its value of an
+// attribute.
+func withPlaceholders(group *view.CallGroup, attribute string) string {
+	components := strings.Split(group.URI, ".")
+	replace := func(value, placeholder string) {
+		if i := slices.Index(components, value); i >= 0 && value != "" {
+			components[i] = placeholder
+		}
+	}
+	if group.Attributes != nil {
+		replace(group.Attributes.Get(attribute), ownuris.AttributePlaceholder(attribute))
+	}
+	replace(group.AuthID, ownuris.Placeholder)
+	return strings.Join(components, ".")
 }
 
 // plainURI matches URIs that YAML reads as the same text without quotes. The dot rules out words such as true.

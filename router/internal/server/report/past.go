@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/ownuris"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
@@ -77,11 +78,11 @@ func (p *Past) KeepRoles(served, next *config.Documents) {
 }
 
 // CouldCall implements calllog.Past.
-func (p *Past) CouldCall(realm, role, authID, uri string) bool {
+func (p *Past) CouldCall(realm, role, authID string, attributes ownuris.Attributes, uri string) bool {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
 	return slices.ContainsFunc(p.roles[roleKey{realm, role}], func(r earlierRole) bool {
-		return time.Since(r.replaced) <= roleKept && r.WithAuthID(authID).Allows(auth.Call, uri)
+		return time.Since(r.replaced) <= roleKept && r.ForClient(authID, attributes).Allows(auth.Call, uri)
 	})
 }
 

@@ -140,7 +140,7 @@ func (f *ProblemFinder) ofDenials() []view.Problem {
 	bySubject := map[view.Subject][]view.CallGroup{}
 	for _, group := range f.reporter.realms.Calls.Groups(calllog.PermissionRemoved) {
 		rules := f.reporter.realms.Access(group.Realm)
-		if time.Since(group.Last) > view.RecentFor || rules == nil || rules.Role(group.Role).WithAuthID(group.AuthID).Allows(auth.Call, group.URI) {
+		if time.Since(group.Last) > view.RecentFor || rules == nil || rules.Role(group.Role).ForClient(group.AuthID, group.Attributes).Allows(auth.Call, group.URI) {
 			continue
 		}
 		f.reporter.completeGroup(&group)

@@ -4,10 +4,11 @@
 package access
 
 import (
-	"slices"
+	"iter"
 	"strings"
 	"sync/atomic"
 
+	"github.com/wamp-operator/wamp-operator/internal/ownuris"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -93,15 +94,20 @@ func CallContinues(before, now *auth.Role, procedure string) bool {
 	return Decide(now, r, answer).Allows(auth.Call)
 }
 
-// CallOfRoleContinues is CallContinues for a caller whose authid is not known. It must hold for each authid with which the
-// call was allowed.
+// CallOfRoleContinues is CallContinues for a caller whose authid and attributes are not known. It must hold for each
+// client that was allowed to make the call.
 func CallOfRoleContinues(before, now *auth.Role, procedure string) bool {
+	call := Request{Action: auth.Call, URI: procedure}
 	continues := false
-	for _, authID := range authIDsIn(procedure) {
-		if Decide(before.WithAuthID(authID), Request{Action: auth.Call, URI: procedure}, nil).Refuses(auth.Call) {
+	for authID, value := range clientsIn(call, before, now) {
+		earlier := before.ForClient(authID, value)
+		if Decide(earlier, call, nil).Refuses(auth.Call) {
 			continue
 		}
-		if continues = CallContinues(before.WithAuthID(authID), now.WithAuthID(authID), procedure); !continues {
+		if now.UnfilledAttribute() != before.UnfilledAttribute() {
+			value = "" // the call proves nothing about the new attribute
+		}
+		if continues = CallContinues(earlier, now.ForClient(authID, value), procedure); !continues {
 			return false
 		}
 	}
@@ -110,8 +116,32 @@ func CallOfRoleContinues(before, now *auth.Role, procedure string) bool {
 
 // RefusesAll reports whether a request is forbidden to every client of a role, whatever an authorizer answers.
 func RefusesAll(role *auth.Role, r Request) bool {
-	return !slices.ContainsFunc(authIDsIn(r.URI), func(authID string) bool { return !Decide(role.WithAuthID(authID), r, nil).Refuses(r.Action) })
+	for authID, value := range clientsIn(r, role) {
+		if !Decide(role.ForClient(authID, value), r, nil).Refuses(r.Action) {
+			return false
+		}
+	}
+	return true
 }
 
-// authIDsIn returns the authids for which permissions with {authid} can match a URI, and "" for all others.
-func authIDsIn(uri string) []string { return append(strings.Split(uri, "."), "") }
+// clientsIn yields the pairs of authid and attribute value for which the placeholders of some roles can match a request,
+// and pairs that stand for all other clients.
+func clientsIn(r Request, roles ...*auth.Role) iter.Seq2[string, ownuris.Value] {
+	var values []string
+	for _, role := range roles {
+		values = append(values, role.AttributeValues(r.Match, r.URI)...)
+	}
+	if values != nil {
+		values = append(values, ownuris.StandIn)
+	}
+	values = append(values, "")
+	return func(yield func(string, ownuris.Value) bool) {
+		for _, authID := range append(strings.Split(r.URI, "."), "") {
+			for _, value := range values {
+				if !yield(authID, ownuris.Value(value)) {
+					return
+				}
+			}
+		}
+	}
+}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/ownuris"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -45,8 +46,8 @@ type Pattern struct {
 type Past interface {
 	// Promises reports whether callers can expect a callee for a URI that a declared pattern covers.
 	Promises(realm string, covering Pattern, uri string) bool
-	// CouldCall reports whether a client with a role and a proven authid was recently allowed to call a URI.
-	CouldCall(realm, role, authID, uri string) bool
+	// CouldCall reports whether a client with a role, a proven authid and attributes was recently allowed to call a URI.
+	CouldCall(realm, role, authID string, attributes ownuris.Attributes, uri string) bool
 }
 
 // Call is a call that has failed or was slow. Add copies the texts that it keeps.
@@ -59,6 +60,8 @@ type Call struct {
 	Caller   string
 	// AuthID is the proven authid of the caller of a denied call.
 	AuthID string
+	// Attributes are those of that caller, or nil.
+	Attributes ownuris.Attributes
 	// Ref names the call at a callee of this router, and Number at a callee of another one. Number may be 0.
 	Ref    Ref
 	Number uint64
@@ -106,12 +109,13 @@ type family struct {
 }
 
 type group struct {
-	kind   view.CallKind
-	family *family
-	count  uint64
-	first  time.Time
-	detail string
-	authID string
+	kind       view.CallKind
+	family     *family
+	count      uint64
+	first      time.Time
+	detail     string
+	authID     string
+	attributes ownuris.Attributes
 	// latest is a ring. The newest call is at (count-1) modulo its length.
 	latest   [view.CallsPerGroup]sample
 	loggedAt time.Time
@@ -143,6 +147,7 @@ func (l *Log) Add(c *Call) {
 	g.count++
 	g.detail = keep(g.detail, c.Detail)
 	g.authID = keep(g.authID, c.AuthID)
+	g.attributes = c.Attributes
 	last := g.newest(0)
 	*last = sample{at: now, caller: keep(last.caller, c.Caller), ref: c.Ref, number: c.Number, took: c.Took, ran: c.Ran, traceID: c.TraceID}
 	logged := g.kind.Cause.IsFailedCall() && set.takeLine(g, now)
@@ -274,7 +279,7 @@ func (l *Log) Groups(cause Cause) []view.CallGroup {
 		if time.Since(last) >= keptFor {
 			continue
 		}
-		listed := view.CallGroup{CallKind: g.kind, Count: g.count, First: g.first, Last: last, Detail: g.detail, AuthID: g.authID}
+		listed := view.CallGroup{CallKind: g.kind, Count: g.count, First: g.first, Last: last, Detail: g.detail, AuthID: g.authID, Attributes: g.attributes}
 		if declared := g.family.key.declared; declared != (Pattern{}) {
 			listed.Declared = &view.Subject{Realm: g.kind.Realm, URI: declared.URI, Match: v1alpha1.MatchPolicy(declared.Match.String())}
 		}

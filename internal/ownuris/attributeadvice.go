@@ -1,0 +1,92 @@
+package ownuris
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// attributeWarnings is the part of Warnings about {attribute:NAME}.
+func attributeWarnings(realm *v1alpha1.WampRealmSpec) (found []Finding) {
+	declared := DeclaredAttributes(realm)
+	byRole := map[string]string{}
+	var used []string
+	for i, role := range realm.Roles {
+		field := fmt.Sprintf("spec.roles[%d]", i)
+		for j, p := range role.Permissions {
+			if text := permissionFlaw(p, declared); text != "" {
+				found = append(found, Finding{Field: fmt.Sprintf("%s.permissions[%d]", field, j), Text: text})
+			}
+		}
+		switch names := AttributesOf(role.Permissions...); {
+		case len(names) > 1:
+			found = append(found, Finding{Field: field, Text: fmt.Sprintf(
+				"the role %s uses the attributes %s, so it gets nothing from any of them: use one attribute in a role",
+				role.Name, strings.Join(names, " and "))})
+		case len(names) == 1:
+			byRole[role.Name] = names[0]
+			used = append(used, names[0])
+		}
+	}
+	found = append(found, flawedValues(realm.Principals, byRole)...)
+	slices.Sort(used)
+	for _, name := range slices.Compact(used) {
+		found = append(found, rivalIssuers(realm.Tokens, name, byRole)...)
+	}
+	return found
+}
+
+// permissionFlaw returns why a placeholder of an attribute in a permission stands for nothing, or "".
+func permissionFlaw(p v1alpha1.Permission, declared map[string]bool) string {
+	for component := range strings.SplitSeq(p.URI, ".") {
+		switch name := AttributeIn(component); {
+		case name == "" && strings.Contains(component, attributePrefix):
+			return fmt.Sprintf("%s in the uri %q is only text: write {attribute:NAME} as a whole component, between dots", component, p.URI)
+		case name != "" && !declared[name]:
+			return fmt.Sprintf("no log-in declares the attribute %s, so nobody gets anything from %s: "+
+				"add it to the attributes of a principal, issuer or authenticator", name, component)
+		}
+	}
+	return ""
+}
+
+// flawedValues returns the principals whose value cannot stand in a URI. byRole has the attribute that each role uses.
+// The findings are logged, so they omit the values.
+func flawedValues(principals []v1alpha1.Principal, byRole map[string]string) (found []Finding) {
+	for i := range principals {
+		p := &principals[i]
+		if p.Attributes == nil {
+			continue
+		}
+		name := byRole[p.Role]
+		value, given := p.Attributes.Values[name]
+		if flaw := ValueFlaw(value); given && flaw != "" {
+			found = append(found, Finding{Field: fmt.Sprintf("spec.principals[%d].attributes", i), Text: fmt.Sprintf(
+				"the value of %s %s, so %s gets nothing from %s in the role %s: choose another value",
+				name, flaw, p.AuthID, AttributePlaceholder(name), p.Role)})
+		}
+	}
+	return found
+}
+
+// rivalIssuers returns the issuers that can give their users the same value of an attribute as an earlier issuer, and a
+// role that uses it.
+func rivalIssuers(issuers []v1alpha1.TokenIssuer, name string, byRole map[string]string) (found []Finding) {
+	first := ""
+	for i := range issuers {
+		t := &issuers[i]
+		switch {
+		case t.Attributes == nil || t.Attributes.Claims[name] == "":
+		case t.RoleClaim == "" && byRole[t.Role] != name:
+		case first == "" || first == t.Issuer:
+			first = t.Issuer
+		default:
+			found = append(found, Finding{Field: fmt.Sprintf("spec.tokens[%d].attributes", i), Text: fmt.Sprintf(
+				"users of %s and %s can have the same %s, and then share the URIs of %s: give each issuer its own attribute, role and URIs",
+				first, t.Issuer, name, AttributePlaceholder(name))})
+		}
+	}
+	return found
+}

@@ -34,6 +34,35 @@ func TestOlderRoutersGetRolesWithoutAuthID(t *testing.T) {
 	}
 }
 
+func TestOlderRoutersGetValidRolesWithoutAttributes(t *testing.T) {
+	r := realm("apps", "r", "realm1", 1)
+	r.Spec.Anonymous = nil
+	call := []v1alpha1.Action{v1alpha1.ActionCall}
+	r.Spec.Roles = []v1alpha1.Role{{Name: "user", Permissions: []v1alpha1.Permission{
+		{URI: "shop.", Match: v1alpha1.PatternPrefix, Allow: call, Disclose: v1alpha1.DiscloseAlways},
+		{URI: "shop.{attribute:tenant}.", Match: v1alpha1.PatternPrefix, Allow: []v1alpha1.Action{}},
+		{URI: "user.{authid}.", Match: v1alpha1.PatternPrefix, Allow: call},
+	}}}
+	s := compile(new(Compiler), info(), []v1alpha1.WampRealm{r}, nil)
+	var written v1alpha1.WampRealm
+	if err := yaml.UnmarshalStrict([]byte(strings.Split(string(s.Content), "\n---\n")[1]), &written); err != nil {
+		t.Fatal(err)
+	}
+	if err := written.Validate(); err != nil {
+		t.Error(err)
+	}
+	reduced := []v1alpha1.Permission{{URI: "shop.", Match: v1alpha1.PatternPrefix, Allow: []v1alpha1.Action{}}, r.Spec.Roles[0].Permissions[2]}
+	for annotation, want := range map[string][]v1alpha1.Permission{
+		ownuris.RolesAnnotation:          reduced,
+		ownuris.AttributeRolesAnnotation: r.Spec.Roles[0].Permissions,
+	} {
+		var got []v1alpha1.Role
+		if err := json.Unmarshal([]byte(written.Annotations[annotation]), &got); err != nil || !reflect.DeepEqual(got[0].Permissions, want) {
+			t.Errorf("%s has %+v: %v", annotation, got, err)
+		}
+	}
+}
+
 func TestAcceptedWarnsOfADottedAuthID(t *testing.T) {
 	r := realm("apps", "r", "realm1", 1)
 	r.Spec.Anonymous = nil

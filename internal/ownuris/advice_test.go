@@ -65,3 +65,29 @@ func TestNotes(t *testing.T) {
 		checkFindings(t, c.spec, Notes(c.object), c.want)
 	}
 }
+
+func TestWarningsAboutAttributes(t *testing.T) {
+	const (
+		role   = `roles: [{name: own, permissions: [{uri: "shop.{attribute:tenant}."}]}, {name: plain}]` + "\n"
+		claims = "attributes: {claims: {tenant: org}}"
+		fields = "\nauthenticators: [{attributes: {fields: {tenant: a, region: b}}}]"
+	)
+	for _, c := range []struct{ spec, want string }{
+		{role, "no log-in declares the attribute tenant"},
+		{role + fields, ""},
+		{role + "principals: [{authid: ann, role: own, attributes: {values: {tenant: acme.eu}}}]", "the value of tenant has a dot"},
+		{role + "principals: [{authid: ann, role: plain, attributes: {values: {tenant: acme.eu}}}]", ""},
+		{role + "tokens: [{issuer: a, role: own, " + claims + "}, {issuer: b, roleClaim: r, " + claims + "}]", "users of a and b"},
+		{role + "tokens: [{issuer: a, role: own, " + claims + "}, {issuer: a, role: own, " + claims + "}]", ""},
+		{role + "tokens: [{issuer: a, role: own, " + claims + "}, {issuer: b, role: plain, " + claims + "}]", ""},
+		{`roles: [{permissions: [{uri: "{attribute:tenant}"}, {uri: "{attribute:region}"}]}]` + fields, "use one attribute"},
+		{`roles: [{permissions: [{uri: "shop-{attribute:tenant}"}]}]` + fields, "as a whole component"},
+	} {
+		var realm v1alpha1.WampRealm
+		if err := yaml.UnmarshalStrict([]byte(c.spec), &realm.Spec); err != nil {
+			t.Fatal(err)
+		}
+		checkFindings(t, c.spec, Warnings(&realm.Spec), c.want)
+		checkFindings(t, c.spec, Notes(&realm), "")
+	}
+}

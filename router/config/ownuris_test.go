@@ -28,3 +28,25 @@ spec: {clusterRef: {name: wamp}, realm: fleet, roles: [{name: device}]}
 		}
 	}
 }
+
+func TestRolesWithAttributesReplaceTheReducedOnes(t *testing.T) {
+	dir := t.TempDir()
+	write(t, dir, "snapshot.yaml", v1alpha1.SnapshotHeader+`
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata:
+  name: shop
+  annotations:
+    wamp-operator.io/roles: '[{"name":"user"}]'
+    wamp-operator.io/roles-with-attributes: '[{"name":"user","permissions":[{"uri":"{attribute:tenant}","allow":["call"]}]}]'
+spec: {clusterRef: {name: wamp}, realm: shop, roles: [{name: user}]}
+`)
+	docs, err := LoadDocuments([]string{dir})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := docs.Realms[0].Spec.Roles[0].Permissions; len(got) != 1 {
+		t.Errorf("the role has %+v", got)
+	}
+}

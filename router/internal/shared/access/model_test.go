@@ -25,6 +25,8 @@ type model struct {
 	permissions []permission      // with different patterns, and at most one wildcard
 	authorizer  map[question]bool // nil without one
 	cache       bool
+	// attribute is what the component $ of a permission stands for. Only tenant has a usable value, which is a.
+	attribute string
 }
 
 type permission struct {
@@ -51,6 +53,20 @@ func newModel(r *rand.Rand) *model {
 	return m
 }
 
+// useAttribute replaces most components a of the permissions with an attribute.
+func (m *model) useAttribute(r *rand.Rand, name string) {
+	m.attribute = name
+	for i, p := range m.permissions {
+		components := strings.Split(p.uri, ".")
+		for j := range components {
+			if components[j] == "a" && r.IntN(3) > 0 {
+				components[j] = "$"
+			}
+		}
+		m.permissions[i].uri = strings.Join(components, ".")
+	}
+}
+
 func questions(action string) (all []question) {
 	for _, match := range matchKinds {
 		for _, uri := range patterns[match] {
@@ -70,7 +86,7 @@ func (m *model) role() string {
 	if m.authorizer != nil {
 		role += ", " + withAuthorizer
 	}
-	return role
+	return strings.ReplaceAll(role, "$", "{attribute:"+m.attribute+"}")
 }
 
 func (m *model) answer(q question) any {
@@ -90,21 +106,45 @@ func matches(match, pattern, uri string) bool {
 // allows reports whether a request may affect a URI: by the permissions for the URI, or without any by
 // the authorizer's answer to the request.
 func (m *model) allows(q question, uri string) bool {
+	values := []string{"a"}
+	if m.attribute != "tenant" { // only what every value allows
+		values = []string{"a", "ab", "b", "other"}
+	}
+	byAll := true
+	asks := true
+	for _, value := range values {
+		allowed, decided := m.permits(q.action, uri, value)
+		byAll = byAll && allowed
+		asks = asks && !decided
+	}
+	return byAll || asks && m.authorizer[q]
+}
+
+// permits reports whether the permissions allow an action with a value of the attribute, and whether any matches.
+func (m *model) permits(action, uri, value string) (allowed, decided bool) {
 	best := map[string]permission{}
 	for _, p := range m.permissions {
-		if matches(p.match, p.uri, uri) && len(p.uri) > len(best[p.match].uri) {
+		whole := p.match == "prefix" && strings.HasSuffix(p.uri, "$")
+		p.uri = strings.ReplaceAll(p.uri, "$", value)
+		if !matches(p.match, p.uri, uri) || whole && !strings.HasPrefix(uri+".", p.uri+".") {
+			continue
+		}
+		if p.uri == best[p.match].uri {
+			p.allow = slices.Concat(p.allow, best[p.match].allow)
+		}
+		if len(p.uri) >= len(best[p.match].uri) {
 			best[p.match] = p
 		}
 	}
 	if p, ok := best["exact"]; ok {
-		return slices.Contains(p.allow, q.action)
+		return slices.Contains(p.allow, action), true
 	}
 	for _, p := range best {
-		if !slices.Contains(p.allow, q.action) {
-			return false
+		if !slices.Contains(p.allow, action) {
+			return false, true
 		}
 	}
-	return len(best) > 0 || m.authorizer[q]
+	return len(best) > 0, len(best) > 0
 }
 
 func (m *model) admits(q question) bool { return m.allows(q, q.uri) }

@@ -17,13 +17,18 @@ import (
 var seeds = flag.Uint64("access.seeds", 12, "how many roles TestEveryWayInAgreesWithTheModel generates")
 
 // Generated roles and authorizers give the decisions of the model by every way in, and again after both
-// were replaced.
+// were replaced. Every other seed has an attribute in its permissions, so that b and ab are other tenants.
 func TestEveryWayInAgreesWithTheModel(t *testing.T) {
 	t.Parallel()
 	for seed := range *seeds {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			first, second := newModel(random), newModel(random)
+			if seed%2 == 1 {
+				names := []string{"tenant", "tenant", "missing", "dotted", "tenant", "list"}
+				first.useAttribute(random, names[int(seed/2)%len(names)])
+				second.useAttribute(random, names[random.IntN(len(names))])
+			}
 			for _, q := range questions("register") { // an authorizer cannot take back a registration
 				if first.authorizer[q] && second.authorizer != nil {
 					second.authorizer[q] = true

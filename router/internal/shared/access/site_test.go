@@ -33,7 +33,10 @@ spec:
   anonymous: {role: all}
   eventHistory: [{uri: a, match: prefix, limit: 100}, {uri: b, match: prefix, limit: 100}]
   principals:
-  - {authid: ann, role: user, ticket: {secretRef: {name: s, key: one}}}
+  - authid: ann
+    role: user
+    ticket: {secretRef: {name: s, key: one}}
+    attributes: {values: {tenant: a, dotted: a.b, list: '["a"]'}}
   - {authid: shared, role: all, wampcra: {secretRef: {name: s, key: one}}}
   - authid: hook
     role: all

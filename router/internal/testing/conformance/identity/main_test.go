@@ -4,7 +4,10 @@ package identity_test
 import (
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"maps"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -90,4 +93,11 @@ func run(t *testing.T, cfg routertest.Config, test func(*testing.T, *routertest.
 		cfg.Documents = documents
 	}
 	routertest.Run(t, cfg, test)
+}
+
+// recordLog returns a logger for routers, and a function that returns what they have logged.
+func recordLog(t *testing.T) (*slog.Logger, func() string) {
+	file := must(os.Create(filepath.Join(t.TempDir(), "log")))
+	t.Cleanup(func() { file.Close() })
+	return slog.New(slog.NewTextHandler(file, nil)), func() string { return string(must(os.ReadFile(file.Name()))) }
 }

@@ -237,3 +237,48 @@ func TestRenewalPassesRequestsThatWait(t *testing.T) {
 		}
 	})
 }
+
+func TestRenewalIgnoresTheOrderOfLists(t *testing.T) {
+	run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		with := func(list ...any) dict { return dict{"org": dict{"id": list}} }
+		provide(c.Join(0), "named.who", nil, func(m *wamptest.Message) any { return wamptest.Details(m)["caller_attributes"] })
+		client := must(logIn(t, c, "", token(life, with("b", dict{"ids": []int64{1 << 60, 1}}, "a"))))
+		for _, other := range []dict{with("b", "a"), with("b", dict{"ids": []int64{1<<60 + 1, 1}}, "a")} {
+			if err := renew(client, token(2*life, other)); wamptest.URI(err) != wamp.ErrAuthenticationDenied {
+				t.Errorf("%v: %v", other, err)
+			}
+		}
+		if err := renew(client, token(2*life, with("a", "b", dict{"ids": []int64{1, 1 << 60}}))); err != nil {
+			t.Error(err)
+		}
+		if got := must(client.Call("named.who")).Args[0].(dict)["tenant"].(string); !strings.HasPrefix(got, `["b",{`) {
+			t.Errorf("the callee gets %s", got)
+		}
+	})
+}
+
+func TestRefusedRenewalsAreLoggedAtALimitedRate(t *testing.T) {
+	logger, logged := recordLog(t)
+	run(t, routertest.Config{Logger: logger}, func(t *testing.T, c *routertest.Cluster) {
+		const attempts = 200
+		client := must(logIn(t, c, "", token(life, nil)))
+		wrong := token(2*life, dict{"aud": "another-audience"})
+		for range attempts {
+			if renew(client, wrong) == nil {
+				t.Fatal("the token was accepted")
+			}
+		}
+		if lines := strings.Count(logged(), "another-audience"); lines == 0 || lines > attempts/2 || strings.Contains(logged(), wrong) {
+			t.Errorf("the router has logged:\n%s", logged())
+		}
+	})
+}
+
+func TestIssuerWithGivenKeysCanHaveAnHTTPURL(t *testing.T) {
+	const local = "http://localhost:8180/realms/shop"
+	run(t, routertest.Config{Documents: strings.Replace(documents, staff, local, 1)}, func(t *testing.T, c *routertest.Cluster) {
+		if _, err := logIn(t, c, "", token(life, dict{"iss": local})); err != nil {
+			t.Error(err)
+		}
+	})
+}

@@ -1,0 +1,130 @@
+package auth
+
+import (
+	"cmp"
+	"encoding/json"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/ownuris"
+	"github.com/wamp-operator/wamp-operator/router/pattern"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const tenant = "{attribute:tenant}"
+
+// tenantRoles calls check with generated roles that mix both placeholders with text, in both dialects.
+func tenantRoles(check func(declared v1alpha1.Role, compile func(v1alpha1.Role) *Role)) {
+	for seed := range uint64(500) {
+		random := rand.New(rand.NewPCG(seed, 2))
+		declared := v1alpha1.Role{Authorizer: &v1alpha1.Authorizer{Procedure: "ask"}}
+		for range 5 {
+			declared.Permissions = append(declared.Permissions, randomPermission(random, "shop", "shop", "acme", tenant, tenant, ownuris.Placeholder))
+		}
+		check(declared, func(r v1alpha1.Role) *Role {
+			role := compileRole(&r)
+			role.setWildcardFirst(seed%2 == 0)
+			role.authorizer = newAuthorizer(r.Authorizer, "realm1")
+			return role
+		})
+	}
+}
+
+// writtenOut returns a role with ann and a value in place of the placeholders.
+func writtenOut(role v1alpha1.Role, value string) v1alpha1.Role {
+	role.Permissions = slices.Clone(role.Permissions)
+	for i, p := range role.Permissions {
+		role.Permissions[i].URI = strings.ReplaceAll(strings.ReplaceAll(p.URI, tenant, value), ownuris.Placeholder, "ann")
+	}
+	return role
+}
+
+func TestAttributeStandsForItsValueOrForTheLeastOfAllValues(t *testing.T) {
+	values := []string{"shop", "acme", "ann", "other"}
+	uris := allURIs(values[:3]...)
+	tenantRoles(func(declared v1alpha1.Role, compile func(v1alpha1.Role) *Role) {
+		base := compile(declared)
+		denied := map[string]Action{}
+		decided := map[string]bool{}
+		for _, value := range values {
+			role := base.ForClient("ann", ownuris.Value(value))
+			asText := compile(writtenOut(declared, value))
+			for _, uri := range uris {
+				if got, want := role.Actions(uri), asText.Actions(uri); got != want {
+					t.Fatalf("%v: %s allows %b to %s, want %b", declared.Permissions, uri, got, value, want)
+				}
+				denied[uri] |= ^asText.Actions(uri)
+				decided[uri] = decided[uri] || asText.Asks(wamp.Exact, uri) == nil
+			}
+		}
+		for _, unusable := range []string{"", "acme.shop", `["acme"]`} {
+			role := base.ForClient("ann", ownuris.Value(unusable))
+			for _, uri := range uris {
+				if got, asks := role.Actions(uri), role.Asks(wamp.Exact, uri) != nil; got != ^denied[uri] || asks == decided[uri] {
+					t.Fatalf("%v: %s allows %b to %q, want %b; asks: %t", declared.Permissions, uri, got, unusable, ^denied[uri], asks)
+				}
+			}
+		}
+	})
+}
+
+func TestRegisteredPatternReachesNoURIThatAnAttributeForbids(t *testing.T) {
+	uris := allURIs("shop", "acme", "acme2")
+	patterns := allURIs("shop", "acme", "")
+	tenantRoles(func(declared v1alpha1.Role, compile func(v1alpha1.Role) *Role) {
+		for _, value := range []ownuris.Value{"", "acme"} {
+			role := compile(declared).ForClient("ann", value)
+			forbidden := slices.DeleteFunc(slices.Clone(uris), func(uri string) bool {
+				return role.Allows(Register, uri) || role.Asks(wamp.Exact, uri) != nil
+			})
+			for _, match := range []wamp.Match{wamp.Prefix, wamp.Wildcard} {
+				for _, registered := range patterns {
+					i := slices.IndexFunc(forbidden, func(uri string) bool { return pattern.Matches(match, registered, uri) })
+					if i >= 0 && role.Keeps(Register, match, registered) {
+						t.Fatalf("%v: %q may register the %v %q, which matches %s", declared.Permissions, value, match, registered, forbidden[i])
+					}
+				}
+			}
+		}
+	})
+}
+
+func TestOlderRoutersAllowNoMoreThanAClientWithoutTheAttributeHas(t *testing.T) {
+	uris := allURIs("shop", "acme", "ann")
+	tenantRoles(func(declared v1alpha1.Role, compile func(v1alpha1.Role) *Role) {
+		reduced, annotations, err := ownuris.ForSnapshot([]v1alpha1.Role{declared})
+		var restored []v1alpha1.Role
+		if err := cmp.Or(err, json.Unmarshal([]byte(cmp.Or(annotations[ownuris.RolesAnnotation], "[]")), &restored)); err != nil {
+			t.Fatal(err)
+		}
+		least := compile(declared).WithAuthID("ann")
+		for _, role := range slices.Concat(reduced, restored) {
+			older := compile(role).WithAuthID("ann")
+			for _, uri := range uris {
+				asksInstead := older.Asks(wamp.Exact, uri) != nil && least.Asks(wamp.Exact, uri) == nil
+				if older.UnfilledAttribute() != "" || older.Actions(uri)&^least.Actions(uri) != 0 || asksInstead {
+					t.Fatalf("%v: an older router gets %v, which is wrong for %s", declared.Permissions, role, uri)
+				}
+			}
+		}
+	})
+}
+
+func TestAttributeOpensNoMetaProcedureAndHidesNoCaller(t *testing.T) {
+	call := []v1alpha1.Action{v1alpha1.ActionCall}
+	role := compileRole(&v1alpha1.Role{Permissions: []v1alpha1.Permission{
+		{URI: tenant + ".", Match: v1alpha1.PatternPrefix, Allow: call, Disclose: v1alpha1.DiscloseAlways},
+		{URI: "a", Match: v1alpha1.PatternPrefix, Allow: call},
+	}})
+	for _, value := range []string{"wamp", `["acme"]`, `{"id":1}`} {
+		if role.ForClient("", ownuris.Value(value)).Allows(Call, value+".session.kill") {
+			t.Errorf("the value %s grants a permission", value)
+		}
+	}
+	if got := role.Actions("acme.order"); got != Call|NameCaller {
+		t.Errorf("a client without the attribute has %b", got)
+	}
+}

@@ -1,0 +1,177 @@
+package identity_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/transport"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const (
+	listedPage  = "https://app.example"
+	foreignPage = "https://other.example"
+	cookies     = "theme=dark; sessionid=of-ann"
+)
+
+// siteRealm returns a realm whose authenticator has these fields.
+func siteRealm(name, fields string) string {
+	return fmt.Sprintf(`---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: %[1]s}
+spec:
+  clusterRef: {name: test}
+  realm: %[1]s
+  http: {}
+  roles: [{name: user, permissions: [{uri: "{attribute:tenant}.{authid}", allow: [publish]}]}]
+  authenticators: [{procedure: auth.login, realm: realm1, attributes: {fields: {tenant: org}}, %s}]
+`, name, fields)
+}
+
+func siteConfig(realms string) routertest.Config {
+	return routertest.Config{Documents: routertest.OpenRealm + realms, Configure: func(_ int, c *v1alpha1.RouterConfiguration) {
+		c.WebSocket.AllowedOrigins = []string{"*", listedPage}
+	}}
+}
+
+// admitAnn registers an authenticator that admits ann to the realm site if her cookie is anywhere in its arguments.
+func admitAnn(c *routertest.Cluster) {
+	provide(c.Join(0), "auth.login", nil, func(m *wamptest.Message) any {
+		return dict{"allow": strings.Contains(fmt.Sprint(m.Args), "of-ann"), "realm": "site", "role": "user", "authid": "ann", "org": "acme"}
+	})
+}
+
+func dialWith(t *testing.T, c *routertest.Cluster, at int, header http.Header) transport.Conn {
+	dialer := transport.Dialer{NetDial: c.NetDial, Header: header}
+	conn := must(dialer.Dial(t.Context(), "ws://"+c.Address(at)+"/ws", wamp.JSON))
+	t.Cleanup(func() {
+		conn.Abort()
+		<-conn.Done()
+	})
+	return conn
+}
+
+// visit joins a realm with ann's cookie and her name, from a page.
+func visit(t *testing.T, c *routertest.Cluster, at int, realm, origin string) (*wamptest.Client, error) {
+	return wamptest.LogIn(t, dialWith(t, c, at, http.Header{"Cookie": {cookies}, "Origin": {origin}}), realm, &wamptest.Login{AuthID: "ann"})
+}
+
+func TestSessionCookieCountsOnlyForTrustedPages(t *testing.T) {
+	for name, realm := range map[string]string{
+		"ticket":        siteRealm("site", "methods: [ticket], cookie: sessionid"),
+		"beside guests": siteRealm("site", "methods: [ticket], cookie: sessionid") + "  anonymous: {role: user}\n",
+		"anonymous":     siteRealm("site", "methods: [anonymous], cookie: sessionid"),
+		"Crossbar":      siteRealm("site", "methods: [anonymous, ticket], cookie: sessionid") + "  dialect: Crossbar\n",
+	} {
+		t.Run(name, func(t *testing.T) {
+			run(t, siteConfig(realm), func(t *testing.T, c *routertest.Cluster) {
+				admitAnn(c)
+				for _, page := range []struct {
+					header http.Header
+					counts bool
+				}{
+					{http.Header{}, true},
+					{http.Header{"Origin": {"http://" + c.IP(0) + ":3000"}}, true},
+					{http.Header{"Origin": {listedPage}, "Sec-Fetch-Site": {"cross-site"}}, true},
+					{http.Header{"Sec-Fetch-Site": {"same-origin"}}, true},
+					{http.Header{"Sec-Fetch-Site": {"cross-site"}}, false},
+					{http.Header{"Origin": {foreignPage}}, false},
+					{http.Header{"Origin": {"null"}}, false},
+				} {
+					page.header.Set("Cookie", cookies)
+					client, err := wamptest.LogIn(t, dialWith(t, c, 0, page.header), "site", &wamptest.Login{AuthID: "ann"})
+					if err == nil {
+						_, err = client.Publish("acme.ann", nil)
+					}
+					request := must(http.NewRequest(http.MethodPost, "http://"+c.Address(0)+"/site/publish/acme.ann", strings.NewReader("[]")))
+					request.Header = page.header
+					response := must(c.HTTP().Do(request))
+					_ = response.Body.Close()
+					if (err == nil) != page.counts || (response.StatusCode < http.StatusMultipleChoices) != page.counts {
+						t.Errorf("%v: by WebSocket %v, by HTTP %s", page.header, err, response.Status)
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestAuthenticatorGetsTheCookieAsTicketAndMustNameTheUser(t *testing.T) {
+	run(t, siteConfig(siteRealm("site", "methods: [anonymous, ticket], cookie: sessionid")), func(t *testing.T, c *routertest.Cluster) {
+		asked := make(chan dict, 10)
+		provide(c.Join(0), "auth.login", nil, func(m *wamptest.Message) any {
+			asked <- m.Args[2].(dict)
+			return dict{"role": "user", "authid": m.Args[1]}
+		})
+		_, err := visit(t, c, 0, "site", listedPage)
+		if details := <-asked; wamptest.URI(err) != wamp.ErrAuthenticationFailed || details["ticket"] != "of-ann" || details["authmethod"] != "ticket" {
+			t.Errorf("an answer with the claimed name: %v, after %v", err, details)
+		}
+		must(wamptest.LogIn(t, dialWith(t, c, 0, http.Header{"Cookie": {cookies}}), "site", wamptest.WithTicket("bob", "own")))
+		if details := <-asked; details["ticket"] != "own" {
+			t.Errorf("a client with its own ticket: %v", details)
+		}
+
+		// The second session of a connection has fewer headers.
+		conn := dialWith(t, c, 0, http.Header{"Cookie": {cookies}, "Sec-Fetch-Site": {"cross-site"}})
+		for session := range 2 {
+			for _, m := range []*wamp.Message{wamptest.Hello("site", wamp.JSON), {Type: wamp.Goodbye, URI: "wamp.close.normal"}} {
+				if err := conn.Send(m); err != nil {
+					t.Fatal(err)
+				}
+				wamptest.Read(t, conn)
+			}
+			if details := fmt.Sprint(<-asked); strings.Contains(details, "of-ann") || strings.Count(details, "dark") != 2 {
+				t.Errorf("session %d of another site's page: %s", session, details)
+			}
+		}
+	})
+}
+
+func TestAuthenticatorWithoutCookieStillSeesAllCookies(t *testing.T) {
+	run(t, siteConfig(siteRealm("site", "methods: [anonymous]")), func(t *testing.T, c *routertest.Cluster) {
+		admitAnn(c)
+		if _, err := visit(t, c, 0, "site", foreignPage); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+func TestAnotherRealmIsNoWayAroundTheOrigin(t *testing.T) {
+	realms := siteRealm("site", "methods: [anonymous], cookie: sessionid") + siteRealm("entry", "methods: [anonymous]")
+	run(t, siteConfig(realms), func(t *testing.T, c *routertest.Cluster) {
+		admitAnn(c)
+		must(visit(t, c, 0, "entry", listedPage))
+		if _, err := visit(t, c, 0, "entry", foreignPage); wamptest.URI(err) != wamp.ErrNotAuthorized {
+			t.Errorf("got %v", err)
+		}
+	})
+}
+
+func TestSessionsByCookieAreCountedAndEndWithTheSetting(t *testing.T) {
+	cfg := siteConfig(siteRealm("site", "methods: [anonymous], cookie: sessionid"))
+	cfg.Replicas = 2
+	cfg.Configure = func(_ int, c *v1alpha1.RouterConfiguration) {
+		c.WebSocket.AllowedOrigins = []string{listedPage}
+		c.Limits.SessionsPerPrincipal = new(int32(1))
+	}
+	run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
+		admitAnn(c)
+		first := must(visit(t, c, 0, "site", listedPage))
+		c.Declare(cfg.Documents + "  ids: Shared\n")
+		must(first.Publish("acme.ann", nil))
+		if _, err := visit(t, c, 1, "site", listedPage); !strings.Contains(fmt.Sprint(err), "sessionsPerPrincipal") {
+			t.Errorf("a second session: %v", err)
+		}
+		c.Declare(routertest.OpenRealm + siteRealm("site", "methods: [anonymous]"))
+		if end := first.End(); end.URI != "wamp.close.killed" {
+			t.Errorf("the session has ended with %s", end.URI)
+		}
+	})
+}

@@ -1,6 +1,7 @@
 package programs
 
 import (
+	"cmp"
 	"flag"
 	"path/filepath"
 	"testing"
@@ -41,6 +42,8 @@ type scenario struct {
 	// play returns what a user sees, which has to equal outcome.
 	play    func(*world) string
 	outcome string
+	// wrongOutcome is what the release gives instead, if this source corrects its result.
+	wrongOutcome string
 }
 
 // compare plays a scenario with this source, and with its release as the control.
@@ -60,8 +63,8 @@ func compare(t *testing.T, s scenario) {
 	t.Run(s.release, func(t *testing.T) {
 		t.Parallel()
 		got := s.play(newWorld(t, productOf(t, s.release), s))
-		if got != s.outcome {
-			t.Errorf("the scenario does not describe its own release:\n got %s\nwant %s", got, s.outcome)
+		if want := cmp.Or(s.wrongOutcome, s.outcome); got != want {
+			t.Errorf("the scenario does not describe its own release:\n got %s\nwant %s", got, want)
 		}
 	})
 }

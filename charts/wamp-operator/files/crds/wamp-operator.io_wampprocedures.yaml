@@ -214,7 +214,7 @@ spec:
                     description: |-
                       returnWithin is how long routers wait for an instance to reconnect after its router has stopped or its token has
                       expired. If the instance reconnects in time, it stays active and keeps its selection keys. Its calls wait
-                      meanwhile. After a crash, the standby takes over at once. A stopping router waits no longer than its
+                      meanwhile. After a crash, routers wait only for the lease. A stopping router waits no longer than its
                       drainTimeout. A duration from 0s to 5m. If unset or 0s, routers do not wait.
                     maxLength: 32
                     type: string

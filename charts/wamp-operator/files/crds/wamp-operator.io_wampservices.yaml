@@ -216,7 +216,7 @@ spec:
                     description: |-
                       returnWithin is how long routers wait for a named instance to reconnect after its router has stopped or its token
                       has expired. If the instance reconnects in time, it stays active and keeps its selection keys. Its calls wait
-                      meanwhile. After a crash, the standby takes over at once. A duration from 0s to 5m. With 0s, routers do not wait.
+                      meanwhile. After a crash, routers wait only for the lease. A duration from 0s to 5m. With 0s, routers do not wait.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:

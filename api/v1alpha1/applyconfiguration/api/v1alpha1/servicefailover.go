@@ -24,7 +24,7 @@ type ServiceFailoverApplyConfiguration struct {
 	MaxAttempts *int32 `json:"maxAttempts,omitempty"`
 	// returnWithin is how long routers wait for a named instance to reconnect after its router has stopped or its token
 	// has expired. If the instance reconnects in time, it stays active and keeps its selection keys. Its calls wait
-	// meanwhile. After a crash, the standby takes over at once. A duration from 0s to 5m. With 0s, routers do not wait.
+	// meanwhile. After a crash, routers wait only for the lease. A duration from 0s to 5m. With 0s, routers do not wait.
 	ReturnWithin *v1.Duration `json:"returnWithin,omitempty"`
 	// prefer lists instances in the order in which they should be active; other instances come after them. '*' matches
 	// any text, as in billing-east-*. An entry of the form instance@authid applies to that principal only. Requires

@@ -92,7 +92,7 @@ func (w *backlogWorld) expect(pattern string) {
 
 func (w *backlogWorld) expectMetric(name string, want float64) {
 	w.t.Helper()
-	if got := w.Metrics().Sum("wamp_router_job_"+name, `topic="com.news.orders"`); got != want {
+	if got := w.Metrics().Sum("job_"+name, `topic="com.news.orders"`); got != want {
 		w.t.Errorf("%s is %v, want %v", name, got, want)
 	}
 }

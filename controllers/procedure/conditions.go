@@ -46,7 +46,7 @@ func programmed(o observation) conditions.State {
 	}
 	if len(o.live.Callees) > 0 && o.live.Invoke != declared {
 		return conditions.False(ReasonPolicyDiffers, fmt.Sprintf(
-			"The callees registered with invoke: %s: register them again with invoke: %s, or declare invoke: %s.",
+			"The callees registered with invoke: %s, so further callees are refused: declare enforcement: Override to apply invoke: %s to all, or declare invoke: %s.",
 			o.live.Invoke, declared, o.live.Invoke))
 	}
 	switch f := o.procedure.Spec.Failover; {

@@ -59,7 +59,7 @@ func TestStatus(t *testing.T) {
 		{"on its way to the routers", observed(first, 1, func(o *observation) { o.Current = 2 }),
 			"False Pending", "True CalleeRegistered", "False StandbyMissing", "False Pending", "demo-1/10", "Programmed", "WampCluster apps/demo"},
 		{"another policy is registered", observed(first, 1, func(o *observation) { o.live.Invoke = v1alpha1.InvokeLast }),
-			"False PolicyDiffers", "True CalleeRegistered", "False StandbyMissing", "False PolicyDiffers", "demo-1/10", "Programmed", "registered with invoke: last"},
+			"False PolicyDiffers", "True CalleeRegistered", "False StandbyMissing", "False PolicyDiffers", "demo-1/10", "Programmed", "invoke: last, so further callees are refused: declare enforcement: Override"},
 		{"not accepted", observed(first, 0, func(o *observation) { o.Accepted = snapshot.ClusterNotFound(o.Cluster) }),
 			"False NotAccepted", "False NotAccepted", "False NotAccepted", "False ClusterNotFound", "none", "Ready", "WampCluster apps/demo not found: create it"},
 		{"no router", observed(first, 0, func(o *observation) { o.Reachability, o.Serving, o.Current = routerstate.NoRouters, 0, 0 }),

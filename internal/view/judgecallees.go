@@ -15,7 +15,7 @@ func JudgeProcedure(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.RouterProc
 	if len(state.Callees) > 0 && state.Invoke != spec.Invoke {
 		found = append(found, Problem{
 			Reason: PolicyDiffers, Subject: subject, Summary: "declared with policy " + string(spec.Invoke),
-			Text: fmt.Sprintf("The callees registered with invoke: %s. Register them again with invoke: %s.", state.Invoke, spec.Invoke),
+			Text: fmt.Sprintf("The callees registered with invoke: %s. Declare enforcement: Override to apply invoke: %s to them.", state.Invoke, spec.Invoke),
 		})
 	}
 	return found

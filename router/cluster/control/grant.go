@@ -100,11 +100,17 @@ func (m *Machine) decideGrant(from *Peer, a *ask) *grant {
 		}
 	}
 
+	existing, taken := m.policyInUse(v, given, a.Key.Session)
 	invoke := a.Invoke
 	declared := m.Table.Declaration(key)
 	switch {
 	case declared != nil && declared.Override:
 		invoke = declared.Invoke
+	case declared != nil && taken && existing != declared.Invoke:
+		// No policy would be accepted. The edit may be a mistake, and must not send calls to standbys by itself.
+		return &grant{Error: wamp.ErrInvocationPolicyMismatch, Text: fmt.Sprintf(
+			"%q is declared with invoke %q, but its callees have registered with %q; declare enforcement: Override to change the policy while they run",
+			key.URI, declared.Invoke, existing)}
 	case declared != nil && declared.Invoke != invoke:
 		return &grant{Error: wamp.ErrInvocationPolicyMismatch, Text: fmt.Sprintf(
 			"%q is declared with invoke %q, this registration asks for %q; register with invoke %q",
@@ -116,16 +122,6 @@ func (m *Machine) decideGrant(from *Peer, a *ask) *grant {
 	stamp := uint64(m.Now.UnixMicro())
 	if stamp <= m.maxStamp { // the two sides of a split must not continue with the same stamps
 		stamp = m.maxStamp + 1 + uint64(m.random(256))
-	}
-	existing, taken := invoke, false
-	if m.occupied(v, a.Key.Session) {
-		existing, taken = v.Invoke, true
-	}
-	for i, g := range given {
-		if !taken && i == 0 {
-			existing = g.invoke
-		}
-		taken = true
 	}
 	switch {
 	case taken && existing != invoke:
@@ -142,6 +138,17 @@ func (m *Machine) decideGrant(from *Peer, a *ask) *grant {
 	}
 	m.pendingGrants[key] = append(given, pending)
 	return granted(stamp, invoke, pending.publicID)
+}
+
+// policyInUse returns the policy of the callees or pending grants that a session would join, and reports whether there are any.
+func (m *Machine) policyInUse(v *registry.CalleeList, given []pendingGrant, session wamp.ID) (registry.Policy, bool) {
+	switch {
+	case m.occupied(v, session):
+		return v.Invoke, true
+	case len(given) > 0:
+		return given[0].invoke, true
+	}
+	return registry.Single, false
 }
 
 // settleGrant removes a pending grant whose record is in the list or will never arrive.

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -50,5 +51,39 @@ func TestProbeFindsLostChange(t *testing.T) {
 			}
 		}
 		time.Sleep(time.Minute)
+	})
+}
+
+// The links stand, and no later change reveals the gap. So only the version that memberlist carries can repair the copy.
+func TestGossipRepairsARegistrationList(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 3, func(b *bubble) {
+		time.Sleep(5 * time.Second) // the bubble's own callees register
+		source := b.nodes[0]
+		missed := b.nodes[1]
+		record := registry.Record{Key: registry.RecordKey{Realm: bubbleRealm, URI: "com.lost", Session: 1 << 40}, Stamp: 1, Invoke: registry.RoundRobin}
+		callee := &bubbleCallee{router: source.router, session: record.Key.Session}
+		for _, change := range []struct {
+			name    string
+			apply   func(*control.Machine)
+			callees int
+		}{
+			{"registration", func(m *control.Machine) { m.InsertOwn(record, callee) }, 1},
+			{"removal", func(m *control.Machine) { m.RemoveOwn(record.Key) }, 0},
+		} {
+			source.step(func(m *control.Machine) {
+				change.apply(m)
+				m.FlushOwn()
+				m.Out.Messages = slices.DeleteFunc(m.Out.Messages, func(e control.Envelope) bool { return e.To.ID == missed.self.ID })
+			})
+			time.Sleep(100 * time.Millisecond)
+			if len(missed.list(record.Key.URI)) == change.callees {
+				b.failf("the %s was not lost", change.name)
+			}
+			b.settled(3 * time.Second)
+			if got := len(missed.list(record.Key.URI)); got != change.callees {
+				b.failf("after a lost %s, the copy has %d callees, want %d", change.name, got, change.callees)
+			}
+		}
 	})
 }

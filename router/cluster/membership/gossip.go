@@ -142,7 +142,7 @@ func Start(c *Config) (*Gossip, error) {
 	m.GossipInterval = 100 * time.Millisecond
 	m.TCPTimeout = time.Second
 	m.PushPullInterval = 15 * time.Second
-	// Compressing a list of 100,000 records costs 17 times as much as sending it.
+	// Gossip carries only members and versions, which are too small to be worth compressing.
 	m.EnableCompression = false
 	announceVersions(m, c.Versions)
 	m.Delegate, m.Events, m.Ping, m.Alive = g, g, g, g

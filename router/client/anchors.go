@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"log/slog"
 	"sync/atomic"
 )
 
@@ -24,6 +25,9 @@ type anchors struct {
 
 // anchor is one procedure of a Service.
 type anchor struct {
+	uri string
+	// awaited is set once the log has that the jobs wait for this procedure. It belongs to the loop that asks for the lease.
+	awaited bool
 	// latest is its latest registration, and nil before the first.
 	latest atomic.Pointer[Registration]
 	// refusedWithoutLease reports that its latest REGISTER was refused, and that it has no lease.
@@ -31,8 +35,8 @@ type anchor struct {
 }
 
 // add returns the anchor of a further procedure.
-func (a *anchors) add() *anchor {
-	added := new(anchor)
+func (a *anchors) add(uri string) *anchor {
+	added := &anchor{uri: uri}
 	a.all = append(a.all, added)
 	return added
 }
@@ -79,7 +83,12 @@ func (a *anchors) leaseOnce(ctx context.Context, s *session, job func(context.Co
 func (a *anchor) leaseOnce(ctx context.Context, s *session, job func(context.Context, *Lease)) error {
 	r := a.latest.Load()
 	if r == nil || r.hasEnded() {
+		if !a.awaited && ctx.Err() == nil {
+			slog.Warn("no job runs until its procedure is registered", "uri", a.uri)
+		}
+		a.awaited = true
 		return errNotRegistered
 	}
+	a.awaited = false
 	return r.leaseOnce(ctx, s, job)
 }

@@ -32,7 +32,7 @@ func (s *Service) declare(add func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.started {
-		panic("client: procedures, jobs and subscriptions must be declared before Service.Run")
+		panic("client: hooks, procedures, jobs and subscriptions must be declared before Service.Run")
 	}
 	add()
 }
@@ -47,9 +47,9 @@ func (s *Service) Procedure(uri string, handler Handler, options ...RegisterOpti
 	}
 	signature, typed := signatureOf(handler)
 	signature.URI = uri
-	handler = serviceHandler(handler)
+	handler = s.serviceHandler(handler)
 	s.declare(func() {
-		anchor := s.anchors.add()
+		anchor := s.anchors.add(uri)
 		bind := func(ctx context.Context) (*binding, error) {
 			r, err := s.client.Register(ctx, uri, handler, all)
 			anchor.note(r, err)
@@ -68,11 +68,12 @@ func (s *Service) Procedure(uri string, handler Handler, options ...RegisterOpti
 	})
 }
 
-// serviceHandler adds the invocation to a handler's context, and logs the errors that the handler has not chosen as its answer.
-func serviceHandler(handler Handler) Handler {
+// serviceHandler adds the invocation to a handler's context, runs the hooks, and logs the errors that neither they nor
+// the handler have chosen as the answer.
+func (s *Service) serviceHandler(handler Handler) Handler {
 	var refused refusalLog
 	return func(ctx context.Context, call *Invocation) (any, error) {
-		result, err := handler(context.WithValue(ctx, invocationKey{}, call), call)
+		result, err := s.hooks.call(context.WithValue(ctx, invocationKey{}, call), call, handler)
 		if err == nil || ctx.Err() != nil {
 			return result, err
 		}
@@ -90,7 +91,7 @@ func serviceHandler(handler Handler) Handler {
 // Subscribe declares a subscription, as of [Client.Subscribe].
 func (s *Service) Subscribe(topic string, handler func(*Event), options ...SubscribeOptions) {
 	s.declareSubscription(topic, options, func(ctx context.Context, all Options) (*Subscription, error) {
-		return s.client.Subscribe(ctx, topic, handler, all)
+		return s.client.subscribe(ctx, &Subscription{handler: handler, hooks: s.hooks}, topic, []Options{all})
 	})
 }
 
@@ -98,7 +99,7 @@ func (s *Service) Subscribe(topic string, handler func(*Event), options ...Subsc
 func (s *Service) Follow(topic string, handler func(*Event), onGap func(), options ...SubscribeOptions) {
 	followed := false
 	s.declareSubscription(topic, options, func(ctx context.Context, all Options) (*Subscription, error) {
-		sub, err := s.client.Follow(ctx, topic, handler, onGap, all)
+		sub, err := s.client.subscribe(ctx, newFollower(handler, onGap, s.hooks), topic, []Options{all})
 		if err != nil {
 			return nil, err
 		}

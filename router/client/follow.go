@@ -33,9 +33,13 @@ type following struct {
 // The client's own events of a topic with a history are included. The client can have no other subscription to
 // the same topic or pattern.
 func (c *Client) Follow(ctx context.Context, topic string, handler func(*Event), onGap func(), options ...Options) (*Subscription, error) {
-	sub := &Subscription{handler: handler, following: &following{onGap: onGap}}
+	return c.subscribe(ctx, newFollower(handler, onGap, nil), topic, options)
+}
+
+func newFollower(handler func(*Event), onGap func(), around hooks) *Subscription {
+	sub := &Subscription{handler: handler, hooks: around, following: &following{onGap: onGap}}
 	sub.resumeOptions = sub.withPosition
-	return c.subscribe(ctx, sub, topic, options)
+	return sub
 }
 
 // conflicts reports whether b would share the router's subscription with a following one. Called with c.mu held.

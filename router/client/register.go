@@ -154,7 +154,7 @@ func (i *Invocation) do() {
 	var ctx context.Context = &i.ctx
 	if tracer := i.s.c.cfg.Tracer; tracer != nil {
 		var end func(error)
-		ctx, end = tracer.StartHandling(ctx, Operation{URI: i.Procedure, Declared: i.of.uri}, i.traceContext())
+		ctx, end = tracer.StartHandling(ctx, Operation{URI: i.Procedure, Declared: i.of.uri, Address: i.s.Address}, i.traceContext())
 		defer func() { end(i.err) }()
 	}
 	defer func() {
@@ -248,22 +248,36 @@ func (s *session) yield(id wamp.ID, what *content, reads bool) (err error) {
 
 // toAnswer returns the ERROR for the error of a handler. canceled is the error of the handler's context.
 func toAnswer(err, canceled error) *Error {
-	var e *Error
-	switch {
-	case errors.As(err, &e):
+	if e, chosen := errors.AsType[*Error](err); chosen {
 		if e.blamesCallee {
-			e = e.asCause()
+			return e.asCause()
 		}
-	case canceled != nil && errors.Is(err, context.Canceled):
-		e = &Error{URI: wamp.ErrCanceled}
-	case errors.As(err, new(argumentError)):
-		e = &Error{URI: wamp.ErrInvalidArgument, Args: []any{err.Error()}}
-	case errors.Is(err, transport.ErrTooLarge):
-		e = &Error{URI: wamp.ErrPayloadSizeExceeded, Args: []any{err.Error()}}
-	default:
-		e = &Error{URI: runtimeError, Args: []any{err.Error()}}
+		return e
+	}
+	e := &Error{URI: answerURI(err, canceled)}
+	if e.URI != wamp.ErrCanceled {
+		e.Args = []any{err.Error()}
 	}
 	return e
+}
+
+// answerURI returns the URI of the result of toAnswer. It does not call the method Error, which can panic.
+func answerURI(err, canceled error) string {
+	e, chosen := errors.AsType[*Error](err)
+	switch {
+	case chosen && (e == nil || e.blamesCallee):
+		return runtimeError
+	case chosen:
+		return e.URI
+	case canceled != nil && errors.Is(err, context.Canceled):
+		return wamp.ErrCanceled
+	case errors.As(err, new(argumentError)):
+		return wamp.ErrInvalidArgument
+	case errors.Is(err, transport.ErrTooLarge):
+		return wamp.ErrPayloadSizeExceeded
+	default:
+		return runtimeError
+	}
 }
 
 // fail answers an invocation with an error.

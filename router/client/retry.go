@@ -151,6 +151,9 @@ func (a *attempts) mayRepeat(s *session, err error) bool {
 	if !a.options.Retry || a.streamed || errors.Is(err, ErrTimeout) {
 		return false
 	}
+	if s.Address == testAddress && errors.Is(err, ErrNoSuchProcedure) {
+		return false // a test that lacks a stand-in fails at once
+	}
 	if errors.Is(err, ErrNotExecuted) {
 		return true
 	}

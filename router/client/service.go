@@ -41,6 +41,7 @@ type Service struct {
 	// subscribed has the latest subscription of each declaration.
 	subscribed []*atomic.Pointer[Subscription]
 	jobs       []*job
+	hooks      hooks
 	// handlers are those of the procedures that are no pattern, by URI.
 	handlers   map[string]Handler
 	signatures []Signature

@@ -24,13 +24,14 @@ type Event struct {
 	// Publication is the id that all subscribers see.
 	Publication uint64
 
-	ctx context.Context // nil without a Tracer
+	ctx context.Context // nil without a Tracer or Hook
 }
 
 // Subscription is a topic whose events this client takes.
 type Subscription struct {
 	binding
 	handler func(*Event)
+	hooks   hooks
 
 	queue   sync.Mutex
 	events  []*Event
@@ -208,18 +209,17 @@ func (sub *Subscription) deliver(e *Event) {
 		sub.handleInSpan(e)
 		return
 	}
-	sub.handler(e)
+	_ = sub.hooks.event(e, sub.handler) // only a span needs the error
 }
 
 func (sub *Subscription) handleInSpan(e *Event) {
 	traced := *e // other subscriptions may still be copying it
-	operation := Operation{URI: e.Topic, Declared: sub.uri, IsEvent: true}
+	operation := Operation{URI: e.Topic, Declared: sub.uri, IsEvent: true, Address: sub.c.routerAddress()}
 	ctx, end := sub.c.cfg.Tracer.StartHandling(e.Context(), operation, e.traceContext())
 	traced.ctx = ctx
 	err := errPanic
 	defer func() { end(err) }()
-	sub.handler(&traced)
-	err = nil
+	err = sub.hooks.event(&traced, sub.handler)
 }
 
 // logDropped logs the number of the events that were dropped since the last time. Called with queue held.

@@ -1,6 +1,12 @@
 package client
 
-import "context"
+import (
+	"context"
+
+	"github.com/wamp-operator/wamp-operator/router/client/internal/inside"
+)
+
+func init() { inside.AnswerURI = answerURI }
 
 // Tracer records spans. Package clientotel has the one for OpenTelemetry. Each method returns the function that ends the span.
 type Tracer interface {
@@ -17,6 +23,8 @@ type Operation struct {
 	// Declared is the URI or pattern of the handler's registration or subscription.
 	Declared string
 	IsEvent  bool
+	// Address is the URL of the router. It is empty while a client with several addresses is not connected.
+	Address string
 }
 
 // TraceContext has the values of the headers traceparent and tracestate of W3C Trace Context. Each may be empty.
@@ -25,7 +33,8 @@ type TraceContext struct{ Parent, State string }
 // callKey is the key of the *Message of the invocation or event in the context of a handler.
 type callKey struct{}
 
-// Context returns a context with which calls and publications continue the event's trace. It never ends.
+// Context returns a context with which calls and publications continue the event's trace. It never ends, unless a
+// [Hook] has passed one that does.
 func (e *Event) Context() context.Context {
 	if e.ctx != nil {
 		return e.ctx
@@ -35,9 +44,21 @@ func (e *Event) Context() context.Context {
 
 // startSending begins the span of a request, and adds its trace context to the options. The client must have a Tracer.
 func (c *Client) startSending(ctx context.Context, operation Operation, what *content) (end func(error)) {
+	operation.Address = c.routerAddress()
 	trace, end := c.cfg.Tracer.StartSending(ctx, operation)
 	what.options = trace.addTo(what.options)
 	return end
+}
+
+// routerAddress returns the address of the router that gets a new request, or "" while that is not known.
+func (c *Client) routerAddress() string {
+	if s := c.live.Load(); s != nil {
+		return s.Address
+	}
+	if len(c.cfg.Addresses) == 1 {
+		return c.cfg.Addresses[0]
+	}
+	return ""
 }
 
 // withTrace returns the options of a call or publication with the W3C Trace Context of the handler that makes it.

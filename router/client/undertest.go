@@ -9,6 +9,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
+// testAddress is the address of each session with package clienttest.
+const testAddress = "tcp://clienttest.invalid:1"
+
 func init() {
 	inside.Attach = func(service any, dial inside.Dial) (inside.Service, error) { return service.(*Service).attach(dial) }
 }
@@ -26,7 +29,7 @@ func (s *Service) attach(dial inside.Dial) (inside.Service, error) {
 		return nil, errors.New("the service has been run before")
 	}
 	cfg := &s.client.cfg
-	cfg.Addresses = []string{"tcp://clienttest.invalid:1"}
+	cfg.Addresses = []string{testAddress}
 	cfg.NetDial = dial
 	cfg.Login = nil
 	s.invalid = nil // it is about the settings of the environment

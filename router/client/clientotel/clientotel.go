@@ -14,6 +14,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 
 	"go.opentelemetry.io/otel"
 	"go.opentelemetry.io/otel/attribute"
@@ -22,6 +23,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/client/internal/inside"
 )
 
 const (
@@ -44,10 +46,10 @@ func (t tracer) StartSending(ctx context.Context, operation client.Operation) (c
 	if operation.IsEvent {
 		name, kind = "publish", trace.SpanKindProducer
 	}
-	ctx, span := t.Start(ctx, name, trace.WithSpanKind(kind), attributesOf(operation))
+	ctx, span := t.Start(ctx, name, trace.WithSpanKind(kind), attributesOf(operation, "publish"))
 	headers := propagation.MapCarrier{}
 	propagation.TraceContext{}.Inject(ctx, headers)
-	return client.TraceContext{Parent: headers[parentHeader], State: headers[stateHeader]}, ending(span)
+	return client.TraceContext{Parent: headers[parentHeader], State: headers[stateHeader]}, ending(span, operation, errorURI)
 }
 
 func (t tracer) StartHandling(ctx context.Context, operation client.Operation, parent client.TraceContext) (context.Context, func(error)) {
@@ -56,29 +58,47 @@ func (t tracer) StartHandling(ctx context.Context, operation client.Operation, p
 		kind = trace.SpanKindConsumer
 	}
 	ctx = propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier{parentHeader: parent.Parent, stateHeader: parent.State})
-	ctx, span := t.Start(ctx, cmp.Or(operation.Declared, "*"), trace.WithSpanKind(kind), attributesOf(operation))
-	return ctx, ending(span)
+	ctx, span := t.Start(ctx, cmp.Or(operation.Declared, "*"), trace.WithSpanKind(kind), attributesOf(operation, "process"))
+	return ctx, ending(span, operation, func(err error) string { return inside.AnswerURI(err, ctx.Err()) })
 }
 
-func attributesOf(operation client.Operation) trace.SpanStartOption {
+// attributesOf returns those with which a span begins. verb is the name of the operation if it is about an event.
+func attributesOf(operation client.Operation, verb string) trace.SpanStartOption {
+	attributes := []attribute.KeyValue{attribute.String("rpc.system.name", "wamp"), attribute.String("rpc.method", operation.URI)}
 	if operation.IsEvent {
-		return trace.WithAttributes(attribute.String("messaging.system", "wamp"), attribute.String("messaging.destination.name", operation.URI))
+		attributes = []attribute.KeyValue{
+			attribute.String("messaging.system", "wamp"), attribute.String("messaging.destination.name", operation.URI),
+			attribute.String("messaging.operation.name", verb),
+		}
 	}
-	return trace.WithAttributes(attribute.String("rpc.system.name", "wamp"), attribute.String("rpc.method", operation.URI))
+	if router, err := url.Parse(operation.Address); err == nil && operation.Address != "" {
+		attributes = append(attributes, attribute.String("server.address", cmp.Or(router.Hostname(), router.Path))) // a Unix socket has a path
+	}
+	return trace.WithAttributes(attributes...)
 }
 
 // ending returns the function that ends a span. It records only the URI or type of an error, whose text can have users' data.
-func ending(span trace.Span) func(error) {
+// statusOf returns the status code of a call that has failed, or "" if it has no answer.
+func ending(span trace.Span, operation client.Operation, statusOf func(error) string) func(error) {
 	return func(err error) {
 		defer span.End()
-		if err == nil {
-			return
+		status := "OK"
+		if err != nil {
+			status = statusOf(err)
+			kind := cmp.Or(errorURI(err), fmt.Sprintf("%T", err))
+			span.SetAttributes(attribute.String("error.type", kind))
+			span.SetStatus(codes.Error, kind)
 		}
-		kind := fmt.Sprintf("%T", err)
-		if answer, ok := errors.AsType[*client.Error](err); ok && answer != nil {
-			kind = answer.URI
+		if !operation.IsEvent && status != "" {
+			span.SetAttributes(attribute.String("rpc.response.status_code", status))
 		}
-		span.SetAttributes(attribute.String("error.type", kind))
-		span.SetStatus(codes.Error, kind)
 	}
+}
+
+// errorURI returns the URI of an error, or "" if it has none.
+func errorURI(err error) string {
+	if answer, ok := errors.AsType[*client.Error](err); ok && answer != nil {
+		return answer.URI
+	}
+	return ""
 }

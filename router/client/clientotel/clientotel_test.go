@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"go.opentelemetry.io/otel/attribute"
 	sdk "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 	"go.opentelemetry.io/otel/trace"
@@ -78,4 +79,42 @@ func TestTraceIsPassedOnWithoutAProvider(t *testing.T) {
 			t.Errorf("the event has the options %v", details)
 		}
 	}
+}
+
+func TestSpansNameRouterStatusAndOperation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		recorder := tracetest.NewSpanRecorder()
+		service := newService(sdk.NewTracerProvider(sdk.WithSpanProcessor(recorder)))
+		service.Use(func(ctx context.Context, call *client.Incoming, next func(context.Context) error) error {
+			if !trace.SpanFromContext(ctx).IsRecording() {
+				t.Errorf("the hook of %s runs outside the span", call.URI)
+			}
+			return next(ctx)
+		})
+		service.Procedure("com.echo", client.Func(func(_ context.Context, _ *client.Invocation, n int) (int, error) { return n, nil }))
+		service.Subscribe("com.news", func(*client.Event) {})
+		clienttest.New(t, service)
+		_, _ = service.Call(t.Context(), "com.echo", 1)
+		_, _ = service.Call(t.Context(), "com.echo", "one")
+		_ = service.Publish(t.Context(), "com.news", client.PublishOptions{IncludeMe: true})
+		synctest.Wait()
+
+		var got []string
+		for _, span := range recorder.Ended() {
+			attributes := attribute.NewSet(span.Attributes()...)
+			status, _ := attributes.Value("rpc.response.status_code")
+			operation, _ := attributes.Value("messaging.operation.name")
+			got = append(got, fmt.Sprintf("%v %s%s", span.SpanKind(), status.AsString(), operation.AsString()))
+			if server, _ := attributes.Value("server.address"); server.AsString() != "clienttest.invalid" {
+				t.Errorf("the %v span has the server %q", span.SpanKind(), server.AsString())
+			}
+		}
+		slices.Sort(got)
+		want := []string{
+			"client OK", "client wamp.error.invalid_argument", "consumer process", "producer publish", "server OK", "server wamp.error.invalid_argument",
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("got %q", got)
+		}
+	})
 }

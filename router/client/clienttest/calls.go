@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/pattern"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -12,6 +13,13 @@ import (
 type call struct {
 	caller, callee *peer
 	request        wamp.ID
+}
+
+// invocation is one that its callee has not got yet.
+type invocation struct {
+	id      wamp.ID
+	details map[string]any
+	payload wamp.Payload
 }
 
 // best returns the registration that gets the calls of a URI, or nil. Among equal ones it is the latest.
@@ -32,7 +40,8 @@ func (r *router) best(uri string) *binding {
 func (r *router) call(from *peer, m *wamp.Message) {
 	callee := r.best(m.URI)
 	if callee == nil {
-		from.refuse(m, wamp.ErrNoSuchProcedure, fmt.Sprintf("%q is no procedure of the service, and has no stand-in", m.URI))
+		payload := refusals.Payload(wamp.ErrNoSuchProcedure, fmt.Sprintf("%q is no procedure of the service, and has no stand-in", m.URI))
+		from.send(wamp.Message{Type: wamp.Error, Of: wamp.Call, Request: m.Request, URI: wamp.ErrNoSuchProcedure, Payload: payload}, nil)
 		return
 	}
 	details := r.details(from, m, "caller")
@@ -40,25 +49,60 @@ func (r *router) call(from *peer, m *wamp.Message) {
 	details["_term"] = r.term
 	id := r.newID()
 	r.calls[id] = call{caller: from, callee: callee.peer, request: m.Request}
-	callee.peer.send(wamp.Message{Type: wamp.Invocation, Request: id, ID: callee.id, Payload: m.Payload}, details)
+	callee.waiting = append(callee.waiting, invocation{id, details, m.Payload})
+	r.admit(callee)
+}
+
+// admit sends the waiting invocations of a registration while it has room. It drops those of canceled calls.
+func (r *router) admit(callee *binding) {
+	limited := r.realistic && callee.concurrency > 0
+	for len(callee.waiting) > 0 && (!limited || callee.invoked < callee.concurrency) {
+		next := callee.waiting[0]
+		callee.waiting = callee.waiting[1:]
+		if _, open := r.calls[next.id]; open {
+			r.invoked[next.id] = callee
+			callee.invoked++
+			callee.peer.send(wamp.Message{Type: wamp.Invocation, Request: next.id, ID: callee.id, Payload: next.payload}, next.details)
+		}
+	}
 }
 
 // answer passes a YIELD or ERROR to the caller, unless the call was canceled.
 func (r *router) answer(m *wamp.Message) {
+	progress, _ := m.Dict.Bool("progress")
+	if callee := r.invoked[m.Request]; callee != nil && !progress {
+		delete(r.invoked, m.Request)
+		callee.invoked--
+		r.admit(callee)
+	}
 	c, open := r.calls[m.Request]
 	if !open {
 		return
 	}
 	answer := wamp.Message{Type: wamp.Result, Request: c.request, Payload: m.Payload}
 	if m.Type == wamp.Error {
-		answer = wamp.Message{Type: wamp.Error, Of: wamp.Call, Request: c.request, URI: m.URI, Payload: m.Payload}
+		uri, payload := r.passedOn(m.URI, m.Payload)
+		answer = wamp.Message{Type: wamp.Error, Of: wamp.Call, Request: c.request, URI: uri, Payload: payload}
 	}
-	if progress, _ := m.Dict.Bool("progress"); progress {
+	if progress {
 		c.caller.send(answer, map[string]any{"progress": true})
 		return
 	}
 	delete(r.calls, m.Request)
 	c.caller.send(answer, nil)
+}
+
+// passedOn returns the error that a caller gets for that of a handler. The handler has run, so a refusal of its own
+// call must not arrive as a refusal of this one.
+func (r *router) passedOn(uri string, payload wamp.Payload) (string, wamp.Payload) {
+	if r.realistic {
+		return refusals.PassedOn(uri, payload)
+	}
+	_, marked := wamp.Dict{Format: payload.Format, Raw: payload.Kwargs}.Get(refusals.Mark)
+	if marked && uri == wamp.ErrNoSuchProcedure {
+		payload.Kwargs = nil
+	}
+	return uri, payload
 }
 
 // interrupt cancels the selected calls.

@@ -97,6 +97,14 @@ func (c *Client) SetTerm(term uint64) {
 	c.router.term = term
 }
 
+// SetRealistic applies two further rules of routers to the following calls. Calls beyond the Concurrency of their procedure
+// wait. And if a handler returns the refusal of its own call, its caller gets wamp.error.runtime_error.
+func (c *Client) SetRealistic(realistic bool) {
+	c.router.mu.Lock()
+	defer c.router.mu.Unlock()
+	c.router.realistic = realistic
+}
+
 // StandIn answers the service's calls of a procedure, in place of an earlier stand-in. Without one, such a call fails at
 // once with wamp.error.no_such_procedure.
 func (c *Client) StandIn(uri string, handler client.Handler, options ...client.RegisterOptions) {

@@ -19,14 +19,17 @@ import (
 type router struct {
 	running sync.WaitGroup
 
-	mu     sync.Mutex
-	lastID wamp.ID
-	caller client.Identity
-	term   uint64
+	mu        sync.Mutex
+	lastID    wamp.ID
+	caller    client.Identity
+	term      uint64
+	realistic bool
 
 	registrations, subscriptions []*binding
 	// calls are the open ones, by the id of their invocation.
 	calls map[wamp.ID]call
+	// invoked has the registration of each invocation until its callee has answered, also if the call was canceled.
+	invoked map[wamp.ID]*binding
 	// history has all events. A position is the number of those that were read.
 	history []event
 }
@@ -39,11 +42,17 @@ type binding struct {
 	match wamp.Match
 	// follows reports that a subscription has asked for positions.
 	follows bool
+	// concurrency is the limit of a registration, or 0. invoked counts its entries in router.invoked.
+	concurrency, invoked uint64
+	// waiting has the invocations that a registration has no room for, the oldest first.
+	waiting []invocation
 }
 
 func (b *binding) matches(uri string) bool { return pattern.Matches(b.match, b.uri, uri) }
 
-func newRouter() *router { return &router{term: 1, calls: map[wamp.ID]call{}} }
+func newRouter() *router {
+	return &router{term: 1, calls: map[wamp.ID]call{}, invoked: map[wamp.ID]*binding{}}
+}
 
 func (r *router) dialer(isTest bool) inside.Dial {
 	return func(context.Context, string, string) (net.Conn, error) {
@@ -73,7 +82,7 @@ func (r *router) handle(p *peer, m *wamp.Message) {
 	switch m.Type {
 	case wamp.Hello:
 		details := map[string]any{}
-		abilities.Abilities{MarksRefusals: true}.Announce(details) // and none is marked, so no call is repeated
+		abilities.Abilities{MarksRefusals: true}.Announce(details)
 		p.send(wamp.Message{Type: wamp.Welcome, ID: r.newID()}, details)
 	case wamp.Goodbye:
 		p.send(wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseGoodbyeAndOut}, nil)
@@ -109,6 +118,7 @@ func (r *router) bind(to *[]*binding, p *peer, m *wamp.Message, answer wamp.Mess
 		return nil
 	}
 	b := &binding{id: r.newID(), peer: p, uri: m.URI, match: match}
+	b.concurrency, _ = m.Dict.Uint("concurrency")
 	*to = append(*to, b)
 	p.send(wamp.Message{Type: answer, Request: m.Request, ID: b.id}, nil)
 	return b

@@ -1,4 +1,4 @@
-// Package inside exposes a Service's internals to package clienttest without exporting them to programs.
+// Package inside exposes the client's internals to packages clienttest and clientotel without exporting them to programs.
 package inside
 
 import (
@@ -21,3 +21,7 @@ type Service interface {
 
 // Attach makes a *client.Service that has not run connect with dial, and leaves its jobs to the test. Package client sets it.
 var Attach func(service any, dial Dial) (Service, error)
+
+// AnswerURI returns the URI that a caller gets for the error of a handler. canceled is the error of the handler's context.
+// Package client sets it.
+var AnswerURI func(err, canceled error) string

@@ -1,0 +1,95 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync/atomic"
+)
+
+// Hook runs around the handler of a call or event. next runs the further hooks and the handler with a context, and returns
+// their error; a panic passes through it. A hook refuses a call by returning an error in place of calling next, and may
+// replace the error of next. It cannot change a result, so returning nil does not undo an error.
+//
+// The handler of an event finds the context in [Event.Context]. The error of a hook for an event is logged.
+type Hook func(ctx context.Context, call *Incoming, next func(context.Context) error) error
+
+// Incoming is the call or event that a [Hook] encloses.
+type Incoming struct {
+	// Message has the arguments, which the handler has not decoded yet.
+	*Message
+	// URI is the procedure that was called or the topic of the event, also if the handler has a pattern.
+	URI     string
+	IsEvent bool
+	// Sender is the caller or publisher.
+	Sender Identity
+}
+
+var errNoResult = errors.New("a hook has returned nil, but next has not returned")
+
+// Use adds a hook to all handlers of [Service.Procedure], [Service.Subscribe] and [Service.Follow]. The first hook is the
+// outermost. Unlike a function that wraps a handler of [Func], a hook leaves the procedure in [Service.Signatures].
+func (s *Service) Use(hook Hook) {
+	if hook == nil {
+		panic("client: the hook is nil")
+	}
+	s.declare(func() { s.hooks = append(s.hooks, hook) })
+}
+
+// hooks are those of a Service, the outermost one first.
+type hooks []Hook
+
+// call runs the handler of a procedure inside the hooks.
+func (h hooks) call(ctx context.Context, call *Invocation, handler Handler) (any, error) {
+	if len(h) == 0 {
+		return handler(ctx, call)
+	}
+	incoming := &Incoming{Message: &call.Message, URI: call.Procedure, Sender: call.Caller()}
+	return h.around(ctx, incoming, func(ctx context.Context) (any, error) { return handler(ctx, call) })
+}
+
+// event runs the handler of a subscription inside the hooks. It logs and returns their error.
+func (h hooks) event(e *Event, handler func(*Event)) error {
+	if len(h) == 0 {
+		handler(e)
+		return nil
+	}
+	incoming := &Incoming{Message: &e.Message, URI: e.Topic, IsEvent: true, Sender: e.Publisher()}
+	_, err := h.around(e.Context(), incoming, func(ctx context.Context) (any, error) {
+		own := *e // other subscriptions may still be copying it
+		own.ctx = ctx
+		handler(&own)
+		return nil, nil
+	})
+	if err != nil {
+		slog.Error("WAMP hook failed for an event", "topic", e.Topic, "error", err)
+	}
+	return err
+}
+
+func (h hooks) around(ctx context.Context, incoming *Incoming, handle func(context.Context) (any, error)) (any, error) {
+	if len(h) == 0 {
+		return handle(ctx)
+	}
+	type outcome struct {
+		result any
+		err    error
+	}
+	var latest atomic.Pointer[outcome] // a hook may call next again, or in another goroutine
+	err := h[0](ctx, incoming, func(ctx context.Context) error {
+		result, err := h[1:].around(ctx, incoming, handle)
+		latest.Store(&outcome{result, err})
+		return err
+	})
+	inner := latest.Load()
+	switch {
+	case err != nil:
+		return nil, err
+	case inner != nil:
+		return inner.result, inner.err
+	case incoming.IsEvent:
+		return nil, nil
+	default:
+		return nil, errNoResult
+	}
+}

@@ -292,7 +292,7 @@ func (c *call) measureError(via *backlog.Via, how Outcome, errorURI string, serv
 		if how != OK {
 			word = how.String()
 		}
-		c.extras.span.End(word)
+		c.extras.span.EndWithURI(word, errorURI)
 	}
 	if c.since == 0 {
 		return

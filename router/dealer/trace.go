@@ -54,6 +54,7 @@ func (cl *Client) trace(c *call, m *wamp.Message) {
 	if span == nil {
 		return
 	}
+	span.SetServer(cl.session.Info().Local)
 	if c.extras == nil {
 		c.extras = &callExtras{}
 	}
@@ -68,6 +69,7 @@ func (cl *Client) traceInvocation(inv *invocation, d *cluster.Delivery, details 
 	if inv.span == nil {
 		return details
 	}
+	inv.span.SetServer(cl.session.Info().Peer)
 	return withTrace(cl.session.Format(), details, key, inv.span.Context())
 }
 

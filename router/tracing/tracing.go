@@ -7,6 +7,7 @@ import (
 	"context"
 	"log/slog"
 	"math/rand/v2"
+	"net"
 	"strings"
 	"time"
 
@@ -111,8 +112,11 @@ func (t *Tracer) Invocation(parent, realm, uri string) *Span {
 
 // Queued adds the span of a call that waited for the concurrency of its callee.
 func (t *Tracer) Queued(parent, realm, uri string, since time.Time) {
-	if parent != "" {
-		t.begin(parent, realm, uri, uri+" queued", api.WithTimestamp(since)).End("")
+	if parent == "" {
+		return
+	}
+	if s := t.begin(parent, realm, uri, uri+" queued", api.WithTimestamp(since)); s != nil {
+		s.span.End() // without a status code, because the call goes on
 	}
 }
 
@@ -137,10 +141,38 @@ func (t *Tracer) begin(parent, realm, uri, name string, options ...api.SpanStart
 // Context returns the trace context for what the span causes.
 func (s *Span) Context() string { return s.context }
 
+// SetServer records the address of the side that serves the call. A session without a socket has none.
+func (s *Span) SetServer(address net.Addr) {
+	if address == nil {
+		return
+	}
+	host, _, err := net.SplitHostPort(address.String())
+	if err != nil { // a Unix socket
+		host = address.String()
+	}
+	s.span.SetAttributes(attribute.String("server.address", host))
+}
+
 // End ends the span. An error is its URI, or another word for how the call ended.
 func (s *Span) End(err string) {
 	if s == nil {
 		return
+	}
+	uri := ""
+	if strings.Contains(err, ".") {
+		uri = err
+	}
+	s.EndWithURI(err, uri)
+}
+
+// EndWithURI is End for an error whose answer has a URI of its own. uri is empty if there was no answer.
+func (s *Span) EndWithURI(err, uri string) {
+	status := strings.Clone(uri) // spans outlive the frame of their message
+	if err == "" {
+		status = "OK"
+	}
+	if status != "" {
+		s.span.SetAttributes(attribute.String("rpc.response.status_code", status))
 	}
 	if err != "" {
 		s.span.SetStatus(codes.Error, "")

@@ -123,6 +123,15 @@ func TestSpansOfCalls(t *testing.T) {
 			t.Errorf("the span lacks the state of its parent, or rpc.system.name: %v", span)
 		}
 	}
+	for _, span := range []*otlp.Span{whole, at} {
+		values := map[string]string{}
+		for _, attribute := range span.Attributes {
+			values[attribute.Key] = attribute.Value.GetStringValue()
+		}
+		if !strings.HasPrefix(values["server.address"], "127.") || values["rpc.response.status_code"] != "com.example.failed" {
+			t.Errorf("the span of the failed call has the attributes %v", values)
+		}
+	}
 	if string(at.ParentSpanId) != string(whole.SpanId) {
 		t.Errorf("the span at the callee is not part of that of the call: %v", at)
 	}

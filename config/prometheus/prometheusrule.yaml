@@ -70,13 +70,14 @@ spec:
         sum by (namespace, wamp_cluster) (wamp_router_ready) == 0
         or sum by (namespace, wamp_cluster) (wamp_operator_cluster_condition{type="Available"}) == 0
           and sum by (namespace, wamp_cluster) (wamp_operator_cluster_routers{state="wanted"}) > 0
+        or max by (namespace, wamp_cluster) (up{wamp_cluster!="",namespace=""}) == 0
       for: 1m
       labels:
         severity: critical
       annotations:
         summary: No router of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} is ready.
         description: Clients cannot connect.
-        runbook: kubectl -n {{ $labels.namespace }} describe wampcluster {{ $labels.wamp_cluster }} shows what is missing. With partitionPolicy Majority, a router is not ready unless it reaches more than half of the routers.
+        runbook: kubectl -n {{ $labels.namespace }} describe wampcluster {{ $labels.wamp_cluster }} shows what is missing. With partitionPolicy Majority, a router is not ready unless it reaches more than half of the routers. Without Kubernetes, the alert also fires if Prometheus reaches no router.
     - alert: WampClusterNotReady
       expr: wamp_operator_cluster_condition{type="Ready"} == 0
       for: 10m

@@ -160,6 +160,19 @@ var calm = map[string]string{
 	"WampClusterDown":          `wamp_operator_cluster_condition{` + where + `, type="Available"} 0x60` + "\n  " + `wamp_operator_cluster_routers{` + where + `, state="wanted"} 0x60`,
 }
 
+// unreachable has routers that Prometheus cannot scrape. On Kubernetes, the operator knows whether they are down.
+var unreachable = map[string][]struct {
+	series string
+	fires  bool
+}{
+	"WampClusterDown": {
+		{`up{wamp_cluster="demo", pod="a"} 0x60` + "\n  " + `up{wamp_cluster="demo", pod="b"} 1x9 0x50`, true},
+		{`up{wamp_cluster="demo", pod="a"} 0x60` + "\n  " + `up{wamp_cluster="demo", pod="b"} 1x60`, false},
+		{`up{` + where + `, pod="a"} 0x60`, false},
+		{`up{job="database"} 0x60`, false},
+	},
+}
+
 // Every alert fires for what it means, and none does for an hour as it should be, nor for a rolling update.
 func TestAlertsFire(t *testing.T) {
 	var rules struct {
@@ -185,6 +198,11 @@ func TestAlertsFire(t *testing.T) {
 				for _, fault := range []string{faults[rule.Alert], others[rule.Alert]} {
 					if fault != "" && !fires(t, "load 1m\n  "+fault+"\n", rule.Expr, hold) {
 						t.Errorf("it does not fire for\n%s", fault)
+					}
+				}
+				for _, test := range unreachable[rule.Alert] {
+					if fires(t, "load 1m\n  "+test.series+"\n", rule.Expr, hold) != test.fires {
+						t.Errorf("firing should be %t for\n%s", test.fires, test.series)
 					}
 				}
 				if series := calm[rule.Alert]; series != "" && fires(t, "load 1m\n  "+series+"\n", rule.Expr, hold) {

@@ -8,7 +8,7 @@ from fastapi import FastAPI, HTTPException
 from pydantic import BaseModel, PositiveInt
 from wamp_service import CallError, Service
 
-service = Service(validate=True)
+service = Service(validate=True, validate_results=True)
 
 
 class Order(BaseModel):

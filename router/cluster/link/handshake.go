@@ -11,6 +11,7 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
 )
 
 // HandshakeWait is how long a handshake may take.
@@ -93,7 +94,7 @@ func introduce(ctx context.Context, conn net.Conn, config *tls.Config, h Hello) 
 	bare := conn // conn may be replaced before ctx ends
 	defer context.AfterFunc(ctx, func() { _ = bare.SetDeadline(time.Unix(1, 0)) })()
 	if config != nil {
-		conn = tls.Client(conn, config)
+		conn = tls.Client(socket.BelowTLS(conn), config)
 	}
 	limit := uint32(maxControl)
 	if h.Calls {

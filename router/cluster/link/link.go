@@ -135,7 +135,7 @@ func (l *Link) QueueControl(encode func(dst []byte) ([]byte, error)) {
 }
 
 // FlushControl sends the queued control messages. If now is set, this goroutine writes what the connection takes without
-// waiting. The link's writer sends the rest, and everything on an encrypted link. FlushControl never blocks.
+// waiting. The link's writer sends the rest. FlushControl never blocks.
 func (l *Link) FlushControl(now bool) { l.control.Flush(now) }
 
 // Run serves the link until it breaks. It returns after all of its goroutines have ended.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
 )
 
 // Neighbor is another replica that may relay a link.
@@ -189,7 +190,7 @@ func (l *Mesh) handshake(conn net.Conn) error {
 	bare := conn // conn may be replaced before l is closed
 	defer context.AfterFunc(l.ctx, func() { _ = bare.Close() })()
 	if l.tls != nil {
-		conn = tls.Server(conn, l.tls)
+		conn = tls.Server(socket.BelowTLS(conn), l.tls)
 	}
 	s := newStream(conn, maxControl)
 	var h Hello

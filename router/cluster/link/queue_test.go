@@ -34,8 +34,13 @@ func TestHeartbeatsDoNotWaitForAFlush(t *testing.T) {
 
 // The other side reads nothing until all is flushed, and that is more than the sockets hold.
 func TestFlushOfControlMessagesKeepsTheirOrderAndDoesNotBlock(t *testing.T) {
+	t.Run("unencrypted", func(t *testing.T) { testFlushToFullSocket(t, tcpStreams) })
+	t.Run("encrypted", func(t *testing.T) { testFlushToFullSocket(t, encryptedStreams) })
+}
+
+func testFlushToFullSocket(t *testing.T, streams func(*testing.T) (a, b *stream)) {
 	const messages = 512
-	here, there := tcpStreams(t)
+	here, there := streams(t)
 	l := &Link{control: here}
 	var wg sync.WaitGroup
 	defer wg.Wait()

@@ -4,6 +4,7 @@
 package socket
 
 import (
+	"crypto/tls"
 	"io"
 	"net"
 	"os"
@@ -17,9 +18,10 @@ type Socket struct {
 	raw   syscall.RawConn // nil: conn is asked
 	read  transfer
 	write transfer
+	tls   *sealer // nil unless conn is TLS above BelowTLS
 
 	// BeforeWait, when set, is called by Read before it waits because no data has arrived. Only
-	// sockets that are Direct call it.
+	// unencrypted sockets that are Direct call it.
 	BeforeWait func()
 }
 
@@ -31,8 +33,8 @@ type transfer struct {
 	call func(fd uintptr) (done bool)
 }
 
-// New returns the Socket of a connection. Only kernel sockets, TCP or Unix, are accessed directly.
-// For others, such as TLS, it calls the methods of the connection.
+// New returns the Socket of a connection. Only kernel sockets, TCP or Unix, are accessed directly, also under TLS
+// (see BelowTLS). For others it calls the methods of the connection.
 func New(conn net.Conn) *Socket {
 	s := &Socket{conn: conn}
 	switch c := conn.(type) {
@@ -40,6 +42,8 @@ func New(conn net.Conn) *Socket {
 		s.raw, _ = direct(c)
 	case *net.UnixConn:
 		s.raw, _ = direct(c)
+	case *tls.Conn:
+		s.tls = newSealer(c)
 	}
 	if s.raw != nil {
 		s.read.call, s.write.call = s.receive, s.write.send
@@ -48,7 +52,7 @@ func New(conn net.Conn) *Socket {
 }
 
 // Direct reports whether TryWrite can write.
-func (s *Socket) Direct() bool { return s.raw != nil }
+func (s *Socket) Direct() bool { return s.raw != nil || s.tls != nil }
 
 // Read implements io.Reader.
 func (s *Socket) Read(b []byte) (int, error) {
@@ -72,6 +76,9 @@ func (s *Socket) Read(b []byte) (int, error) {
 
 // Write implements io.Writer.
 func (s *Socket) Write(b []byte) (int, error) {
+	if s.tls != nil {
+		return s.tls.write(b)
+	}
 	n := s.TryWrite(b)
 	if n == len(b) {
 		return n, nil
@@ -81,8 +88,12 @@ func (s *Socket) Write(b []byte) (int, error) {
 }
 
 // TryWrite writes as much as possible without blocking, and returns how much that was. Errors are
-// reported when the rest is written.
+// reported when the rest is written. The next write must continue with that rest, which TLS may have encrypted already.
 func (s *Socket) TryWrite(b []byte) int {
+	if s.tls != nil {
+		n, _ := s.tls.tryWrite(b) // TLS repeats its error
+		return n
+	}
 	if s.raw == nil || len(b) == 0 {
 		return 0
 	}

@@ -1,0 +1,154 @@
+package socket
+
+import (
+	"crypto/tls"
+	"errors"
+	"net"
+	"sync"
+)
+
+const (
+	// sealAtOnce is how many bytes are encrypted for one system call: four full records.
+	sealAtOnce = 64 << 10
+	// maxPending bounds the records that wait for the kernel. A Socket seals no more while any wait, but TLS
+	// answers some messages by itself, whether or not the peer reads.
+	maxPending = 2 * sealAtOnce
+)
+
+var errPending = errors.New("too many TLS records are pending")
+
+// BelowTLS prepares a connection for tls.Client or tls.Server, so that the Socket of the TLS connection is Direct.
+// Other connections than kernel sockets are returned unchanged.
+//
+// The TLS connection works as usual until its Socket writes for the first time. From then on, only the Socket may write.
+func BelowTLS(conn net.Conn) net.Conn {
+	sock := New(conn)
+	if sock.raw == nil {
+		return conn
+	}
+	return &recordConn{Conn: conn, sock: sock}
+}
+
+// recordConn carries the records of a tls.Conn. A write error of a tls.Conn is permanent, so a write cannot be
+// attempted and repeated above TLS. Instead, recordConn accepts each record, and keeps what the kernel does not take.
+type recordConn struct {
+	net.Conn
+	sock *Socket
+
+	mu          sync.Mutex // never held during a wait
+	nonblocking bool       // a Socket has taken over the writing
+	gathering   bool       // further records follow, and share a system call
+	pending     []byte     // accepted and not yet written; at most maxPending bytes
+}
+
+// NetConn returns the kernel's socket.
+func (c *recordConn) NetConn() net.Conn { return c.Conn }
+
+func (c *recordConn) Read(b []byte) (int, error) { return c.sock.Read(b) }
+
+func (c *recordConn) Write(record []byte) (int, error) {
+	c.mu.Lock()
+	if !c.nonblocking {
+		c.mu.Unlock()
+		return c.Conn.Write(record)
+	}
+	defer c.mu.Unlock()
+	if len(c.pending)+len(record) > maxPending {
+		return 0, errPending
+	}
+	written := 0
+	if !c.gathering && len(c.pending) == 0 { // a record of TLS itself, such as close_notify
+		written = c.sock.TryWrite(record)
+	}
+	c.pending = append(c.pending, record[written:]...)
+	return len(record), nil
+}
+
+// gather keeps the following records until tryFlush.
+func (c *recordConn) gather() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.nonblocking = true
+	c.gathering = true
+}
+
+// tryFlush writes pending records without waiting, and reports whether none is left.
+func (c *recordConn) tryFlush() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.gathering = false
+	c.dropLocked(c.sock.TryWrite(c.pending))
+	return len(c.pending) == 0
+}
+
+// flush waits until the pending records are written. They stay in pending meanwhile, so no record overtakes them.
+func (c *recordConn) flush() error {
+	c.mu.Lock()
+	records := c.pending
+	c.mu.Unlock()
+	n, err := c.Conn.Write(records)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.dropLocked(n)
+	return err
+}
+
+func (c *recordConn) dropLocked(written int) {
+	left := copy(c.pending, c.pending[written:])
+	c.pending = c.pending[:left]
+}
+
+// sealer writes to a TLS connection. Bytes count as written only when the kernel has their records. So a caller sees
+// an ordinary partial write, and its limits and its detection of stalls cover the pending records too.
+type sealer struct {
+	conn    *tls.Conn
+	records *recordConn
+	// sealed is the number of bytes that are encrypted and not yet reported as written. The next write begins with them.
+	sealed int
+}
+
+// newSealer returns nil unless the connection below TLS comes from BelowTLS.
+func newSealer(conn *tls.Conn) *sealer {
+	records, ok := conn.NetConn().(*recordConn)
+	if !ok {
+		return nil
+	}
+	return &sealer{conn: conn, records: records}
+}
+
+// tryWrite writes until the socket is full or broken. Its error is that of TLS.
+func (s *sealer) tryWrite(b []byte) (int, error) {
+	written := 0
+	for written < len(b) {
+		if s.sealed == 0 {
+			s.records.gather()
+			n, err := s.conn.Write(b[written:min(written+sealAtOnce, len(b))])
+			if err != nil {
+				return written, err
+			}
+			s.sealed = n
+		}
+		if !s.records.tryFlush() {
+			break
+		}
+		n := min(s.sealed, len(b)-written)
+		s.sealed -= n
+		written += n
+	}
+	return written, nil
+}
+
+// write writes all of b, and waits if it has to.
+func (s *sealer) write(b []byte) (int, error) {
+	written := 0
+	for {
+		n, err := s.tryWrite(b[written:])
+		written += n
+		if err != nil || written == len(b) {
+			return written, err
+		}
+		if err := s.records.flush(); err != nil {
+			return written, err
+		}
+	}
+}

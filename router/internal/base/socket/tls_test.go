@@ -1,0 +1,121 @@
+package socket
+
+import (
+	"bytes"
+	"crypto/ed25519"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"io"
+	"math/rand/v2"
+	"net"
+	"testing"
+)
+
+// overTLS runs a test with the two ends of a TLS connection whose handshake is complete.
+func overTLS(t *testing.T, test func(t *testing.T, s *Socket, there *tls.Conn)) {
+	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	der, err := x509.CreateCertificate(rand.NewChaCha8([32]byte{}), &x509.Certificate{}, &x509.Certificate{}, key.Public(), key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	config := &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}, InsecureSkipVerify: true}
+	over(t, []string{"tcp", "unix"}, func(t *testing.T, plain *Socket, there net.Conn) {
+		server := tls.Server(BelowTLS(plain.conn), config)
+		client := tls.Client(there, config)
+		done := make(chan error)
+		go func() { done <- client.Handshake() }()
+		if err := errors.Join(server.Handshake(), <-done); err != nil {
+			t.Fatal(err)
+		}
+		test(t, New(server), client)
+	})
+}
+
+// fill writes more than the sockets hold. It returns the data, and how much of it was written.
+func fill(t *testing.T, s *Socket) (data []byte, written int) {
+	t.Helper()
+	data = make([]byte, 24<<20)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(data)
+	for range 100 {
+		written += s.TryWrite(data[written:])
+	}
+	if written == 0 || written == len(data) {
+		t.Fatalf("%d of %d bytes were written to a peer that does not read", written, len(data))
+	}
+	return data, written
+}
+
+func TestPartialWritesOfTLSLoseNothing(t *testing.T) {
+	overTLS(t, func(t *testing.T, s *Socket, there *tls.Conn) {
+		data, written := fill(t, s)
+		received := make(chan []byte, 1)
+		go func() {
+			all, _ := io.ReadAll(there)
+			received <- all
+		}()
+		random := rand.New(rand.NewPCG(1, 1))
+		for written < len(data) {
+			size := 1 + random.IntN(1<<random.IntN(21))
+			next := data[written:min(written+size, len(data))]
+			if random.IntN(4) > 0 {
+				written += s.TryWrite(next)
+				continue
+			}
+			n, err := s.Write(next)
+			if err != nil || n != len(next) {
+				t.Fatalf("wrote %d of %d bytes: %v", n, len(next), err)
+			}
+			written += n
+		}
+		_ = s.conn.Close()
+		if all := <-received; !bytes.Equal(all, data) {
+			t.Errorf("the %d bytes that arrived differ from the %d that were written", len(all), len(data))
+		}
+	})
+}
+
+func TestWrittenBytesOfTLSArriveWithoutAnotherWrite(t *testing.T) {
+	overTLS(t, func(t *testing.T, s *Socket, there *tls.Conn) {
+		data, written := fill(t, s)
+		_ = s.tls.records.Close()
+		all, _ := io.ReadAll(there)
+		if !bytes.HasPrefix(all, data[:written]) {
+			t.Errorf("%d bytes counted as written, and %d arrived", written, len(all))
+		}
+	})
+}
+
+func TestPendingRecordsAreBounded(t *testing.T) {
+	overTLS(t, func(t *testing.T, s *Socket, _ *tls.Conn) {
+		fill(t, s)
+		records := s.tls.records
+		if n := len(records.pending); n > sealAtOnce+sealAtOnce/50 {
+			t.Errorf("%d bytes are pending, more than the records of one write", n)
+		}
+		var err error
+		for i := 0; i < maxPending && err == nil; i++ {
+			_, err = records.Write(make([]byte, 27)) // as when TLS answers a KeyUpdate
+		}
+		if !errors.Is(err, errPending) || len(records.pending) > maxPending {
+			t.Errorf("%d bytes are pending, and the error is %v", len(records.pending), err)
+		}
+	})
+}
+
+func TestCloseEndsABlockedWriteOfTLS(t *testing.T) {
+	overTLS(t, func(t *testing.T, s *Socket, _ *tls.Conn) {
+		data, written := fill(t, s)
+		ended := make(chan error)
+		go func() {
+			_, err := s.Write(data[written:])
+			ended <- err
+		}()
+		if err := s.conn.Close(); err != nil {
+			t.Errorf("Close waited for the peer: %v", err)
+		}
+		if err := <-ended; err == nil {
+			t.Error("the write succeeded")
+		}
+	})
+}

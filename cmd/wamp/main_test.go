@@ -284,6 +284,10 @@ func TestBench(t *testing.T) {
 	if len(lines) < 3 || all.Calls == 0 || all.Failed != 0 || all.P50ms <= 0 || all.P50ms > all.P99ms || all.P99ms > all.Maxms {
 		t.Errorf("got\n%s", out)
 	}
+	code, out, said = execute(t, "", "bench", "--address", address, "--rate", "0.01", "--callers", "2", "--duration", "300ms", "-o", "json")
+	if code != 0 || !strings.Contains(out, `"calls":1,`) {
+		t.Errorf("a call every 100 s: exit status %d, want one call in %s%s", code, out, said)
+	}
 	code, out, said = execute(t, "", "bench", "com.example.gone", "--address", address, "--duration", "100ms")
 	if code != 1 || !strings.Contains(said, "calls ended in wamp.error.no_such_procedure") || !strings.Contains(out, " failed\n") {
 		t.Errorf("without a callee: code %d, %s\n%s", code, said, out)
@@ -333,6 +337,7 @@ func TestContexts(t *testing.T) {
 		{"context", "use", "shop"}, {"call", "x", "--context", "shop"}, {"context", "set", "../up"}, {"call", "x", "--method", "magic"},
 		{"call", "x", "-o", "xml"}, {"register", "x"}, {"register", "x", "--value", "1", "--echo"}, {"subscribe", "x", "--match", "some"},
 		{"call", "x", "-k", "y"}, {"bench", "--callers", "0"},
+		{"bench", "--rate", "-1"}, {"bench", "--rate", "NaN"}, {"bench", "--rate", "5", "--in-flight", "2"},
 	} {
 		if code, out, said := execute(t, "", args...); code != 2 || said == "" {
 			t.Errorf("wamp %v: code %d, %s%s", args, code, out, said)

@@ -1,4 +1,4 @@
-// Package loadgen keeps calls in flight and counts their latencies and failures, for wamp bench
+// Package loadgen keeps calls in flight or offers them at a rate, and counts their latencies and failures, for wamp bench
 // and the benchmarks.
 package loadgen
 
@@ -24,6 +24,7 @@ const (
 type Generator struct {
 	stopped atomic.Bool
 	lanes   sync.WaitGroup
+	open    atomic.Int64 // offered calls without an answer
 	buckets [64 << subBits]atomic.Uint64
 
 	mu       sync.Mutex
@@ -104,7 +105,8 @@ func (g *Generator) Failures() map[string]uint64 {
 	return maps.Clone(g.failures)
 }
 
-// Stop ends the lanes and waits for their last calls. If any stays unanswered, it counts one failure.
+// Stop ends the lanes and waits for their last calls. If any stays unanswered, it counts one failure,
+// or one for each offered call.
 func (g *Generator) Stop() {
 	g.stopped.Store(true)
 	ended := make(chan struct{})
@@ -115,6 +117,8 @@ func (g *Generator) Stop() {
 	select {
 	case <-ended:
 	case <-time.After(ending):
-		g.record(time.Time{}, errors.New("no answer came"))
+		for range max(1, g.open.Load()) {
+			g.record(time.Time{}, errors.New("no answer came"))
+		}
 	}
 }

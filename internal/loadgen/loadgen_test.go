@@ -41,3 +41,28 @@ func TestResultsFailuresAndSilence(t *testing.T) {
 		}
 	})
 }
+
+func TestOfferedCallsDoNotWaitForAnswers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var g Generator
+		g.Offer(300, func(n int) error {
+			switch n % 3 {
+			case 0:
+				time.Sleep(2 * time.Second)
+			case 1:
+				return &client.Error{URI: "com.example.error"}
+			default:
+				<-t.Context().Done()
+			}
+			return nil
+		})
+		time.Sleep(999 * time.Millisecond)
+		g.Stop()
+		if h := g.Latencies(); h.Count != 100 || h.Quantile(1).Round(100*time.Millisecond) != 2*time.Second {
+			t.Errorf("%d calls of up to %v, want 100 of 2s", h.Count, h.Quantile(1))
+		}
+		if got, want := g.Failures(), (map[string]uint64{"com.example.error": 100, "no answer came": 100}); !maps.Equal(got, want) {
+			t.Errorf("failures are %v, want %v", got, want)
+		}
+	})
+}

@@ -13,10 +13,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
+// minRate and maxRate bound --rate, in calls a second.
+const minRate, maxRate = 0.001, 1e6
+
 // bench measures calls.
 type bench struct {
 	callers, callees, inFlight, size int
 	duration, every                  time.Duration
+	rate                             float64
 
 	uri       string // of the procedure that it registers
 	procedure string
@@ -34,11 +38,22 @@ func benchCommand(t *tool, name string) *cobra.Command {
 procedure it registers one of its own with --callees callees. It ends with code 1 when a call
 failed.
 
+Each caller waits for an answer before its next call, which cannot overload a pool. With --rate,
+calls arrive at that rate whatever the answers do, and a given --timeout applies to each call.
+
 Start it with --duration 0 before a rolling update to see what clients notice of that.`,
 		Example: `  ` + name + ` bench
   ` + name + ` bench --callers 8 --in-flight 16 --duration 1m
-  ` + name + ` bench com.example.add 2 3 --duration 0`,
-		Args: func(*cobra.Command, []string) error {
+  ` + name + ` bench com.example.add 2 3 --duration 0
+  ` + name + ` bench com.example.resize --rate 200 --callers 9`,
+		Args: func(cmd *cobra.Command, _ []string) error {
+			inRange := b.rate >= minRate && b.rate <= maxRate
+			if b.rate != 0 && !inRange {
+				return fmt.Errorf("--rate must be between %g and %.0f calls a second", minRate, maxRate)
+			}
+			if b.rate != 0 && cmd.Flags().Changed("in-flight") {
+				return errors.New("--rate and --in-flight cannot be combined")
+			}
 			if b.callers < 1 || b.inFlight < 1 || b.callees < 1 || b.size < 0 || b.every <= 0 {
 				return errors.New("--callers, --callees, --in-flight and --every are at least 1, and --size is not negative")
 			}
@@ -59,6 +74,7 @@ Start it with --duration 0 before a rolling update to see what clients notice of
 	f := cmd.Flags()
 	f.IntVar(&b.callers, "callers", 1, "connections that call")
 	f.IntVar(&b.inFlight, "in-flight", 1, "calls in flight for each caller")
+	f.Float64Var(&b.rate, "rate", 0, "calls a second of all callers together, sent without waiting for answers")
 	f.IntVar(&b.callees, "callees", 1, "connections that answer, without PROCEDURE")
 	f.StringVar(&b.uri, "uri", "", "URI that the callees register, without PROCEDURE (default com.wamp-bench.SESSION)")
 	f.IntVar(&b.size, "size", 16, "bytes of the argument, without PROCEDURE")
@@ -106,11 +122,7 @@ func (b *bench) run(t *tool, cmd *cobra.Command) error {
 		defer stop()
 	}
 	began := time.Now()
-	for _, c := range callers {
-		for range b.inFlight {
-			b.load.Call(c, nil, b.procedure, b.args...)
-		}
-	}
+	b.start(t, cmd, callers)
 	// Not after report, which blocks while its output does.
 	stopped := make(chan struct{})
 	context.AfterFunc(ctx, func() {
@@ -122,6 +134,26 @@ func (b *bench) run(t *tool, cmd *cobra.Command) error {
 	f := b.figures(b.load.Latencies(), time.Since(began))
 	f.Total, f.Errors = true, b.load.Failures()
 	return (&printer{cmd: cmd, output: t.output}).total(&f)
+}
+
+// start begins the calls.
+func (b *bench) start(t *tool, cmd *cobra.Command, callers []*client.Client) {
+	if b.rate == 0 {
+		for _, c := range callers {
+			for range b.inFlight {
+				b.load.Call(c, nil, b.procedure, b.args...)
+			}
+		}
+		return
+	}
+	// The flag's default must not replace the procedure's declared timeout.
+	if cmd.Flags().Changed("timeout") {
+		b.args = append(b.args, client.Options{"timeout": t.timeout.Milliseconds()})
+	}
+	b.load.Offer(b.rate, func(n int) error {
+		_, err := callers[n%len(callers)].Call(context.Background(), b.procedure, b.args...)
+		return err
+	})
 }
 
 // report prints a line every now and then, until ctx ends.

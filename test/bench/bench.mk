@@ -20,7 +20,8 @@ bench-build: $(BENCH_BIN)/nats-server
 	@cd $(BENCH_SRC) && go build -o $(BENCH_BIN)/ ./cmd/...
 
 .PHONY: bench
-bench: bench-build ## Compare speed with nexus and nats-server, in about 19 minutes (BENCH='-only "1x1" -rounds 5')
+bench: bench-build ## Compare speed with nexus, nats-server and HAProxy, in about 25 minutes (BENCH='-only "1x1" -rounds 5')
+	@command -v haproxy >/dev/null || hack/apt-install haproxy || true
 	@$(BENCH_BIN)/bench $(BENCH)
 
 # Compare speed for one work: 8 callers with 16 small calls in flight, in about a minute.

@@ -35,6 +35,7 @@ func printAims(out io.Writer, results Results) {
 		if counterpart, exists := w.counterpart(e); exists && w.aim > 0 {
 			compare(w.Work, e, counterpart, cost, w.aim, "CPU of that of nats-server")
 		}
+		compare(w.Work, e, rival(e, Unencrypted), cost, 1.15, "CPU of that with unencrypted links")
 	}
 	for _, w := range Works {
 		for _, e := range w.entries() {

@@ -33,7 +33,7 @@ type Config struct {
 	Devices          int    // of the work fleet
 	Out              io.Writer
 
-	setting string // Work.Setting of the work that runs
+	current Work // the work that runs
 }
 
 // Results are the reports of all rounds; Idle, Fleet and Clients are nil when they were not
@@ -85,6 +85,11 @@ func Run(ctx context.Context, cfg Config) error {
 			return fmt.Errorf("clients: %w", err)
 		}
 	}
+	if cfg.Only.MatchString("overload") {
+		if err := cfg.overload(ctx); err != nil {
+			return fmt.Errorf("overload: %w", err)
+		}
+	}
 	if cfg.Only.MatchString("http") {
 		if err := cfg.http(ctx); err != nil {
 			return fmt.Errorf("http: %w", err)
@@ -102,7 +107,7 @@ func (cfg Config) work(ctx context.Context, w Work) (map[Entry][]*load.Report, e
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	cfg.Policy = cmp.Or(w.Policy, cfg.Policy)
-	cfg.setting = w.Setting
+	cfg.current = w
 	type group struct {
 		server   string
 		replicas int

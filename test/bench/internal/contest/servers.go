@@ -3,7 +3,10 @@
 package contest
 
 import (
+	"bytes"
 	"context"
+	"crypto/rand"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -18,21 +21,23 @@ import (
 
 // The names of what is compared, as the table has them.
 const (
-	Ours     = "wamp-router"
-	NoLoop   = "no event loop" // wamp-router with eventLoop: Disabled
-	Baseline = "baseline"      // another build of wamp-router
-	Nexus    = "nexus"
-	NATS     = "nats-server"
-	Queue    = "JetStream" // nats-server with a work queue in memory
-	Relay    = "bare relay"
+	Ours        = "wamp-router"
+	NoLoop      = "no event loop"     // wamp-router with eventLoop: Disabled
+	Baseline    = "baseline"          // another build of wamp-router
+	Unencrypted = "unencrypted links" // wamp-router without a cluster key
+	Nexus       = "nexus"
+	NATS        = "nats-server"
+	Queue       = "JetStream" // nats-server with a work queue in memory
+	Relay       = "bare relay"
 )
 
 // set is the processes that serve as one.
 type set struct {
-	servers []*process.Server
-	pids    []int
-	policy  string // of the procedure that is called
-	setting string // a further field of its WampProcedure
+	servers     []*process.Server
+	pids        []int
+	policy      string // of the procedure that is called
+	work        Work
+	unencrypted bool // the routers have no cluster key
 	// address of each replica, by protocol
 	address map[wire.Protocol][]string
 	admin   []string // of wamp-router
@@ -55,16 +60,17 @@ func (s *set) stop() {
 type starter func(ctx context.Context, bin, dir string, replicas int, s *set) error
 
 var starters = map[string]starter{
-	Ours: startOurs, Baseline: startOurs, NoLoop: startNoLoop, Nexus: startNexus, NATS: startNATS, Queue: startJetStream, Relay: startRelay,
+	Ours: startOurs, Baseline: startOurs, Unencrypted: startOurs, NoLoop: startNoLoop, Nexus: startNexus, NATS: startNATS, Queue: startJetStream, Relay: startRelay,
 }
 
 func (cfg Config) start(ctx context.Context, name, dir string, replicas int) (*set, error) {
-	s := &set{policy: cfg.Policy, setting: cfg.setting, address: map[wire.Protocol][]string{}}
+	s := &set{policy: cfg.Policy, work: cfg.current, unencrypted: name == Unencrypted, address: map[wire.Protocol][]string{}}
 	if name == Baseline {
-		cfg.Bin, dir = cfg.Baseline, filepath.Join(dir, name)
-		if err := os.MkdirAll(dir, 0o700); err != nil {
-			return nil, err
-		}
+		cfg.Bin = cfg.Baseline
+	}
+	dir, err := os.MkdirTemp(dir, "servers")
+	if err != nil {
+		return nil, err
 	}
 	if err := starters[name](ctx, cfg.Bin, dir, replicas, s); err != nil {
 		s.stop()
@@ -74,9 +80,15 @@ func (cfg Config) start(ctx context.Context, name, dir string, replicas int) (*s
 }
 
 // realmDocument returns what wamp-router serves: a realm that is open to all clients, and the procedure that is called.
-func realmDocument(policy, setting string) string {
-	if setting != "" {
-		setting = ", " + setting
+func realmDocument(policy string, w Work) string {
+	kind := "WampProcedure"
+	fields := "uri: " + wire.Procedure
+	if w.Service {
+		kind = "WampService"
+		fields = "procedures: [{" + fields + "}]"
+	}
+	if w.Setting != "" {
+		fields += ", " + w.Setting
 	}
 	return `apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
@@ -91,9 +103,9 @@ spec:
       permissions: [{uri: "", match: prefix, allow: [call, register, publish, subscribe]}]
 ---
 apiVersion: wamp-operator.io/v1alpha1
-kind: WampProcedure
+kind: ` + kind + `
 metadata: {name: called}
-spec: {clusterRef: {name: bench}, realm: ` + wire.Realm + `, uri: ` + wire.Procedure + `, invoke: ` + policy + setting + `}
+spec: {clusterRef: {name: bench}, realm: ` + wire.Realm + `, invoke: ` + policy + ", " + fields + `}
 `
 }
 
@@ -105,10 +117,6 @@ func startOurs(ctx context.Context, bin, dir string, replicas int, s *set) error
 const noLoop = "eventLoop: Disabled\n"
 
 func startNoLoop(ctx context.Context, bin, dir string, replicas int, s *set) error {
-	dir, err := os.MkdirTemp(dir, "no-loop")
-	if err != nil {
-		return err
-	}
 	return startRouters(ctx, bin, dir, replicas, noLoop, s)
 }
 
@@ -119,8 +127,23 @@ func startRouters(ctx context.Context, bin, dir string, replicas int, more strin
 		return err
 	}
 	realm := filepath.Join(dir, "realm.yaml")
-	if err := os.WriteFile(realm, []byte(realmDocument(s.policy, s.setting)), 0o600); err != nil {
+	if err := os.WriteFile(realm, []byte(realmDocument(s.policy, s.work)), 0o600); err != nil {
 		return err
+	}
+	keyFile := ""
+	if !s.unencrypted {
+		keyFile = filepath.Join(dir, "cluster.key")
+		key := base64.StdEncoding.EncodeToString([]byte(rand.Text()[:24]))
+		if err := os.WriteFile(keyFile, []byte(key), 0o600); err != nil {
+			return err
+		}
+	}
+	if s.work.secure() {
+		file := filepath.Join(dir, "tls.pem")
+		if _, err := writeCertificate(file); err != nil {
+			return err
+		}
+		more += fmt.Sprintf("tls: {certFile: %q, keyFile: %[1]q}\n", file)
 	}
 	for i := range replicas {
 		name := fmt.Sprintf("wamp-router-%d-of-%d", i, replicas)
@@ -131,10 +154,10 @@ func startRouters(ctx context.Context, bin, dir string, replicas int, more strin
 kind: RouterConfiguration
 listen: %s
 admin: {listen: %q}
-cluster: {name: bench, replica: %s, gossip: %q, links: %q, advertise: 127.0.0.1, join: [%q]}
+cluster: {name: bench, replica: %s, gossip: %q, links: %q, advertise: 127.0.0.1, join: [%q], keyFile: %q}
 documents: [realm.yaml]
 drainTimeout: 1s
-%s`, client, admin, name, loopback(port[2]), loopback(port[3]), loopback(ports[2]), more), 0o600)
+%s`, client, admin, name, loopback(port[2]), loopback(port[3]), loopback(ports[2]), keyFile, more), 0o600)
 		if err != nil {
 			return err
 		}
@@ -143,7 +166,7 @@ drainTimeout: 1s
 			return err
 		}
 		s.admin = append(s.admin, admin)
-		for _, p := range []wire.Protocol{wire.Raw, wire.RawJSON, wire.Converted, wire.Web} {
+		for _, p := range []wire.Protocol{wire.Raw, wire.RawJSON, wire.Converted, wire.Web, wire.SecureWeb} {
 			s.address[p] = append(s.address[p], client)
 		}
 	}
@@ -185,19 +208,44 @@ func startNexus(ctx context.Context, bin, dir string, _ int, s *set) error {
 		"-realm", wire.Realm, "-rawsocket", raw, "-websocket", web))
 }
 
+// startNATS starts nats-servers whose routes have TLS, as the links of routers do.
 func startNATS(ctx context.Context, bin, dir string, replicas int, s *set) error {
-	ports, err := process.FreePorts(2 * replicas)
+	ports, err := process.FreePorts(3 * replicas)
 	if err != nil {
 		return err
 	}
+	certificate := filepath.Join(dir, "tls.pem")
+	if _, err := writeCertificate(certificate); err != nil {
+		return err
+	}
+	tls := fmt.Sprintf("tls {cert_file: %q, key_file: %[1]q, ca_file: %[1]q}", certificate)
 	for i := range replicas {
-		address := loopback(ports[2*i])
-		args := []string{"-a", "127.0.0.1", "-p", fmt.Sprint(ports[2*i])}
+		port := ports[3*i:]
+		listens := []string{loopback(port[0])}
+		s.address[wire.NATS] = append(s.address[wire.NATS], listens[0])
+		config := fmt.Sprintf("listen: %q\n", listens[0])
 		if replicas > 1 {
-			args = append(args, "--cluster_name", "bench", "--cluster", "nats://"+loopback(ports[2*i+1]), "--routes", "nats://"+loopback(ports[1]))
+			config += fmt.Sprintf("cluster {name: bench, listen: %q, routes: [%q], %s}\n", loopback(port[1]), "nats://"+loopback(ports[1]), tls)
 		}
-		s.address[wire.NATS] = append(s.address[wire.NATS], address)
-		if err := s.add(process.Start(ctx, dir, fmt.Sprintf("nats-%d-of-%d", i, replicas), []string{address}, filepath.Join(bin, "nats-server"), args...)); err != nil {
+		if s.work.secure() {
+			web := loopback(port[2])
+			listens = append(listens, web)
+			s.address[wire.SecureNATS] = append(s.address[wire.SecureNATS], web)
+			config += fmt.Sprintf("websocket {listen: %q, %s}\n", web, tls)
+		}
+		name := fmt.Sprintf("nats-%d-of-%d", i, replicas)
+		file := filepath.Join(dir, name+".conf")
+		if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
+			return err
+		}
+		if err := s.add(process.Start(ctx, dir, name, listens, filepath.Join(bin, "nats-server"), "-c", file)); err != nil {
+			return err
+		}
+	}
+	// Without routes, each server would pass its calls to its own callee, and nothing would fail.
+	for _, server := range s.servers {
+		routed := func() bool { return replicas == 1 || bytes.Contains(server.Log(), []byte("Route connection created")) }
+		if err := server.Await(ctx, "connect its routes", routed); err != nil {
 			return err
 		}
 	}

@@ -15,7 +15,7 @@ import (
 func inSummary(w Work, e Entry) bool {
 	ours := w.entries()[0]
 	counterpart, _ := w.counterpart(ours)
-	return e == ours || e == counterpart || e == rival(ours, Nexus) || e == rival(ours, Baseline)
+	return e == ours || e == counterpart || e == rival(ours, Nexus) || e == rival(ours, Baseline) || e == rival(ours, Unencrypted)
 }
 
 // noCounterpart stands in place of the ratio for a work that nats-server cannot do.
@@ -66,6 +66,9 @@ func (cfg Config) rowName(w Work, e Entry) string {
 	name := fmt.Sprintf("calls, %s, %dx%d", cmp.Or(w.Policy, cfg.Policy), w.Callers, w.InFlight)
 	if w.Events {
 		name = fmt.Sprintf("events, 1 to %d, bursts of %d", w.Callees, w.InFlight)
+	}
+	if w.Service {
+		name += ", WampService"
 	}
 	if w.Setting != "" {
 		name += fmt.Sprintf(", %s, %d callees", w.Setting, w.Callees)

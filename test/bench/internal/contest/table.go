@@ -61,11 +61,14 @@ func ratio(a, b []*load.Report, f figure) (float64, bool) {
 
 // rival is who e is compared with: the other server on the same number of replicas.
 func rival(e Entry, server string) Entry {
+	if server == NATS && e.Protocol == wire.SecureWeb {
+		return Entry{NATS, wire.SecureNATS, e.Replicas}
+	}
 	if server == NATS {
 		return Entry{NATS, wire.NATS, e.Replicas}
 	}
-	if server == Baseline {
-		return Entry{Baseline, e.Protocol, e.Replicas}
+	if server == Baseline || server == Unencrypted {
+		return Entry{server, e.Protocol, e.Replicas}
 	}
 	return Entry{server, e.Protocol, 1}
 }

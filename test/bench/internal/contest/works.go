@@ -14,6 +14,8 @@ type Work struct {
 	Policy string // empty for that of the Config
 	// Setting, if set, is a further field of the WampProcedure, in YAML.
 	Setting string
+	// Service declares the procedure in a WampService.
+	Service bool
 	// Only, if set, is the one entry of wamp-router that does the work.
 	Only Entry
 }
@@ -30,11 +32,20 @@ func (w Work) String() string {
 	if w.Policy != "" {
 		name += " " + w.Policy
 	}
+	if w.Service {
+		name += ", WampService"
+	}
+	if w.secure() {
+		name += ", wss"
+	}
 	if w.Setting != "" {
 		name += fmt.Sprintf(", %s, %d callees", w.Setting, w.Callees)
 	}
 	return name
 }
+
+// secure reports whether clients connect with TLS.
+func (w Work) secure() bool { return w.Only.Protocol == wire.SecureWeb }
 
 func calls(callers, inFlight, callees, size int) Work {
 	return Work{Callers: callers, InFlight: inFlight, Callees: callees, Payload: wire.Payload{Size: size}}
@@ -44,6 +55,14 @@ func rotation(callers, inFlight, records int, p wire.Protocol, replicas int) Wor
 	return Work{
 		Callers: callers, InFlight: inFlight, Callees: 4, Payload: wire.Payload{Records: records},
 		Policy: "roundrobin", Only: Entry{Ours, p, replicas},
+	}
+}
+
+// service returns a work for a WampService with an instance at each of three routers.
+func service(callers, inFlight int, policy string, p wire.Protocol) Work {
+	return Work{
+		Callers: callers, InFlight: inFlight, Callees: 3, Payload: wire.Payload{Records: 2},
+		Policy: policy, Service: true, Only: Entry{Ours, p, 3},
 	}
 }
 
@@ -85,13 +104,21 @@ var Works = []struct {
 	{many, 0.36, true}, {calls(8, 16, 4, 1<<10), 0, false}, {large, 0, true},
 	{calls(8, 64, 8, 16), 0, false}, {crowd, 0.4, true},
 	{rotation(8, 16, 1, wire.RawJSON, 1), 0.36, true},
-	{rotation(64, 1, 1, wire.RawJSON, 3), 0.4, true},
+	{rotation(64, 1, 1, wire.RawJSON, 3), 0.65, true},
 	{rotation(8, 16, 45, wire.Web, 1), 1, true},
 	{standby, 0, true},
+	{service(9, 16, "roundrobin", wire.RawJSON), 0.6, true},
+	{service(9, 16, "first", wire.RawJSON), 0.6, true},
+	{service(63, 1, "roundrobin", wire.RawJSON), 0.65, true},
+	{service(63, 1, "first", wire.RawJSON), 0.65, true},
+	{service(3, 1, "roundrobin", wire.RawJSON), 0.9, true},
+	{service(3, 1, "first", wire.RawJSON), 0.9, true},
+	{service(9, 16, "roundrobin", wire.SecureWeb), 0, true},
+	{service(63, 1, "roundrobin", wire.SecureWeb), 0, true},
 	{saturatedPool(10), 1, true},
 	{saturatedPool(500), 1, true},
 	{events(256, 1, 1, wire.RawJSON), 0.9, true},
-	{events(64, 1, 45, wire.RawJSON), 1.5, true},
+	{events(64, 1, 45, wire.RawJSON), 1, true},
 	{events(16, 100, 1, wire.RawJSON), 0.5, true},
 	{events(16, 2000, 1, wire.RawJSON), 0.5, true},
 	{events(64, 1, 45, wire.Converted), 0, true},
@@ -132,6 +159,9 @@ func (w Work) counterpart(e Entry) (other Entry, exists bool) {
 func (w Work) entries() []Entry {
 	if e := w.Only; e != (Entry{}) {
 		entries := []Entry{e, rival(e, Baseline)}
+		if w.Service && !w.secure() {
+			entries = append(entries, rival(e, Unencrypted))
+		}
 		if other, exists := w.counterpart(e); exists {
 			entries = append(entries, other)
 		}

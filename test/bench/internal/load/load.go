@@ -213,7 +213,11 @@ func (g *generator) add(conn *wire.Conn, h loop.Handler) (*loop.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return g.loop.Add(fd, early, h)
+	c, err := g.loop.Add(fd, early, h)
+	if tunnel := conn.Tunnel(); err == nil && tunnel != nil {
+		c.Tunnel = tunnel
+	}
+	return c, err
 }
 
 // each hands the whole messages in b to f.

@@ -16,17 +16,26 @@ const chunk = 256 << 10 // bytes of a read at most
 // during the call.
 type Handler func(c *Conn, b []byte) (used int, err error)
 
+// Tunnel converts between the bytes of messages and those of a socket. Both methods append to dst.
+type Tunnel interface {
+	Open(dst, sealed []byte) ([]byte, error)
+	Seal(dst, messages []byte) ([]byte, error)
+}
+
 // Conn is a connection in a loop. Out is what waits to be written; who appends to it calls
 // Flush.
 type Conn struct {
 	Out []byte
 	// Closed, when set, is called when the connection is lost.
 	Closed func()
+	// Tunnel, when set, encrypts the connection.
+	Tunnel Tunnel
 
 	loop    *Loop
 	fd      int
 	handle  Handler
 	rest    []byte // the beginning of a message
+	sealed  []byte // what the Tunnel made of Out, until it is written
 	dirty   bool
 	blocked bool // the socket took no more
 	armed   bool // the loop waits until it does
@@ -108,6 +117,9 @@ func (l *Loop) Step(wait time.Duration) error {
 
 // read reads once. What is not a whole message yet is kept.
 func (c *Conn) read() error {
+	if c.Tunnel != nil {
+		return c.readSealed()
+	}
 	if len(c.rest) == 0 {
 		n, err := c.receive(c.loop.shared)
 		if n == 0 || err != nil {
@@ -126,6 +138,22 @@ func (c *Conn) read() error {
 		return err
 	}
 	c.rest = c.rest[:have+n]
+	return c.handleRest()
+}
+
+// readSealed is read for a connection with a Tunnel.
+func (c *Conn) readSealed() error {
+	n, err := c.receive(c.loop.shared)
+	if n == 0 || err != nil {
+		return err
+	}
+	if c.rest, err = c.Tunnel.Open(c.rest, c.loop.shared[:n]); err != nil {
+		return err
+	}
+	return c.handleRest()
+}
+
+func (c *Conn) handleRest() error {
 	used, err := c.handle(c, c.rest)
 	c.rest = c.rest[:copy(c.rest, c.rest[used:])]
 	return err
@@ -175,16 +203,32 @@ func (l *Loop) drop(c *Conn) {
 }
 
 func (c *Conn) write() error {
-	if c.blocked || len(c.Out) == 0 {
+	if c.Tunnel == nil {
+		return c.send(&c.Out)
+	}
+	if len(c.Out) > 0 {
+		var err error
+		if c.sealed, err = c.Tunnel.Seal(c.sealed, c.Out); err != nil {
+			return err
+		}
+		c.Out = c.Out[:0]
+	}
+	return c.send(&c.sealed)
+}
+
+// send writes once, and leaves the rest in out.
+func (c *Conn) send(out *[]byte) error {
+	if c.blocked || len(*out) == 0 {
 		return nil
 	}
-	n, err := syscall.Write(c.fd, c.Out)
+	n, err := syscall.Write(c.fd, *out)
 	if err != nil && !errors.Is(err, syscall.EAGAIN) && !errors.Is(err, syscall.EINTR) {
 		return fmt.Errorf("writing: %w", err)
 	}
-	c.Out = c.Out[:copy(c.Out, c.Out[max(n, 0):])]
+	left := copy(*out, (*out)[max(n, 0):])
+	*out = (*out)[:left]
 	events := uint32(syscall.EPOLLIN)
-	if c.blocked = len(c.Out) > 0; c.blocked {
+	if c.blocked = left > 0; c.blocked {
 		events |= syscall.EPOLLOUT
 	}
 	if c.blocked == c.armed {

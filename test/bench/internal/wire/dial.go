@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -13,8 +14,10 @@ import (
 // Conn is a client's connection while it is being set up, one step after the other.
 type Conn struct {
 	Codec
-	nc    *net.TCPConn
-	early []byte // arrived and not yet parsed
+	nc       *net.TCPConn
+	stream   io.ReadWriter // nc, or the layers above it
+	belowTLS *detachable   // nil without TLS
+	early    []byte        // arrived and not yet parsed
 }
 
 const patience = 10 * time.Second
@@ -25,7 +28,11 @@ func Dial(address string, p Protocol, c Codec) (*Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	conn := &Conn{Codec: c, nc: nc.(*net.TCPConn)}
+	conn := &Conn{Codec: c, nc: nc.(*net.TCPConn), stream: nc}
+	if p == SecureWeb || p == SecureNATS {
+		conn.belowTLS = &detachable{Conn: nc}
+		conn.stream = tls.Client(conn.belowTLS, &tls.Config{InsecureSkipVerify: true}) // the benchmark's own server, on loopback
+	}
 	_ = nc.SetDeadline(time.Now().Add(patience))
 	if err = conn.greet(address, p); err == nil {
 		err = conn.Ask(c.Join(nil))
@@ -43,17 +50,17 @@ func (c *Conn) greet(address string, p Protocol) error {
 	case Raw, RawJSON:
 		serializer := map[Protocol]byte{RawJSON: 1, Raw: 2}[p]
 		var answer [4]byte
-		if _, err := c.nc.Write([]byte{0x7f, 0xf0 | serializer, 0, 0}); err != nil {
+		if _, err := c.stream.Write([]byte{0x7f, 0xf0 | serializer, 0, 0}); err != nil {
 			return err
 		}
-		if _, err := io.ReadFull(c.nc, answer[:]); err != nil {
+		if _, err := io.ReadFull(c.stream, answer[:]); err != nil {
 			return err
 		}
 		if answer[0] != 0x7f || answer[1]&0x0f != serializer {
 			return fmt.Errorf("RawSocket handshake answered with %x", answer)
 		}
-	case Web:
-		_, err := c.nc.Write([]byte("GET /ws HTTP/1.1\r\nHost: " + address + "\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n" +
+	case Web, SecureWeb, SecureNATS:
+		_, err := c.stream.Write([]byte("GET /ws HTTP/1.1\r\nHost: " + address + "\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n" +
 			"Sec-WebSocket-Key: c2l4dGVlbiBsZXR0ZXJzLg==\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Protocol: wamp.2.json\r\n\r\n"))
 		if err != nil {
 			return err
@@ -61,7 +68,7 @@ func (c *Conn) greet(address string, p Protocol) error {
 		var answer []byte
 		for !strings.HasSuffix(string(answer), "\r\n\r\n") && len(answer) < 4096 {
 			var one [1]byte
-			if _, err := io.ReadFull(c.nc, one[:]); err != nil {
+			if _, err := io.ReadFull(c.stream, one[:]); err != nil {
 				return err
 			}
 			answer = append(answer, one[0])
@@ -70,7 +77,19 @@ func (c *Conn) greet(address string, p Protocol) error {
 			return fmt.Errorf("WebSocket handshake answered with %q", answer)
 		}
 	}
+	if p == SecureNATS {
+		c.stream = &frameStream{conn: c.stream, framing: newWebSocket(0)}
+	}
 	return nil
+}
+
+// Tunnel returns the layers that a detached connection needs, or nil if there are none.
+func (c *Conn) Tunnel() *Tunnel {
+	if c.belowTLS == nil {
+		return nil
+	}
+	c.belowTLS.detached = true
+	return &Tunnel{top: c.stream, bottom: c.belowTLS}
 }
 
 // Ask sends a request and waits until it is done.
@@ -85,7 +104,7 @@ func (c *Conn) Ask(request []byte) error {
 // Exchange sends a request and waits for its answer.
 func (c *Conn) Exchange(request []byte) (m Message, err error) {
 	_ = c.nc.SetDeadline(time.Now().Add(patience))
-	if _, err := c.nc.Write(request); err != nil {
+	if _, err := c.stream.Write(request); err != nil {
 		return m, err
 	}
 	for {
@@ -101,7 +120,7 @@ func (c *Conn) Exchange(request []byte) (m Message, err error) {
 			continue
 		}
 		var more [4096]byte
-		n, err := c.nc.Read(more[:])
+		n, err := c.stream.Read(more[:])
 		if err != nil {
 			return m, err
 		}

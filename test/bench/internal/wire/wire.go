@@ -20,6 +20,10 @@ const (
 	// JetStream is NATS with a work queue between callers and callees.
 	JetStream Protocol = "jetstream"
 
+	// SecureWeb is Web with TLS, and SecureNATS is NATS over WebSocket with TLS.
+	SecureWeb  Protocol = "wss/json"
+	SecureNATS Protocol = "nats over wss"
+
 	RawJSON Protocol = "rawsocket/json"
 	// Converted is RawJSON for publishers and Raw for subscribers.
 	Converted Protocol = "rawsocket/json to msgpack"
@@ -92,9 +96,9 @@ func NewCodec(p Protocol, n int, payload Payload, policy string) (Codec, error) 
 		return newWAMP(framing{}, msgpack{}, payload.arguments(wamp.MessagePack), policy), nil
 	case RawJSON:
 		return newWAMP(framing{}, jsonText{}, payload.arguments(wamp.JSON), policy), nil
-	case Web:
+	case Web, SecureWeb:
 		return newWAMP(newWebSocket(n), jsonText{}, payload.arguments(wamp.JSON), policy), nil
-	case NATS:
+	case NATS, SecureNATS:
 		return newNATS(n, payload.text()), nil
 	case JetStream:
 		return jetStreamCodec{newNATS(n, payload.text())}, nil

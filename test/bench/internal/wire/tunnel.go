@@ -1,0 +1,108 @@
+package wire
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"net"
+	"slices"
+	"syscall"
+)
+
+// Tunnel is what lies between the messages of a connection and its socket: TLS, and for NATS also WebSocket.
+// After Conn.Detach it converts bytes, and the event loop reads and writes them.
+type Tunnel struct {
+	top    io.ReadWriter
+	bottom *detachable
+}
+
+// Open appends the messages' bytes that have arrived in sealed to dst. It keeps an incomplete record for the next call.
+func (t *Tunnel) Open(dst, sealed []byte) ([]byte, error) {
+	t.bottom.in = sealed
+	for {
+		dst = slices.Grow(dst, 16<<10)
+		n, err := t.top.Read(dst[len(dst):cap(dst)])
+		dst = dst[:len(dst)+n]
+		if errors.Is(err, syscall.EAGAIN) {
+			return dst, nil
+		}
+		if err != nil {
+			return dst, err
+		}
+	}
+}
+
+// Seal appends the bytes that carry messages to dst.
+func (t *Tunnel) Seal(dst, messages []byte) ([]byte, error) {
+	t.bottom.out = dst
+	_, err := t.top.Write(messages)
+	return t.bottom.out, err
+}
+
+// detachable is the connection below TLS. Once detached, it reads from in and writes to out.
+type detachable struct {
+	net.Conn
+	detached bool
+	in, out  []byte
+}
+
+func (d *detachable) Read(b []byte) (int, error) {
+	if !d.detached {
+		return d.Conn.Read(b)
+	}
+	if len(d.in) == 0 {
+		return 0, syscall.EAGAIN // a temporary error, after which TLS can read again
+	}
+	n := copy(b, d.in)
+	d.in = d.in[n:]
+	return n, nil
+}
+
+func (d *detachable) Write(b []byte) (int, error) {
+	if !d.detached {
+		return d.Conn.Write(b)
+	}
+	d.out = append(d.out, b...)
+	return len(b), nil
+}
+
+// frameStream carries a stream of bytes in binary WebSocket frames, as the clients of NATS do: one frame for each write.
+type frameStream struct {
+	conn    io.ReadWriter
+	framing framing
+	in      bytes.Buffer // frames that have arrived
+	body    []byte       // the unread part of the last frame; aliases in
+	out     []byte
+	chunk   [16 << 10]byte
+}
+
+func (s *frameStream) Read(b []byte) (int, error) {
+	for len(s.body) == 0 {
+		_, body, used, err := s.framing.parse(s.in.Bytes())
+		if err != nil {
+			return 0, err
+		}
+		if used > 0 {
+			s.body = body
+			s.in.Next(used)
+			continue
+		}
+		n, err := s.conn.Read(s.chunk[:])
+		if n == 0 {
+			return 0, err
+		}
+		s.in.Write(s.chunk[:n])
+	}
+	n := copy(b, s.body)
+	s.body = s.body[n:]
+	return n, nil
+}
+
+func (s *frameStream) Write(b []byte) (int, error) {
+	const binaryFrame = 2
+	s.out = append(s.framing.header(s.out[:0], binaryFrame, len(b)), b...)
+	if _, err := s.conn.Write(s.framing.end(s.out, len(b))); err != nil {
+		return 0, err
+	}
+	return len(b), nil
+}

@@ -72,8 +72,9 @@ func (m *Machine) summarizeMembers() election.Members {
 		if backs {
 			reached++
 		}
+		votesStand := quorum != 0 && p.Linked
 		state := p.linkCount
-		for _, bit := range [...]bool{p.Up.Load(), p.Draining.Load(), backs} {
+		for _, bit := range [...]bool{p.Up.Load(), p.Draining.Load(), backs, votesStand} {
 			state <<= 1
 			if bit {
 				state++

@@ -267,7 +267,24 @@ func (t *Table) Backed(votes []Vote, now time.Time) bool {
 			backers.add(v.Member)
 		}
 	}
-	return 2*backers.all > t.Quorum.Load() || t.isMajorityOfCounted(backers) || (t.Flaw.Is(flaw.HalfIsMajority) && 2*backers.all == t.Quorum.Load())
+	return t.isMajority(backers)
+}
+
+// VotesStand reports whether this replica and the voters whose links are not known to have broken are a majority. Unlike
+// [Table.Backed], that does not prove that no other callee is active.
+func (t *Table) VotesStand(votes []Vote) bool {
+	voters := tally{all: 1}
+	for _, v := range votes {
+		if v.Member.Connected.Load() && v.Member.LinkCount.Load() == v.Links {
+			voters.add(v.Member)
+		}
+	}
+	return t.isMajority(voters)
+}
+
+func (t *Table) isMajority(voters tally) bool {
+	quorum := t.Quorum.Load()
+	return 2*voters.all > quorum || t.isMajorityOfCounted(voters) || (t.Flaw.Is(flaw.HalfIsMajority) && 2*voters.all == quorum)
 }
 
 // Admits reports whether the callee here with this stamp may get a call now. term is not 0 if the procedure

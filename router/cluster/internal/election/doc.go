@@ -38,7 +38,8 @@
 //     comes first, then a candidate that resumes. A barred candidate never claims, and a drained one only as in rule 3.
 //  2. Claim. The chosen candidate claims (claim.go). Package tenure decides whether it wins, and whether it gets the lease
 //     (lease.go). That package proves P8 of docs/guarantees.md for any choice that this one makes. A claim also waits for
-//     the votes of all reachable routers, for at most 2 s. A holder that loses its majority resumes.
+//     the votes of all reachable routers, for at most 2 s. A holder whose voters are only late is suspended, and keeps its
+//     term. One that loses its majority resumes.
 //  3. Handover. The holder's router always replaces the holder in the same steps: long calls run out (runout.go), the
 //     job stops, the open calls finish, the tenure ends (handover.go). A session that is about to end asks for that
 //     (leave.go). If the declarations give the holder another scope, it takes these steps and resumes. If they

@@ -56,6 +56,7 @@ type leaseSeat struct {
 	// several in one election when its services were merged, and they share the lease.
 	told map[Key]Grant
 	// endsAt is when the last renewal runs out at the callee, at the latest. It is zero once the callee was pinged for that.
+	// A request that waits during a suspension counts as a renewal here.
 	endsAt time.Time
 	// duration is that of the last renewal.
 	duration time.Duration
@@ -303,6 +304,13 @@ func (m *Machine) grant(c *candidate, r *leaseRequest) (grant Grant, final bool)
 	// The callee counts the lease from its request. A job that began this late would lose it before the first renewal.
 	if !c.told[r.Procedure].Held && m.now.Sub(r.askedAt) >= r.duration/2 {
 		return grant, true
+	}
+	// A refusal would stop the job, although its lease may outlast the suspension.
+	if m.ledger.Suspended(c.id()) && m.mayRunJob(c, r.Procedure) {
+		if r.renewal == (tenure.Renewal{}) {
+			c.endsAt = m.now.Add(r.duration) // the callee has asked, so the end of its last renewal is no sign that it hangs
+		}
+		return grant, m.now.Sub(r.askedAt) >= r.duration
 	}
 	if r.renewal == (tenure.Renewal{}) {
 		if !m.mayLease(c, r.Procedure) {

@@ -21,8 +21,10 @@ import (
 
 // event is something that the search lets happen.
 type event struct {
-	name     string
-	fault    bool
+	name  string
+	fault bool
+	// harmless reports that a fault excuses neither a lost lease nor a new term beside open calls.
+	harmless bool
 	possible func(w *world) bool
 	happen   func(w *world)
 }
@@ -31,6 +33,9 @@ var tickEvent = event{
 	name: "tick",
 	possible: func(w *world) bool {
 		lacksEdit := func(r router) bool { return r.version == 0 }
+		if slices.ContainsFunc(w.all(), func(r router) bool { return r.slowTicks > 0 }) {
+			return false
+		}
 		return w.isQuiet() && w.delayedTicks == 0 && (w.window != 1 || !slices.ContainsFunc(w.all(), lacksEdit))
 	},
 	happen: func(w *world) {
@@ -72,6 +77,19 @@ func routerEvents(i int) []event {
 	}}
 }
 
+// starvationEvents returns the events of a router that is short of CPU for at most one tick, which no lease runs out in.
+func starvationEvents(i int) []event {
+	return []event{{
+		name: fmt.Sprintf("r%d becomes slow", i), fault: true, harmless: true,
+		possible: func(w *world) bool { return !w.routers[i].slow },
+		happen:   func(w *world) { w.setSlow(i, true) },
+	}, {
+		name:     fmt.Sprintf("r%d catches up", i),
+		possible: func(w *world) bool { return w.routers[i].slow },
+		happen:   func(w *world) { w.setSlow(i, false) },
+	}}
+}
+
 func linkEvent(i, j int) event {
 	return event{
 		name: fmt.Sprintf("the link between r%d and r%d is cut", i, j), fault: true,
@@ -100,9 +118,8 @@ func instanceEvents(i int) []event {
 	}}
 }
 
-// switchoverEvent counts as a fault, but excuses nothing.
 var switchoverEvent = event{
-	name: "a switchover of svc.b away from A is ordered", fault: true,
+	name: "a switchover of svc.b away from A is ordered", fault: true, harmless: true,
 	possible: func(w *world) bool {
 		_, serves := w.admitted(0, procedures[1])
 		return serves && !w.switched
@@ -134,6 +151,9 @@ func (s *scenario) events() []event {
 	}}
 	for i := range s.size() {
 		events = append(events, routerEvents(i)...)
+		if s.starves {
+			events = append(events, starvationEvents(i)...)
+		}
 		for j := range i {
 			events = append(events, linkEvent(j, i))
 		}
@@ -239,7 +259,7 @@ func (s *search) apply(w *world, choice int8) {
 		}
 		if e.fault {
 			w.faults--
-			w.disturbed = w.disturbed || e.name != switchoverEvent.name
+			w.disturbed = w.disturbed || !e.harmless
 		}
 		e.happen(w)
 	}

@@ -128,7 +128,7 @@ func (w *world) noteCrash() {
 // isRepaired reports whether nothing is broken or late, and all routers have the same declarations.
 func (w *world) isRepaired() bool {
 	for i := range w.all() {
-		if w.cut[i] != [maxRouters]bool{} || w.routers[i].machine == nil || w.routers[i].version != w.routers[0].version {
+		if w.cut[i] != [maxRouters]bool{} || w.routers[i].machine == nil || w.routers[i].slow || w.routers[i].version != w.routers[0].version {
 			return false
 		}
 	}

@@ -60,8 +60,11 @@ type router struct {
 	run     int
 	// version is that of its declarations: 0 before the edit, 1 after it.
 	version int
-	links   [maxRouters]link
-	records []record
+	// slow reports that the confirmations on its links are late. slowTicks counts the ticks since then.
+	slow      bool
+	slowTicks int
+	links     [maxRouters]link
+	records   []record
 	// changes are those of its own records that are not sent yet.
 	changes []record
 }
@@ -169,7 +172,8 @@ func (r *router) loadDeclarations() {
 	}
 }
 
-// loadMembers sets the members from the links. Each link that stands has just confirmed a heartbeat.
+// loadMembers sets the members from the links. Each link that stands has just confirmed a heartbeat, unless one of
+// its routers is slow.
 func (r *router) loadMembers() {
 	r.self().Up.Store(true)
 	for i, l := range r.links {
@@ -183,12 +187,15 @@ func (r *router) loadMembers() {
 			m.Connected.Store(up)
 			m.LinkCount.Store(uint64(l.count))
 			m.LastConfirmed.Store(0)
-			if up {
+			if up && !r.isLate(i) {
 				m.LastConfirmed.Store(registry.MonotonicNanos(r.clock()))
 			}
 		}
 	}
 }
+
+// isLate reports whether the confirmations of another router are late.
+func (r *router) isLate(other int) bool { return r.slow || r.stage.world.routers[other].slow }
 
 func (r *router) declare() {
 	r.loadDeclarations()
@@ -210,9 +217,12 @@ func (r *router) step(input func()) {
 	input()
 	var members Members
 	reached := 1
-	for _, l := range r.links {
-		members.Hash = members.Hash*64 + uint64(l.count)*2
+	for i, l := range r.links {
+		members.Hash = members.Hash*128 + uint64(l.count)*4
 		if l.up {
+			members.Hash++
+		}
+		if l.up && !r.isLate(i) {
 			members.Hash++
 			reached++
 		}

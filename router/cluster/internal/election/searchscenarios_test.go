@@ -63,6 +63,8 @@ type scenario struct {
 	prefersA bool
 	// slowJob makes a recalled job run until the next tick.
 	slowJob bool
+	// starves adds the fault that a router is slow.
+	starves bool
 	// quickRestart tests the wait of a restarted router for its earlier votes. The wait for forgotten leases is longer, and
 	// would hide it. So no job runs, leases are shorter than a tick, and a router has been up for most of a tick when it links.
 	quickRestart bool
@@ -130,6 +132,16 @@ func gate() []*scenario {
 			finds: finds(flaw.OldTerm), invoke: registry.First, majority: true, edit: editNamed("join"),
 			given: []string{"reaches r0", "reaches r1", "r0 and r1", "tick", "r0 crashes"},
 		},
+		{
+			finds: finds(flaw.NoSuspension), invoke: registry.First, majority: true, edit: twoServices, starves: true,
+			bound: bound{faults: 1}, only: []string{"slow"},
+		},
+
+		// Any fault during a suspension.
+		{
+			invoke: registry.First, majority: true, edit: onePrefix, starves: true,
+			given: []string{"r0 becomes slow"}, bound: bound{faults: 1, window: 1},
+		},
 
 		// Each policy, with a fault under the default partition policy.
 		{invoke: registry.First, edit: onePrefix, bound: bound{faults: 1, window: 1}},
@@ -154,6 +166,7 @@ func large() []*scenario {
 		scenario{invoke: registry.First, bound: bound{faults: 2, window: 1}}.combine(majorityOnly, "move"),
 		scenario{invoke: registry.First, bound: bound{faults: 1, deviations: 1, window: 1}}.combine(majorityOnly, "merge"),
 		scenario{invoke: registry.First, bound: bound{faults: 2, window: 2}, only: []string{"r0 and r1", "r0 crashes"}}.combine(majorityOnly, "join"),
+		scenario{invoke: registry.First, starves: true, given: []string{"r0 becomes slow"}}.combine(majorityOnly),
 		divided(oneFault).combine(bothPolicies, "merge"),
 		divided(bound{faults: 2, window: 1}).combine(majorityOnly, "merge"),
 	)
@@ -288,7 +301,7 @@ func TestSearchFindsFlaws(t *testing.T) {
 		t.Skip("needs -tags flaws")
 	}
 	planted := []flaw.Flaw{flaw.EndlessTerm, flaw.BlindVote, flaw.IgnoredLease}
-	for f := flaw.RequestStays; f <= flaw.EarlyVote; f++ {
+	for f := flaw.RequestStays; f <= flaw.NoSuspension; f++ {
 		planted = append(planted, f)
 	}
 	for _, f := range planted {

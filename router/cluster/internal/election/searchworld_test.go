@@ -277,6 +277,9 @@ func (w *world) tick() {
 	}
 	for i := range w.all() {
 		r := &w.routers[i]
+		if r.slow {
+			r.slowTicks++
+		}
 		for j := range r.links {
 			if r.links[j].silent {
 				r.links[j] = link{run: r.links[j].run, count: r.links[j].count}
@@ -373,6 +376,17 @@ func (w *world) breakLink(first, second int, late bool) {
 		*l = link{run: l.run, count: l.count}
 		if r.machine != nil {
 			r.step(func() {})
+		}
+	}
+}
+
+// setSlow sets whether the confirmations on the links of a router are late.
+func (w *world) setSlow(index int, slow bool) {
+	w.routers[index].slow = slow
+	w.routers[index].slowTicks = 0
+	for i := range w.all() {
+		if w.routers[i].machine != nil {
+			w.routers[i].step(func() {})
 		}
 	}
 }

@@ -86,4 +86,8 @@ const (
 	ForgottenLease    // a router that has just started assumes that it knows all leases
 	HalfIsMajority    // half of the routers count as a majority
 	EarlyVote         // the vote of a router that has just started counts towards a majority
+	NoSuspension      // a term ends as soon as the confirmations of its voters are late
+
+	// The search of package tenure must find this flaw.
+	VoteWhileSuspended // a new vote counts for a holder that no majority backs
 )

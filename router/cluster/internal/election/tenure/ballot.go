@@ -47,8 +47,11 @@ type ballot struct {
 	waited bool
 	// won reports that the claim has had the votes. Only Count sets it.
 	won bool
-	// backed reports that the holder has had a majority in this term. If it loses that, the term is over.
+	// backed reports that the holder has had a majority in this term. From then on it is suspended while it has none.
 	backed bool
+	// givesUpAt is when a suspended holder ends its term, because a new one would have a majority. It is zero until the
+	// routers of such a majority have granted their votes, and again when the holder is backed.
+	givesUpAt time.Time
 }
 
 func linkTo(peer *registry.Member) registry.Vote {
@@ -178,8 +181,15 @@ func (l *Ledger) hasMajority(election Key, b *ballot) bool {
 
 func (l *Ledger) isBacked(b *ballot) bool { return l.table.Backed(b.binding, l.now) }
 
-// hasLost reports whether a holder has had a majority and no longer has it. It may have been replaced.
-func (l *Ledger) hasLost(b *ballot) bool { return b.backed && !l.isBacked(b) }
+// isSuspended reports whether a holder has had a majority and is not backed by one now. It may have been replaced.
+func (l *Ledger) isSuspended(b *ballot) bool { return b.backed && !l.isBacked(b) }
+
+// Suspended reports whether a holder of this router waits for its voters to back it again. Their answers arrive
+// concurrently, so within a step the result can change from true to false, but not the reverse.
+func (l *Ledger) Suspended(seat Seat) bool {
+	_, b := l.holder(seat)
+	return b != nil && l.isSuspended(b) && l.table.VotesStand(b.binding)
+}
 
 // requestVotes asks the reachable routers for the votes that a ballot lacks. It reports whether one of them may still object.
 func (l *Ledger) requestVotes(seat Seat, t *tenure, b *ballot) (missing bool) {
@@ -222,8 +232,9 @@ func (l *Ledger) OnVote(from *registry.Member, v *Vote) (seat Seat, backs bool) 
 		b.granted = withVote(b.granted, from)
 	}
 	strict := l.isStrict(seat.Election)
-	// Later votes must not restore the term of a holder that has lost its majority.
-	if !v.Granted || (strict && (!v.Binding || l.hasLost(b))) {
+	// A router that votes on a new link may have backed another tenure while the holder was suspended.
+	suspended := l.isSuspended(b) && !l.table.Flaw.Is(flaw.VoteWhileSuspended)
+	if !v.Granted || (strict && (!v.Binding || suspended)) {
 		b.askAt = l.now.Add(min(max(l.now.Sub(b.phaseSince)/8, minAskPause), maxAskPause))
 		return seat, false
 	}
@@ -253,8 +264,8 @@ func (l *Ledger) Votes(seat Seat) []registry.Vote {
 	return b.binding
 }
 
-// KeepsMajority asks routers with new links to back a holder. It reports false if the holder has lost its term. A holder
-// whose election has just become strict gets VoteWait to find a majority.
+// KeepsMajority asks routers with new links to back a holder. It reports false if the holder has lost its term, which a
+// suspended one has not. A holder whose election has just become strict gets VoteWait to find a majority.
 func (l *Ledger) KeepsMajority(seat Seat) bool {
 	t, b := l.own(seat)
 	switch {
@@ -266,8 +277,11 @@ func (l *Ledger) KeepsMajority(seat Seat) bool {
 		return true
 	case l.isBacked(b):
 		b.backed = true
+		b.givesUpAt = time.Time{}
 	case b.backed:
-		return l.table.Flaw.Is(flaw.EndlessTerm)
+		if !l.awaitsVoters(seat, b) {
+			return false
+		}
 	case b.since.IsZero():
 		b.since = l.now
 	}
@@ -277,4 +291,21 @@ func (l *Ledger) KeepsMajority(seat Seat) bool {
 	}
 	l.host.WakeAt(seat, b.since.Add(VoteWait))
 	return l.now.Sub(b.since) < VoteWait
+}
+
+// awaitsVoters reports whether a suspended holder keeps its term. A voter may keep its link and never answer again, so the
+// wait is bounded if the routers that do answer could back a new term.
+func (l *Ledger) awaitsVoters(seat Seat, b *ballot) bool {
+	if !l.table.VotesStand(b.binding) || l.table.Flaw.Is(flaw.NoSuspension) {
+		return false
+	}
+	if b.givesUpAt.IsZero() {
+		// The second condition excludes an answer of a voter that has arrived during this step.
+		if !l.table.Backed(b.granted, l.now) || l.isBacked(b) {
+			return true
+		}
+		b.givesUpAt = l.now.Add(VoteWait)
+	}
+	l.host.WakeAt(seat, b.givesUpAt)
+	return l.now.Before(b.givesUpAt)
 }

@@ -11,7 +11,7 @@
 //   - A lease is the right to run the job. It has its tenure's term and scope, and lasts until it runs out or is released.
 //   - Tenures and leases overlap if they share an election or a procedure.
 //   - A router backs a tenure if it gave a binding vote on the present link, and has answered a heartbeat or link check sent
-//     within 0.8 s.
+//     within 0.8 s. The vote stands until the tenure's router notices that this link has broken.
 //   - A strict election needs a majority of all routers.
 //
 // # Rules
@@ -22,12 +22,15 @@
 //     the overlapping leases, and the largest ended term. A claim whose term is not larger starts again. A router keeps a
 //     record, and so its vote, for 1 s after the link broke.
 //  3. Win. A strict claim wins when a majority backs it, with votes of the last second. Each call checks the backing again.
-//     New votes do not restore a lost majority. A record that departs from its claim loses all votes.
+//     A record that departs from its claim loses all votes.
 //  4. Lease. Only a winner that holds gets the lease. Its callee is told when a majority has acknowledged the lease. A router
 //     acknowledges only if it would vote for the holder.
 //  5. Restart. A restarted router knows nothing. Its vote binds only after 1 s. For a claim, it must also have the leases of
 //     all others, or have waited the declared lease duration. The proof assumes that no forgotten lease is longer. Each new
 //     link tells it the largest ended term.
+//  6. Suspension. A holder that a majority no longer backs is suspended. It gets no call and no renewal, and no new vote
+//     counts for it. Its term goes on when the voters that it had back it again, as after a shortage of CPU. The term ends
+//     when the votes that stand are no majority, or 2 s after routers that could back a new term have granted their votes.
 //
 // # Why P8 holds
 //
@@ -38,11 +41,17 @@
 // rules 2 and 5, it voted for the later tenure only after the earlier one had ended, or its link had been broken for 1 s.
 // Backing lasts 0.8 s, so it cannot back both.
 //
+// No return: a suspended holder never serves again once another tenure has won. Otherwise take the first moment after that
+// win at which a majority backs the holder. By rule 6, these votes were all counted before the win. One of the voters backed
+// the winner too. But it has answered on the link of its vote within 0.8 s, so it has kept the holder's record from that vote
+// until now, and by rule 2 has backed no other tenure. This argument needs no bound on the suspension, and does not assume
+// that the holder's router notices a broken link. It asks only rule 2 of the voters, which every release follows.
+//
 // Growing terms: the majorities of two tenures share a router. It saw the earlier term end before it voted again, so by rule 2
 // the claim got a larger one. If it restarted meanwhile, rules 5 and 1 ensure that, given synchronized clocks.
 //
 // One lease: by rule 4, a majority has acknowledged any lease that a callee was told of. One of these routers is in the
 // majority of the next claim. It acknowledged before it voted, since it would have refused afterwards. So by rules 2 and 5 the
 // claim learns of the lease, and by rule 1 waits for its end. The callee times the lease from its request, and routers from a
-// later moment, so it ends at the callee first.
+// later moment, so it ends at the callee first. A suspension extends no lease.
 package tenure

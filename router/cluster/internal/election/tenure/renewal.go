@@ -30,7 +30,7 @@ func (l *Ledger) holder(seat Seat) (*tenure, *ballot) {
 // way, as after a split, Host.Wake follows when that ends.
 func (l *Ledger) MayRenew(seat Seat) bool {
 	t, b := l.holder(seat)
-	if b == nil || l.hasLost(b) {
+	if b == nil || l.isSuspended(b) {
 		return false
 	}
 	for _, other := range l.overlapsOf(t.territory) {

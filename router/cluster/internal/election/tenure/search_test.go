@@ -28,7 +28,7 @@ func (w *world) advance(c *candidate) {
 		w.publish(c, standing.Active, c.term)
 	case c.phase == standing.Claiming:
 		w.count(c)
-	case c.phase == standing.HandedOver, !c.node.KeepsMajority(c.seat):
+	case c.phase == standing.HandedOver, !c.node.KeepsMajority(c.seat), c.node.impatient && c.node.Suspended(c.seat):
 		w.publish(c, standing.Standby, 0)
 	case !c.node.Stands(c.seat, c.renewal):
 		w.renew(c)
@@ -69,18 +69,18 @@ func (w *world) misbehave(c *candidate, random *rand.Rand) {
 }
 
 // mix has the weight of each kind of step. Each run has its own, so that some runs are calm and others lack a kind.
-type mix struct{ deliver, advance, misbehave, pass, cut, notice, connect, restart int }
+type mix struct{ deliver, advance, misbehave, pass, cut, notice, connect, starve, restart int }
 
 func randomMix(random *rand.Rand) mix {
 	oneOf := func(weights ...int) int { return weights[random.IntN(len(weights))] }
 	return mix{
 		deliver: oneOf(100, 400), advance: oneOf(60, 200), misbehave: oneOf(0, 2, 20), pass: oneOf(5, 25),
-		cut: oneOf(0, 3, 10), notice: oneOf(5, 50), connect: oneOf(1, 4), restart: oneOf(0, 0, 3),
+		cut: oneOf(0, 3, 10), notice: oneOf(5, 50), connect: oneOf(1, 4), starve: oneOf(0, 0, 10), restart: oneOf(0, 0, 3),
 	}
 }
 
 func (w *world) step(m mix, random *rand.Rand) {
-	left := random.IntN(m.deliver + m.advance + m.misbehave + m.pass + m.cut + m.notice + m.connect + m.restart)
+	left := random.IntN(m.deliver + m.advance + m.misbehave + m.pass + m.cut + m.notice + m.connect + m.starve + m.restart)
 	drawn := func(weight int) bool {
 		left -= weight
 		return left < 0
@@ -106,6 +106,9 @@ func (w *world) step(m mix, random *rand.Rand) {
 		w.notice(a, b)
 	case drawn(m.connect):
 		w.connect(a, b)
+	case drawn(m.starve):
+		a.slow = !a.slow && random.IntN(2) == 0
+		w.note("r%d is slow: %t", a.index, a.slow)
 	case w.now.Sub(w.crashedAt) > honored: // P8 allows for the loss of one of the routers that know a lease
 		w.restart(a)
 	}
@@ -118,6 +121,9 @@ func randomRun(table *registry.Table, seed uint64, trace *[]string) *world {
 	random := rand.New(rand.NewPCG(seed, 0))
 	w := newWorld(table, []int{2, 3, 3, 3, 4, 5}[random.IntN(6)], random.IntN(2) == 0)
 	w.trace = trace
+	for _, n := range w.nodes {
+		n.impatient = random.IntN(4) == 0
+	}
 	for number := range 2 + random.IntN(2) {
 		w.add(w.nodes[random.IntN(len(w.nodes))], number, grounds[random.IntN(len(grounds))])
 	}
@@ -134,21 +140,26 @@ func randomRun(table *registry.Table, seed uint64, trace *[]string) *world {
 	return w
 }
 
-// Any session claims any scope at any time, and publishes whatever it likes, while links break and routers restart.
+// Any session claims any scope at any time, and publishes whatever it likes, while links break and routers slow down or restart.
 func TestSearchWithArbitraryClaims(t *testing.T) {
 	t.Parallel()
 	table := registry.New()
 	leases := 0
+	resumed := 0
 	for seed := *searchFirst; seed < *searchFirst+*searchSeeds; seed++ {
 		w := randomRun(table, seed, nil)
 		leases += w.leases
+		resumed += w.resumed
 		if w.failure != "" {
 			var trace []string
 			randomRun(table, seed, &trace)
 			t.Fatalf("seed %d:\n%s", seed, strings.Join(trace, "\n"))
 		}
 	}
-	t.Logf("%d runs with %d leases", *searchSeeds, leases)
+	t.Logf("%d runs with %d leases, and %d terms that went on after a suspension", *searchSeeds, leases, resumed)
+	if resumed < int(*searchSeeds)/20 {
+		t.Error("too few terms went on after a suspension to show anything")
+	}
 	if leases < int(*searchSeeds) {
 		t.Error("too few leases were granted to show anything")
 	}
@@ -163,6 +174,7 @@ func TestSearchFindsFlaws(t *testing.T) {
 		"BlindVote": flaw.BlindVote, "EndlessTerm": flaw.EndlessTerm, "IgnoredLease": flaw.IgnoredLease,
 		"NoOverlap": flaw.NoOverlap, "NoLeaseForwarding": flaw.NoLeaseForwarding, "UnconfirmedLease": flaw.UnconfirmedLease,
 		"OldTerm": flaw.OldTerm, "ForgottenLease": flaw.ForgottenLease, "HalfIsMajority": flaw.HalfIsMajority,
+		"VoteWhileSuspended": flaw.VoteWhileSuspended,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

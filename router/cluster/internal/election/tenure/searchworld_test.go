@@ -14,7 +14,8 @@ import (
 
 // A world has some ledgers, and stands in for package control. Each link keeps its order, but links are independent and a
 // packet may take any time. Each side of a broken link notices that when it likes, and drops the other's records VoteLife
-// later. The judge knows nothing of the ledger but what a callee is told.
+// later. A slow router gets and gives no confirmations, and keeps its links. The judge knows nothing of the ledger but
+// what a callee is told.
 
 // ground is an election with a scope. procedures has a bit for each procedure in it, so that the judge needs no index.
 type ground struct {
@@ -44,7 +45,9 @@ type world struct {
 	// crashedAt is the time of the last crash, or zero.
 	crashedAt time.Time
 	// leases counts the leases that callees were told of.
-	leases  int
+	leases int
+	// resumed counts the holders that got calls again after a suspension.
+	resumed int
 	failure string
 	// trace is nil unless a transcript is being written.
 	trace *[]string
@@ -56,7 +59,9 @@ type node struct {
 	index, run int
 	// behind is how far its clock is behind.
 	behind time.Duration
-	links  []link
+	// slow reports that it is short of CPU. impatient reports that it ends a suspended term at once, as release 0.7.0 does.
+	slow, impatient bool
+	links           []link
 	// foreign has the records of other routers.
 	foreign []listed
 }
@@ -89,6 +94,8 @@ type candidate struct {
 	term  uint64
 	// won reports that Count has returned Won since the last claim.
 	won bool
+	// suspendedIn is the term in which it was last seen suspended, until it gets calls again.
+	suspendedIn uint64
 	// renewal is the one that the callee waits for, and askedAt the time of its request.
 	renewal Renewal
 	askedAt time.Time
@@ -315,13 +322,14 @@ func (n *node) flush() {
 	n.sent = n.sent[:0]
 }
 
-// pass lets time pass. Heartbeats are confirmed on intact links, however far behind their packets are.
+// pass lets time pass. Heartbeats are confirmed on intact links between routers that are not slow, however far behind
+// their packets are.
 func (w *world) pass(d time.Duration) {
 	w.now = w.now.Add(d)
 	for _, n := range w.nodes {
 		n.SetTime(w.now.Add(-n.behind))
-		for _, l := range n.links {
-			if l.intact {
+		for i, l := range n.links {
+			if l.intact && !n.slow && !w.nodes[i].slow {
 				l.peer.LastConfirmed.Store(registry.MonotonicNanos(n.now))
 			}
 		}
@@ -416,11 +424,17 @@ func (w *world) judge() {
 	for _, c := range w.seats {
 		if w.serves(c) {
 			w.judgeHolder(c)
+		} else if c.node.Suspended(c.seat) {
+			c.suspendedIn = c.term
 		}
 	}
 }
 
 func (w *world) judgeHolder(c *candidate) {
+	if c.suspendedIn == c.term {
+		c.suspendedIn = 0
+		w.resumed++
+	}
 	excludes := func(seat Seat, g ground) bool { return seat.Session != c.seat.Session && g.overlaps(c.ground) }
 	for _, other := range w.seats {
 		if excludes(other.seat, other.ground) && w.serves(other) {

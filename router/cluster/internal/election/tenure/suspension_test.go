@@ -1,0 +1,68 @@
+package tenure
+
+import (
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// suspendedBench returns a holder whose voters have kept their links, and have not answered for a minute.
+func suspendedBench(t *testing.T) *bench {
+	b := newBench(t)
+	expect(t, "a standby is suspended", b.Suspended(ours), false)
+	b.win()
+	b.passWith(time.Minute)
+	b.sent = nil
+	return b
+}
+
+// passWith lets time pass, at the end of which only some peers confirm a heartbeat.
+func (b *bench) passWith(d time.Duration, peers ...*registry.Member) {
+	b.SetTime(b.now.Add(d))
+	for _, peer := range peers {
+		peer.LastConfirmed.Store(registry.MonotonicNanos(b.now))
+	}
+}
+
+func TestLateVotersSuspendATerm(t *testing.T) {
+	b := suspendedBench(t)
+	expect(t, "it keeps its term", b.KeepsMajority(ours), true)
+	expect(t, "it is suspended", b.Suspended(ours), true)
+	expect(t, "it gets calls", b.table.Backed(b.Votes(ours), b.now), false)
+	expect(t, "it may renew", b.MayRenew(ours), false)
+	expect(t, "requests and timers", len(b.sent)+len(b.wakesAt), 0)
+
+	b.passWith(time.Minute, b.r1)
+	expect(t, "it is still suspended", b.Suspended(ours), false)
+	expect(t, "it gets calls again", b.table.Backed(b.Votes(ours), b.now), true)
+	expect(t, "it may renew again", b.MayRenew(ours), true)
+}
+
+func TestSuspendedTermEndsWithTheLinksOfItsMajority(t *testing.T) {
+	b := suspendedBench(t)
+	linkDown(b.r1)
+	expect(t, "it keeps its term with one voter", b.KeepsMajority(ours), true)
+	linkDown(b.r2)
+	expect(t, "it keeps its term without voters", b.KeepsMajority(ours), false)
+	expect(t, "it is suspended", b.Suspended(ours), false)
+}
+
+func TestSuspendedTermEndsIfANewOneWouldHaveAMajority(t *testing.T) {
+	b := suspendedBench(t)
+	linkUp(b.r2, b.now)
+	b.KeepsMajority(ours)
+	expect(t, "requests", len(take[*VoteRequest](b)), 1)
+	expect(t, "the new vote backs it", b.answer(b.r2, true, true), false)
+	b.KeepsMajority(ours)
+	expect(t, "the end of the wait", b.wakesAt[0], b.now.Add(VoteWait))
+
+	b.passWith(time.Second, b.r1) // each answer of the former voter begins the wait anew
+	b.KeepsMajority(ours)
+	b.passWith(time.Minute, b.r2)
+	expect(t, "it keeps its term in the next suspension", b.KeepsMajority(ours), true)
+	b.passWith(VoteWait-1, b.r2)
+	expect(t, "it still keeps its term", b.KeepsMajority(ours), true)
+	b.passWith(1, b.r2)
+	expect(t, "it keeps its term for too long", b.KeepsMajority(ours), false)
+}

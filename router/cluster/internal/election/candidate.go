@@ -234,7 +234,10 @@ func (m *Machine) advance(c *candidate) {
 		m.regroup(c)
 	case c.phase == Claiming && m.isOutdated(c):
 		m.resign(c)
-	case c.phase.holds(), holder != nil, !m.mayClaim(c):
+	case c.phase.holds(): // another holder stays, as after a split
+		m.endCallsOfLostTerm(c)
+		m.resign(c)
+	case holder != nil, !m.mayClaim(c):
 		m.resign(c)
 	case c.phase == Standby:
 		m.beginClaim(c)

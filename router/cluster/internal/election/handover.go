@@ -51,6 +51,7 @@ type change struct {
 func (m *Machine) hold(c *candidate) {
 	m.deriveCutOff(c)
 	if !m.ledger.KeepsMajority(c.id()) && !c.next.Left && c.phase != Finishing {
+		m.endCallsOfLostTerm(c)
 		c.next.Cause = standing.Recovered
 		m.regroup(c)
 		return

@@ -66,6 +66,15 @@ func (m *Machine) endCalls(c *candidate) {
 	}
 }
 
+// endCallsOfLostTerm ends the calls with duringHandover End of a holder that loses its term without a handover. Their
+// callers would otherwise keep reading from a standby. Other calls run on, so that an import can finish.
+func (m *Machine) endCallsOfLostTerm(c *candidate) {
+	callee, ok := c.entry.Handle.(contract.StreamingCallee)
+	if ok && !c.pool {
+		m.endStreams(callee, m.openWorkOf(c).Ending, contract.EndedByPolicy)
+	}
+}
+
 // endStreamsOfEjected ends the streams of an exclusive holder that has failed. No standby may begin beside them, so a stream that
 // hangs would keep all calls waiting for finishWithin. A callee that cannot be interrupted is still waited for.
 func (m *Machine) endStreamsOfEjected(c *candidate) {

@@ -34,6 +34,8 @@ type ballot struct {
 	asked   []registry.Vote // routers that were asked and have not answered
 	granted []registry.Vote // including those that are not binding
 	binding []registry.Vote // shared with the entry of the callee, so it is replaced and not modified
+	// deferred has the votes that do not count yet, at most one of each router.
+	deferred []deferredVote
 	// acks has the last serial of a lease that each router has acknowledged, by its stable name: two runs of it count once.
 	acks map[string]uint64
 
@@ -50,7 +52,7 @@ type ballot struct {
 	// backed reports that the holder has had a majority in this term. From then on it is suspended while it has none.
 	backed bool
 	// givesUpAt is when a suspended holder ends its term, because a new one would have a majority. It is zero until the
-	// routers of such a majority have granted their votes, and again when the holder is backed.
+	// routers of such a majority have granted their votes, and again when the holder is backed or a vote is counted.
 	givesUpAt time.Time
 }
 
@@ -181,16 +183,6 @@ func (l *Ledger) hasMajority(election Key, b *ballot) bool {
 
 func (l *Ledger) isBacked(b *ballot) bool { return l.table.Backed(b.binding, l.now) }
 
-// isSuspended reports whether a holder has had a majority and is not backed by one now. It may have been replaced.
-func (l *Ledger) isSuspended(b *ballot) bool { return b.backed && !l.isBacked(b) }
-
-// Suspended reports whether a holder of this router waits for its voters to back it again. Their answers arrive
-// concurrently, so within a step the result can change from true to false, but not the reverse.
-func (l *Ledger) Suspended(seat Seat) bool {
-	_, b := l.holder(seat)
-	return b != nil && l.isSuspended(b) && l.table.VotesStand(b.binding)
-}
-
 // requestVotes asks the reachable routers for the votes that a ballot lacks. It reports whether one of them may still object.
 func (l *Ledger) requestVotes(seat Seat, t *tenure, b *ballot) (missing bool) {
 	strict := l.isStrict(seat.Election)
@@ -232,9 +224,7 @@ func (l *Ledger) OnVote(from *registry.Member, v *Vote) (seat Seat, backs bool) 
 		b.granted = withVote(b.granted, from)
 	}
 	strict := l.isStrict(seat.Election)
-	// A router that votes on a new link may have backed another tenure while the holder was suspended.
-	suspended := l.isSuspended(b) && !l.table.Flaw.Is(flaw.VoteWhileSuspended)
-	if !v.Granted || (strict && (!v.Binding || suspended)) {
+	if !v.Granted || (strict && (!v.Binding || l.defers(b, from))) {
 		b.askAt = l.now.Add(min(max(l.now.Sub(b.phaseSince)/8, minAskPause), maxAskPause))
 		return seat, false
 	}
@@ -242,6 +232,7 @@ func (l *Ledger) OnVote(from *registry.Member, v *Vote) (seat Seat, backs bool) 
 		return seat, false
 	}
 	b.binding = withVote(b.binding, from)
+	b.givesUpAt = time.Time{}
 	return seat, t.Phase.Holds()
 }
 
@@ -291,21 +282,4 @@ func (l *Ledger) KeepsMajority(seat Seat) bool {
 	}
 	l.host.WakeAt(seat, b.since.Add(VoteWait))
 	return l.now.Sub(b.since) < VoteWait
-}
-
-// awaitsVoters reports whether a suspended holder keeps its term. A voter may keep its link and never answer again, so the
-// wait is bounded if the routers that do answer could back a new term.
-func (l *Ledger) awaitsVoters(seat Seat, b *ballot) bool {
-	if !l.table.VotesStand(b.binding) || l.table.Flaw.Is(flaw.NoSuspension) {
-		return false
-	}
-	if b.givesUpAt.IsZero() {
-		// The second condition excludes an answer of a voter that has arrived during this step.
-		if !l.table.Backed(b.granted, l.now) || l.isBacked(b) {
-			return true
-		}
-		b.givesUpAt = l.now.Add(VoteWait)
-	}
-	l.host.WakeAt(seat, b.givesUpAt)
-	return l.now.Before(b.givesUpAt)
 }

@@ -28,9 +28,10 @@
 //  5. Restart. A restarted router knows nothing. Its vote binds only after 1 s. For a claim, it must also have the leases of
 //     all others, or have waited the declared lease duration. The proof assumes that no forgotten lease is longer. Each new
 //     link tells it the largest ended term.
-//  6. Suspension. A holder that a majority no longer backs is suspended. It gets no call and no renewal, and no new vote
-//     counts for it. Its term goes on when the voters that it had back it again, as after a shortage of CPU. The term ends
-//     when the votes that stand are no majority, or 2 s after routers that could back a new term have granted their votes.
+//  6. Suspension. A holder that a majority no longer backs is suspended, and gets no call and no renewal. Its term goes on when
+//     its voters back it again, as after a shortage of CPU. A new vote counts only if the former voters backed the holder
+//     when that vote arrived, which their later answers can show. The term ends when the votes that stand are no majority,
+//     or when votes that could back a new term have not counted for 6 s.
 //
 // # Why P8 holds
 //
@@ -41,11 +42,12 @@
 // rules 2 and 5, it voted for the later tenure only after the earlier one had ended, or its link had been broken for 1 s.
 // Backing lasts 0.8 s, so it cannot back both.
 //
-// No return: a suspended holder never serves again once another tenure has won. Otherwise take the first moment after that
-// win at which a majority backs the holder. By rule 6, these votes were all counted before the win. One of the voters backed
-// the winner too. But it has answered on the link of its vote within 0.8 s, so it has kept the holder's record from that vote
-// until now, and by rule 2 has backed no other tenure. This argument needs no bound on the suspension, and does not assume
-// that the holder's router notices a broken link. It asks only rule 2 of the voters, which every release follows.
+// No return: a suspended holder never serves again once another tenure has won. Otherwise take the first time that its router
+// finds it backed for a moment after that win. By rule 6, all votes that it has counted until then arrived before the win. One
+// of these voters backed the winner too. But that voter has answered on the link of its vote, at most 0.8 s before the moment
+// or later. So it has kept the holder's record from its vote until that moment, and by rule 2 has backed no other tenure. This
+// needs no bound on the suspension, and does not assume that the holder's router notices a broken link. Of the voters it asks
+// only rule 2, which every release follows.
 //
 // Growing terms: the majorities of two tenures share a router. It saw the earlier term end before it voted again, so by rule 2
 // the claim got a larger one. If it restarted meanwhile, rules 5 and 1 ensure that, given synchronized clocks.

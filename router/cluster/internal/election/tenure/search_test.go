@@ -157,7 +157,7 @@ func TestSearchWithArbitraryClaims(t *testing.T) {
 		}
 	}
 	t.Logf("%d runs with %d leases, and %d terms that went on after a suspension", *searchSeeds, leases, resumed)
-	if resumed < int(*searchSeeds)/20 {
+	if resumed < int(*searchSeeds)/100 {
 		t.Error("too few terms went on after a suspension to show anything")
 	}
 	if leases < int(*searchSeeds) {

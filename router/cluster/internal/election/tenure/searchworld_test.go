@@ -14,7 +14,7 @@ import (
 
 // A world has some ledgers, and stands in for package control. Each link keeps its order, but links are independent and a
 // packet may take any time. Each side of a broken link notices that when it likes, and drops the other's records VoteLife
-// later. A slow router gets and gives no confirmations, and keeps its links. The judge knows nothing of the ledger but
+// later. A slow router keeps its links, but their confirmations are late. The judge knows nothing of the ledger but
 // what a callee is told.
 
 // ground is an election with a scope. procedures has a bit for each procedure in it, so that the judge needs no index.
@@ -322,15 +322,19 @@ func (n *node) flush() {
 	n.sent = n.sent[:0]
 }
 
-// pass lets time pass. Heartbeats are confirmed on intact links between routers that are not slow, however far behind
-// their packets are.
+// pass lets time pass. Heartbeats are confirmed on intact links, however far behind their packets are. With a slow router,
+// only those are confirmed that are too old to back a holder now.
 func (w *world) pass(d time.Duration) {
 	w.now = w.now.Add(d)
 	for _, n := range w.nodes {
 		n.SetTime(w.now.Add(-n.behind))
 		for i, l := range n.links {
-			if l.intact && !n.slow && !w.nodes[i].slow {
-				l.peer.LastConfirmed.Store(registry.MonotonicNanos(n.now))
+			sent := n.now
+			if n.slow || w.nodes[i].slow {
+				sent = sent.Add(-2 * backingLife)
+			}
+			if l.intact {
+				l.peer.LastConfirmed.Store(max(l.peer.LastConfirmed.Load(), registry.MonotonicNanos(sent)))
 			}
 		}
 		n.foreign = slices.DeleteFunc(n.foreign, func(old listed) bool {

@@ -55,14 +55,34 @@ func TestSuspendedTermEndsIfANewOneWouldHaveAMajority(t *testing.T) {
 	expect(t, "requests", len(take[*VoteRequest](b)), 1)
 	expect(t, "the new vote backs it", b.answer(b.r2, true, true), false)
 	b.KeepsMajority(ours)
-	expect(t, "the end of the wait", b.wakesAt[0], b.now.Add(VoteWait))
+	expect(t, "the end of the wait", b.wakesAt[0], b.now.Add(lateVoterWait))
 
 	b.passWith(time.Second, b.r1) // each answer of the former voter begins the wait anew
 	b.KeepsMajority(ours)
 	b.passWith(time.Minute, b.r2)
 	expect(t, "it keeps its term in the next suspension", b.KeepsMajority(ours), true)
-	b.passWith(VoteWait-1, b.r2)
+	b.passWith(lateVoterWait-1, b.r2)
 	expect(t, "it still keeps its term", b.KeepsMajority(ours), true)
 	b.passWith(1, b.r2)
 	expect(t, "it keeps its term for too long", b.KeepsMajority(ours), false)
+}
+
+// Routers that take turns on a processor never answer within backingLife, so their holder is never backed at present.
+func TestLateAnswerMakesADeferredVoteCount(t *testing.T) {
+	for _, relinks := range []bool{false, true} {
+		b := suspendedBench(t)
+		linkUp(b.r2, b.now)
+		expect(t, "the vote counts at once", b.answer(b.r2, true, true), false)
+		votedAt := b.now
+		b.passWith(2*time.Second, b.r2)
+		expect(t, "the vote counts when it is repeated", b.answer(b.r2, true, true), false)
+		added := newMember(3, 1)
+		linkUp(added, b.now)
+		b.r1.LastConfirmed.Store(registry.MonotonicNanos(votedAt))
+		expect(t, "a vote after the confirmed heartbeat counts", b.answer(added, true, true), false)
+		if relinks {
+			linkUp(b.r2, b.now)
+		}
+		expect(t, "the vote counts after the answer", b.answer(b.r2, true, true), !relinks)
+	}
 }

@@ -79,7 +79,7 @@ func newPool(t *testing.T, localRotation bool) *pool {
 	for stamp := range uint64(3) {
 		w := &poolWorker{pool: l}
 		l.workers = append(l.workers, w)
-		x.table.UpdateCallees(l.p, &registry.Entry{Stamp: stamp + 1, Invoke: registry.RoundRobin, Member: x.self, Handle: w}, nil)
+		x.table.UpdateCallees(l.p, &registry.Entry{Stamp: stamp + 1, Session: wamp.ID(stamp + 1), Invoke: registry.RoundRobin, Member: x.self, Handle: w}, nil)
 	}
 	return l
 }
@@ -131,6 +131,40 @@ func TestRotationGoesOnWhileACallIsWritten(t *testing.T) {
 			if !slices.Equal(l.invoked, test.want) {
 				t.Errorf("%s, local rotation %t: the callees %v got the calls, want %v", test.name, localRotation, l.invoked, test.want)
 			}
+		}
+	}
+}
+
+// The first callee has had its turn and is not listed when the two others refuse a call. So the last turn that this
+// call tries is not the one at which the rotation stood.
+func TestRefusedTurnIsTakenBack(t *testing.T) {
+	t.Parallel()
+	canary := &registry.Traffic{Rules: []registry.TrafficRule{{Instances: "canary-*", Percent: 100}}}
+	for name, declared := range map[string]registry.Declaration{
+		"shared": {}, "local": {LocalRotation: true}, "canary": {Traffic: canary}, "local canary": {LocalRotation: true, Traffic: canary},
+	} {
+		l := newPool(t, declared.LocalRotation)
+		declared.Invoke = registry.RoundRobin
+		details := wamp.MustDict(wamp.CBOR, map[string]any{"instance": "canary-1"})
+		for _, e := range l.p.Callees().Entries {
+			l.x.table.Sessions.Set(e.Session, &registry.Session{SessionInfo: registry.SessionInfo{Details: string(details.Raw)}})
+		}
+		l.x.table.SetDeclared(map[registry.ProcedureKey]*registry.Declaration{l.p.Key: &declared})
+		l.x.table.UpdateCallees(l.p, nil, nil)
+		l.attempt()
+
+		first := l.p.Callees().Entries[0]
+		l.x.table.UpdateCallees(l.p, nil, func(e *registry.Entry) bool { return e.Stamp == first.Stamp })
+		l.workers[1].refusal = ErrLimit
+		l.workers[2].refusal = ErrLimit
+		l.attempt()
+		l.x.table.UpdateCallees(l.p, &first, nil)
+		l.workers[1].refusal = nil
+		l.workers[2].refusal = nil
+		l.attempt()
+		l.attempt()
+		if want := []uint64{1, 2, 3}; !slices.Equal(l.invoked, want) {
+			t.Errorf("%s: the callees %v got the calls, want %v", name, l.invoked, want)
 		}
 	}
 }

@@ -21,6 +21,10 @@ const (
 	MaxFullPause = 3 * time.Second
 	// crowd is how many long calls of one procedure show that its calls leave no gap. Two also overlap by chance.
 	crowd = 3
+	// outlierFactor is how many times longer than the last calls of its procedure an outlier is.
+	outlierFactor = 3
+	// gapPatience is how long a handover hopes for a gap, as a multiple of the time that open calls get.
+	gapPatience = 2
 )
 
 // Situation describes the handovers of a session.
@@ -55,17 +59,18 @@ func (l *OpenCalls) isAffordable(s Situation) bool {
 // hasOutlier reports whether a call from before the run-out is far longer than the later calls of its procedure.
 func (l *OpenCalls) hasOutlier(s Situation) bool {
 	call := l.Oldest
-	return call.Age >= s.Waited && call.Overtaken && (call.History.Quick() || call.Age >= 3*call.History.Longer)
+	return call.Age >= s.Waited && call.Overtaken && (call.History.Quick() || call.Age >= outlierFactor*call.History.Longer)
 }
 
 // expectsGap reports whether serving on is likely to end the calls. pausing reports that the time for pauses has come.
 func (l *OpenCalls) expectsGap(s Situation, pausing bool) bool {
 	quick := l.Oldest.History.Quick()
-	patient := !s.Hurried && s.Waited < 2*s.Limit && (l.open || (quick && !s.Gap.Trailed))
+	patient := !s.Hurried && s.Waited < gapPatience*s.Limit && (l.open || (quick && !s.Gap.Trailed))
 	return patient || ((l.Oldest.Age >= s.Waited || (quick && !pausing)) && (l.open || l.count < crowd))
 }
 
-// ByProcedure sums up calls. It leaves out those that began in the run-out and may yet be quick.
+// ByProcedure groups open calls by their procedure. waited is how long the handover has been due. A call that began within
+// that time is left out while it is younger than QuickCall, unless the last calls of its procedure were slow.
 func ByProcedure(calls []Call, waited time.Duration) map[Procedure]*OpenCalls {
 	all := map[Procedure]*OpenCalls{}
 	for _, call := range calls {
@@ -92,7 +97,7 @@ type Pauses map[Procedure]bool
 // Plan updates the pauses, and reports whether the session serves on in the hope of a gap.
 func (p Pauses) Plan(open map[Procedure]*OpenCalls, s Situation) (servesOn bool) {
 	var longest time.Duration
-	servesOn = s.Gap.Overdue && len(open) > 0 && (s.Optional || s.Waited < 2*s.Limit)
+	servesOn = s.Gap.Overdue && len(open) > 0 && (s.Optional || s.Waited < gapPatience*s.Limit)
 	pausing := s.Gap.Procedure != nil || slices.Contains(slices.Collect(maps.Values(p)), false)
 	for procedure, l := range open {
 		longest = max(longest, l.longest())

@@ -1,0 +1,104 @@
+package longcalls
+
+import (
+	"maps"
+	"slices"
+	"testing"
+	"time"
+)
+
+const second = time.Second
+
+var (
+	export = Procedure{URI: "export"}
+	render = Procedure{URI: "render"}
+)
+
+// took returns the summary of a procedure whose last calls took equally long.
+func took(d time.Duration) Summary { return Summary{Shorter: d, Longer: d} }
+
+// callsOf returns open calls of one age.
+func callsOf(p Procedure, count int, age time.Duration, history Summary) []Call {
+	return slices.Repeat([]Call{{Procedure: p, Age: age, History: history}}, count)
+}
+
+func TestPlan(t *testing.T) {
+	mixed := Summary{Shorter: time.Millisecond, Longer: 15 * second}
+	exports := callsOf(export, crowd, 5*second, took(15*second))
+	withTimeout := func(took, shortest time.Duration) []Call {
+		return callsOf(export, crowd, 2*second, Summary{Shorter: took, Longer: took, Timeout: time.Minute, ShortestTimeout: shortest})
+	}
+	for name, test := range map[string]struct {
+		calls        []Call
+		situation    Situation
+		before, want Pauses
+		servesOn     bool
+	}{
+		"no calls":                 {},
+		"a few calls leave a gap":  {calls: exports[1:], servesOn: true},
+		"a crowd leaves none":      {calls: exports, want: Pauses{export: false}},
+		"a later call leaves none": {calls: exports[:1], situation: Situation{Waited: 6 * second}, want: Pauses{export: false}},
+		"the longest calls are paused first": {
+			calls: slices.Concat(exports, callsOf(render, crowd, 2*second, took(7*second))), want: Pauses{export: false},
+		},
+		"calls of half that length are paused with them": {
+			calls: slices.Concat(exports, callsOf(render, crowd, 2*second, took(15*second/2))), want: Pauses{export: false, render: false},
+		},
+		"shorter calls are paused when the longest have ended": {
+			calls: callsOf(render, crowd, 2*second, took(7*second)), before: Pauses{export: false}, want: Pauses{export: false, render: false},
+		},
+		"a quick procedure serves on": {calls: callsOf(export, crowd, 5*second, mixed), situation: Situation{Waited: 39 * second}, servesOn: true},
+		"a quick procedure is paused in the end": {
+			calls: callsOf(export, crowd, 5*second, mixed), situation: Situation{Waited: 40 * second}, want: Pauses{export: false},
+		},
+		"an outlier ends the pause": {
+			calls: []Call{{Procedure: export, Age: 6 * second, Overtaken: true, History: took(2 * second)}}, before: Pauses{export: false}, servesOn: true,
+		},
+		"a slow job ends the pause":     {calls: exports, situation: Situation{AwaitsJob: true}, before: Pauses{export: false}},
+		"an overdue gap ends the pause": {calls: exports, situation: Situation{Gap: Gap{Overdue: true}}, before: Pauses{export: false}, servesOn: true},
+
+		"a hurry pauses calls that would end too late": {
+			calls: callsOf(export, 1, 2*second, took(10*second)), situation: Situation{Hurried: true}, want: Pauses{export: true},
+		},
+		"a hurry keeps that pause beside a slow job": {
+			calls: exports, situation: Situation{Hurried: true, AwaitsJob: true}, want: Pauses{export: true},
+		},
+		"a hurry spares calls that end in time": {calls: callsOf(export, 1, 2*second, took(9*second)), situation: Situation{Hurried: true}, servesOn: true},
+		"a hurry spares a quick procedure":      {calls: callsOf(export, 1, 2*second, mixed), situation: Situation{Hurried: true}, servesOn: true},
+
+		"a failback pauses calls that can wait": {
+			calls: withTimeout(15*second, 30*second), situation: Situation{Optional: true}, want: Pauses{export: false},
+		},
+		"a failback heeds the shortest timeout": {calls: withTimeout(15*second, 29*second), situation: Situation{Optional: true}, servesOn: true},
+		"a failback makes a short pause anyway": {
+			calls: withTimeout(AffordablePause, 10*second), situation: Situation{Optional: true}, want: Pauses{export: false},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			test.situation.Limit = 20 * second
+			paused := Pauses{}
+			maps.Copy(paused, test.before)
+			servesOn := paused.Plan(ByProcedure(test.calls, test.situation.Waited), test.situation)
+			if !maps.Equal(paused, test.want) || servesOn != test.servesOn {
+				t.Errorf("paused %v, serves on %t; want %v, %t", paused, servesOn, test.want, test.servesOn)
+			}
+		})
+	}
+}
+
+func TestByProcedureLeavesOutCallsThatMayBeQuick(t *testing.T) {
+	for name, test := range map[string]struct {
+		call   Call
+		waited time.Duration
+		counts bool
+	}{
+		"young":                    {Call{Age: QuickCall - 1}, time.Minute, false},
+		"no longer quick":          {Call{Age: QuickCall}, time.Minute, true},
+		"from before the handover": {Call{Age: RunOutAge}, RunOutAge, true},
+		"of a slow procedure":      {Call{History: took(QuickCall)}, time.Minute, true},
+	} {
+		if counts := len(ByProcedure([]Call{test.call}, test.waited)) > 0; counts != test.counts {
+			t.Errorf("%s: it counts: %t", name, counts)
+		}
+	}
+}

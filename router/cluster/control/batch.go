@@ -9,10 +9,10 @@ import (
 )
 
 // Each change of the own list costs a message to every member and an ack from each. So requests that arrive together are
-// a batch, whose records leave as one change when the last grant of the batch has arrived.
+// a batch, whose records are sent as one change when the last grant of the batch has arrived.
 //
 // Only additions are held back, and only those that no client knows of and that no election reads. Every other change
-// leaves at the end of its step, behind the held records. So does the answer to a probe or to a slot claim. To the other
+// is sent at the end of its step, behind the held records. So is the answer to a probe or to a slot claim. To the other
 // members, a held record looks like a request that arrived a little later.
 
 const (
@@ -31,7 +31,7 @@ const (
 	withNextChange urgency = iota
 	// afterGrants is for a change that can wait for the grants of the batch.
 	afterGrants
-	// atOnce is for a change that leaves at the end of its step.
+	// atOnce is for a change that is sent at the end of its step.
 	atOnce
 )
 
@@ -66,8 +66,9 @@ func (m *Machine) BatchOpen() bool {
 	return (m.batch.openAsks > 0 || unconfirmed) && m.Now.Sub(m.batch.began) < batchTime
 }
 
-// InsertSession is InsertOwn for the record of a session that no limit of another member counts. During a burst of
-// requests the record leaves with the next change, or before the next ask.
+// InsertSession adds the record of a session to the own list, as InsertOwn does. During a burst of requests, the record is
+// sent to the other members only with the next change, or before the next request to an owner. So it must not be used for a
+// session that other members count towards a limit.
 func (m *Machine) InsertSession(e registry.Record) {
 	u := atOnce
 	if m.Now.Sub(m.batch.began) < burstTime {

@@ -43,7 +43,7 @@ func newOwnList(t *registry.Table) ownList {
 	return ownList{table: t, records: map[registry.RecordKey]registry.Record{}, sessions: map[wamp.ID]*sessionKeys{}}
 }
 
-// insert adds or replaces a record, which leaves at the end of the step.
+// insert adds or replaces a record. The change is sent to the other members at the end of the step.
 func (l *ownList) insert(e registry.Record) { l.insertWith(e, atOnce) }
 
 func (l *ownList) insertWith(e registry.Record, u urgency) {

@@ -355,7 +355,8 @@ func (m *Machine) regroup(c *candidate) {
 	m.agenda.moving = append(m.agenda.moving, seatKey{c.key, session})
 }
 
-// latestPlace returns the latest place among the callees of the procedures that a candidate has in its election.
+// latestPlace returns the largest place or stamp in the list of a candidate's election, and in the lists of the procedures that
+// the candidate has registered for it. A callee with a larger one has registered after all that are listed now.
 func (m *Machine) latestPlace(c *candidate) (latest uint64) {
 	for _, key := range append(m.proceduresOf(c.key, c.entry.Session), c.key) {
 		list := m.list(key)

@@ -47,7 +47,8 @@ type change struct {
 	planned bool
 }
 
-// hold makes one step of a holder.
+// hold ends the term of a holder that has lost its majority. Otherwise it advances the handover that is due by at most one
+// phase, or returns the holder to phase Active if none may proceed.
 func (m *Machine) hold(c *candidate) {
 	m.deriveCutOff(c)
 	if !m.ledger.KeepsMajority(c.id()) && !c.next.Left && c.phase != Finishing {

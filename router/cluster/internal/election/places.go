@@ -49,7 +49,8 @@ func (m *Machine) nameOf(session wamp.ID) name {
 	return name{instance: instance, authID: authID, identity: identity, principal: m.table.PrincipalOf(session)}
 }
 
-// notePlace remembers the place of a record that was removed because of its router, and forgets that of any other.
+// notePlace handles the removal of a candidate's record. If its router was lost or has sent it away, the instance may connect
+// again, so its position in the order of candidates is remembered. An instance that has left by itself loses that position.
 func (m *Machine) notePlace(el *election, list *registry.CalleeList, e *registry.Entry) {
 	s := e.Standing()
 	if !s.Returns || s.Service != "" || !list.Held {

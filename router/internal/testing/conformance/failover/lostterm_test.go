@@ -1,0 +1,48 @@
+package failover_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// The caller shares the router of the active instance, so no broken link ends its stream when the standby takes over.
+func TestLostTermEndsOnlyCallsWithEnd(t *testing.T) {
+	t.Parallel()
+	procedures := belowSvc + ", {uri: svc.watch, duringHandover: End}, {uri: svc.report, duringHandover: Overlap}"
+	for name, test := range map[string]struct {
+		cluster string
+		apart   time.Duration
+	}{
+		"another holder stays": {"", 5 * time.Second},
+		// A longer split would end the sessions in the minority.
+		"the majority is lost": {majorityOfThree, 1200 * time.Millisecond},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withFenced(t, "first", test.cluster+serviceOf("svc", procedures), func(t *testing.T, f *fenced) {
+				for replica := range 2 {
+					callee := f.c.Join(replica)
+					callee.On(wamp.Interrupt, func(*wamptest.Message) {})
+					_, err := callee.Register("svc.", map[string]any{"match": "prefix", "invoke": "first"}, func(*wamptest.Message) {})
+					f.must(err)
+					time.Sleep(2 * time.Second)
+				}
+				watch := f.openStream(0, "svc.watch")
+				report := f.openStream(0, "svc.report")
+				undeclared := f.openStream(0, "svc.import")
+				time.Sleep(time.Second)
+				f.c.Pause(0)
+				time.Sleep(test.apart)
+				f.c.Resume(0)
+				time.Sleep(5 * time.Second)
+				if end := wamptest.Receive(t, watch); end.URI != wamp.ErrCanceled || end.Kwargs["ended_by_handover"] != true {
+					t.Errorf("the stream with End got %s %v", end.URI, end.Args)
+				}
+				isOpen(t, report)
+				isOpen(t, undeclared)
+			})
+		})
+	}
+}

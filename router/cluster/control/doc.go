@@ -33,7 +33,8 @@
 // So when an owner crashes, turns that it dealt only to callees of its own are lost with it. The position of a rotation
 // is kept for a minute after the last callee has left. An owner that had no step for half a second, because it was
 // paused or starved of CPU, may have been replaced. It decides nothing until other members have confirmed that they
-// kept their links to it (ownership.go).
+// kept their links to it (ownership.go). By default its rotations go on meanwhile, if all members have learned before the
+// pause that it is short of CPU, and so wait for it (registry/patience.go).
 //
 // # Splits
 //

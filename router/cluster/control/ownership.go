@@ -12,6 +12,9 @@ import (
 // check the member deals and grants nothing, but keeps its slots. A member whose links have stood
 // all the time did not give it up, and confirms that with the next heartbeat. Only if links broke
 // must the slots be claimed again.
+//
+// Rotations and slot claims do not wait for the check while the others are known to wait for this
+// member; see registry/patience.go.
 type ownershipCheck struct {
 	// since is when the ownership was last uncertain. Heartbeats that were sent later end the
 	// check, and so do answers to the probe that was sent then.
@@ -33,7 +36,9 @@ func (m *Machine) checkOwnership(sure time.Time) {
 	if m.Table.Flaw.Is(registry.FlawNoOwnershipCheck) {
 		return
 	}
-	m.claiming = nil // the members that promised the slots may have promised them to another since
+	if !m.Table.PeersArePatient(m.Now) {
+		m.claiming = nil // the members that promised the slots may have promised them to another since
+	}
 	m.slotsChanged = true
 	if m.ownershipCheck == nil {
 		m.ownershipCheck = &ownershipCheck{links: map[*Peer]*checkedLink{}}

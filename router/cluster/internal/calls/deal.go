@@ -58,7 +58,7 @@ type dealing struct {
 
 // dealTurn is one choice of deal. RotationMu must be held.
 func (x *Router) dealTurn(p *registry.Procedure, r *routing, d *dealing) waiting.Verdict {
-	epoch := x.OwnedEpoch(p.Slot)
+	epoch := x.table.DealingEpoch(p.Slot, x.clock.Now())
 	if epoch == 0 {
 		return waiting.Verdict{Reason: waiting.NotOwner}
 	}

@@ -85,7 +85,7 @@ func watchSlot(quorum int, f registry.Flaw) *slotWatch {
 }
 
 func (w *slotWatch) acts(n *simNode) bool {
-	return !n.paused && n.calls.OwnedEpoch(&n.m.Table.Slots[w.slot]) != 0
+	return !n.paused && n.m.Table.DealingEpoch(&n.m.Table.Slots[w.slot], n.Now()) != 0
 }
 
 // run looks every millisecond.

@@ -220,9 +220,22 @@ func (w *simEdits) sendClientsAway(n *simNode) {
 
 // cutOff reports whether a callee may have been cut off from the majority while it worked on a call. It got the call
 // before the next term began: unlike a real callee, it reads a call at the moment of the delivery.
+//
+// A router that is only slow is not cut off. It must have ended, or have lost links to at least half of the routers.
 func (w *simEdits) cutOff(call *judge.Work) bool {
 	mayBeCutOff := w.scenario.Kind == servicetest.Splits || w.scenario.Majority // crashes can cost a router its majority
-	return mayBeCutOff && call.Life.From < w.Now() && !w.calmSince(simEpoch.Add(call.Life.From))
+	began := simEpoch.Add(call.Life.From)
+	if !mayBeCutOff || call.Life.From >= w.Now() || w.calmSince(began) {
+		return false
+	}
+	n := servicetest.ConnOf(call).(*simClient).node
+	kept := 1
+	for _, other := range w.net.live() {
+		if n.hasKeptLink(other, began.Add(-settling)) {
+			kept++
+		}
+	}
+	return n.dead || 2*kept <= w.size
 }
 
 // forgotten is the exception of simTerms.

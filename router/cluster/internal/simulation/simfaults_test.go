@@ -16,6 +16,8 @@ type simTrouble struct {
 	crash, silent, join, storm, leave, rolling time.Duration
 	sever, pause, slow, oneWay, split, flap    time.Duration
 	toil                                       time.Duration
+	// starve is set only by the tests in starved_test.go.
+	starve time.Duration
 }
 
 // someTrouble picks the faults of a seed.
@@ -60,6 +62,7 @@ func (w *simWorld) cause(t simTrouble, end time.Time) {
 		{t.join, func() { w.someJoins(1) }}, {t.storm, func() { w.someJoins(2 + w.net.random.IntN(3)) }},
 		{t.leave, w.someLeave}, {t.sever, w.someSever}, {t.pause, w.somePause}, {t.slow, w.someSlow},
 		{t.oneWay, w.someOneWay}, {t.split, w.someSplit}, {t.flap, w.someFlap}, {t.toil, w.someToil},
+		{t.starve, w.someStarvation},
 	} {
 		if f.mean > 0 {
 			w.every(f.mean, end, f.do)
@@ -201,7 +204,7 @@ func (w *simWorld) someSever() {
 // somePause stops a process for a time between 0.1 and 10 s, shorter ones more often.
 func (w *simWorld) somePause() {
 	n := w.idle()
-	if n == nil {
+	if n == nil || n.starved {
 		return
 	}
 	w.stats.Pauses++

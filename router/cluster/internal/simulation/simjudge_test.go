@@ -91,7 +91,7 @@ func (w *simWorld) watchPair(a, b *simNode) {
 	s := w.net
 	for _, slot := range simSlots {
 		x, y := &a.m.Table.Slots[slot], &b.m.Table.Slots[slot]
-		if a.calls.OwnedEpoch(x) != 0 && b.calls.OwnedEpoch(y) != 0 && (!s.separate(a, b, s.now, s.now) || w.leased(a) && w.leased(b)) {
+		if a.m.Table.DealingEpoch(x, a.Now()) != 0 && b.m.Table.DealingEpoch(y, b.Now()) != 0 && (!s.separate(a, b, s.now, s.now) || w.leased(a) && w.leased(b)) {
 			s.fail("P2: slot %d has two owners: %s in epoch %d, %s in epoch %d; separate: %v", slot, a.id, x.Active.Load(), b.id, y.Active.Load(), s.parts[sortedWay(a, b)])
 		}
 	}
@@ -291,6 +291,10 @@ func (w *simWorld) watchDeath(n *simNode) {
 func (w *simWorld) judgeDeath(n *simNode, died time.Time, pauses map[*simNode]int, gone bool) {
 	s := w.net
 	if n.restartedAs != nil && n.restartedAs.id == n.id {
+		return
+	}
+	// A starved router does not notice that another one is silent, and its link keeps that one listed; see the exceptions of P4.
+	if gone && slices.ContainsFunc(s.nodes, func(x *simNode) bool { return x != n && x.starvedUntil.After(died) }) {
 		return
 	}
 	for _, o := range w.ready() {

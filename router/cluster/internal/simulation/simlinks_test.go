@@ -49,6 +49,8 @@ type simLink struct {
 	masked bool
 	// good is since when it has stood and been heard in both directions.
 	good time.Time
+
+	beats simBeats
 }
 
 type simArrival struct{ arrived, take func() }
@@ -140,8 +142,8 @@ func (l *simLink) listen() {
 	if l.closed || n.dead || n.links[l.to.id] != l {
 		return
 	}
-	hears := !l.rev.stalled && !l.rev.closed && !l.to.dead && !l.to.paused && (!l.to.toils() || l.to.toiling != toilMute)
-	if fine := hears && !l.stalled && l.since.IsZero() && l.rev.since.IsZero() && !n.paused && l.to.links[n.id] == l.rev; !fine {
+	hears := !l.rev.stalled && !l.rev.closed && !l.to.dead && (!l.to.paused || l.isPatient()) && (!l.to.toils() || l.to.toiling != toilMute)
+	if fine := hears && !l.stalled && l.since.IsZero() && l.rev.since.IsZero() && !n.paused && !l.to.paused && l.to.links[n.id] == l.rev; !fine {
 		l.good, l.rev.good = time.Time{}, time.Time{}
 	} else if l.good.IsZero() {
 		l.good, l.rev.good = s.now, s.now
@@ -351,6 +353,10 @@ func (n *simNode) echoes() {
 	}
 	for _, o := range n.net.nodes {
 		l := n.links[o.id]
+		if l != nil && l.to == o && l.carriesBeats() {
+			l.beat()
+			continue
+		}
 		if l == nil || l.to != o || l.stalled || l.rev.stalled || !l.since.IsZero() || o.dead || o.paused || o.links[n.id] != l.rev {
 			continue
 		}
@@ -488,6 +494,12 @@ func (s *simNet) linked(a, b *simNode, d time.Duration) bool {
 	l := a.links[b.id]
 	return l != nil && l.to == b && b.links[a.id] == l.rev && !a.paused && !b.paused && a.slow == 0 && b.slow == 0 && !a.toils() && !b.toils() &&
 		!l.good.IsZero() && !l.rev.good.IsZero() && s.now.Sub(l.good) >= d && s.now.Sub(l.rev.good) >= d
+}
+
+// hasKeptLink reports whether two members have both used the same links since a time, however slowly.
+func (n *simNode) hasKeptLink(other *simNode, since time.Time) bool {
+	l := n.links[other.id]
+	return l != nil && l.to == other && other.links[n.id] == l.rev && l.pair.begun.Before(since)
 }
 
 // live are the members that run, in the order in which they were started.

@@ -37,6 +37,11 @@ type simNode struct {
 	// Its clock is ahead by skew, and gains drift every second.
 	skew, drift time.Duration
 
+	// starved reports that it pauses again and again, and announces that; see simstarve_test.go.
+	starved bool
+	// starvedUntil is the end of its latest starvation, or zero.
+	starvedUntil time.Time
+
 	// While it is paused timers that are due and what arrives wait.
 	paused      bool
 	pauses      int

@@ -1,0 +1,130 @@
+package simulation
+
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/link"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// A starved member pauses again and again, as under a CPU limit. It announces that, so the others keep their direct links
+// to it. The delay of each confirmation matters then, so its links carry real heartbeats and link checks in place of the
+// estimate of simNode.echoes.
+
+const (
+	// simPatience is slowPatience of package link. No pause of a starved member is that long.
+	simPatience = 5 * time.Second
+	// simCheckLinkAfter is checkLinkAfter of package cluster.
+	simCheckLinkAfter = 2*link.HeartbeatInterval + link.CheckInterval
+	// simAnnouncement is the time from the announcement of a starvation to its first pause.
+	simAnnouncement = 3 * link.HeartbeatInterval
+)
+
+// simBeats is the state of the heartbeats at one side of a link. Each time is by the clock of the heartbeat's sender.
+type simBeats struct {
+	// sent is the time of the last own heartbeat, and confirmed that of the last one that the other side has confirmed.
+	sent, confirmed time.Time
+	// slowSince is the time of the heartbeat from which on all have announced a starvation, or zero.
+	slowSince time.Time
+	// peerSent and peerSlow are from the last heartbeat of the other side.
+	peerSent time.Time
+	peerSlow bool
+}
+
+// carriesBeats reports whether a member of the link is starved, or has been.
+func (l *simLink) carriesBeats() bool {
+	return l.from.starved || l.to.starved || !l.beats.sent.IsZero() || !l.beats.peerSent.IsZero()
+}
+
+// isPatient reports whether this side keeps the link while the other side is in a pause of its starvation.
+func (l *simLink) isPatient() bool {
+	return l.beats.peerSlow && l.to.starved && l.pair.via == nil && !l.from.net.cut(l.from, l.to)
+}
+
+// PatientUntil is the method of link.Link.
+func (l *simLink) PatientUntil() time.Time {
+	b := &l.beats
+	if b.slowSince.IsZero() || b.confirmed.Before(b.slowSince) || l.pair.via != nil || !l.from.starved {
+		return time.Time{}
+	}
+	return b.confirmed.Add(simPatience)
+}
+
+// beat sends the heartbeat and the link check that are due.
+func (l *simLink) beat() {
+	now := l.from.Now()
+	late := time.Duration(registry.MonotonicNanos(now)-l.member.LastConfirmed.Load()) > simCheckLinkAfter
+	if late && l.from.m.Table.Quorum.Load() != 0 {
+		answered := func() { l.member.LastLinkCheck.Store(registry.MonotonicNanos(now)) }
+		l.deliver(&l.frames, nil, func() { l.rev.deliver(&l.rev.frames, nil, answered) })
+	}
+	b := &l.beats
+	if now.Sub(b.sent) < link.HeartbeatInterval-link.CheckInterval/2 {
+		return
+	}
+	b.sent = now
+	slow := l.from.starved
+	switch {
+	case !slow:
+		b.slowSince = time.Time{}
+	case b.slowSince.IsZero():
+		b.slowSince = now
+	}
+	echo := b.peerSent
+	l.deliver(&l.control, func() {}, func() { l.rev.onBeat(now, echo, slow) })
+}
+
+func (l *simLink) onBeat(sent, echo time.Time, slow bool) {
+	l.beats.peerSent = sent
+	l.beats.peerSlow = slow
+	if echo.After(l.beats.confirmed) {
+		l.beats.confirmed = echo
+		l.member.LastConfirmed.Store(registry.MonotonicNanos(echo))
+	}
+	l.listen()
+}
+
+// simStarvation is a pattern of pauses.
+type simStarvation struct {
+	// offset delays the first pause. Then the member stops and runs in turn.
+	offset, stop, run time.Duration
+	// varies makes each of these two times between a half and one and a half times as long.
+	varies bool
+}
+
+// starve pauses a member again and again until a time.
+func (n *simNode) starve(pattern simStarvation, end time.Time) {
+	s := n.net
+	s.note("%s is starved: %+v", n.id, pattern)
+	n.starved = true
+	n.starvedUntil = end
+	about := func(d time.Duration) time.Duration {
+		if pattern.varies {
+			return s.between(d/2, d*3/2)
+		}
+		return d
+	}
+	var stop func()
+	stop = func() {
+		if n.dead || !s.now.Before(end) {
+			n.starved = false
+			return
+		}
+		n.pause()
+		s.at(minTime(s.now.Add(about(pattern.stop)), end), func() {
+			n.wake()
+			s.after(about(pattern.run), stop)
+		})
+	}
+	s.after(simAnnouncement+pattern.offset, stop)
+}
+
+func (w *simWorld) someStarvation() {
+	n := w.idle()
+	if n == nil || n.starved {
+		return
+	}
+	s := w.net
+	pattern := simStarvation{stop: s.between(500*time.Millisecond, time.Second), run: 300 * time.Millisecond, varies: true}
+	n.starve(pattern, minTime(s.now.Add(s.between(2*time.Second, 6*time.Second)), w.end))
+}

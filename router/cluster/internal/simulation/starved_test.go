@@ -1,0 +1,253 @@
+package simulation
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/servicetest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// starvedFor is longer than a lease, and than a call waits for an owner.
+const starvedFor = 16 * time.Second
+
+// TestSimulationOfStarvedRouters plays repeated pauses that break no link: alone, where they may cost neither a term nor
+// a call, and beside the other faults, where they may break no promise.
+func TestSimulationOfStarvedRouters(t *testing.T) {
+	t.Parallel()
+	seeds := max(*simSeeds/8, 1)
+	if *simSeeds == simDefaultSeeds {
+		seeds = 6 // one of each kind of starvedScene
+	}
+	for name, play := range map[string]func(*testing.T, uint64, ...simOption) *simWorld{
+		"term": playStarvedTerm, "rotation": playStarvedRotation, "failover": playStarvedFailover,
+		"edits": playStarvedEdits, "calls": playStarvedCalls,
+	} {
+		t.Run(name, func(t *testing.T) {
+			if testing.Short() && name != "term" && name != "rotation" {
+				t.Skip("slow; make test-slow runs it")
+			}
+			eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simWorld { return play(t, seed, options...) })
+		})
+	}
+}
+
+// withStarvation is a simOption.
+func withStarvation(w *simWorld) { w.trouble.starve = time.Second }
+
+func playStarvedFailover(_ *testing.T, seed uint64, options ...simOption) *simWorld {
+	return playFailover(seed, append(options, withStarvation)...).simWorld
+}
+
+func playStarvedCalls(t *testing.T, seed uint64, options ...simOption) *simWorld {
+	w := newSimWorld(seed, append(options, withStarvation)...)
+	w.play(t)
+	return w
+}
+
+// playStarvedEdits plays a scenario with Majority whose only fault is starvation, so that simEdits.cutOff excuses nothing.
+func playStarvedEdits(t *testing.T, seed uint64, options ...simOption) *simWorld {
+	scenario := 100 * seed
+	suits := func(s *servicetest.Scenario) bool { return s.Kind == servicetest.Splits && s.Majority }
+	for !suits(servicetest.Generate(scenario)) {
+		scenario++
+	}
+	w := playEdits(t, scenario, append(options, troubled(simTrouble{}), withStarvation)...).simWorld
+	w.seed = seed
+	return w
+}
+
+// starvedScene is a cluster in which the seed selects who is starved, and whether routers are added meanwhile.
+type starvedScene struct {
+	*leaseScene
+	// onlyFirst reports that only the first router is starved. inTurn reports that all are, and that no two run at once.
+	onlyFirst, inTurn bool
+	scales            bool
+}
+
+func newStarvedScene(seed uint64, policy func(simTrouble) simOption, options []simOption) *starvedScene {
+	w := &simFailover{simWorld: newSimWorld(seed, options...), terms: newSimTerms()}
+	w.size = 3
+	policy(simTrouble{})(w.simWorld)
+	w.equip = func(n *simNode) { n.step(func(m *control.Machine) { m.SetNamePrefix("r") }) }
+	w.started = -1 // the names count from 0
+	w.net.sent = nil
+	w.net.arriving = nil
+	w.net.checksElection = true
+	w.net.declare = map[registry.ProcedureKey]registry.Declaration{}
+	declareServices(w.net.declare)
+	w.net.declare[registry.ServiceKey("realm1", "billing")].Failover.LeaseDuration = sceneLease
+	s := &starvedScene{
+		leaseScene: &leaseScene{simFailover: w, holder: w.start(), voter: w.start(), standby: w.start()},
+		onlyFirst:  seed%3 == 0, inTurn: seed%3 == 1, scales: seed%2 == 0,
+	}
+	s.pass(3 * time.Second)
+	return s
+}
+
+// begin starts the starvation, and sets its end.
+func (s *starvedScene) begin() {
+	s.end = s.net.now.Add(starvedFor)
+	turn := s.net.between(280*time.Millisecond, 450*time.Millisecond)
+	for i, n := range s.net.nodes {
+		switch {
+		case s.inTurn:
+			n.starve(simStarvation{offset: time.Duration(i) * turn, stop: 2 * turn, run: turn}, s.end)
+		case i == 0 || !s.onlyFirst:
+			n.starve(simStarvation{stop: 900 * time.Millisecond, run: 200 * time.Millisecond, varies: true}, s.end)
+		}
+	}
+	if s.scales {
+		s.net.after(2*time.Second, s.addRouter)
+	}
+}
+
+// addRouter adds routers as the operator does: each is counted when it is ready, and then the next one starts.
+func (s *starvedScene) addRouter() {
+	const maxRouters = 7
+	if s.size == maxRouters || !s.net.now.Before(s.end) {
+		return
+	}
+	added := s.start()
+	s.size++
+	var count func()
+	count = func() {
+		if added.m.State != control.Ready || len(added.links) < s.size-1 {
+			s.net.after(100*time.Millisecond, count)
+			return
+		}
+		if s.net.quorum > 0 {
+			s.net.quorum = s.size
+		}
+		quorum := s.net.quorum
+		for _, n := range s.net.nodes {
+			n.later(s.net.between(0, time.Second), func() { n.step(func(m *control.Machine) { m.SetQuorum(quorum) }) })
+		}
+		s.net.after(3*time.Second, s.addRouter)
+	}
+	count()
+}
+
+// finish lets the starvation end, and checks that it has broken no link between the first routers.
+func (s *starvedScene) finish() {
+	s.net.run(s.end.Add(healed))
+	began := s.end.Add(-starvedFor)
+	if !s.holder.hasKeptLink(s.voter, began) || !s.holder.hasKeptLink(s.standby, began) || !s.voter.hasKeptLink(s.standby, began) {
+		s.net.fail("a link broke")
+	}
+}
+
+// playStarvedTerm checks with Majority that the term stays. The job may stop only when its lease has run out, which one
+// starved router does not cause.
+func playStarvedTerm(_ *testing.T, seed uint64, options ...simOption) *simWorld {
+	s := newStarvedScene(seed, majority, options)
+	for _, n := range []*simNode{s.holder, s.standby} {
+		s.register(n)
+		s.pass(time.Second)
+	}
+	active := s.services[0]
+	s.keepLease(active)
+	s.pass(time.Second)
+	s.begin()
+	leasedUntil := active.leasedUntil
+	s.every(5*time.Millisecond, s.end.Add(healed), func() {
+		s.judgeServices()
+		if s.terms.count > 1 {
+			s.net.fail("the term has changed")
+		}
+		stopped := !s.net.now.Before(active.leasedUntil)
+		if stopped && (s.onlyFirst || s.net.now.Before(leasedUntil)) {
+			s.net.fail("the job has stopped with %v left of its lease", leasedUntil.Sub(s.net.now))
+		}
+		leasedUntil = active.leasedUntil
+	})
+	s.finish()
+	if len(s.admitted(simLeased)) != 1 || !s.net.now.Before(active.leasedUntil) {
+		s.net.fail("after the starvation, the instance gets no calls or has no lease")
+	}
+	return s.simWorld
+}
+
+// playStarvedRotation checks without Majority that the calls of each router succeed, in one rotation.
+func playStarvedRotation(_ *testing.T, seed uint64, options ...simOption) *simWorld {
+	const procedures = 6
+	s := newStarvedScene(seed, available, options)
+	s.scales = s.scales && s.onlyFirst // if all are starved, a slot can take longer to move than a call waits
+	routers := slices.Clone(s.net.nodes)
+	uri := func(procedure int) string { return fmt.Sprint("work.", procedure) }
+	// The two callees of a procedure share a router, so that turns arrive in the order in which they were dealt.
+	var turns [procedures][]string
+	for i := range 2 * procedures {
+		key := registry.RecordKey{Realm: "realm1", URI: uri(i / 2), Session: wamp.ID(i + 1)}
+		callee := noting{name: fmt.Sprint(i), got: &turns[i/2]}
+		routers[i/2%len(routers)].step(func(m *control.Machine) { requestPlace(m, key, registry.RoundRobin, callee, func(wamp.ID, error) {}) })
+	}
+	s.pass(time.Second)
+	s.begin()
+	var calls, answers, failures int
+	s.every(50*time.Millisecond, s.end, func() {
+		calls++
+		n := routers[s.net.random.IntN(len(routers))]
+		call := &cluster.Call{URI: uri(calls % procedures), Caller: &countedCaller{answers: &answers, failures: &failures}}
+		n.input(func() { n.realm.Call(call) })
+	})
+	s.finish()
+	if answers != calls || failures > 0 {
+		s.net.fail("of %d calls, %d were answered and %d have failed", calls, answers, failures)
+	}
+	for procedure, callees := range turns {
+		if len(slices.Compact(slices.Clone(callees))) < len(callees) {
+			s.net.fail("P2: the turns of %s went to %v", uri(procedure), callees)
+		}
+	}
+	return s.simWorld
+}
+
+// When a starved owner runs again it deals at once, but grants nothing. With Majority it does neither.
+func TestStarvedOwnerDealsBeforeItsCheck(t *testing.T) {
+	t.Parallel()
+	for _, quorum := range []int{0, 3} {
+		w := watchSlot(quorum, registry.FlawNone)
+		w.n.starve(simStarvation{stop: 2 * time.Second, run: time.Second}, w.net.now.Add(time.Minute))
+		w.run(simAnnouncement + time.Second)
+		table := w.n.m.Table
+		slot := &table.Slots[w.slot]
+		if deals := table.DealingEpoch(slot, w.n.Now()) != 0; deals != (quorum == 0) {
+			t.Errorf("quorum %d: it would deal: %t", quorum, deals)
+		}
+		if table.ActingEpoch(slot, w.n.Now()) != 0 {
+			t.Errorf("quorum %d: it would grant", quorum)
+		}
+		if table.DealingEpoch(slot, w.n.Now().Add(simPatience)) != 0 {
+			t.Errorf("quorum %d: it would deal after the others have given it up", quorum)
+		}
+		w.n.links[w.net.nodes[1].id].beats.confirmed = time.Time{}
+		if table.DealingEpoch(slot, w.n.Now()) != 0 {
+			t.Errorf("quorum %d: it would deal although one router may not know that it is slow", quorum)
+		}
+	}
+}
+
+// A slot claim takes several round trips, each of which spans a pause.
+func TestStarvedRoutersTakeTheSlotsOfALostOne(t *testing.T) {
+	t.Parallel()
+	s := newStarvedScene(1, available, nil)
+	s.begin()
+	lost := s.start()
+	s.pass(starvedFor / 2)
+	if !lost.m.Settled() {
+		t.Fatalf("the added router is %s", lost.m.WaitingFor())
+	}
+	s.net.crash(lost, false)
+	s.net.run(s.end.Add(-time.Second))
+	for _, n := range s.net.live() {
+		if !n.m.Settled() {
+			t.Errorf("%s is %s", n.id, n.m.WaitingFor())
+		}
+	}
+}

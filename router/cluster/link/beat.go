@@ -61,6 +61,7 @@ func (l *Link) clock() uint64 { return uint64(max(1, time.Since(l.UpSince))) }
 func (l *Link) sendBeat(via *backlog.Via, slow bool) error {
 	defer via.Flush()
 	l.control.urgent.Store(true)
+	l.noteAnnouncement(slow)
 	return l.control.append(via, beatSize+1, func(dst []byte) ([]byte, error) {
 		return appendBeat(dst, beat{sent: l.clock(), echo: l.peerSent.Load(), slow: slow}), nil
 	})
@@ -78,8 +79,8 @@ func (l *Link) onBeat(b []byte, heardUp func(sent time.Time)) error {
 	switch {
 	case x.echo > l.clock():
 		return errBeat
-	case x.echo > l.confirmed:
-		l.confirmed = x.echo
+	case x.echo > l.patience.confirmed.Load():
+		l.patience.confirmed.Store(x.echo)
 		heardUp(l.UpSince.Add(time.Duration(x.echo)))
 	}
 	return nil

@@ -16,5 +16,7 @@
 // limit throttles, or whose timers are repeatedly late, announces that in its heartbeats. The others then wait up to 5
 // s longer, but only while its kernel acknowledges their own heartbeats. So a lost process, node or network is detected
 // as fast as for any router. Heartbeats wait for no step of package control, and count as received when they have
-// reached the kernel. Keys can be replaced while the router runs (keys.go).
+// reached the kernel. A slow router learns from their confirmations how long the others will wait (patience.go).
+//
+// Keys can be replaced while the router runs (keys.go).
 package link

@@ -39,7 +39,7 @@ type Link struct {
 	lastReceived atomic.Int64  // when data last arrived, in nanoseconds since the link came up
 	peerSent     atomic.Uint64 // beat.sent of the latest heartbeat from the other side
 	peerSlow     atomic.Bool   // beat.slow of that heartbeat
-	confirmed    uint64        // the latest heartbeat that the other side has confirmed
+	patience     patience      // what the other side knows of the heartbeats of this side
 	movedStreams atomic.Int32  // number of connections that have been moved to direct ones
 	handling     atomic.Bool   // control messages are being handled, so later data is not read yet
 	Done         chan struct{} // closed when the link is broken

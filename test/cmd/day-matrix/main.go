@@ -22,8 +22,11 @@ const (
 	resultsFile      = "test/day/matrix/releases.tsv"
 )
 
-// releases are those with which the default settings are compared.
-var releases = []string{"0.5.0", "0.6.0"}
+// releases are those with which the default settings are compared. The default rules are frozen since 0.7.0.
+var releases = []string{"0.7.0"}
+
+// withoutDuringHandover are the releases that refuse a file with duringHandover, so they are judged without it.
+var withoutDuringHandover = []string{"0.5.0", "0.6.0"}
 
 var (
 	repo     = flag.String("repo", ".", "the root of the repository")

@@ -87,8 +87,7 @@ func (p *plan) runs(ctx context.Context) ([]run, error) {
 			if err := os.Mkdir(dir, 0o700); err != nil {
 				return nil, err
 			}
-			// These releases refuse a file with duringHandover, so they are judged without it.
-			declared := name == declaredSettings && !slices.Contains(releases, release)
+			declared := name == declaredSettings && !slices.Contains(withoutDuringHandover, release)
 			options := matrix.Options{Programs: programs, Cells: cells, Declared: declared, Seed: seed, Dir: dir}
 			runs = append(runs, run{subject: name, options: options})
 		}

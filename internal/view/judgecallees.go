@@ -77,6 +77,9 @@ func ofCallees(subject Subject, spec *v1alpha1.WampProcedureSpec, roster *Roster
 		problem.Reason = CalleesFailing
 		problem.Summary = "callees are failing"
 		problem.Text = fmt.Sprintf("%d of %d callees can get calls%s. Check their logs and their nodes.", roster.Healthy(), roster.Len(), why)
+		if len(spec.OutlierDetection.CountedErrors()) > 0 && 2*len(roster.Ejected) > roster.Len() {
+			problem.Text += " Ejections are ignored while more than half of the callees are ejected."
+		}
 	case fit < wanted && spec.Invoke != v1alpha1.InvokeSingle && spec.HTTP == nil:
 		problem.Reason = StandbyMissing
 		problem.Summary = "too few standbys"

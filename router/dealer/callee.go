@@ -124,7 +124,7 @@ func (cl *Client) invoke(reg *registration, d *cluster.Delivery, payload wamp.Pa
 	}
 	inv.since = d.Via.Now()
 	cl.noteBegun(&inv, d)
-	if d.Flags&cluster.Progress != 0 || cl.session.Has(session.CalleeReroute) {
+	if d.Flags&cluster.Progress != 0 || reg.mayDecline(cl.session) {
 		var err error
 		inv.copy, err = cl.copyDelivery(reg, d, payload)
 		if err != nil {
@@ -331,7 +331,7 @@ func (cl *Client) Error(m *wamp.Message) {
 	if inv.span != nil {
 		inv.span.End(strings.Clone(m.URI))
 	}
-	cl.recordAnswer(&inv, m.URI)
+	cl.recordAnswer(&inv, inv.ownError(m))
 	cl.recordDelivery(&inv, uri)
 	back := uri == wamp.ErrUnavailable && inv.copy != nil && inv.copy.reroute && inv.caller.Open() && !flaw.Is(flaw.NoReroute)
 	if back {

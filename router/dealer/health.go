@@ -1,10 +1,12 @@
 package dealer
 
 import (
+	"slices"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -29,11 +31,31 @@ func (cl *Client) recordAnswer(inv *invocation, failure string) {
 	switch {
 	case failure == wamp.ErrTimeout && reg.forwardTimeout && !usedUp(cl.dealer.realm.DeclaredTimeout(reg.id), inv.age()):
 		// It has enforced what was left of a timeout.
-	case failure == wamp.ErrUnavailable || failure == wamp.ErrTimeout:
+	case failure == wamp.ErrUnavailable || failure == wamp.ErrTimeout || reg.listsError(failure):
 		cl.recordFailure(reg, inv.period)
 	default:
 		reg.health.Answered(inv.period)
 	}
+}
+
+// listsError reports whether outlierDetection.errors has a URI.
+func (r *registration) listsError(uri string) bool {
+	return r.pool.Errors != nil && slices.Contains(*r.pool.Errors, uri)
+}
+
+// ownError returns the URI of a callee's ERROR, or "" if the callee only passes on the error of a nested call. The
+// overload or outage of one service must not eject its callers.
+func (i *invocation) ownError(m *wamp.Message) string {
+	if i.caller == nil || !i.registration.watched {
+		return m.URI
+	}
+	switch {
+	case m.URI == wamp.ErrTimeout && refusals.IsMarked(m.Payload):
+		return ""
+	case i.registration.listsError(m.URI) && (refusals.IsMarked(m.Payload) || refusals.HasCause(m.Payload)):
+		return ""
+	}
+	return m.URI
 }
 
 // age returns how long the callee has had the call, or 0 if that is not known.

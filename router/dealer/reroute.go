@@ -9,13 +9,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
+// mayDecline reports whether a call goes to another callee if this one answers wamp.error.unavailable.
+func (r *registration) mayDecline(callee *session.Session) bool {
+	return callee.Has(session.CalleeReroute) || r.pool.Reroute
+}
+
 // copyDelivery copies what may be needed after a call was delivered. Progressive calls stay with
 // their first callee, since no other one has the earlier pieces; only their details are copied. The
 // error is a cluster.NoRoom. A call from another replica would be sent back there and lose its
 // position in the order of its caller. So it is delivered without a copy when there is no memory, and
 // an unavailable callee is then the answer.
 func (cl *Client) copyDelivery(reg *registration, d *cluster.Delivery, payload wamp.Payload) (*deliveryCopy, error) {
-	reroute := cl.session.Has(session.CalleeReroute) && d.Flags&cluster.Progress == 0
+	reroute := reg.mayDecline(cl.session) && d.Flags&cluster.Progress == 0
 	size := len(d.URI) + len(d.Details.Raw)
 	if reroute {
 		size += payload.Size()

@@ -44,7 +44,7 @@ type CalleeInfo struct {
 	Session wamp.ID
 	// EjectedUntil is when the callee gets calls again, if they avoid it because it failed.
 	EjectedUntil time.Time
-	// EjectionIgnored reports that calls do not avoid an ejected callee, because all others are ejected too.
+	// EjectionIgnored reports that calls do not avoid an ejected callee, because too many are ejected.
 	EjectionIgnored bool
 	// Unreachable reports that its host is silent.
 	Unreachable bool

@@ -11,6 +11,15 @@ type OutlierDetection struct {
 	Base, Most time.Duration
 }
 
+// mostEjected returns how many of some callees may be ejected before all ejections are ignored. One caller's bad
+// arguments can cause an application's error at every callee. If half of them stayed ejected, that would halve the pool.
+func (d *Declaration) mostEjected(callees int) int {
+	if d.Pool.Errors != nil {
+		return callees / 2
+	}
+	return callees - 1
+}
+
 // Avoids reports whether calls avoid the callee because it is ejected or unreachable.
 func (v *CalleeList) Avoids(e *Entry) bool {
 	return v.avoidsEjected && e.EjectedUntil != 0 || e.Unreachable()

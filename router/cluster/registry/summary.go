@@ -64,7 +64,7 @@ func (v *CalleeList) derive(invoke Policy, declared *Declaration) {
 	v.Flags |= s.flags
 	v.declare(declared)
 	v.DetectsOutliers = declared != nil && declared.Outliers != nil
-	v.avoidsEjected = v.DetectsOutliers && s.ejected > 0 && s.ejected < len(v.Entries) // if all are ejected, none is avoided
+	v.avoidsEjected = v.DetectsOutliers && s.ejected > 0 && s.ejected <= declared.mostEjected(len(v.Entries))
 	v.Held = s.needsHolder && !v.Open()
 	v.Exclusive = s.holdsExclusive || s.exclusive && !v.Open()
 	v.Guarded = v.Held || s.paused

@@ -1,0 +1,119 @@
+package calls_test
+
+import (
+	"fmt"
+	"maps"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// raisingPool registers four workers that announce no feature. The first ones answer each call with an error.
+func raisingPool(t *testing.T, c *routertest.Cluster, procedure string, raising int, uri string, kwargs map[string]any) {
+	t.Helper()
+	for i := range 4 {
+		worker := c.JoinWith(i, map[string]any{"roles": map[string]any{"callee": map[string]any{}}})
+		payload := worker.Payload("no space left")
+		if kwargs != nil {
+			payload.Kwargs = wamp.MustDict(payload.Format, kwargs).Raw
+		}
+		serveInPool(t, worker, procedure, func(m *wamptest.Message) {
+			if i >= raising {
+				worker.Yield(m)
+				return
+			}
+			_ = worker.Send(&wamp.Message{Type: wamp.Error, Of: wamp.Invocation, Request: m.Request, URI: uri, Payload: payload})
+		})
+	}
+}
+
+// errorsOf makes 24 calls through all routers, and counts their errors by URI.
+func errorsOf(c *routertest.Cluster, procedure string) map[string]int {
+	failed := map[string]int{}
+	for router := range 3 {
+		caller := c.Join(router)
+		for range 8 {
+			if _, err := caller.Call(procedure); err != nil {
+				failed[wamptest.URI(err)]++
+			}
+			time.Sleep(10 * time.Millisecond)
+		}
+	}
+	return failed
+}
+
+func TestListedErrorsEjectAWorker(t *testing.T) {
+	t.Parallel()
+	const (
+		diskFull = "com.example.disk_full"
+		listed   = "errors: [wamp.error.runtime_error, " + diskFull + "]"
+	)
+	tests := []struct {
+		name, fields string
+		raising      int
+		uri          string
+		kwargs       map[string]any
+		wantFailed   int
+	}{
+		{"a listed error", listed, 1, diskFull, nil, 0},
+		{"another error", listed, 1, "com.example.no_such_item", nil, 6},
+		{"no list", "", 1, wamp.ErrRuntime, nil, 6},
+		{"the error of a nested call", listed, 1, wamp.ErrRuntime, map[string]any{"cause": wamp.ErrTimeout}, 6},
+		{"the application's own cause", listed, 1, wamp.ErrRuntime, map[string]any{"cause": "the disk"}, 0},
+		{"a timeout", "", 1, wamp.ErrTimeout, nil, 0},
+		{"the refusal of another queue", "", 1, wamp.ErrTimeout, map[string]any{"refused_by_router": true}, 6},
+		{"half of the workers", listed, 2, diskFull, nil, 0},
+		{"more than half", listed, 3, diskFull, nil, 18},
+		{"more than half without a list", "", 3, wamp.ErrTimeout, nil, 0},
+	}
+	documents := routertest.OpenRealm
+	for i, test := range tests {
+		documents += routertest.Service(fmt.Sprint("pool", i), "invoke: roundrobin, outlierDetection: {"+test.fields+"}")
+	}
+	routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+		for i, test := range tests {
+			procedure := fmt.Sprintf("pool%d.work", i)
+			raisingPool(t, c, procedure, test.raising, test.uri, test.kwargs)
+			if failed := errorsOf(c, procedure); failed[test.uri] < 5*test.raising {
+				t.Errorf("%s: the first calls got %v, want five errors of each broken worker", test.name, failed)
+			}
+			if failed := errorsOf(c, procedure); failed[test.uri] != test.wantFailed {
+				t.Errorf("%s: later calls got %v, want %d errors", test.name, failed, test.wantFailed)
+			}
+		}
+	})
+}
+
+func TestRerouteLetsAnyWorkerDecline(t *testing.T) {
+	t.Parallel()
+	declare := func(reroute bool) string {
+		fields := fmt.Sprintf("invoke: roundrobin, reroute: %t", reroute)
+		return routertest.OpenRealm + routertest.Service("pool", fields) + routertest.Procedure("alone.loading", fields)
+	}
+	routertest.Run(t, routertest.Config{Replicas: 3, Documents: declare(false)}, func(t *testing.T, c *routertest.Cluster) {
+		expect := func(procedure string, want map[string]int) {
+			t.Helper()
+			if got := errorsOf(c, procedure); !maps.Equal(got, want) {
+				t.Errorf("the calls of %s got %v, want %v", procedure, got, want)
+			}
+		}
+		raisingPool(t, c, "pool.loading", 3, wamp.ErrUnavailable, nil)
+		raisingPool(t, c, "alone.loading", 3, wamp.ErrUnavailable, nil)
+		expect("pool.loading", map[string]int{wamp.ErrUnavailable: 18})
+
+		c.Declare(declare(true))
+		expect("pool.loading", nil)
+		expect("alone.loading", nil)
+		raisingPool(t, c, "pool.down", 4, wamp.ErrUnavailable, nil)
+		expect("pool.down", map[string]int{wamp.ErrNoAvailableCallee: 24})
+		// A handler whose nested call was refused has begun its work.
+		raisingPool(t, c, "pool.nested", 1, wamp.ErrUnavailable, map[string]any{"refused_by_router": true})
+		expect("pool.nested", map[string]int{wamp.ErrRuntime: 6})
+
+		c.Declare(declare(false))
+		expect("pool.loading", map[string]int{wamp.ErrUnavailable: 18})
+	})
+}

@@ -199,7 +199,8 @@ func (r *Router) registerMetrics() {
 	own := &metrics.Collector{
 		Version: r.cfg.Version, State: r, Documents: r.served.Load, Clients: &r.clients, HTTP: r.http,
 		Logins: r.logins, Realms: r.realms, Webhooks: r.webhooks, Memory: r.memory, Problems: r.problems.Find,
-		Readings: r.problems.Readings,
+		Overloads: r.problems.Overloads,
+		Readings:  r.problems.Readings,
 	}
 	if r.certificate != nil {
 		own.Certificate = r.certificate.report

@@ -285,6 +285,18 @@ spec:
         summary: The 99th percentile of {{ $labels.procedure }} in {{ $labels.realm }} of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} is above its latencyTarget.
         description: For 10 minutes more than 1% of the calls have taken longer than the latencyTarget of the WampProcedure.
         runbook: kubectl wamp top with the URI of the procedure shows whether one callee is slow. If calls wait for callees (wamp_router_procedure_call_wait_seconds), add more callees.
+    - alert: WampProcedureOverloaded
+      expr: |-
+        sum by (namespace, wamp_cluster, realm, procedure, match) (rate(wamp_router_procedure_queue_refusals_total[5m]))
+          > 0.01 * sum by (namespace, wamp_cluster, realm, procedure, match) (rate(wamp_router_procedure_calls_total[5m]))
+        or max by (namespace, wamp_cluster, realm, procedure, match) (wamp_router_procedure_backlog_age_seconds) > 1
+      for: 10m
+      labels:
+        severity: warning
+      annotations:
+        summary: The callees of {{ $labels.procedure }} in {{ $labels.realm }} of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} are at their concurrency limit.
+        description: Calls wait for more than a second, or the queue refuses more than 1% of them.
+        runbook: kubectl wamp status shows how many calls wait or are refused. Add callees, or raise concurrency or instanceConcurrency. Set queue.timeout to bound the wait.
     - alert: WampProcedureNotServed
       expr: max by (namespace, wamp_cluster, realm, wamp_service, procedure, match, reason) (wamp_router_problem{reason=~"NoCallee|NoUsableCallee|ProceduresMissing"})
       for: 10m

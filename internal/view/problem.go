@@ -121,6 +121,8 @@ type Problems struct {
 	Omitted int `json:"omitted,omitempty"`
 	// Answering has the sorted names of the authenticators that have answered the router within AnsweringFor.
 	Answering []string `json:"answering,omitempty"`
+	// Overloads are apart from Problems, because readers of every release fail status --check for any of those.
+	Overloads []Overload `json:"overloads,omitempty"`
 	// Readings are those of the jobs that read events.
 	Readings []Reading `json:"readings,omitempty"`
 }
@@ -150,6 +152,7 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 	var all []Problem
 	position := map[identity]int{}
 	omitted := 0
+	var overloads []Overload
 	var answering []string
 	var readings []Reading
 	for _, answer := range answers {
@@ -158,6 +161,7 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 	}
 	for _, router := range slices.Sorted(maps.Keys(answers)) {
 		omitted = max(omitted, answers[router].Omitted)
+		overloads = append(overloads, answers[router].Overloads...)
 		for _, p := range answers[router].Problems {
 			id := identity{p.Reason, p.Subject, p.Router}
 			at, seen := position[id]
@@ -175,6 +179,7 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 	}
 	list := NewProblems(all)
 	list.Omitted += omitted
+	list.Overloads = MergeOverloads(overloads)
 	list.Readings = MergeReadings(readings)
 	return list
 }

@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"time"
+
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 	"github.com/wamp-operator/wamp-operator/router/pattern"
@@ -55,6 +57,17 @@ func (n *Node) Load(blocked map[Called]int) map[registry.ProcedureKey]*Procedure
 		}
 	}
 	return all
+}
+
+// EachBacklog calls f for each procedure whose calls wait here for callees at their concurrency. since is when the oldest
+// call began to wait. f must not block, because it delays those calls.
+func (n *Node) EachBacklog(f func(key registry.ProcedureKey, calls int, since time.Time)) {
+	n.calls.EachQueue(func(q *waiting.Queue) {
+		calls, since := q.AtLimit()
+		if calls > 0 {
+			f(q.Key, calls, since)
+		}
+	})
 }
 
 // HeldCalls returns the number of calls of the realm that wait here for a callee.

@@ -122,6 +122,7 @@ var faults = map[string]string{
 	"WampProcedureHasNoCallee": `wamp_router_procedure_calls_total{` + procedure + `, outcome="no_callee"} 0+1x60`,
 	"WampProcedureFails":       `wamp_router_procedure_calls_total{` + procedure + `, outcome="ok"} 0+90x60` + "\n  " + `wamp_router_procedure_calls_total{` + procedure + `, outcome="timeout"} 0+10x60`,
 	"WampProcedureSlow":        `wamp_router_procedure_calls_total{` + procedure + `, outcome="ok"} 0+100x60` + "\n  " + `wamp_router_procedure_calls_late_total{` + procedure + `} 0+2x60`,
+	"WampProcedureOverloaded":  `wamp_router_procedure_backlog_age_seconds{` + procedure + `} 5x60`,
 	"WampProcedureNotServed":   problem("NoCallee"),
 	"WampProcedureAtRisk":      problem("StandbyMissing"),
 	"WampServiceUnstable":      problem("JobFails"),
@@ -144,6 +145,8 @@ var others = map[string]string{
 	"WampProcedureHasNoCallee": problem("CallsUnserved"),
 	"WampProcedureFails":       problem("CallsFail"),
 	"WampProcedureSlow":        problem("CallsSlow"),
+	// A short queue has no old call.
+	"WampProcedureOverloaded": `wamp_router_procedure_calls_total{` + procedure + `, outcome="ok"} 0+100x60` + "\n  " + `wamp_router_procedure_queue_refusals_total{` + procedure + `} 0+5x60`,
 	// A single event is lost.
 	"WampWebhookDropsEvents": `wamp_router_webhook_events_total{` + webhook + `, outcome="expired"} 0x20 1x39`,
 }
@@ -154,6 +157,9 @@ func problem(reason string) string {
 }
 
 var calm = map[string]string{
+	// One burst, and short waits.
+	"WampProcedureOverloaded": `wamp_router_procedure_calls_total{` + procedure + `, outcome="ok"} 0+100x60` + "\n  " +
+		`wamp_router_procedure_queue_refusals_total{` + procedure + `} 0x20 500x39` + "\n  " + `wamp_router_procedure_backlog_age_seconds{` + procedure + `} 0.2x60`,
 	"WampJobFallsBehind": `wamp_router_job_history_usage_ratio{` + procedure + `, topic="t"} 0.4x60`,
 	// What the routers do not report as a problem is none.
 	"WampProcedureHasNoCallee": faults["WampProcedureHasNoCallee"] + "\n  " + `wamp_router_problems{` + where + `} 0x60`,

@@ -34,7 +34,7 @@ type Status struct {
 	// Problems are those of procedures and services, the most severe first, and MoreProblems the number of further ones.
 	Problems     []view.Problem `json:"problems,omitempty"`
 	MoreProblems int            `json:"moreProblems,omitempty"`
-	// Notices are recent errors that need no attention, such as calls of mistyped URIs and failed log-ins.
+	// Notices are overloads, and recent errors that need no attention, such as calls of mistyped URIs and failed log-ins.
 	Notices []view.Problem `json:"notices,omitempty"`
 	// Risks are the services and clients that depend on one router. They need no attention by themselves.
 	Risks   []view.Problem `json:"risks,omitempty"`
@@ -121,7 +121,7 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 	if !c.ListsUndeclared {
 		s.countUndeclared(c)
 	}
-	s.Notices = view.Notices(view.MergeEndedCalls(c.Ended), now)
+	s.Notices = append(view.OverloadNotices(reported.Overloads), view.Notices(view.MergeEndedCalls(c.Ended), now)...)
 	s.Notices = append(s.Notices, view.ReadingNotices(reported.Readings, now)...)
 	s.Risks = risks(c)
 	s.NeedsAttention = s.needsAttention(c)

@@ -23,7 +23,9 @@ type Top struct {
 	Procedures []TopProcedure `json:"procedures"`
 	// Callees are those of the procedure that was named, the slowest first.
 	Callees []TopCallee `json:"callees,omitempty"`
-	Notes   []string    `json:"notes,omitempty"`
+	// Overloads are the procedures whose calls wait for busy callees, or were recently refused.
+	Overloads []view.Overload `json:"overloads,omitempty"`
+	Notes     []string        `json:"notes,omitempty"`
 
 	named bool
 }
@@ -123,6 +125,7 @@ func NewTop(before, now *TopSample, of *view.ProcedureKey) *Top {
 			cmp.Compare(a.URI, b.URI), cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.Match, b.Match))
 	})
 	t.judge()
+	t.Overloads = view.MergeOverloads(t.Overloads)
 	for _, pod := range slices.Sorted(maps.Keys(now.Trouble)) {
 		t.Notes = append(t.Notes, fmt.Sprintf("The calls at %s are missing: %s.", pod, now.Trouble[pod]))
 	}
@@ -144,6 +147,12 @@ func (t *Top) add(to *TopProcedure, pod string, last, now *v1alpha1.RouterProced
 	to.addRates(view.TallyOf(now.Outcomes).Since(view.TallyOf(last.Outcomes)).Per(t.Seconds))
 	to.InFlight += now.Running
 	to.Waiting += now.Waiting
+	if now.Backlog > 0 || now.RecentRefusals > 0 {
+		t.Overloads = append(t.Overloads, view.Overload{
+			Subject: view.Subject{Realm: now.Realm, Service: now.Service, URI: now.URI, Match: now.Match},
+			Backlog: now.Backlog, BacklogMillis: now.BacklogMillis, RecentRefusals: now.RecentRefusals, Remedy: now.Remedy,
+		})
+	}
 	to.times = times.Sum(to.times, times.Since(now.Times, last.Times))
 	before := map[uint64]v1alpha1.RouterCalleeFigures{}
 	for _, c := range last.Sessions {
@@ -188,6 +197,7 @@ func (t *Top) NameInstances(details map[string]*v1alpha1.RouterCallees) {
 // Only keeps the procedures of a realm.
 func (t *Top) Only(realm string) {
 	t.Procedures = slices.DeleteFunc(t.Procedures, func(p TopProcedure) bool { return p.Realm != realm })
+	t.Overloads = slices.DeleteFunc(t.Overloads, func(o view.Overload) bool { return o.Realm != realm })
 }
 
 // Declared reports whether a WampProcedure declares a procedure.
@@ -250,6 +260,7 @@ func (t *Top) Write(w io.Writer) error {
 	for _, note := range t.Notes {
 		fmt.Fprint(w, wrapped("", note))
 	}
+	writeProblems(w, "Notices:", view.OverloadNotices(t.Overloads), 0)
 	return nil
 }
 

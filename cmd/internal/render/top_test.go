@@ -1,6 +1,7 @@
 package render
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -30,5 +31,27 @@ func TestTopAfterCountsBeginAnew(t *testing.T) {
 		if got := NewTop(c.before, topSample(1, 10, 3, 2), nil).Callees[0]; got.Calls != c.calls || got.Errors != c.errors {
 			t.Errorf("%s: %g calls and %g errors a second, want %g and %g", name, got.Calls, got.Errors, c.calls, c.errors)
 		}
+	}
+}
+
+func TestTopNamesOverload(t *testing.T) {
+	figures := func(realm string, millis int64) *v1alpha1.RouterFigures {
+		return &v1alpha1.RouterFigures{Procedures: []v1alpha1.RouterProcedureFigures{{
+			RouterProcedureLoad: v1alpha1.RouterProcedureLoad{Realm: realm, URI: "com.shop.resize", Match: v1alpha1.MatchExact},
+			Backlog:             3, BacklogMillis: millis, RecentRefusals: 10, Remedy: "Add callees.",
+		}}}
+	}
+	top := NewTop(topSample(0, 0, 0, 0), &TopSample{At: time.Unix(1, 0), Figures: map[string]*v1alpha1.RouterFigures{
+		"wamp-0": figures("shop", 1500), "wamp-1": figures("shop", 200), "wamp-2": figures("other", 9000),
+	}}, nil)
+	top.Only("shop")
+	var out strings.Builder
+	if err := top.Write(&out); err != nil {
+		t.Fatal(err)
+	}
+	const want = "Notices: com.shop.resize in shop: callees are at their concurrency limit " +
+		"The backlog has 6 calls, and the oldest has waited for 1.5s. The queue has refused 20 calls in the last minute. Add callees."
+	if !strings.HasSuffix(strings.Join(strings.Fields(out.String()), " "), want) {
+		t.Errorf("got\n%s\nwant at its end: %s", &out, want)
 	}
 }

@@ -99,7 +99,7 @@ export function overview() {
         const known = store.live ? store.cluster : null;
         drawVerdict();
         patch(problems, cards(known?.problems ?? [], true));
-        patch(notices, cards(known?.notices ?? []));
+        patch(notices, cards(known?.notices ?? [], true));
         patch(undeclared, otherProcedures(rows.length));
         patch(risks, cards(known?.risks ?? [], true));
       }

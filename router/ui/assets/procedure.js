@@ -229,7 +229,9 @@ export function procedureView([realm, match, uri]) {
           }, farewell);
         }
       }
-      if (changed.cluster || changed.procedures?.has(key)) patch(problems, cards((store.cluster?.problems ?? []).filter(concerns)));
+      if (changed.cluster || changed.procedures?.has(key)) {
+        patch(problems, cards([...(store.cluster?.problems ?? []), ...(store.cluster?.notices ?? [])].filter(concerns)));
+      }
       if (changed.history || changed.cluster || changed.procedures?.has(key)) incidents.show(incidentsOf(p));
       if (changed.events) happened(changed.events);
       if (changed.activity) turn();

@@ -70,7 +70,8 @@ export function serviceView([id]) {
     stopSeries ??= followSeries({ realm: service.realm, service: id }, (series) => graphs.show(series, incidentsOf({ service: id })));
     patch(title, [name, badge(service.severity ?? (service.instances ? "good" : "idle"), service.state)]);
     patch(facts, factsOf(service));
-    const concerning = [...(store.cluster?.problems ?? []), ...(store.cluster?.risks ?? [])].filter((problem) => problem.service === id);
+    const concerning = [...(store.cluster?.problems ?? []), ...(store.cluster?.notices ?? []), ...(store.cluster?.risks ?? [])]
+      .filter((problem) => problem.service === id);
     patch(problems, cards(concerning));
     const detail = service.detail;
     instances.node.hidden = !detail?.instances.length;

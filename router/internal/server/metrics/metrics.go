@@ -38,6 +38,7 @@ type Collector struct {
 	Webhooks    *outgoing.Webhooks
 	Memory      *budget.Budget
 	Problems    func() []view.Problem
+	Overloads   func() []view.Overload
 	Readings    func() []view.Reading
 
 	// ownTraffic has the procedures of large services that had series of spec.traffic in the last scrape.

@@ -27,9 +27,16 @@ var (
 	descTarget   = describe("procedure_latency_target_seconds", "The procedure's latencyTarget, if it is set.", ofProcedure...)
 	descAnswered = describe("procedure_call_duration_seconds", "Time from the arrival of a call until it was answered, canceled or timed out.", ofProcedure...)
 	descWaited   = describe("procedure_call_wait_seconds", "Time from CALL until the callee got the call, including the wait for a free callee. Calls that the callee never answered are not counted.", ofProcedure...)
+
+	descBacklogAge    = describe("procedure_backlog_age_seconds", "How long the oldest call has waited for callees at their concurrency limit. Absent while no call waits for them.", ofProcedure...)
+	descQueueRefusals = describe("procedure_queue_refusals_total", "Calls that the procedure's queue has refused. They also count with the outcome timeout.", ofProcedure...)
+	descUnmet         = describe("procedure_calls_unmet", "Estimate of how many more calls would be running if the queue had refused none. Absent while it is 0.", ofProcedure...)
 )
 
-var descProcedures = []*prometheus.Desc{descEnded, descRunning, descWaiting, descLate, descTarget, descAnswered, descWaited, descActiveChanges}
+var descProcedures = []*prometheus.Desc{
+	descEnded, descRunning, descWaiting, descLate, descTarget, descAnswered, descWaited, descActiveChanges,
+	descBacklogAge, descQueueRefusals, descUnmet,
+}
 
 // Upper bounds of the classic buckets, as exponents of 2 s. Each bucket is a series for each
 // procedure, so they are dense only where latency targets usually are: from 62 ms to 2 s.
@@ -53,9 +60,20 @@ func (r *Collector) collectProcedures(out *sink) {
 		of := out.of(p.Realm, p.URI, string(p.Match))
 		of.gauge(descRunning, float64(p.Running))
 		of.gauge(descWaiting, float64(p.Waiting))
+		if p.Unmet > 0 {
+			of.gauge(descUnmet, float64(p.Unmet))
+		}
+	}
+	for _, o := range r.Overloads() {
+		if o.Backlog > 0 {
+			out.of(o.Realm, o.URI, string(o.Match)).gauge(descBacklogAge, float64(o.BacklogMillis)/1000)
+		}
 	}
 	for _, p := range declared {
 		collectCalls(p.sink(out), p.figures)
+		if d := r.Realms.Node.Declaration(p.key); d != nil && d.Pool.Queue != nil {
+			p.sink(out).counter(descQueueRefusals, p.figures.QueueRefusals().Total)
+		}
 	}
 	collectLargeServices := r.collectTraffic(out, declared)
 	r.collectActiveChanges(out, declared)

@@ -72,6 +72,7 @@ func (f *ProblemFinder) ofAuthenticators(docs *config.Documents) []view.Problem 
 // Problems answers GET /v1/problems.
 func (f *ProblemFinder) Problems() *view.Problems {
 	out := view.NewProblems(f.Find())
+	out.Overloads = f.Overloads()
 	docs := f.documents()
 	if docs == nil {
 		return out

@@ -24,8 +24,16 @@ func (r *Reporter) Figures(of *admin.ProcedureKey) v1alpha1.RouterFigures {
 			return clusterKey(admin.ProcedureKey{Realm: p.Realm, Match: p.Match, URI: p.URI}) != declared
 		})
 	}
+	overloads := r.overloads()
 	for _, p := range load {
-		figures := v1alpha1.RouterProcedureFigures{RouterProcedureLoad: p}
+		overload := overloads[clusterKey(admin.ProcedureKey{Realm: p.Realm, Match: p.Match, URI: p.URI})]
+		figures := v1alpha1.RouterProcedureFigures{
+			RouterProcedureLoad: p,
+			Backlog:             overload.Backlog,
+			BacklogMillis:       overload.BacklogMillis,
+			RecentRefusals:      overload.RecentRefusals,
+			Remedy:              overload.Remedy,
+		}
 		id := r.registrationOf(&p)
 		if realm := r.realms.Get(p.Realm); realm != nil {
 			if f := realm.Dealer.FiguresOf(id); f != nil {

@@ -43,6 +43,11 @@ func (r *Reporter) Load() v1alpha1.RouterLoad {
 			}
 		}
 	}
+	for key, counts := range r.queueRefusals {
+		if load := loads[key]; load != nil {
+			load.Unmet = counts.Unmet
+		}
+	}
 	for _, load := range loads {
 		out.Procedures = append(out.Procedures, *load)
 	}

@@ -1,0 +1,108 @@
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Overloaded is the reason of the notice for an Overload. That is no problem, because a batch may cause it on purpose.
+const Overloaded Reason = "Overloaded"
+
+// Healthy pools have short waits too. A backlog is shown if one call has waited for longWait, or if it has leastCalls
+// and one of them has waited for shortWait.
+const (
+	shortWait = 100 * time.Millisecond
+	longWait  = time.Second
+)
+
+// Overload describes the calls of a declared procedure that have found its callees at their concurrency limit.
+type Overload struct {
+	Subject
+	// Backlog is the number of calls that wait, and BacklogMillis is how long the oldest one has waited.
+	Backlog       int   `json:"backlog,omitempty"`
+	BacklogMillis int64 `json:"backlogMillis,omitempty"`
+	// RecentRefusals is the number of calls that the queue has refused in the last minute.
+	RecentRefusals uint64 `json:"recentRefusals,omitempty"`
+	// Remedy is the result of Capacity.Remedy.
+	Remedy string `json:"remedy"`
+}
+
+// Capacity reports which settings a procedure has.
+type Capacity struct {
+	// Pool reports that all callees get calls.
+	Pool                                    bool
+	Concurrency, InstanceConcurrency, Queue bool
+}
+
+// Remedy returns the sentences that name what would help against an overload.
+func (c Capacity) Remedy() string {
+	limit := "the callees' option concurrency"
+	switch {
+	case c.Concurrency && c.InstanceConcurrency:
+		limit = "concurrency and instanceConcurrency"
+	case c.Concurrency:
+		limit = "concurrency"
+	case c.InstanceConcurrency:
+		limit = "instanceConcurrency"
+	}
+	text := "Raise " + limit + " if the active callee can do more at once."
+	if c.Pool {
+		text = "Add callees, or raise " + limit + " if each can do more at once."
+	}
+	if !c.Queue {
+		text += " Set queue.timeout to refuse the calls that would wait too long."
+	}
+	return text
+}
+
+// MergeOverloads returns one entry for each subject, with the calls of all routers. It returns at most MaxProblems, those
+// with the most calls first.
+func MergeOverloads(parts []Overload) []Overload {
+	var all []Overload
+	position := map[Subject]int{}
+	for _, part := range parts {
+		at, seen := position[part.Subject]
+		if !seen {
+			position[part.Subject] = len(all)
+			all = append(all, part)
+			continue
+		}
+		all[at].Backlog += part.Backlog
+		all[at].BacklogMillis = max(all[at].BacklogMillis, part.BacklogMillis)
+		all[at].RecentRefusals += part.RecentRefusals
+	}
+	slices.SortFunc(all, func(a, b Overload) int {
+		return cmp.Or(
+			cmp.Compare(b.RecentRefusals+uint64(b.Backlog), a.RecentRefusals+uint64(a.Backlog)),
+			cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match),
+		)
+	})
+	return all[:min(len(all), MaxProblems)]
+}
+
+// OverloadNotices returns a notice for each merged overload that is more than a short wait.
+func OverloadNotices(all []Overload) []Problem {
+	var found []Problem
+	for _, o := range all {
+		waited := time.Duration(o.BacklogMillis) * time.Millisecond
+		lasts := waited >= longWait || waited >= shortWait && o.Backlog >= leastCalls
+		if !lasts && o.RecentRefusals == 0 {
+			continue
+		}
+		var facts []string
+		if o.Backlog > 0 {
+			facts = append(facts, fmt.Sprintf("The backlog has %s, and the oldest has waited for %v.", count(uint64(o.Backlog), "call"), waited))
+		}
+		if o.RecentRefusals > 0 {
+			facts = append(facts, fmt.Sprintf("The queue has refused %s in the last minute.", count(o.RecentRefusals, "call")))
+		}
+		found = append(found, Problem{
+			Reason: Overloaded, Subject: o.Subject, Summary: "callees are at their concurrency limit",
+			Text: strings.Join(append(facts, o.Remedy), " "),
+		})
+	}
+	return found
+}

@@ -1,0 +1,62 @@
+package report
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/shedding"
+)
+
+// Overloads returns the largest overloads of this router's callers.
+func (f *ProblemFinder) Overloads() []view.Overload {
+	return view.MergeOverloads(slices.Collect(maps.Values(f.reporter.overloads())))
+}
+
+// overloads returns the declared procedures whose callers here wait for busy callees, or were recently refused.
+func (r *Reporter) overloads() map[cluster.ProcedureKey]view.Overload {
+	node := r.realms.Node
+	all := map[cluster.ProcedureKey]view.Overload{}
+	for key, counts := range r.queueRefusals {
+		all[key] = view.Overload{RecentRefusals: counts.Recent}
+	}
+	node.EachBacklog(func(key cluster.ProcedureKey, calls int, since time.Time) {
+		key = node.DeclaredAs(key)
+		overload := all[key]
+		overload.Backlog += calls
+		overload.BacklogMillis = max(overload.BacklogMillis, time.Since(since).Milliseconds())
+		all[key] = overload
+	})
+	for key, overload := range all {
+		d := node.Declaration(key)
+		if d == nil {
+			delete(all, key)
+			continue
+		}
+		overload.Subject = view.Subject{Realm: key.Realm, Service: d.Service, URI: key.URI, Match: v1alpha1.MatchPolicy(key.Match.String())}
+		overload.Remedy = view.Capacity{
+			Pool:                d.Invoke == registry.RoundRobin || d.Invoke == registry.Random,
+			Concurrency:         d.Concurrency > 0,
+			InstanceConcurrency: d.Pool.InstanceConcurrency > 0,
+			Queue:               d.Pool.Queue != nil,
+		}.Remedy()
+		all[key] = overload
+	}
+	return all
+}
+
+// queueRefusals yields the declared procedures whose queue has recently refused a call.
+func (r *Reporter) queueRefusals(yield func(cluster.ProcedureKey, shedding.Counts) bool) {
+	for realm := range r.realms.All {
+		for figures := range realm.Dealer.Figures {
+			counts := figures.QueueRefusals()
+			if counts.Recent > 0 && !yield(cluster.ProcedureKey{Realm: realm.Name, Match: figures.Match, URI: figures.URI}, counts) {
+				return
+			}
+		}
+	}
+}

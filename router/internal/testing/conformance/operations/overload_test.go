@@ -1,0 +1,56 @@
+package operations_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+)
+
+func (s *shop) expectOverloads(pattern string) {
+	s.t.Helper()
+	merged := view.MergeProblems(askAll[view.Problems](s, "/v1/problems"))
+	s.expect("overloads", describeAll(view.OverloadNotices(merged.Overloads)), pattern)
+}
+
+func (s *shop) expectMetricBetween(name string, least, most float64) {
+	s.t.Helper()
+	if got := s.Metrics().Sum(name); got < least || got > most {
+		s.t.Errorf("%s is %v, want %v to %v", name, got, least, most)
+	}
+}
+
+func answersAfter(d time.Duration) func(*wamptest.Client, *wamptest.Message) {
+	return func(c *wamptest.Client, m *wamptest.Message) { time.AfterFunc(d, func() { c.Yield(m) }) }
+}
+
+func TestBacklogIsANoticeAndNoProblem(t *testing.T) {
+	runShop(t, routertest.Config{Replicas: 2}, "standbys: 0, concurrency: 1", func(s *shop) {
+		s.caller.StartCall("orders.get")
+		time.Sleep(2 * time.Second)
+		s.expectOverloads("") // the call is held, and no callee is busy
+
+		s.instance(0, "a", answersAfter(4*time.Second))
+		time.Sleep(500 * time.Millisecond)
+		for _, caller := range []*wamptest.Client{s.caller, s.caller, s.Join(0)} {
+			caller.StartCall("orders.get")
+		}
+		time.Sleep(500 * time.Millisecond)
+		s.expectOverloads("")
+		time.Sleep(2 * time.Second)
+		s.expectOverloads(`Overloaded: Service .*orders in realm1 .* The backlog has 3 calls, and the oldest has waited for 2\.\d+s\. ` +
+			`Raise concurrency .* Set queue.timeout .*`)
+		s.expectProblems("")
+		s.expectMetricBetween("procedure_backlog_age_seconds", 4, 6) // of two routers
+		figures := decodeAdmin[v1alpha1.RouterFigures](s.t, s.Cluster, 1, "/v1/figures").Procedures[0]
+		if figures.Backlog != 2 || figures.BacklogMillis < 2000 || figures.Remedy == "" {
+			s.t.Errorf("the figures lack the backlog: %+v", figures)
+		}
+
+		time.Sleep(14 * time.Second)
+		s.expectOverloads("")
+	})
+}

@@ -34,7 +34,7 @@ func (w *world) upgradeRouter(names ...string) {
 		w.routers.of(name).report(func(s *v1alpha1.RouterReplicaState) {
 			s.Features = []v1alpha1.RouterFeature{
 				v1alpha1.FeatureServices, v1alpha1.FeatureLeases, v1alpha1.FeaturePreferPatterns, v1alpha1.FeatureTraffic,
-				v1alpha1.FeatureOptionalProcedures, v1alpha1.FeatureDuringHandover,
+				v1alpha1.FeatureOptionalProcedures, v1alpha1.FeatureDuringHandover, v1alpha1.FeaturePools,
 			}
 		})
 	}
@@ -206,11 +206,13 @@ func TestServiceBesideOlderRouters(t *testing.T) {
 	east.Spec.Failover = &v1alpha1.Failover{Prefer: []string{"east-*"}}
 	plain := w.procedure("plain", "com.example.plain", "demo", v1alpha1.InvokeFirst)
 	plain.Spec.Failover = &v1alpha1.Failover{Prefer: []string{"east-0"}}
-	w.create(w.cluster("demo", 2), w.realm("realm1", "realm1", "demo"), billing, canary, east, plain)
+	pool := w.procedure("pool", "com.example.pool", "demo", v1alpha1.InvokeRoundRobin)
+	pool.Spec.Queue = &v1alpha1.CallQueue{}
+	w.create(w.cluster("demo", 2), w.realm("realm1", "realm1", "demo"), billing, canary, east, plain, pool)
 	w.upgradeRouter("demo-0")
 	w.startPods("demo", 2)
 
-	ignored := map[client.Object]string{billing: "WampServices", canary: "spec.traffic", east: "patterns in failover.prefer"}
+	ignored := map[client.Object]string{billing: "WampServices", canary: "spec.traffic", east: "patterns in failover.prefer", pool: "queue"}
 	for object, what := range ignored {
 		w.Eventually(w.served("demo", 2, object, v1alpha1.ConditionReady)).Should(And(
 			be(metav1.ConditionFalse, "RoutersOutdated"), HaveField("Message", HavePrefix("A router ignores "+what))))

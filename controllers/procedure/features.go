@@ -3,6 +3,9 @@ package procedure
 import (
 	"fmt"
 	"slices"
+	"strings"
+
+	"k8s.io/utils/ptr"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
@@ -19,6 +22,7 @@ func outdated(o observation) *conditions.State {
 	if spec.Failover != nil {
 		failover = *spec.Failover
 	}
+	poolFields := usedPoolFields(spec, o.serviceSpec)
 	for _, use := range []struct {
 		feature     v1alpha1.RouterFeature
 		release     string
@@ -37,6 +41,8 @@ func outdated(o observation) *conditions.State {
 			"optional in spec.procedures, so a successor needs those procedures too"},
 		{v1alpha1.FeatureDuringHandover, "0.7.0", o.entrySkipsWait || skipsWait(spec.DuringHandover),
 			"duringHandover, so the calls of its instances behave as with Wait"},
+		{v1alpha1.FeaturePools, "0.8.0", len(poolFields) > 0,
+			strings.Join(poolFields, " and ") + ", so that part of the spec does not hold yet"},
 	} {
 		if use.used && o.lacks(use.feature) {
 			return new(conditions.False(ReasonRoutersOutdated, fmt.Sprintf(
@@ -49,4 +55,34 @@ func outdated(o observation) *conditions.State {
 // skipsWait reports whether a value of duringHandover differs from the default.
 func skipsWait(policy v1alpha1.HandoverPolicy) bool {
 	return policy != "" && policy != v1alpha1.HandoverWait
+}
+
+// usedPoolFields returns the sorted names of the fields of FeaturePools that a declaration sets. service may be nil.
+func usedPoolFields(spec *v1alpha1.WampProcedureSpec, service *v1alpha1.WampServiceSpec) []string {
+	var used []string
+	add := func(queue *v1alpha1.CallQueue, reroute bool, outliers *v1alpha1.OutlierDetection) {
+		if queue != nil {
+			used = append(used, "queue")
+		}
+		if reroute {
+			used = append(used, "reroute")
+		}
+		if len(outliers.CountedErrors()) > 0 {
+			used = append(used, "outlierDetection.errors")
+		}
+	}
+	add(spec.Queue, spec.Reroute, spec.OutlierDetection)
+	if service != nil {
+		if service.InstanceConcurrency != nil {
+			used = append(used, "instanceConcurrency")
+		}
+		for _, entry := range service.Procedures {
+			add(entry.Queue, ptr.Deref(entry.Reroute, false), nil)
+			if entry.OutlierDetection != nil {
+				used = append(used, "outlierDetection in spec.procedures")
+			}
+		}
+	}
+	slices.Sort(used)
+	return slices.Compact(used)
 }

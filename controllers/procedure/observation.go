@@ -17,6 +17,8 @@ type observation struct {
 	live      routerstate.Procedure
 	// service is set for a WampService only. live is then its Procedure.
 	service *routerstate.Service
+	// serviceSpec is nil for a WampProcedure.
+	serviceSpec *v1alpha1.WampServiceSpec
 	// serviceID is the ID of a WampService, and entryURIs are those of its spec.procedures.
 	serviceID string
 	entryURIs []string

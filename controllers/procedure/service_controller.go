@@ -62,6 +62,7 @@ func (r serviceReconciler) Reconcile(ctx context.Context, request ctrl.Request) 
 	o := observation{Facts: facts, procedure: asProcedure(service), service: &routerstate.Service{}}
 	o.hasOptional = slices.ContainsFunc(service.Spec.Procedures, func(entry v1alpha1.ServiceProcedure) bool { return entry.Optional })
 	o.entrySkipsWait = slices.ContainsFunc(service.Spec.Procedures, func(entry v1alpha1.ServiceProcedure) bool { return skipsWait(entry.DuringHandover) })
+	o.serviceSpec = &service.Spec
 	o.serviceID = service.ID()
 	for _, entry := range service.Spec.Procedures {
 		o.entryURIs = append(o.entryURIs, entry.URI)

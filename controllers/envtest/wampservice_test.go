@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/scaler/externalscaler"
 )
 
 // wampService returns a service of the cluster demo with all procedures below a prefix.
@@ -306,6 +307,10 @@ func TestScalerOfAService(t *testing.T) {
 	spec, err := k.GetMetricSpec(k.ctx, ref)
 	k.Expect(err).NotTo(HaveOccurred())
 	k.Expect(spec.MetricSpecs[0].TargetSizeFloat).To(Equal(4.0))
+
+	k.Expect(admin.Patch(k.ctx, billing, client.RawPatch("application/merge-patch+json", []byte(`{"spec":{"instanceConcurrency":6}}`)))).To(Succeed())
+	k.Eventually(func() (*externalscaler.GetMetricSpecResponse, error) { return k.GetMetricSpec(k.ctx, ref) }).
+		Should(HaveField("MetricSpecs", ConsistOf(HaveField("TargetSizeFloat", 6.0))))
 
 	_, err = k.GetMetricSpec(k.ctx, k.ref(k.namespace, "service", "billing", "procedure", "add"))
 	k.Expect(grpcstatus.Code(err)).To(Equal(codes.InvalidArgument))

@@ -27,7 +27,8 @@ const (
 
 // Load is the load of a procedure, summed over all routers of a cluster.
 type Load struct {
-	// Running is the number of calls that callees work on, Waiting that of calls without a callee.
+	// Running is the number of calls that callees work on, Waiting that of calls without a callee. Waiting includes
+	// the refused calls that would still be running, or a short queue would hide the demand.
 	Running, Waiting int
 }
 
@@ -263,7 +264,7 @@ func (c *clusterLoad) take(s *loadStream, line *v1alpha1.RouterLoad) {
 	s.trouble = nil
 	for _, p := range line.Procedures {
 		key := snapshot.ProcedureKey{Realm: p.Realm, URI: p.URI, Match: p.Match}
-		load := Load{Running: p.Running, Waiting: p.Waiting}
+		load := Load{Running: p.Running, Waiting: p.Waiting + p.Unmet}
 		delete(s.services, key)
 		if load.Calls() == 0 {
 			delete(s.procedures, key) // the procedures below a prefix come and go

@@ -119,6 +119,12 @@ func TestLoad(t *testing.T) {
 		<-changed
 		expect(6, 0, "")
 
+		refusing := line(0, 0, false)
+		refusing.Procedures[0].Unmet = 7
+		n.report(t, "10.0.0.1", refusing)
+		expect(2, 7, "")
+		n.report(t, "10.0.0.1", line(4, 0, false))
+
 		// The last figures of a broken stream count for a short time only.
 		n.mu.Lock()
 		n.failing = true

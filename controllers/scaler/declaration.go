@@ -1,6 +1,7 @@
 package scaler
 
 import (
+	"cmp"
 	"context"
 
 	"google.golang.org/grpc/codes"
@@ -21,7 +22,7 @@ import (
 type declaration struct {
 	object     client.Object
 	clusterRef v1alpha1.ClusterReference
-	// concurrency is spec.concurrency, or 0.
+	// concurrency is spec.instanceConcurrency, else spec.concurrency, else 0.
 	concurrency int32
 }
 
@@ -36,7 +37,8 @@ func (s *Server) get(ctx context.Context, key snapshot.ObjectKey) (*declaration,
 		if err != nil {
 			return nil, err
 		}
-		return &declaration{service, service.Spec.ClusterRef, ptr.Deref(service.Spec.Concurrency, 0)}, nil
+		limit := cmp.Or(service.Spec.InstanceConcurrency, service.Spec.Concurrency)
+		return &declaration{service, service.Spec.ClusterRef, ptr.Deref(limit, 0)}, nil
 	}
 	procedure := &v1alpha1.WampProcedure{}
 	if err := s.Resolver.Client.Get(ctx, key.NamespacedName, procedure); err != nil {

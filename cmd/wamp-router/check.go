@@ -62,7 +62,7 @@ router would misread it, such as a fraction in place of a whole number.`,
 					fmt.Fprintf(cmd.OutOrStdout(), "note: realm %s: %s\n", realm.Spec.Realm, narrowed)
 				}
 			}
-			for _, note := range slices.Concat(fetchedKeys, idlePlaceholders(docs), undeclaredNames(docs), hangingCalls(docs), docs.Ignored) {
+			for _, note := range slices.Concat(fetchedKeys, idlePlaceholders(docs), undeclaredNames(docs), hangingCalls(docs), queueNotes(docs), docs.Ignored) {
 				fmt.Fprintln(cmd.OutOrStdout(), "note:", note)
 			}
 			if docs.Refused > 0 {

@@ -1,0 +1,69 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/services"
+	"github.com/wamp-operator/wamp-operator/router/config"
+)
+
+const (
+	sayQueueMissing = "with a concurrency limit and a timeout, an overload can make all calls time out: add queue: {}"
+	sayQueueIdle    = "queue has no effect unless the callees register with the option concurrency: add concurrency"
+)
+
+// queueNotes returns a note for each resource that lacks a queue, or whose queue no call can wait in. Those are no
+// warnings: a batch may need its whole timeout, and callees can have limits of their own.
+func queueNotes(docs *config.Documents) (notes []string) {
+	index := services.NewIndex(docs.Services, docs.Procedures, v1alpha1.PartitionAvailable)
+	for _, p := range docs.Procedures {
+		service, spec := index.Lookup(p.Spec.Realm, p.Spec.Match, p.Spec.URI)
+		if service == nil {
+			spec = p.Spec
+		}
+		switch limited := isLimited(index, &spec); {
+		case limited && lacksQueue(&spec):
+			notes = append(notes, fmt.Sprintf("WampProcedure %s: %s", p.Name, sayQueueMissing))
+		case !limited && p.Spec.Queue != nil && spec.HTTP == nil: // an HTTP service has a default limit
+			notes = append(notes, fmt.Sprintf("WampProcedure %s: %s", p.Name, sayQueueIdle))
+		}
+	}
+	for _, service := range docs.Services {
+		for _, note := range serviceQueueNotes(index, &service.Spec) {
+			notes = append(notes, fmt.Sprintf("WampService %s: %s", service.Name, note))
+		}
+	}
+	return notes
+}
+
+// serviceQueueNotes returns each note once, however many entries it applies to. The queue of the service itself is of use
+// if any entry has a limit.
+func serviceQueueNotes(index *services.Index, service *v1alpha1.WampServiceSpec) (notes []string) {
+	anyLimited := false
+	for _, entry := range service.Procedures {
+		_, spec := index.Lookup(service.Realm, entry.Match, entry.URI)
+		limited := isLimited(index, &spec)
+		anyLimited = anyLimited || limited
+		switch {
+		case limited && lacksQueue(&spec):
+			notes = append(notes, sayQueueMissing)
+		case !limited && entry.Queue != nil:
+			notes = append(notes, sayQueueIdle)
+		}
+	}
+	if service.Queue != nil && !anyLimited {
+		notes = append(notes, sayQueueIdle)
+	}
+	slices.Sort(notes)
+	return slices.Compact(notes)
+}
+
+func isLimited(index *services.Index, spec *v1alpha1.WampProcedureSpec) bool {
+	return spec.Concurrency != nil || index.InstanceConcurrency(spec.Realm, spec.Match, spec.URI) > 0
+}
+
+func lacksQueue(spec *v1alpha1.WampProcedureSpec) bool {
+	return spec.Queue == nil && spec.Timeout != nil && spec.Timeout.Duration > 0
+}

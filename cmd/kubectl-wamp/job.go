@@ -71,8 +71,11 @@ func (j *benchJob) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	for _, name := range []string{"callers", "callees", "in-flight", "size", "duration", "every", "timeout"} {
-		flags = append(flags, "--"+name+"="+cmd.Flag(name).Value.String())
+	// Only given flags are passed on: older images lack --rate, which in turn depends on the flags that are given.
+	for _, name := range []string{"callers", "callees", "in-flight", "rate", "size", "duration", "every", "timeout"} {
+		if flag := cmd.Flag(name); flag.Changed {
+			flags = append(flags, "--"+name+"="+flag.Value.String())
+		}
 	}
 	uri := cmd.Flag("uri").Value.String()
 	declared := uri == "" && len(args) == 0

@@ -415,6 +415,14 @@ func TestBenchAsAJob(t *testing.T) {
 	}
 }
 
+func TestBenchAsAJobWithARate(t *testing.T) {
+	c := newCluster(t, nil)
+	code, out, said := c.execute(t.Context(), "bench", "demo", "--job", "--realm", "realm1", "--rate", "0.01", "--duration", "300ms", "-o", "json")
+	if code != 0 || !strings.Contains(out, `"calls":1,`) {
+		t.Errorf("exit status %d, want one call in %s%s", code, out, said)
+	}
+}
+
 // Calls that fail are the result of the command too.
 func TestBenchAsAJobWithFailures(t *testing.T) {
 	c := newCluster(t, nil)

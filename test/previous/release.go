@@ -16,6 +16,7 @@ var latest = Release{Tag: Tag, Commit: Commit}
 var Releases = []Release{
 	{Tag: "0.4.0", Commit: "06eabda155fd0b57900603b86972d54f5fb45e92"},
 	{Tag: "0.5.0", Commit: "7e3660bfb54469075da71a9449b70c29f89a0a7d"},
+	{Tag: "0.6.0", Commit: "59266c52a40a83c8c1936e94052adca7d2678a4a"},
 	latest,
 }
 

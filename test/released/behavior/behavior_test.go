@@ -28,6 +28,7 @@ var releases = []release{
 	{"v0.4.0", "06eabda155fd0b57900603b86972d54f5fb45e92"},
 	{"v0.5.0", "7e3660bfb54469075da71a9449b70c29f89a0a7d"},
 	{"v0.6.0", "59266c52a40a83c8c1936e94052adca7d2678a4a"},
+	{"v0.7.0", "7fde2f0474fa66db299d53f8b836b3b9c5d4c38e"},
 }
 
 // suitePatterns match the folders of a release that have black-box tests. The tests of the examples are in interop.

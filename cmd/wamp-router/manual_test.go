@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -8,9 +9,46 @@ import (
 	"testing"
 )
 
-var yamlBlock = regexp.MustCompile("(?s)```yaml\n(.*?)```")
+var (
+	yamlBlock = regexp.MustCompile("(?s)```yaml\n(.*?)```")
+	// otherRealm finds the realm of an authenticator or authorizer, which the reader declares elsewhere.
+	otherRealm = regexp.MustCompile(`procedure: \S+, realm: ([\w.]+)`)
+	// loginEntry finds an entry of tokens or principals that is shown without its realm.
+	loginEntry = regexp.MustCompile(`(?m)^    - (issuer|authid): .*\n(?:      .*\n)+`)
+)
 
-// The check that production.md prescribes for CI passes each block of the manual that declares a realm.
+// realmAround has the name of a realm, and a field of its spec that admits clients.
+const realmAround = `---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: around}
+spec:
+  clusterRef: {name: wamp}
+  realm: %s
+  roles: [{name: visitor}, {name: customer}, {name: backend, permissions: [{uri: com., match: prefix, allow: [register]}]}]
+  %s
+`
+
+// realmsOf returns the documents for each realm, issuer and principal that a page shows.
+func realmsOf(page string) (all []string) {
+	for _, block := range yamlBlock.FindAllStringSubmatch(page, -1) {
+		documents := block[1]
+		if !strings.Contains(documents, "\nkind: WampRealm") {
+			continue
+		}
+		if other := otherRealm.FindStringSubmatch(documents); other != nil {
+			documents += fmt.Sprintf(realmAround, other[1], "principals: [{authid: a, role: backend, certificate: {names: [a]}}]")
+		}
+		all = append(all, documents)
+	}
+	for _, entry := range loginEntry.FindAllStringSubmatch(yamlBlock.ReplaceAllString(page, ""), -1) {
+		field := map[string]string{"issuer": "tokens", "authid": "principals"}[entry[1]]
+		all = append(all, fmt.Sprintf(realmAround, "shop", field+":\n"+entry[0]))
+	}
+	return all
+}
+
+// The check that production.md prescribes for CI passes the realms that the manual shows.
 func TestStrictCheckPassesTheRealmsOfTheManual(t *testing.T) {
 	pages, err := filepath.Glob("../../docs/*.md")
 	if err != nil {
@@ -22,12 +60,9 @@ func TestStrictCheckPassesTheRealmsOfTheManual(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, block := range yamlBlock.FindAllStringSubmatch(string(text), -1) {
-			if !strings.Contains(block[1], "kind: WampRealm") {
-				continue
-			}
+		for _, documents := range realmsOf(string(text)) {
 			var out strings.Builder
-			if err := run(t.Context(), &out, "check", "--strict", "--external-secrets", "-f", file(t, "realm.yaml", block[1])); err != nil {
+			if err := run(t.Context(), &out, "check", "--strict", "--external-secrets", "-f", file(t, "realm.yaml", documents)); err != nil {
 				t.Errorf("%s: %v\n%s", page, err, &out)
 			}
 			all.WriteString(out.String())

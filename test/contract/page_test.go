@@ -79,16 +79,27 @@ func (w *world) openPage(bundler string, routers ...int) *page {
 
 // browse serves the folder dist of a project from the routers' host, and opens it with a query.
 func (w *world) browse(project, query string) *page {
+	w.t.Helper()
+	return openBrowser(w.t, w.serveHTTP(http.FileServer(http.Dir(filepath.Join(project, "dist"))))+"/?"+query)
+}
+
+// serveHTTP serves a site from the routers' host, and returns its URL.
+func (w *world) serveHTTP(site http.Handler) string {
 	t := w.t
 	t.Helper()
-	server := httptest.NewUnstartedServer(http.FileServer(http.Dir(filepath.Join(project, "dist"))))
+	server := httptest.NewUnstartedServer(site)
 	must(t, server.Listener.Close())
 	listener, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", net.JoinHostPort(w.ip, "0"))
 	must(t, err)
 	server.Listener = listener
 	server.Start()
 	t.Cleanup(server.Close)
+	return server.URL
+}
 
+// openBrowser opens a URL in a new Chromium, which has its own cookies.
+func openBrowser(t *testing.T, url string) *page {
+	t.Helper()
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(cmp.Or(os.Getenv("CHROMIUM"), "chromium")),
 		chromedp.StartTimeout(patience), chromedp.Flag("disable-gpu", true))
 	if os.Geteuid() == 0 {
@@ -98,7 +109,7 @@ func (w *world) browse(project, query string) *page {
 	t.Cleanup(stop)
 	ctx, closeWindow := chromedp.NewContext(allocated)
 	t.Cleanup(closeWindow)
-	must(t, chromedp.Do(ctx, chromedp.Navigate(server.URL+"/?"+query)))
+	must(t, chromedp.Do(ctx, chromedp.Navigate(url)))
 	return &page{t: t, ctx: ctx}
 }
 

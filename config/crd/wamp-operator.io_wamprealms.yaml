@@ -150,6 +150,16 @@ spec:
                             rule: self.all(k, self[k].size() >= 1 && self[k].size()
                               <= 255)
                       type: object
+                    cookie:
+                      description: |-
+                        cookie is the name of a web application's session cookie. If a client without other credentials sends it, the
+                        procedure gets its value as details.ticket, and must return an authid. The cookie counts only for pages of the
+                        router's own host and of origins that allowedOrigins lists, never for "*". Requires ticket or anonymous in methods.
+                      maxLength: 255
+                      type: string
+                      x-kubernetes-validations:
+                      - message: must be the name of a cookie, for example session
+                        rule: self.matches('^[A-Za-z0-9_.-]+$')
                     methods:
                       description: methods lists the authentication methods that the
                         procedure handles.
@@ -217,6 +227,10 @@ spec:
                   - methods
                   - procedure
                   type: object
+                  x-kubernetes-validations:
+                  - message: cookie requires ticket or anonymous in methods
+                    rule: '!has(self.cookie) || self.methods.exists(m, m == ''ticket''
+                      || m == ''anonymous'')'
                 maxItems: 4
                 type: array
                 x-kubernetes-list-type: atomic
@@ -860,7 +874,8 @@ spec:
                             description: |-
                               uri or pattern. With match: prefix it is compared character by character, so that
                               "com.example" also matches com.examples.add and "com.example." does not; "" matches
-                              everything. The component {authid} stands for the client's authenticated authid.
+                              everything. The component {authid} stands for the client's authenticated authid, and {attribute:NAME}
+                              for the value of one of its attributes. A role can use one attribute.
                             maxLength: 255
                             type: string
                         required:
@@ -1002,13 +1017,13 @@ spec:
                     issuer:
                       description: |-
                         issuer is the required value of the iss claim, an https URL. Its OpenID Connect discovery document
-                        (/.well-known/openid-configuration) must name it too.
+                        (/.well-known/openid-configuration) must name it too. With keysRef, it can be an http URL.
                       maxLength: 512
                       type: string
                       x-kubernetes-validations:
                       - message: must be an https URL, exactly as its tokens have
                           it in iss, for example https://login.example.com/realms/shop
-                        rule: self.matches('^https://[^\\s?#@/]+(/[^\\s?#]*)?$')
+                        rule: self.matches('^https?://[^\\s?#@/]+(/[^\\s?#]*)?$')
                     keysRef:
                       description: |-
                         keysRef references a Secret key that holds the issuer's public keys as a JSON Web Key Set. If set, the operator
@@ -1054,6 +1069,9 @@ spec:
                   x-kubernetes-validations:
                   - message: must set at least one of role, roleClaim
                     rule: has(self.role) || has(self.roleClaim)
+                  - fieldPath: .issuer
+                    message: must be an https URL unless keysRef is set
+                    rule: has(self.keysRef) || !self.issuer.startsWith('http://')
                 maxItems: 8
                 type: array
                 x-kubernetes-list-type: atomic

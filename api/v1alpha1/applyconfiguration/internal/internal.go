@@ -78,6 +78,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: attributes
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.AuthenticatorAttributes
+    - name: cookie
+      type:
+        scalar: string
     - name: methods
       type:
         list:

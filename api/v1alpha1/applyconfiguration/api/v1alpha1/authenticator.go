@@ -30,6 +30,10 @@ type AuthenticatorApplyConfiguration struct {
 	// attributes selects facts about the client, such as its tenant, from the procedure's answer. A change ends the
 	// sessions that the procedure has admitted.
 	Attributes *AuthenticatorAttributesApplyConfiguration `json:"attributes,omitempty"`
+	// cookie is the name of a web application's session cookie. If a client without other credentials sends it, the
+	// procedure gets its value as details.ticket, and must return an authid. The cookie counts only for pages of the
+	// router's own host and of origins that allowedOrigins lists, never for "*". Requires ticket or anonymous in methods.
+	Cookie *string `json:"cookie,omitempty"`
 }
 
 // AuthenticatorApplyConfiguration constructs a declarative configuration of the Authenticator type for use with
@@ -77,5 +81,13 @@ func (b *AuthenticatorApplyConfiguration) WithWampCRA(value *AuthenticatorCRAApp
 // If called multiple times, the Attributes field is set to the value of the last call.
 func (b *AuthenticatorApplyConfiguration) WithAttributes(value *AuthenticatorAttributesApplyConfiguration) *AuthenticatorApplyConfiguration {
 	b.Attributes = value
+	return b
+}
+
+// WithCookie sets the Cookie field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Cookie field is set to the value of the last call.
+func (b *AuthenticatorApplyConfiguration) WithCookie(value string) *AuthenticatorApplyConfiguration {
+	b.Cookie = &value
 	return b
 }

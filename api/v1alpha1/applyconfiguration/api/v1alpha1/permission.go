@@ -13,7 +13,8 @@ import (
 type PermissionApplyConfiguration struct {
 	// uri or pattern. With match: prefix it is compared character by character, so that
 	// "com.example" also matches com.examples.add and "com.example." does not; "" matches
-	// everything. The component {authid} stands for the client's authenticated authid.
+	// everything. The component {authid} stands for the client's authenticated authid, and {attribute:NAME}
+	// for the value of one of its attributes. A role can use one attribute.
 	URI *string `json:"uri,omitempty"`
 	// match specifies how uri is compared.
 	Match *apiv1alpha1.PatternMatch `json:"match,omitempty"`

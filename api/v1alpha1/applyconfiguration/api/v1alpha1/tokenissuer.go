@@ -11,7 +11,7 @@ package v1alpha1
 // the issuer or the operator is down.
 type TokenIssuerApplyConfiguration struct {
 	// issuer is the required value of the iss claim, an https URL. Its OpenID Connect discovery document
-	// (/.well-known/openid-configuration) must name it too.
+	// (/.well-known/openid-configuration) must name it too. With keysRef, it can be an http URL.
 	Issuer *string `json:"issuer,omitempty"`
 	// discoveryURL is the full URL of the discovery document, if it is not below issuer, as with Azure AD B2C.
 	DiscoveryURL *string `json:"discoveryURL,omitempty"`

@@ -11,6 +11,7 @@ import (
 // An invocation is abandoned when its call has ended and the callee was not interrupted. The callee still
 // works on it, so it counts for the callee's concurrency, for a handover and for a drain until the callee
 // answers. A callee may never answer, so these invocations are limited and count as client memory.
+// With spec.queue, an interrupted invocation is abandoned too; see keepPlace.
 const (
 	// maxAbandoned is how many abandoned invocations a session keeps.
 	maxAbandoned = 4096
@@ -19,7 +20,11 @@ const (
 )
 
 // abandonedCaller drops answers that are no longer wanted.
-type abandonedCaller struct{ since time.Time }
+type abandonedCaller struct {
+	since time.Time
+	// expiry ends an invocation that was interrupted and keeps its place. It is nil for others.
+	expiry *time.Timer
+}
 
 func (abandonedCaller) Answer(*cluster.Answer) {}
 func (abandonedCaller) Open() bool             { return false }
@@ -40,7 +45,7 @@ func (cl *Client) abandonInvocation(id wamp.ID, inv *invocation, reason string) 
 		_, failed := cl.endInvocation(id)
 		return failed
 	}
-	inv.caller = abandonedCaller{time.Now()}
+	inv.caller = abandonedCaller{since: time.Now()}
 	if reason == wamp.ErrTimeout {
 		inv.overdue = true
 		inv.registration.overdue++
@@ -54,7 +59,7 @@ func (cl *Client) reserveAbandoned(reg *registration) bool {
 	switch {
 	case cl.abandoned >= maxAbandoned:
 		return false
-	case reg.limit > 0:
+	case reg.capacity() > 0:
 		memory.Force(abandonedSize) // the callee must not get more calls than its concurrency
 	case memory.Take(abandonedSize) != nil:
 		return false
@@ -66,7 +71,10 @@ func (cl *Client) reserveAbandoned(reg *registration) bool {
 // releaseAbandoned returns the memory of an invocation that has ended, if it was abandoned. Called with
 // mu held.
 func (cl *Client) releaseAbandoned(inv *invocation) {
-	_, ok := inv.caller.(abandonedCaller)
+	caller, ok := inv.caller.(abandonedCaller)
+	if caller.expiry != nil {
+		caller.expiry.Stop()
+	}
 	if ok {
 		cl.abandoned--
 		cl.dealer.limits.Calls.Give(abandonedSize)

@@ -148,7 +148,7 @@ func (cl *Client) invoke(reg *registration, d *cluster.Delivery, payload wamp.Pa
 		return err
 	}
 	cl.last = id
-	reg.open++
+	reg.addOpen(1)
 	reg.invoked++
 	if d.Flags&cluster.ReceiveProgress != 0 {
 		inv.progress = cl.session.Has(calleeProgress)
@@ -249,7 +249,7 @@ func (cl *Client) endInvocation(id wamp.ID) (inv invocation, failed []failedDeli
 	inv, ok := cl.invocations.Take(id)
 	if ok {
 		cl.beginGap(&inv)
-		inv.registration.open--
+		inv.registration.addOpen(-1)
 		cl.dealer.finished(inv.registration)
 		cl.releaseAbandoned(&inv)
 		if inv.overdue {
@@ -394,7 +394,7 @@ func (cl *Client) abandon() (lost []cluster.Caller, back []*queuedCall) {
 			inv.countForEntry(inv.age(), true)
 			cl.recordDelivery(&inv, wamp.ErrCanceled)
 		}
-		inv.registration.open--
+		inv.registration.addOpen(-1)
 		cl.dealer.finished(inv.registration)
 		cl.releaseAbandoned(&inv)
 		inv.span.End(wamp.ErrCanceled)

@@ -88,7 +88,8 @@ func (cl *Client) Interrupt(i *cluster.Interruption) bool {
 	}
 	caller := inv.caller
 	tell := i.Mode != cluster.Skip && cl.session.Has(session.CalleeCanceling)
-	cl.recordInterrupt(id, inv, i, tell)
+	keepsPlace := tell && i.Mode == cluster.KillNoWait && inv.registration.keepsPlaces()
+	cl.recordInterrupt(id, inv, i, tell && !keepsPlace)
 	if i.Reason == wamp.ErrTimeout || inv.isSlow(inv.age()) {
 		cl.recordDelivery(inv, i.Reason)
 	}
@@ -100,8 +101,10 @@ func (cl *Client) Interrupt(i *cluster.Interruption) bool {
 	switch {
 	case !tell:
 		unsent = cl.abandonInvocation(id, inv, i.Reason)
+	case keepsPlace:
+		unsent = inv.keepPlace(cl, id, i.Reason)
 	case i.Mode == cluster.KillNoWait: // the callee need not answer
-		cl.sendInterrupt(id, "killnowait", i.Reason)
+		sendInterrupt(cl.session, id, "killnowait", i.Reason)
 		inv.interrupted(i.Reason)
 		inv.span.End(i.Reason)
 		inv.dropCopy()
@@ -109,7 +112,7 @@ func (cl *Client) Interrupt(i *cluster.Interruption) bool {
 	case !inv.killed: // the cancellation may arrive on two paths
 		inv.killed = true
 		inv.dropCopy() // it must not be sent to another callee
-		cl.sendInterrupt(id, "kill", i.Reason)
+		sendInterrupt(cl.session, id, "kill", i.Reason)
 	}
 	cl.unlock(nil)
 	cl.refuseDeliveries(unsent)
@@ -119,9 +122,9 @@ func (cl *Client) Interrupt(i *cluster.Interruption) bool {
 	return true
 }
 
-func (cl *Client) sendInterrupt(invocation wamp.ID, mode, reason string) {
-	w := wamp.StartDict(cl.session.Format(), nil)
+func sendInterrupt(s *session.Session, invocation wamp.ID, mode, reason string) {
+	w := wamp.StartDict(s.Format(), nil)
 	w.Str("mode", mode)
 	w.Str("reason", reason)
-	_ = send(cl.session, nil, wamp.Message{Type: wamp.Interrupt, Request: invocation, Dict: w.Dict()})
+	_ = send(s, nil, wamp.Message{Type: wamp.Interrupt, Request: invocation, Dict: w.Dict()})
 }

@@ -93,7 +93,7 @@ func (cl *Client) ApplyDeclared() {
 func (cl *Client) applyDeclaration(reg *registration) {
 	reg.declaredAs = cl.dealer.declaredID(reg)
 	reg.limit = cl.dealer.concurrencyLimit(reg.declaredAs, reg.asked)
-	reg.pool = cl.dealer.realm.Pool(reg.match, reg.uri)
+	reg.setPool(cl, cl.dealer.realm.Pool(reg.match, reg.uri))
 	reg.measure(cl.dealer, reg.declaredAs)
 	reg.entry = cl.entryCounts(reg.declaredAs)
 }
@@ -131,6 +131,7 @@ func (cl *Client) enqueue(reg *registration, d *cluster.Delivery, payload wamp.P
 // count updates the totals when calls enter or leave a queue. Called with mu held.
 func (cl *Client) count(reg *registration, calls, bytes int) {
 	reg.queuedBytes += bytes
+	reg.instance.add(calls)
 	cl.queuedCalls += int32(calls)
 	cl.dealer.counts.queued.Add(int64(calls))
 	if (calls < 0 || bytes < 0) && cl.room != nil {
@@ -295,7 +296,7 @@ func (cl *Client) Load(registration wamp.ID) (open, limit int) {
 
 // ends notes that a registration has less to do, or may do more, for unlock to report it. Called with mu held.
 func (cl *Client) ends(reg *registration) {
-	if reg.reports || reg.awaited {
+	if reg.reports || reg.awaited || reg.instance != nil {
 		reg.awaited = false
 		cl.unreported = append(cl.unreported, reg.id)
 	}

@@ -17,7 +17,7 @@ import (
 // answer to a call that has ended without it only shows that the callee is not hung.
 func (cl *Client) recordAnswer(inv *invocation, failure string) {
 	_, abandoned := inv.caller.(abandonedCaller)
-	obeysInterrupt := inv.killed && failure == wamp.ErrCanceled
+	obeysInterrupt := inv.killed && failure == wamp.ErrCanceled || inv.counted && failure != ""
 	if inv.caller == nil || !inv.registration.watched || obeysInterrupt {
 		return
 	}
@@ -70,7 +70,7 @@ func (i *invocation) age() time.Duration {
 func usedUp(timeout, had time.Duration) bool { return timeout > 0 && had >= timeout-timeout/10 }
 
 // recordInterrupt records that a call has timed out at the callee, or that its caller has given it up. told reports that
-// the callee gets INTERRUPT.
+// the callee gets INTERRUPT, and that the call leaves its place.
 func (cl *Client) recordInterrupt(id wamp.ID, inv *invocation, i *cluster.Interruption, told bool) {
 	reg := inv.registration
 	if !reg.watched {
@@ -85,7 +85,7 @@ func (cl *Client) recordInterrupt(id wamp.ID, inv *invocation, i *cluster.Interr
 	for range cl.countUnanswered(inv, timeout, failed) {
 		cl.recordFailure(reg, inv.period)
 	}
-	if timedOut && !told && reg.limit > 0 {
+	if timedOut && !told && reg.capacity() > 0 {
 		cl.watchOverdue(id, timeout)
 	}
 }
@@ -97,9 +97,9 @@ func (r *registration) timeoutIsFailure(inv *invocation, timeout time.Duration) 
 	if inv.streamed {
 		had = min(had, time.Duration(backlog.Now()-r.answeredAt))
 	}
-	if r.failing && r.limit > 0 {
+	if r.failing && r.capacity() > 0 {
 		// Behind a callee that hangs, calls wait and arrive with little time left. That time adds up.
-		r.silence += had / time.Duration(r.limit)
+		r.silence += had / time.Duration(r.capacity())
 	}
 	if !usedUp(timeout, max(had, r.silence)) {
 		return false
@@ -120,7 +120,7 @@ func (cl *Client) watchOverdue(id wamp.ID, timeout time.Duration) {
 			return
 		}
 		reg := inv.registration
-		if reg.busy() && reg.overdue == reg.open {
+		if reg.capacity() > 0 && reg.open >= reg.capacity() && reg.overdue == reg.open {
 			cl.recordFailure(reg, reg.health.Period())
 		}
 		cl.watchOverdue(id, timeout)

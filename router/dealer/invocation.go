@@ -28,6 +28,8 @@ type invocation struct {
 	period       uint32 // see cluster.CalleeHealth
 	// policy is the duringHandover of a call to a pattern, and Wait otherwise; see policyOf.
 	policy callsettings.HandoverPolicy
+	// counted reports that the figures have the call as interrupted, so that its late answer is not counted.
+	counted bool
 	// since is when it was sent.
 	since backlog.Moment
 	span  *tracing.Span // nil if the call is not sampled

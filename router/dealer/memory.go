@@ -164,7 +164,7 @@ func (cl *Client) waitMemory(ctx context.Context, c *call, room *budget.Room) bo
 			return true
 		}
 	}
-	if !room.Of(cl.memory) && cl.mayUseSpare(copyHead+cl.call.Payload.Size()) {
+	if !room.Of(cl.memory) && !room.OfFlow() && cl.mayUseSpare(copyHead+cl.call.Payload.Size()) {
 		cl.call.Must = true
 		return true
 	}
@@ -210,6 +210,9 @@ const awaitAnswers = "wait for answers before calling again"
 
 // noMemoryText returns which budget had no memory for a call.
 func (cl *Client) noMemoryText(room *budget.Room) string {
+	if room.OfFlow() {
+		return "the waiting calls of this caller's flow (queue.fairness) have used up their share of the memory"
+	}
 	if room.OfCap() {
 		return "the memory of this realm (realmLimits of the WampCluster) is used up"
 	}

@@ -218,7 +218,7 @@ func (cl *Client) deliverPiece(d *cluster.Delivery) (found bool, err error) {
 	}
 	var failed []failedDelivery
 	if err != nil && isRefusal(err) { // the callee will not get the rest
-		cl.sendInterrupt(id, "killnowait", wamp.ErrCanceled)
+		sendInterrupt(cl.session, id, "killnowait", wamp.ErrCanceled)
 		inv.dropCopy()
 		inv.span.End(wamp.ErrCanceled)
 		_, failed = cl.endInvocation(id)

@@ -57,6 +57,7 @@ type registration struct {
 	queue          []*queuedCall
 	queuedBytes    int
 	pool           *callsettings.Pool // never nil
+	instance       *instanceLoad      // nil without instanceConcurrency
 }
 
 // registrationSize is what a registration takes in the dealer and in the index of its session, besides its URI.

@@ -42,8 +42,11 @@ func (cl *Client) Room(registration wamp.ID) (int, error) {
 	return reg.room(), nil
 }
 
-// room returns what the concurrency leaves for further calls.
-func (r *registration) room() int {
+// room returns what the limits leave for further calls.
+func (r *registration) room() int { return min(r.ownRoom(), r.sharedRoom()) }
+
+// ownRoom returns what the registration's own concurrency leaves.
+func (r *registration) ownRoom() int {
 	if r.limit == 0 {
 		return waiting.Unlimited
 	}

@@ -33,7 +33,7 @@ func (r *registration) measure(d *Dealer, id wamp.ID) {
 // answered counts an answer. It returns how long the callee had the call, or 0 if that is not
 // known. Called with mu held.
 func (i *invocation) answered(via *backlog.Via, failed bool) time.Duration {
-	if i.since == 0 {
+	if i.since == 0 || i.counted {
 		return 0
 	}
 	var d time.Duration

@@ -31,7 +31,7 @@ func (cl *Client) EndStreams(invocations []wamp.ID, reason string) {
 			unsent = append(unsent, cl.abandonInvocation(id, inv, wamp.ErrCanceled)...)
 			continue
 		}
-		cl.sendInterrupt(id, "killnowait", wamp.ErrCanceled)
+		sendInterrupt(cl.session, id, "killnowait", wamp.ErrCanceled)
 		inv.interrupted(wamp.ErrCanceled)
 		inv.span.End(wamp.ErrCanceled)
 		inv.dropCopy()

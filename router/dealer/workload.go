@@ -11,7 +11,7 @@ func (cl *Client) Workloads() map[wamp.ID]departure.Workload {
 	defer cl.mu.Unlock()
 	all := make(map[wamp.ID]departure.Workload, len(cl.registrations))
 	for id, reg := range cl.registrations {
-		all[id] = departure.Workload{Limit: reg.limit, Ended: reg.invoked - uint32(reg.open), Latest: reg.latest}
+		all[id] = departure.Workload{Limit: reg.capacity(), Ended: reg.invoked - uint32(reg.open), Latest: reg.latest}
 	}
 	for id, inv := range cl.invocations.All() {
 		w := all[inv.registration.id]

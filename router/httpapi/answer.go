@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -118,7 +119,11 @@ func (q *request) refuseClient(r *session.Refusal) {
 func (q *request) fail(a *answer) {
 	status := http.StatusOK
 	if q.uri != "" || q.stream != nil {
-		if status = statusOf(a.error); status == http.StatusServiceUnavailable {
+		status = statusOf(a.error)
+		if a.error == wamp.ErrTimeout && refusals.IsMarked(a.payload) { // spec.queue has refused it, so it can be repeated
+			status = http.StatusServiceUnavailable
+		}
+		if status == http.StatusServiceUnavailable {
 			q.retryAfter(time.Second)
 		}
 	}

@@ -82,6 +82,8 @@ func (t Turn) After(u Turn) bool {
 
 // CalleeList is an immutable list of the callees of a procedure.
 type CalleeList struct {
+	// Pool is that of the Declaration, or nil if there is none. It must not be modified.
+	Pool *callsettings.Pool
 	// Settings are those of all calls of an exact procedure, and those that a pattern has for its own URI. They are
 	// empty unless some calls are declared idempotent, and must not be modified.
 	Settings    *callsettings.Settings

@@ -42,6 +42,9 @@ func (v *CalleeList) Open() bool { return v.Invoke == Random || v.Invoke == Roun
 
 // declare applies the declaration of a procedure, which may be nil.
 func (v *CalleeList) declare(d *Declaration) {
+	if d != nil {
+		v.Pool = &d.Pool
+	}
 	if d != nil && v.Open() {
 		v.Selection, v.Key, v.Concurrency = d.Selection, d.Key, int32(d.Concurrency)
 		v.KeyWaits = d.KeyWaits

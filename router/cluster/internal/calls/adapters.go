@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -36,6 +38,11 @@ func (c basicCallee) Room(registration wamp.ID) (int, error) {
 	return limit - open, nil
 }
 
+func (c basicCallee) SharedRoom(registration wamp.ID) (own, shared int, ok bool) {
+	own, _ = c.Room(registration)
+	return own, waiting.Unlimited, true
+}
+
 func (basicCallee) Conversion(from wamp.Format) (to wamp.Format, limit int) { return from, 0 }
 
 func (basicCallee) OpenCalls() (calls, invocations int) { return 0, 0 }
@@ -65,3 +72,7 @@ func (basicCaller) Is(wamp.ID) bool { return false }
 func (basicCaller) Serving() bool { return false }
 
 func (basicCaller) RefusedInMinority() {}
+
+func (basicCaller) Flow(v1alpha1.QueueFairness) contract.Flow { return contract.Flow{} }
+
+func (basicCaller) RefuseOverloaded(*backlog.Via, wamp.Payload) bool { return false }

@@ -29,6 +29,8 @@ type arbiters struct {
 	// mu is held to add and remove arbiters. A poll is scheduled while all is not empty.
 	mu  sync.Mutex
 	all []*arbiter
+
+	instances instances
 }
 
 type arbiter struct {
@@ -40,6 +42,8 @@ type arbiter struct {
 	// room, or until the next poll.
 	resting bool
 	removed bool
+	// instance is nil unless the callee has an instanceConcurrency. It is nil once the arbiter is removed.
+	instance *instance
 }
 
 func (s *arbiters) find(key calleeKey) *arbiter {
@@ -66,6 +70,7 @@ func (x *Router) lockArbiter(key calleeKey) *arbiter {
 	a = s.find(key)
 	if a == nil {
 		a = &arbiter{key: key}
+		a.Random = x.Random
 		s.byKey.Set(key, a)
 		s.count.Add(1)
 		s.all = append(s.all, a)
@@ -88,6 +93,7 @@ func (x *Router) pollArbiters() {
 		a.Expire(now, func(m *registry.Member) bool { return !m.Up.Load() })
 		a.removed = a.Empty()
 		if a.removed {
+			s.instances.release(a)
 			s.byKey.Delete(a.key)
 			s.count.Add(-1)
 		}
@@ -103,18 +109,20 @@ func (x *Router) pollArbiters() {
 	}
 }
 
-// roomAt returns how many more calls a callee here takes now, or 0 and the reason.
-func (x *Router) roomAt(key calleeKey) (int, waiting.Reason) {
-	p, ok := x.table.Procedures.Get(key.procedure)
+// roomAt returns how many more calls the callee of an arbiter takes now, or 0 and the reason. It keeps the arbiter's
+// instance current. a.mu must be held.
+func (x *Router) roomAt(a *arbiter) (int, waiting.Reason) {
+	p, ok := x.table.Procedures.Get(a.key.procedure)
 	if !ok {
 		return 0, waiting.Gone
 	}
 	v := p.Callees()
-	e := v.FindAt(x.self, key.stamp)
-	switch {
-	case e == nil:
+	e := v.FindAt(x.self, a.key.stamp)
+	if e == nil {
 		return 0, waiting.Gone
-	case x.paused(p, v, e):
+	}
+	x.arbiters.instances.assign(a, v, e)
+	if x.paused(p, v, e) {
 		return 0, waiting.Paused
 	}
 	room, err := sessionOf(e).Room(p.ID)
@@ -133,19 +141,28 @@ func (x *Router) admit(p *registry.Procedure, e *registry.Entry, r *routing, ori
 		return waiting.Gone
 	}
 	key := calleeKey{p.ID, e.Stamp}
-	a := x.arbiters.find(key)
-	if a == nil {
+	if x.arbiters.count.Load() == 0 || x.arbiters.find(key) == nil && x.arbiters.instances.find(v, e) == nil {
 		return x.deliverTo(calleeOf(e), p, e.Stamp, r, caller)
 	}
-	a.mu.Lock()
+	a := x.lockArbiter(key)
 	defer a.mu.Unlock()
-	room, lacks := x.roomAt(key)
+	room, lacks := x.roomAt(a)
+	if a.instance != nil {
+		room, lacks = a.instance.lock(a, room, lacks)
+		defer a.instance.unlock(x, a, lacks)
+		if lacks == waiting.Limit { // the callee may have a place, which belongs to another procedure
+			return lacks
+		}
+	}
 	why := a.Admit(origin, r.credited, room)
 	if why != 0 {
 		return cmp.Or(lacks, why)
 	}
 	why = x.deliverTo(calleeOf(e), p, e.Stamp, r, caller)
 	a.resting = a.resting || why != 0 && lacks == 0
+	if why == 0 && a.instance != nil {
+		a.instance.Served(a)
+	}
 	return why
 }
 
@@ -169,10 +186,17 @@ func (x *Router) askArbiter(via *backlog.Via, key calleeKey, from *registry.Memb
 // grant sends credits for the room of a callee. It returns the one for this router, which is empty
 // if there is none. a.mu must be held.
 func (x *Router) grant(via *backlog.Via, a *arbiter) (own waiting.Credit) {
-	if a.Empty() || a.resting {
+	if a.instance == nil && (a.Empty() || a.resting) {
 		return own
 	}
-	room, why := x.roomAt(a.key)
+	room, why := x.roomAt(a)
+	if a.instance != nil {
+		room, why = a.instance.lock(a, room, why)
+		defer a.instance.unlock(x, a, why)
+	}
+	if a.resting {
+		return own
+	}
 	for _, g := range a.Grant(room, why, x.clock.Now()) {
 		if g.To == x.self {
 			own = g.Credit
@@ -249,6 +273,7 @@ func (x *Router) Ended(via *backlog.Via, registration, session wamp.ID) {
 	v := p.Callees()
 	v.EachLocal(session, func(e *registry.Entry) {
 		x.regrant(via, x.arbiters.find(calleeKey{p.ID, e.Stamp}))
+		x.arbiters.instances.find(v, e).callEnded(x, via, p.ID)
 		if v.Selection == registry.LeastBusy {
 			p.RotationMu.Lock()
 			x.reportLoad(p, e.Stamp, via)

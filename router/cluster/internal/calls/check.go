@@ -100,6 +100,7 @@ func (x *Router) CheckIdle() error {
 		{"queued calls", size(&x.queued.byNumber)},
 		{"queues", size(&x.queued.ids)},
 		{"arbiters", size(&x.arbiters.byKey)},
+		{"instances", len(x.arbiters.instances.byKey)},
 		{"progressive calls", size(&x.progressive)},
 		{"streams of results", size(&x.streams)},
 	} {

@@ -72,7 +72,7 @@
 //  2. realmQueues.mu, of one realm; the reader of a link only tries it
 //  3. Router.sending
 //  4. Procedure.RotationMu, of one procedure; it is released before the write (rotation.go)
-//  5. arbiters.mu, then arbiter.mu
+//  5. arbiters.mu, then arbiter.mu, then instance.mu
 //  6. the locks of package ordering
 //  7. the locks of the dealer, in the methods of [Callee] and [Caller]
 //

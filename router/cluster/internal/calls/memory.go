@@ -41,6 +41,9 @@ func (r *routing) own() Waiter {
 		return nil
 	}
 	overhead := waitOverhead
+	if q := r.queue(); q != nil && q.HasPolicy() {
+		overhead += waiting.PolicyOverhead
+	}
 	if r.paysQueue {
 		overhead += queueOverhead + len(r.uri)
 	}

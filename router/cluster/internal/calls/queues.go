@@ -170,6 +170,11 @@ func (x *Router) wait(r routing) Waiter {
 	queues.lock(r.via)
 	defer queues.unlock()
 	queues.machine.Add(queues.prepare(&r), r.called())
+	lacks := r.flowLacksMemory()
+	if lacks != nil {
+		queues.machine.Remove(&r.wait.Call)
+		return lacks
+	}
 	return queues.keep(&r)
 }
 

@@ -159,6 +159,8 @@ type waitState struct {
 	cancelNumber uint64
 	// left is closed when the call leaves its queue. It is nil unless a piece waits for that.
 	left chan struct{}
+	// timeout is what was left of Call.Timeout when the call first waited.
+	timeout uint32
 }
 
 // newWaitState returns the state of a call that waits for the first time.
@@ -166,7 +168,7 @@ type waitState struct {
 // Everything that the machine sorts by is set here and never changes, so a call that comes back gets its old
 // position. The rules that depend on the order are at compare in waiting/call.go.
 func (queues *realmQueues) newWaitState(r *routing) *waitState {
-	s := &waitState{queues: queues}
+	s := &waitState{queues: queues, timeout: r.timeout}
 	s.Position = cmp.Or(r.number, queues.x.last.Add(1))
 	s.Redelivery = r.lost > 0 || len(r.skip.Tried) > 0 && r.number == 0
 	s.AddAbsent(r.holdUsed)

@@ -89,7 +89,7 @@ type meteredCallee struct {
 	got    *[]byte
 }
 
-// Room implements contract.Callee, like the next three methods.
+// Room implements contract.Callee, like the next four methods.
 func (c *meteredCallee) Room(wamp.ID) (int, error) {
 	switch {
 	case c.paused:
@@ -98,6 +98,10 @@ func (c *meteredCallee) Room(wamp.ID) (int, error) {
 		return 0, cluster.ErrLimit
 	}
 	return c.room, nil
+}
+
+func (c *meteredCallee) SharedRoom(wamp.ID) (own, shared int, ok bool) {
+	return c.room, waiting.Unlimited, true
 }
 
 func (*meteredCallee) OpenCalls() (calls, invocations int) { return 0, 0 }

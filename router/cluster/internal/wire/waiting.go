@@ -24,6 +24,8 @@ func (t Ticket) Frame() Frame {
 		epoch:     uint64(t.Ticket.Waited),
 		reason:    t.Ticket.Reason,
 		bits:      bit(bitThird, t.Ticket.Settles),
+		origin:    uint64(t.Ticket.Flows),
+		flags:     uint8(t.Ticket.Occupancy),
 	}
 }
 
@@ -33,11 +35,13 @@ func (f *Frame) Ticket() Ticket {
 		Procedure: f.procedure,
 		Callee:    f.stamp,
 		Ticket: waiting.Ticket{
-			Calls:   int(f.number),
-			Bytes:   int(f.seq),
-			Waited:  time.Duration(f.epoch),
-			Reason:  f.reason,
-			Settles: f.has(bitThird),
+			Calls:     int(f.number),
+			Bytes:     int(f.seq),
+			Waited:    time.Duration(f.epoch),
+			Reason:    f.reason,
+			Settles:   f.has(bitThird),
+			Flows:     int(f.origin),
+			Occupancy: waiting.Occupancy(f.flags),
 		},
 	}
 }
@@ -57,6 +61,7 @@ func (c Credit) Frame() Frame {
 		stamp:     c.Callee,
 		number:    uint64(c.Credit.Calls),
 		reason:    c.Credit.Reason,
+		flags:     uint8(c.Credit.Occupancy),
 	}
 }
 
@@ -65,7 +70,7 @@ func (f *Frame) Credit() Credit {
 	return Credit{
 		Procedure: f.procedure,
 		Callee:    f.stamp,
-		Credit:    waiting.Credit{Calls: int(f.number), Reason: f.reason},
+		Credit:    waiting.Credit{Calls: int(f.number), Reason: f.reason, Occupancy: waiting.Occupancy(f.flags)},
 	}
 }
 

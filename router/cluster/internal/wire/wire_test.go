@@ -164,6 +164,22 @@ func TestGoldenBytes(t *testing.T) {
 	}
 }
 
+// These fields use slots that routers of 0.7.0 ignore, so they need no protocol of their own.
+func TestTicketsAndCreditsCarryTheFieldsOfAQueue(t *testing.T) {
+	for _, message := range []Message{
+		Ticket{Callee: 1, Ticket: waiting.Ticket{Calls: 7, Flows: 5, Occupancy: waiting.Unconfirmed}},
+		Credit{Callee: 1, Credit: waiting.Credit{Occupancy: waiting.Occupied}},
+	} {
+		var f Frame
+		if err := Parse(encode(message), &f); err != nil {
+			t.Fatal(err)
+		}
+		if got := content(&f); got != message {
+			t.Errorf("decoded as %+v, want %+v", got, message)
+		}
+	}
+}
+
 func TestEveryKindHasAnExample(t *testing.T) {
 	missing := maps.Clone(kindNames)
 	for _, e := range examples(protocol.Current) {

@@ -228,6 +228,7 @@ type Room struct {
 	budget *Budget
 	bytes  int64
 	ofCap  bool
+	ofFlow bool
 }
 
 // Of reports whether b itself has too few bytes left, and not a parent.
@@ -236,6 +237,9 @@ func (r *Room) Of(b *Budget) bool { return r.budget == b }
 // WaitRoom blocks until there may be room, or ctx ends, and then returns the error of ctx. Others
 // may take the room first: call Take again.
 func (r *Room) WaitRoom(ctx context.Context) error {
+	if r.ofFlow {
+		return awaitShare(ctx)
+	}
 	b, w := r.budget, &waiter{bytes: r.bytes, ready: make(chan struct{})}
 	b.mu.Lock()
 	q := b.queue(w.bytes)

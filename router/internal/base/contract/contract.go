@@ -11,6 +11,8 @@ package contract
 import (
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -19,6 +21,9 @@ type Callee interface {
 	// Room returns how many more calls a registration takes now, or 0 and the error that Deliver would
 	// return. The callee calls Realm.Ended when there may be more.
 	Room(registration wamp.ID) (int, error)
+	// SharedRoom returns the two bounds of Room: what the registration's own concurrency leaves, and what
+	// instanceConcurrency leaves. It reports false if there is no such registration.
+	SharedRoom(registration wamp.ID) (own, shared int, ok bool)
 	// Conversion returns the serialization to which Deliver would convert a payload, and the largest size that the result
 	// may have. It returns from if Deliver would convert nothing.
 	Conversion(from wamp.Format) (to wamp.Format, limit int)
@@ -42,6 +47,17 @@ type Caller interface {
 	Serving() bool
 	// RefusedInMinority is called before a router without a majority refuses the call.
 	RefusedInMinority()
+	// Flow returns the flow of the session's calls.
+	Flow(fairness v1alpha1.QueueFairness) Flow
+	// RefuseOverloaded answers a call that has waited as long as spec.queue allows, with the error that its client
+	// expects. If it reports false, the cluster answers.
+	RefuseOverloaded(via *backlog.Via, payload wamp.Payload) bool
+}
+
+// Flow identifies the calls that share a turn under queue.fairness. Callers without a value share the zero Flow.
+type Flow struct {
+	Session wamp.ID
+	Value   string
 }
 
 // RemoteCaller is what the cluster adds to the cluster.Caller of a call from another router.

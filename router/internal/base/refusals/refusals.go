@@ -20,6 +20,8 @@ import (
 const (
 	// Mark is the keyword argument of a refusal. Its value is true.
 	Mark = "refused_by_router"
+	// CrossbarOverloaded replaces wamp.error.timeout in the Crossbar dialect, for a call that spec.queue refuses.
+	CrossbarOverloaded = "crossbar.error.max_concurrency_reached"
 	// causeKey is the keyword argument that has the URI of a refusal which a callee has passed on.
 	causeKey = "cause"
 )
@@ -47,7 +49,7 @@ func Payload(uri, text string) wamp.Payload {
 // becomes wamp.error.runtime_error, because callers that know only the URI would repeat the call. A timeout
 // only loses the mark. Other errors are returned unchanged.
 func PassedOn(uri string, payload wamp.Payload) (string, wamp.Payload) {
-	if uri == wamp.ErrTimeout {
+	if uri == wamp.ErrTimeout || uri == CrossbarOverloaded {
 		return uri, withoutMark(payload)
 	}
 	if !HasURI(uri) {

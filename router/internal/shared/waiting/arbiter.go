@@ -35,13 +35,18 @@ type Ticket struct {
 	Reason Reason
 	// Settles returns what is left of the last credit.
 	Settles bool
+	// Flows is the number of flows that the calls belong to. It is 0 without fairness.
+	Flows int
+	// Occupancy is what the router assumes. Unless it is 0, the arbiter corrects it.
+	Occupancy Occupancy
 }
 
 // Credit allows a router to send calls. It is answered with a Ticket that settles it. A credit
-// without calls only corrects the reason.
+// without calls only corrects the reason or the occupancy.
 type Credit struct {
-	Calls  int
-	Reason Reason
+	Calls     int
+	Reason    Reason
+	Occupancy Occupancy
 }
 
 // Grant is a credit for a router.
@@ -53,6 +58,11 @@ type Grant[R comparable] struct {
 // Arbiter shares the room of one callee among the routers R whose calls wait for it. It is at the
 // callee's router. The zero value has no tickets. It is not safe for concurrent use.
 type Arbiter[R comparable] struct {
+	// Random returns a number from 0 to n-1. It is used only with fairness, and may be nil.
+	Random func(n int) int
+
+	// round is when the last call that got a credit was due; see weights.go.
+	round float64
 	// claims has at most one claim of each router, sorted by since.
 	claims []*claim[R]
 }
@@ -67,6 +77,8 @@ type claim[R comparable] struct {
 	// credit have not arrived. No other call may use their room.
 	credited bool
 	reserved int
+	// due is the round of its next call.
+	due float64
 }
 
 // held returns the room that a credited claim keeps from other routers. A router with further calls keeps room for one
@@ -84,8 +96,10 @@ func (a *Arbiter[R]) Empty() bool { return len(a.claims) == 0 }
 // Ask stores the ticket of a router in place of its previous one.
 func (a *Arbiter[R]) Ask(from R, t Ticket, now time.Time) {
 	at := slices.IndexFunc(a.claims, func(c *claim[R]) bool { return c.from == from })
+	var previous *claim[R]
 	if at >= 0 {
-		if a.claims[at].credited && !t.Settles && t.Calls > 0 {
+		previous = a.claims[at]
+		if previous.credited && !t.Settles && t.Calls > 0 {
 			// The router sent this ticket before it received the credit. The ticket that settles the credit follows.
 			return
 		}
@@ -95,6 +109,7 @@ func (a *Arbiter[R]) Ask(from R, t Ticket, now time.Time) {
 		return
 	}
 	added := &claim[R]{Ticket: t, from: from, since: now.Add(-t.Waited), expires: now.Add(ticketLife)}
+	a.setDue(added, previous)
 	at = len(a.claims)
 	for at > 0 && a.claims[at-1].since.After(added.since) {
 		at--
@@ -123,24 +138,56 @@ func (a *Arbiter[R]) free(room int) int {
 // Grant returns the credits to send. room is how many more calls the callee takes. If that is 0,
 // why is the reason.
 func (a *Arbiter[R]) Grant(room int, why Reason, now time.Time) (grants []Grant[R]) {
-	for _, c := range a.claims {
+	var parts []int
+	if a.weighs() {
+		parts = a.share(a.free(room), now)
+	}
+	for i, c := range a.claims {
+		if c.credited {
+			continue
+		}
+		var credit Credit
 		free := a.free(room)
+		if parts != nil {
+			free = min(free, parts[i])
+		}
 		switch {
-		case c.credited:
 		case free > 0:
+			credit.Calls = min(free, c.demand(now))
 			c.credited = true
-			c.reserved = min(free, 2*c.Calls+spareCalls)
+			c.reserved = credit.Calls
 			c.expires = now.Add(creditLife)
-			grants = append(grants, Grant[R]{c.from, Credit{Calls: c.reserved}})
+			if parts != nil {
+				a.charge(c)
+			}
 		case why != 0 && why != Busy && why != c.Reason: // Busy changes too often to report it
 			c.Reason = why
-			grants = append(grants, Grant[R]{c.from, Credit{Reason: why}})
+			credit.Reason = why
+		}
+		occupancy := occupancyOf(room, why, free-credit.Calls)
+		if c.Occupancy != 0 && (c.Occupancy != occupancy || credit != Credit{}) {
+			c.Occupancy = occupancy
+			credit.Occupancy = occupancy
+		}
+		if credit != (Credit{}) {
+			grants = append(grants, Grant[R]{c.from, credit})
 		}
 	}
 	if why == Gone {
 		a.claims = nil
 	}
 	return grants
+}
+
+// occupancyOf returns the occupancy for the arguments of Grant. spare is how many more calls a router could have got.
+func occupancyOf(room int, why Reason, spare int) Occupancy {
+	switch {
+	case room == Unlimited || why != 0 && why != Limit:
+		return NotLimited
+	case spare > 0:
+		return Unconfirmed
+	}
+	return Occupied
 }
 
 // Admit returns 0 if a call may pass, else why it has to wait. A call without a credit passes only

@@ -1,11 +1,14 @@
 package waiting
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // AtLimit returns the number of calls that wait for callees at their concurrency, and when the oldest of them began to
 // wait. It visits every lane, so it is for reports and not for the path of a call.
 func (q *Queue) AtLimit() (calls int, since time.Time) {
-	if q.limited == 0 {
+	if !slices.ContainsFunc(q.tickets, (*ticket).atLimit) {
 		return 0, time.Time{}
 	}
 	add := func(lanes laneSet) {
@@ -18,7 +21,7 @@ func (q *Queue) AtLimit() (calls int, since time.Time) {
 	}
 	add(q.shared)
 	for _, t := range q.tickets {
-		if t.reason == Limit {
+		if t.atLimit() {
 			add(t.lanes)
 		}
 	}

@@ -52,6 +52,8 @@ type Call struct {
 	queue *Queue
 	lane  *lane
 	index int
+	// policy is nil until the call has waited in a queue with spec.queue.
+	policy *policyState
 
 	entered time.Time     // when it entered its lane; see inStateSince
 	absent  time.Duration // how long it was in ForCallee before that
@@ -84,7 +86,7 @@ type Call struct {
 //   - It applies to the calls of one router. Between routers, an Arbiter serves the one with the oldest call of any
 //     lane (Queue.firstFor), but the credit goes to the first call. So the oldest call must not be passed without end:
 //     its router would win every credit, and the others would starve, and so would that call itself (P5).
-//     Redeliveries are limited by the calls in flight. Any other passing has to be bounded in Queue.firstFor.
+//     Redeliveries are limited by the calls in flight. With fairness, flows pass each other, and arbiters ignore the age.
 //   - It must be transitive, and 0 only for a call and itself, because Machine.unchain finds a call by binary
 //     search. So Position breaks all ties, and no rule can depend on whether two calls have the same caller.
 //   - It also orders the calls of one caller to different procedures of a callee whose connection is full (chains.go).

@@ -30,7 +30,7 @@ func (m *Machine) Check() error {
 		if q.dirty {
 			dirty++
 		}
-		if err := errors.Join(q.checkSchedule(), q.checkLanes(waiting), q.checkTickets()); err != nil {
+		if err := errors.Join(q.checkSchedule(), q.checkLanes(waiting), q.checkTickets(), q.checkPolicy()); err != nil {
 			return fmt.Errorf("queue %s: %w", q.Key.URI, err)
 		}
 	}
@@ -156,6 +156,65 @@ func (q *Queue) checkTickets() error {
 		}
 	}
 	return nil
+}
+
+// checkPolicy verifies that the stopwatches and flows have exactly the calls of the lanes.
+func (q *Queue) checkPolicy() error {
+	if q.policy == nil {
+		return nil
+	}
+	var limits limitCounts
+	lanes := slices.Concat(q.unrouted, q.unsorted, q.behind, q.shared)
+	for _, t := range q.tickets {
+		limits.count(t, 1)
+		lanes = append(lanes, t.lanes...)
+		if slices.ContainsFunc(t.lanes, func(l *lane) bool { return l.ticket != t }) {
+			return errors.New("a lane does not know its ticket")
+		}
+	}
+	if limits != q.policy.limitCounts {
+		return fmt.Errorf("its tickets are %+v and it counts %+v", limits, q.policy.limitCounts)
+	}
+	running := 0
+	members := map[*flow]int{}
+	for _, l := range lanes {
+		timed, err := q.checkIndexes(l, members)
+		if err != nil {
+			return err
+		}
+		if timed > 0 && q.limitsOf(l).atLimit > 0 {
+			running++
+		}
+	}
+	if running != len(q.policy.running) {
+		return fmt.Errorf("%d lanes are at a limit, and %d stopwatches run", running, len(q.policy.running))
+	}
+	for _, f := range q.policy.flows {
+		if f.calls == 0 || f.calls != members[f] {
+			return fmt.Errorf("a flow has %d calls and counts %d", members[f], f.calls)
+		}
+	}
+	return nil
+}
+
+// checkIndexes adds the calls of each flow to members, and returns the number of calls with a limited wait.
+func (q *Queue) checkIndexes(l *lane, members map[*flow]int) (timed int, err error) {
+	for _, c := range l.calls {
+		state := cmp.Or(c.policy, &policyState{})
+		m := &state.member
+		members[m.flow]++
+		if q.isFair() && l.state == ForRoom && (m.part == nil || l.rotation.byFlow[m.flow] != m.part || !m.part.members.has(m)) {
+			return 0, fmt.Errorf("call %d gets no turn", c.Position)
+		}
+		if state.wait.watch == nil {
+			continue
+		}
+		if state.wait.watch != l.watch || !l.watch.waits.has(&state.wait) {
+			return 0, fmt.Errorf("call %d is not timed by its lane", c.Position)
+		}
+		timed++
+	}
+	return timed, nil
 }
 
 func (m *Machine) checkCallers(waiting map[*Caller]int32) error {

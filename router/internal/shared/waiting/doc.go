@@ -43,6 +43,13 @@
 // different queues (chains.go). While a pattern has no callee, each called URI has a queue of its own. All
 // of them hand their calls to the pattern's queue before that sends one ([Queue.gather]).
 //
+// # Overload
+//
+// With spec.queue (policy.go), a queue refuses calls that have waited too long at a concurrency limit (timeout.go). With
+// fairness, its flows take turns (flows.go), and arbiters weigh routers by their flows instead of by age (weights.go).
+// With instanceConcurrency, an [InstanceArbiter] divides the room of a session among the arbiters of its procedures.
+// A procedure without these fields has none of that state.
+//
 // # Work
 //
 // A step sorts, routes and sends a bounded number of calls. A backlog that has to be routed again changes its state as

@@ -73,6 +73,7 @@ func (q *Queue) follow(l *lane, from, began *ticket) *ticket {
 	to = q.takeTicket(callee, why)
 	if to != from {
 		l.moveTo(&to.lanes)
+		q.assignLane(l, to)
 		q.schedule(to)
 	}
 	if to.reason != why {

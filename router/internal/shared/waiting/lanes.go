@@ -19,6 +19,11 @@ type lane struct {
 	bytes int
 	// moved is when the lane was moved to ForCallee as a whole, or zero.
 	moved time.Time
+	// ticket is the one whose set contains the lane, if there is one.
+	ticket *ticket
+	// watch is nil until a call with a limited wait has entered the lane in ForRoom. rotation is nil without fairness.
+	watch    *stopwatch
+	rotation *rotation
 }
 
 func (l *lane) first() *Call { return l.calls[0] }
@@ -71,6 +76,7 @@ func (q *Queue) put(c *Call, set *laneSet, state State) {
 	l.bytes += c.Size
 	q.calls[state]++
 	heap.Push(&l.calls, c)
+	q.applyPolicy(c)
 	if q.payer == nil {
 		q.charge(c)
 	}
@@ -78,6 +84,7 @@ func (q *Queue) put(c *Call, set *laneSet, state State) {
 
 // unlink removes a call from its lane.
 func (q *Queue) unlink(c *Call) {
+	q.releasePolicy(c)
 	l := c.lane
 	c.absent = c.Absent()
 	if l.state == ForCallee {
@@ -123,6 +130,8 @@ func (q *Queue) reroute(l *lane) {
 	l.state = ForCallee
 	l.moved = q.m.now
 	l.moveTo(&q.unsorted)
+	l.ticket = nil
+	q.retime(l)
 	q.rerouted = true
 	q.touch()
 }
@@ -149,6 +158,7 @@ func (l *lane) split(leaves func(*Call) bool) *lane {
 		if !leaves(c) {
 			return false
 		}
+		c.queue.releasePolicy(c)
 		c.lane = part
 		part.calls = append(part.calls, c)
 		part.bytes += c.Size

@@ -45,6 +45,8 @@ type Queue struct {
 	rerouted bool
 	// usesHold reports that a call has begun to use its hold.
 	usesHold bool
+	// policy is nil until the procedure has spec.queue.
+	policy *policy
 
 	routes
 	ticketSet
@@ -82,6 +84,9 @@ func (q *Queue) wakeWithin(d time.Duration) {
 func (q *Queue) advance() bool {
 	q.refresh()
 	q.recallFormerPath()
+	if !q.refuseOverdue(answerWait) { // also if the rest does not get its turn
+		return false
+	}
 	if q.recalling() {
 		q.wakeWithin(PollInterval)
 		return true
@@ -98,6 +103,9 @@ func (q *Queue) advance() bool {
 	}
 	q.retryPaused()
 	if !q.useTickets() {
+		return false
+	}
+	if len(q.due) == 0 && !q.refuseOverdue(0) { // a call for which there is a credit is not refused
 		return false
 	}
 	switch {
@@ -246,6 +254,7 @@ func (q *Queue) awaitRoom(c *Call, verdict Verdict) {
 		return
 	}
 	q.put(c, set, ForRoom)
+	q.assignLane(c.lane, t)
 	c.needsCredit = true
 	q.recallThroughOwner(c)
 	if verdict.Reason == Busy {

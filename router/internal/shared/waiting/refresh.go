@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/callsettings"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
@@ -41,6 +42,7 @@ type rules struct {
 	exclusive bool
 	minority  bool
 	traffic   registry.TrafficState
+	queue     callsettings.Queue
 }
 
 // Procedure returns the procedure of the queue, or nil if it has no callees.
@@ -82,7 +84,7 @@ func (q *Queue) refresh() {
 	if !q.invalid && q.changedAt.IsZero() && list == q.callees && reach == q.reach {
 		return
 	}
-	now := rules{p, list.Invoke, list.Selection, list.KeyWaits, list.Exclusive, m.table.InMinority.Load(), list.TrafficState()}
+	now := rules{p, list.Invoke, list.Selection, list.KeyWaits, list.Exclusive, m.table.InMinority.Load(), list.TrafficState(), settingsOf(list.Pool)}
 	all := q.invalid || now != q.rules
 	var challengers []*registry.Entry
 	byKey := list.Selection == registry.ByKey
@@ -93,6 +95,7 @@ func (q *Queue) refresh() {
 	q.callees = list
 	q.reach = reach
 	q.rules = now
+	q.adoptPolicy(now.queue)
 	q.invalid = false
 	q.pass = 0
 	q.setIndex(m.indexFor(q))

@@ -3,7 +3,9 @@ package waiting
 import (
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -53,6 +55,12 @@ type Request interface {
 	Hold() time.Duration
 	// GiveUp answers the call with an error, because no callee could be reached in time.
 	GiveUp()
+	// Timeout returns the timeout that the call had when it first waited, or 0.
+	Timeout() time.Duration
+	// Flow returns the flow of the call. It is the same for all calls of a Caller.
+	Flow(fairness v1alpha1.QueueFairness) contract.Flow
+	// Refuse answers the call with an error, because it has waited as long as spec.queue allows.
+	Refuse(waited time.Duration)
 	// PayForQueue adds the memory of a queue to what the call counts.
 	PayForQueue()
 	// Dequeued reports that the call has left the machine.

@@ -17,6 +17,8 @@ type ticket struct {
 	// index is the position in ticketSet.tickets, or -1 after the ticket has ended.
 	index  int
 	reason Reason
+	// occupancy is what the arbiter has last reported, or what follows from reason. Queue.updateTicket sets both.
+	occupancy Occupancy
 	// backlog reports that the callee is paused, and that the calls waited for its concurrency before the pause. They are
 	// in no chain, so their lanes can move to the next callee as a whole; see follow.go.
 	backlog bool
@@ -114,6 +116,10 @@ func (q *Queue) applyCredit(t *ticket, credit Credit) {
 	case credit.Reason != 0:
 		q.setReason(t, credit.Reason)
 	}
+	if credit.Occupancy != 0 && credit.Occupancy != t.occupancy {
+		q.updateTicket(t, t.reason, credit.Occupancy)
+		q.touch()
+	}
 }
 
 // schedule makes the next step use a ticket.
@@ -182,6 +188,7 @@ func (q *Queue) dropTicket(t *ticket) {
 	q.tickets = q.tickets[:last]
 	delete(q.byStamp, t.callee.Stamp)
 	t.index = -1
+	q.updateTicket(t, t.reason, NotLimited)
 	q.covered = nil
 	if t.reason == Limit {
 		q.limited--
@@ -233,20 +240,20 @@ func (q *Queue) noteReason(t *ticket, why Reason) {
 	if why == Limit {
 		q.limited++
 	}
-	t.reason = why
+	q.updateTicket(t, why, t.occupancyAfter(why))
 	q.notePause(t)
 }
 
 // firstFor returns the first call that waits for a callee's room, or nil, and the ticket for all.
 //
-// The call is the first by compare, and the age in the ticket is that of the oldest call. If the two differ for long,
-// other routers starve. That age is all that an arbiter sorts by, so a constant offset on it orders calls across
+// Without fairness, the call is the first by compare, and the age in the ticket is that of the oldest call. If the two differ
+// for long, other routers starve. That age is all that an arbiter sorts by, so a constant offset on it orders calls across
 // routers. It must be constant for one call, because isOutdated recognizes the call by it. A call that joins a ticket
 // does not send it again: the arbiter learns of it with the next credit or renewal.
 func (q *Queue) firstFor(t *ticket) (*Call, Ticket) {
 	var first *Call
 	ask := Ticket{Reason: t.reason}
-	add := func(l *lane) {
+	for l := range q.lanesFor(t) {
 		ask.Calls += len(l.calls)
 		ask.Bytes += l.bytes
 		// Waited is the maximum over all lanes, because the call that sorts first may be a redelivery with a short wait.
@@ -255,18 +262,33 @@ func (q *Queue) firstFor(t *ticket) (*Call, Ticket) {
 			first = l.first()
 		}
 	}
-	for _, l := range t.lanes {
-		add(l)
-	}
-	for _, l := range q.shared {
-		if l.first().Request.MayTake(q.callees, l.class, t.callee) {
-			add(l)
-		}
-	}
 	if first == nil {
 		return nil, Ticket{}
 	}
+	if q.isFair() {
+		next, flows := q.nextTurn(t)
+		ask.Flows = flows
+		if !first.Redelivery { // that has had its turn
+			first = next
+		}
+	}
 	return first, ask
+}
+
+// lanesFor yields the lanes whose calls wait for the room of a ticket's callee.
+func (q *Queue) lanesFor(t *ticket) iter.Seq[*lane] {
+	return func(yield func(*lane) bool) {
+		for _, l := range t.lanes {
+			if !yield(l) {
+				return
+			}
+		}
+		for _, l := range q.shared {
+			if l.first().Request.MayTake(q.callees, l.class, t.callee) && !yield(l) {
+				return
+			}
+		}
+	}
 }
 
 // useTickets spends the credits, and sends the tickets that are due. It reports false if the step is used
@@ -330,6 +352,9 @@ func (q *Queue) useTicket(t *ticket) {
 		ask = Ticket{Calls: 1, Reason: t.reason}
 	}
 	ask.Settles = settles
+	if q.HasPolicy() {
+		ask.Occupancy = t.occupancy
+	}
 	if settles {
 		t.since = q.m.now.Add(-ask.Waited)
 	}
@@ -342,6 +367,9 @@ func (q *Queue) useTicket(t *ticket) {
 // isOutdated reports whether a credit was granted for a call that has ended in the queue, and would go to a much newer
 // one. Other routers may have older calls, so the arbiter has to decide again.
 func (q *Queue) isOutdated(t *ticket) bool {
+	if q.isFair() {
+		return false // the credit was granted for the flows, whatever their age
+	}
 	if len(q.shared) > 0 && len(q.tickets) > 1 {
 		return false // the first call is expected to have gone to another callee
 	}
@@ -370,6 +398,7 @@ func (q *Queue) spend(t *ticket) {
 		case 0, NoMemory:
 			left--
 			bytes += c.Size
+			q.endTurn(c, t)
 			q.m.Remove(c)
 		case Gone:
 			q.setReason(t, Gone)

@@ -1,0 +1,53 @@
+package calls
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// This file has what a waiting call needs for spec.queue.
+
+// Flow implements waiting.Request.
+func (r *routing) Flow(fairness v1alpha1.QueueFairness) contract.Flow {
+	return r.dealerCall().Flow(fairness)
+}
+
+// Timeout implements waiting.Request.
+func (r *routing) Timeout() time.Duration { return time.Duration(r.wait.timeout) * time.Millisecond }
+
+// Refuse implements waiting.Request.
+func (r *routing) Refuse(waited time.Duration) {
+	queues := r.wait.queues
+	bound := "queue.timeout"
+	if waited > 0 && waited == r.Timeout()/2 {
+		bound = "half of the call's timeout"
+	}
+	text := fmt.Sprintf("no callee of %s had room within %v (%s), and the call did not run", quote(queues.x.procedureName(r)), waited, bound)
+	payload := refusals.TimedOut(text)
+	if !r.dealerCall().RefuseOverloaded(queues.via, payload) {
+		r.caller.Answer(&Answer{Via: queues.via, Error: wamp.ErrTimeout, Payload: payload})
+	}
+}
+
+// flowLacksMemory returns what a new call must wait for because its flow has more than its share of the memory that is
+// left, or nil. The call must be in its queue.
+func (r *routing) flowLacksMemory() Waiter {
+	if r.must {
+		return nil
+	}
+	calls, bytes := r.queue().FlowOf(r)
+	if calls <= 1 { // the call itself
+		return nil
+	}
+	lacks := r.caller.Memory().CheckShare(bytes + calls*(waitOverhead+waiting.PolicyOverhead))
+	if lacks == nil {
+		return nil
+	}
+	return lacks
+}

@@ -1,0 +1,79 @@
+package dealer
+
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
+	"github.com/wamp-operator/wamp-operator/router/transport"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// This file has the dealer's part of spec.queue. Package waiting decides which call is sent or refused.
+
+// minPlaceTime is how long an interrupted call keeps its place without an answer, unless the declared timeout is longer.
+const minPlaceTime = 30 * time.Second
+
+// Flow implements contract.Caller.
+func (c *call) Flow(fairness v1alpha1.QueueFairness) contract.Flow {
+	s := c.client.session
+	switch {
+	case fairness.By == v1alpha1.FlowByAuthID:
+		return contract.Flow{Value: s.Identity.ProvenAuthID()}
+	case fairness.By == v1alpha1.FlowByAttribute:
+		all := s.Identity.Attributes.Value()
+		value, _ := wamp.Dict{Format: all.Format, Raw: all.Raw}.Str(fairness.Attribute)
+		return contract.Flow{Value: value}
+	case s.Info().Protocol == transport.HTTP:
+		return contract.Flow{} // each request has a session, and would get a turn of its own
+	}
+	return contract.Flow{Session: s.ID}
+}
+
+// RefuseOverloaded implements contract.Caller.
+func (c *call) RefuseOverloaded(via *backlog.Via, payload wamp.Payload) bool {
+	if !c.endSilently() {
+		return true
+	}
+	s := c.client.session
+	uri := wamp.ErrTimeout
+	if s.Crossbar() && s.Info().Protocol != transport.HTTP {
+		uri = refusals.CrossbarOverloaded
+	}
+	c.figures.countQueueRefusal()
+	c.finishAs(uri, &cluster.Answer{Via: via, Error: wamp.ErrTimeout, Payload: payload})
+	c.client.callEnded()
+	return true
+}
+
+// keepsPlaces reports whether an interrupted call counts for the registration's limits until the callee has answered.
+func (r *registration) keepsPlaces() bool { return r.pool.Queue != nil && r.capacity() > 0 }
+
+// keepPlace interrupts an invocation whose caller has its answer, and abandons it instead of ending it. The result is
+// that of endInvocation. Called with cl.mu held.
+func (i *invocation) keepPlace(cl *Client, id wamp.ID, reason string) []failedDelivery {
+	if !i.killed {
+		i.killed = true
+		sendInterrupt(cl.session, id, "kill", reason) // unlike killnowait, this mode asks for an answer
+	}
+	failed := cl.abandonInvocation(id, i, reason)
+	if cl.invocations.Get(id) == nil {
+		return failed
+	}
+	i.interrupted(reason)
+	i.counted = true
+	i.span.End(reason)
+	i.span = nil
+	longest := max(minPlaceTime, cl.dealer.realm.DeclaredTimeout(i.registration.id))
+	expiry := time.AfterFunc(longest, func() {
+		cl.mu.Lock()
+		_, unsent := cl.endInvocation(id)
+		cl.unlock(nil)
+		cl.refuseDeliveries(unsent)
+	})
+	i.caller = abandonedCaller{since: time.Now(), expiry: expiry}
+	return nil
+}

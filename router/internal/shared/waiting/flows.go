@@ -1,0 +1,170 @@
+package waiting
+
+import (
+	"container/list"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+)
+
+// With queue.fairness, the calls of a queue are divided into flows, which take turns. A lane in ForRoom has a rotation
+// of the flows that have calls in it. A credit goes to the flow that has waited longest for its turn, and there to
+// its first call of any lane that the callee may take. All calls of a session are in one flow, so they keep their order.
+//
+// A turn costs the same however many flows wait. A flow exists only while it has calls.
+
+// flow is the calls of a queue that share a turn.
+type flow struct {
+	key contract.Flow
+	// calls is never 0. bytes is the sum of their sizes.
+	calls, bytes int
+}
+
+// flowSet is the state of a queue for queue.fairness.
+type flowSet struct {
+	// flows is nil if there are none, since a map does not shrink.
+	flows map[contract.Flow]*flow
+	// turns is the last value of laneFlow.turn.
+	turns uint64
+}
+
+// rotation has the flows of one lane.
+type rotation struct {
+	// order and byFlow have the same *laneFlow. order is sorted by turn.
+	order  list.List
+	byFlow map[*flow]*laneFlow
+}
+
+// laneFlow is the part of a flow that is in one lane.
+type laneFlow struct {
+	flow *flow
+	// members is never empty.
+	members indexedHeap[*flowMember]
+	// turn orders the flows of different lanes.
+	turn    uint64
+	element *list.Element
+}
+
+// flowMember is a call in its flow.
+type flowMember struct {
+	call *Call
+	// flow is nil unless the call waits in a queue with fairness.
+	flow *flow
+	// part is nil unless the call has entered its lane in ForRoom. The call is in part.members, at index.
+	part  *laneFlow
+	index int
+}
+
+func (m *flowMember) position() *int                { return &m.index }
+func (m *flowMember) before(other *flowMember) bool { return compare(m.call, other.call) < 0 }
+
+func (q *Queue) isFair() bool { return q.policy != nil && q.policy.Fairness.By != "" }
+
+// FlowOf returns the number and the size of the waiting calls in the flow of a request. Both are 0 without fairness.
+func (q *Queue) FlowOf(r Request) (calls, bytes int) {
+	if !q.isFair() {
+		return 0, 0
+	}
+	f := q.policy.flows[r.Flow(q.policy.Fairness)]
+	if f == nil {
+		return 0, 0
+	}
+	return f.calls, f.bytes
+}
+
+// join adds a call that has entered a lane to a flow. A flow that is new in the lane gets the last turn.
+func (s *flowSet) join(m *flowMember, key contract.Flow) {
+	f := s.flows[key]
+	if f == nil {
+		if s.flows == nil {
+			s.flows = map[contract.Flow]*flow{}
+		}
+		f = &flow{key: key}
+		s.flows[key] = f
+	}
+	f.calls++
+	f.bytes += m.call.Size
+	m.flow = f
+	l := m.call.lane
+	if l.state != ForRoom {
+		return
+	}
+	if l.rotation == nil {
+		l.rotation = &rotation{byFlow: map[*flow]*laneFlow{}}
+	}
+	m.part = l.rotation.byFlow[f]
+	if m.part == nil {
+		s.turns++
+		m.part = &laneFlow{flow: f, turn: s.turns}
+		m.part.element = l.rotation.order.PushBack(m.part)
+		l.rotation.byFlow[f] = m.part
+	}
+	m.part.members.add(m)
+}
+
+// leave removes a call that is about to leave its lane from its flow, if it has one.
+func (s *flowSet) leave(m *flowMember) {
+	f := m.flow
+	if f == nil {
+		return
+	}
+	if m.part != nil {
+		m.call.lane.rotation.remove(m)
+	}
+	m.flow = nil
+	f.calls--
+	f.bytes -= m.call.Size
+	if f.calls == 0 {
+		delete(s.flows, f.key)
+	}
+	if len(s.flows) == 0 {
+		s.flows = nil
+	}
+}
+
+func (r *rotation) remove(m *flowMember) {
+	m.part.members.remove(m)
+	if len(m.part.members) == 0 {
+		r.order.Remove(m.part.element)
+		delete(r.byFlow, m.flow)
+	}
+	m.part = nil
+}
+
+// nextTurn returns the call that has the turn at a ticket's callee, and how many flows wait for that callee.
+func (q *Queue) nextTurn(t *ticket) (c *Call, flows int) {
+	var due *laneFlow
+	for l := range q.lanesFor(t) {
+		flows += l.rotation.order.Len()
+		front := l.rotation.order.Front().Value.(*laneFlow)
+		if due == nil || front.turn < due.turn {
+			due = front
+		}
+	}
+	if due == nil {
+		return nil, 0
+	}
+	first := due.members[0]
+	for l := range q.lanesFor(t) {
+		part := l.rotation.byFlow[due.flow]
+		if part != nil && part.members[0].before(first) {
+			first = part.members[0]
+		}
+	}
+	return first.call, min(flows, len(q.policy.flows)) // a flow may be in several lanes
+}
+
+// endTurn gives the flow of a call that was sent to a ticket's callee the last turn there.
+func (q *Queue) endTurn(c *Call, t *ticket) {
+	if !q.isFair() {
+		return
+	}
+	f := c.policy.member.flow
+	q.policy.turns++
+	for l := range q.lanesFor(t) {
+		part := l.rotation.byFlow[f]
+		if part != nil {
+			part.turn = q.policy.turns
+			l.rotation.order.MoveToBack(part.element)
+		}
+	}
+}

@@ -1,0 +1,73 @@
+package waiting
+
+import "github.com/wamp-operator/wamp-operator/internal/callsettings"
+
+// PolicyOverhead is the most memory that spec.queue adds to a waiting call: that of a call with a flow of its own.
+const PolicyOverhead = 512
+
+// policy is the state of a queue for spec.queue. It adds two indexes to lanes: when their calls are refused
+// (timeout.go), and whose turn it is (flows.go). The lanes themselves stay sorted by age.
+type policy struct {
+	callsettings.Queue
+	timeouts
+	flowSet
+}
+
+// policyState is the state of a call for spec.queue.
+type policyState struct {
+	wait   limitedWait
+	member flowMember
+}
+
+// noPolicy are the settings that neither refuse nor reorder a call.
+var noPolicy = callsettings.Queue{Timeout: -1}
+
+// settingsOf returns the value of spec.queue, or noPolicy. pool may be nil.
+func settingsOf(pool *callsettings.Pool) callsettings.Queue {
+	if pool == nil || pool.Queue == nil {
+		return noPolicy
+	}
+	return *pool.Queue
+}
+
+// HasPolicy reports whether the procedure has spec.queue.
+func (q *Queue) HasPolicy() bool { return q.policy != nil && q.policy.Queue != noPolicy }
+
+// adoptPolicy applies settings to the calls that enter a lane from now on. If they have changed, all calls must be
+// routed again, or the calls of one caller could be in two flows.
+func (q *Queue) adoptPolicy(settings callsettings.Queue) {
+	if q.policy == nil {
+		if settings == noPolicy {
+			return
+		}
+		q.policy = &policy{}
+		for _, t := range q.tickets {
+			q.policy.count(t, 1)
+		}
+	}
+	q.policy.Queue = settings
+}
+
+// applyPolicy indexes a call that has entered a lane.
+func (q *Queue) applyPolicy(c *Call) {
+	if !q.HasPolicy() {
+		return
+	}
+	if c.policy == nil {
+		c.policy = &policyState{wait: limitedWait{call: c}, member: flowMember{call: c}}
+	}
+	if q.isFair() {
+		q.policy.join(&c.policy.member, c.Request.Flow(q.policy.Fairness))
+	}
+	if c.lane.state == ForRoom && !c.lane.class.Lost {
+		q.beginWait(&c.policy.wait, q.policy.MaxWait(c.Request.Timeout()))
+	}
+}
+
+// releasePolicy undoes applyPolicy for a call that leaves its lane.
+func (q *Queue) releasePolicy(c *Call) {
+	if c.policy != nil && q.policy != nil {
+		q.policy.leave(&c.policy.member)
+		q.endWait(&c.policy.wait)
+	}
+}

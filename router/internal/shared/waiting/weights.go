@@ -1,0 +1,77 @@
+package waiting
+
+import (
+	"slices"
+	"time"
+)
+
+// With queue.fairness, an arbiter gives each router a share of the callee in proportion to its flows, by stride
+// scheduling (Waldspurger and Weihl, 1995). Time is counted in rounds, in each of which every flow has one turn. Each
+// claim has the round at which its next call is due, and a place goes to the claim that is due first.
+//
+// A new claim begins at a random point of its stride. Otherwise all arbiters of a large pool would serve the same
+// router at the same time, and a router with few flows would get nothing for the duration of many calls.
+
+// phases is the number of points at which a claim can begin.
+const phases = 1 << 16
+
+// stride returns the part of a round that one call takes. A router of 0.7.0 counts as one flow.
+func (c *claim[R]) stride() float64 { return 1 / float64(max(1, c.Flows)) }
+
+// weighs reports whether the room is shared by flows, and not by age.
+func (a *Arbiter[R]) weighs() bool {
+	return slices.ContainsFunc(a.claims, func(c *claim[R]) bool { return c.Flows > 0 })
+}
+
+// setDue places a claim in the current round. previous is the claim that it replaces, or nil.
+func (a *Arbiter[R]) setDue(c, previous *claim[R]) {
+	strides := 0.0
+	switch {
+	case previous != nil:
+		strides = (previous.due - a.round) / previous.stride()
+	case c.Flows > 0 && a.Random != nil:
+		strides = float64(a.Random(phases)) / phases
+	}
+	c.due = a.round + strides*c.stride()
+}
+
+// share divides free places among the claims, and returns the part of each one.
+//
+// A claim whose credit is in transit gets a part too, which stays free until it has settled that credit. Otherwise
+// short calls would go to the nearest router, whatever its weight.
+func (a *Arbiter[R]) share(free int, now time.Time) []int {
+	parts := make([]int, len(a.claims))
+	due := func(i int) float64 { return a.claims[i].due + float64(parts[i])*a.claims[i].stride() }
+	for range min(free, StepSize) {
+		next := -1
+		for i, c := range a.claims {
+			if parts[i] < c.demand(now) && (next < 0 || due(i) < due(next)) {
+				next = i
+			}
+		}
+		if next < 0 {
+			break
+		}
+		parts[next]++
+	}
+	return parts
+}
+
+// demand returns how many more places a claim can use. None are kept for a router that is slow to settle its credit.
+func (c *claim[R]) demand(now time.Time) int {
+	if !c.credited {
+		return 2*c.Calls + spareCalls
+	}
+	creditedAt := c.expires.Add(-creditLife)
+	if now.Sub(creditedAt) >= PollInterval {
+		return 0
+	}
+	return c.Calls - c.held()
+}
+
+// charge advances a claim by the calls of its new credit.
+func (a *Arbiter[R]) charge(c *claim[R]) {
+	calls := min(c.reserved, c.Calls)
+	a.round = max(a.round, c.due+float64(calls-1)*c.stride())
+	c.due += float64(calls) * c.stride()
+}

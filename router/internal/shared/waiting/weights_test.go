@@ -1,0 +1,84 @@
+package waiting
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+)
+
+func TestArbiterWeighsRoutersByTheirFlows(t *testing.T) {
+	for name, test := range map[string]struct {
+		flows, want []int
+		// arbiters share 1200 places, and room of them are free at a time.
+		arbiters, room int
+	}{
+		"equal":                     {flows: []int{2, 2, 2}, want: []int{400, 400, 400}, arbiters: 1, room: 1},
+		"uneven":                    {flows: []int{1, 2, 9}, want: []int{100, 200, 900}, arbiters: 1, room: 1},
+		"many places at once":       {flows: []int{1, 2, 9}, want: []int{100, 200, 900}, arbiters: 1, room: 100},
+		"a router of 0.7.0":         {flows: []int{0, 3}, want: []int{300, 900}, arbiters: 1, room: 1},
+		"first turns of a big pool": {flows: []int{1, 1}, want: []int{600, 600}, arbiters: 1200, room: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			random := rand.New(rand.NewPCG(1, 1))
+			got := make([]int, len(test.flows))
+			for range test.arbiters {
+				a := Arbiter[int]{Random: random.IntN}
+				for range 1200 / test.arbiters / test.room {
+					for router, flows := range test.flows {
+						a.Ask(router, Ticket{Calls: 1000, Flows: flows, Settles: true}, start)
+					}
+					for _, g := range a.Grant(test.room, 0, start) {
+						got[g.To] += g.Calls
+					}
+				}
+			}
+			if !slices.EqualFunc(got, test.want, func(a, b int) bool { return max(a-b, b-a) <= b/15 }) {
+				t.Errorf("the routers got %v places, want about %v", got, test.want)
+			}
+		})
+	}
+}
+
+func TestArbiterKeepsTheShareOfARouterWhoseCreditIsInTransit(t *testing.T) {
+	var a Arbiter[string]
+	a.Ask("far", Ticket{Calls: 100, Flows: 10}, start)
+	a.Ask("near", Ticket{Calls: 100, Flows: 1}, start)
+	wantCredits(t, a.Grant(2, 0, start), Grant[string]{"far", Credit{Calls: 1}}, Grant[string]{"near", Credit{Calls: 1}})
+	a.Ask("near", Ticket{Calls: 99, Flows: 1, Settles: true}, start)
+	wantCredits(t, a.Grant(3, 0, start))
+	wantCredits(t, a.Grant(3, 0, start.Add(PollInterval)), Grant[string]{"near", Credit{Calls: 2}})
+}
+
+func TestInstanceArbiterDealsPlacesAlongTheLine(t *testing.T) {
+	wants := Demand{Waits: true, Wants: true}
+	for name, test := range map[string]struct {
+		room    int
+		demands []Demand
+		served  []int
+		// want has the room of each procedure, and then that of one without waiting calls.
+		want []int
+	}{
+		"one place":                {room: 1, demands: []Demand{wants, wants}, want: []int{1, 0, 0}},
+		"the next turn":            {room: 1, demands: []Demand{wants, wants}, served: []int{0}, want: []int{0, 1, 0}},
+		"several places":           {room: 5, demands: []Demand{wants, wants}, want: []int{3, 2, 1}},
+		"a reserved place":         {room: 1, demands: []Demand{wants, {Waits: true, Held: 1}}, want: []int{0, 1, 0}},
+		"at its own concurrency":   {room: 1, demands: []Demand{{Waits: true}, wants}, want: []int{0, 1, 0}},
+		"a limit that was lowered": {room: -2, demands: []Demand{wants}, want: []int{0, 0}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var a InstanceArbiter[int]
+			a.SetRoom(test.room)
+			for procedure, demand := range test.demands {
+				a.Update(procedure, demand)
+			}
+			for _, procedure := range test.served {
+				a.Served(procedure)
+			}
+			for procedure, want := range test.want {
+				if got := a.Room(procedure); got != want {
+					t.Errorf("procedure %d has room for %d, want %d", procedure, got, want)
+				}
+			}
+		})
+	}
+}

@@ -163,7 +163,7 @@ RACE_WHOLE = $(filter-out $(RACE_SAMPLED) $(ORACLE) $(SIMULATION) $(ELECTION) $(
 test-race:
 	$(if $(RACE_UNKNOWN),$(error RACE_SAMPLE names tests that RACE_SAMPLED does not have: $(RACE_UNKNOWN)))
 	@$(GO_TEST_RACE) -p 3 $(RACE_SAMPLED) -run '^Test($(shell echo $(RACE_SAMPLE) | tr ' ' '|'))$$'
-	@$(GO_TEST_RACE) $(ORACLE) -args -oracle.seeds=2
+	@$(GO_TEST_RACE) $(ORACLE) -args -oracle.seeds=2 -overload.seeds=0
 	@RAPID_CHECKS=50 $(GO_TEST_RACE) -short -p 3 $(RACE_WHOLE)
 
 # Run all tests of router, controllers and commands with the race detector.

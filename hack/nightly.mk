@@ -27,7 +27,7 @@ tests_in = $(filter-out TestMain,$(shell grep -ohE '^func Test[A-Za-z0-9_]*$(2)[
 # The parts of make nightly, as steps of .ci/run. The workflow runs each part on a machine of its own.
 PARTS ?= seeds days long pods weekly
 fresh = 'seeds OF=$(1) MINUTES=$(2) FIRST=$(NIGHTLY_SEED)$(if $(3), $(3))'
-NIGHTLY_seeds = $(call fresh,sim,30) $(call fresh,oracle,20) $(call fresh,starts,5) $(call fresh,search-claims,5) \
+NIGHTLY_seeds = $(call fresh,sim,30) $(call fresh,oracle,20) $(call fresh,overload,10) $(call fresh,starts,5) $(call fresh,search-claims,5) \
 	$(call fresh,test-mixed,10) $(call fresh,properties,7) fuzz
 NIGHTLY_days = $(call fresh,day,30,DAY_FLAGS=-parallel=2) 'day FIRST=$(NIGHTLY_SEED) PREVIOUS=compare DAY_FLAGS=-parallel=4' \
 	'day-matrix SEEDS=$(call scaled,3)'
@@ -53,6 +53,7 @@ nightly: ## Run fresh seeds, long runs and the aims in wall time, as root (PARTS
 # How many seeds make seeds plays at a time. From 200 on, the simulation checks that each kind of fault has occurred.
 BATCH_sim := 200
 BATCH_oracle := 100
+BATCH_overload := 20
 BATCH_starts := 100
 BATCH_search-claims := 5000
 BATCH_test-mixed := 26
@@ -62,7 +63,7 @@ OF ?= sim
 MINUTES ?= 10
 
 .PHONY: seeds
-seeds: ## Play seeds of a generated test for a time (OF=sim MINUTES=10 FIRST=1; also oracle, starts, search-claims, test-mixed, properties, day)
+seeds: ## Play seeds of a generated test for a time (OF=sim MINUTES=10 FIRST=1; also oracle, overload, starts, search-claims, test-mixed, properties, day)
 	@hack/seeds $(OF) $(call scaled,60 * $(MINUTES)) $(FIRST) $(call scaled,$(or $(BATCH_$(OF)),$(error OF is "$(OF)", which is no generated test)))
 
 .PHONY: sim
@@ -88,7 +89,14 @@ mutate:
 
 .PHONY: oracle
 oracle: ## Run generated applications on one replica and on three, over more seeds (SEEDS=2000 FIRST=1)
-	$(GO_TEST) $(ORACLE) -count=1 -timeout 0 -args -oracle.seeds=$(SEEDS) -oracle.first=$(FIRST)
+	$(GO_TEST) $(ORACLE) -count=1 -timeout 0 -args -oracle.seeds=$(SEEDS) -oracle.first=$(FIRST) -overload.seeds=0
+
+WORKERS ?= 500
+
+# Overload generated pools of workers in virtual time, over more seeds (SEEDS=2000 FIRST=1 WORKERS=500).
+.PHONY: overload
+overload:
+	$(GO_TEST) $(ORACLE) -count=1 -timeout 0 -run TestPoolUnderOverload -args -overload.seeds=$(SEEDS) -oracle.first=$(FIRST) -overload.workers=$(WORKERS)
 
 # Start, replace and scale whole nodes under bad DNS, over more seeds (SEEDS=2000 FIRST=1).
 .PHONY: starts

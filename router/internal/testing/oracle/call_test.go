@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -149,6 +150,9 @@ func (c *call) receive(m *wamp.Message, args []any) {
 	c.life.to, c.outcome, r.lastEvent = r.now(), succeeded, r.now()
 	if m.Type == wamp.Error {
 		c.outcome, c.message = strings.Clone(m.URI), fmt.Sprint(args)
+	}
+	if c.outcome == wamp.ErrTimeout && refusals.IsMarked(m.Payload) {
+		c.checkRefusal()
 	}
 	r.rules.Answered(c.record, c.outcome, r.now())
 }

@@ -5,6 +5,9 @@
 // against docs/guarantees.md, from what its clients saw. The first two runs must also
 // agree wherever the outcome does not depend on a race.
 //
+// TestPoolUnderOverload generates pools with spec.queue instead, and offers them calls at a given rate whatever the
+// answers do. It judges how much of the capacity goes to successful calls, and whether modest callers are served.
+//
 // The seed decides the application and the faults. It does not decide the order of goroutines or the
 // owners of procedures, so a rare failure may need -count to appear again.
 package oracle

@@ -25,6 +25,7 @@ func TestOneReplicaIsTheOracle(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			p := generate(seed)
+			p.addQueues()
 			one, three := execute(t, p, 1, nil), execute(t, p, 3, nil)
 			three.compare(one)
 			if found := one.report("one") + three.report("three") + execute(t, p, 3, p.faults).report("faults"); found != "" {
@@ -77,7 +78,7 @@ func (r *run) compare(oracle *run) {
 // determined reports whether the outcome of a call depends on no race.
 func (r *run) determined(c *call) bool {
 	p := c.procedure
-	if !p.stable() || r.ejected[p] || c.from.leaves > 0 {
+	if !p.stable() || r.ejected[p] || c.from.leaves > 0 || c.mayBeRefused() {
 		return false
 	}
 	ends := min(orForever(c.cancel), c.deadline())

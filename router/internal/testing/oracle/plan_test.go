@@ -65,6 +65,8 @@ type procedure struct {
 	discloses              bool // its callees ask for the caller
 	failover               bool
 	callees                []*program
+	fairBy                 string        // empty without spec.queue
+	queueTimeout           time.Duration // 0 is unset
 }
 
 // job is a call that a program makes, and what its callee does with it.
@@ -158,6 +160,7 @@ func (p *procedure) fields() string {
 	add(p.localRotation, "rotation: Replica")
 	add(p.prefix, "match: prefix")
 	add(p.failover, "failover: {}")
+	add(p.fairBy != "", p.queueField())
 	return strings.Join(fields, ", ")
 }
 

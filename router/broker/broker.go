@@ -178,7 +178,7 @@ func (b *Broker) Event(e *cluster.Event) cluster.Waiter {
 		return nil // other replicas only forward valid options
 	}
 	var readers backpressure
-	if !b.unlessSucceeded(e, o.retain, func() { readers = b.storeAndDeliver(e, &o, nil) }) && o.recorded {
+	if !b.unlessSucceeded(e, o.retain, func() { readers, _ = b.deliverKeepingState(e, &o, nil) }) && o.recorded {
 		b.record(e, 0) // the journal of its origin must have no hole
 	}
 	if readers.slow != nil && !readers.slow.throttle.Exhausted() {

@@ -21,7 +21,7 @@ import (
 //   - has replaced the retained event of the earlier session, or has retained the first event of the topic.
 //
 // Replicas of one program log in alike. A session whose instance and testament both differ is such a sibling, and no
-// successor.
+// successor. Its state still remains the retained one (newerstate.go).
 //
 // A testament that is not retained may be a message rather than a state, such as "one user less". It is dropped only if
 // no other session has the authid.
@@ -143,10 +143,12 @@ func (b *Broker) noteAuthor(e *cluster.Event, by author, retain bool) {
 		b.addSuccessor(firstKey(e.Topic, by.client), by)
 	}
 	before, ok := authorOf(last)
-	if !ok || before.client != by.client || before.joined >= by.joined || before.isSiblingOf(by) {
+	if !ok || before.client != by.client || before.joined >= by.joined {
 		return
 	}
-	b.addSuccessor(replacedKey(e.Topic, before.session), by)
+	if !before.isSiblingOf(by) {
+		b.addSuccessor(replacedKey(e.Topic, before.session), by)
+	}
 	if stored := b.retained.byTopic[e.Topic]; before.late {
 		b.retained.drop(stored[len(stored)-1])
 	}
@@ -206,8 +208,10 @@ func (b *Broker) unlessSucceeded(e *cluster.Event, retain bool, store func()) bo
 // publishForSession publishes an event that the router makes for a session here, unless the session has a successor.
 func (b *Broker) publishForSession(e *cluster.Event, except *Client) {
 	o, err := parseForDelivery(e.Options, b.rules())
-	if err == nil && b.unlessSucceeded(e, o.retain, func() { b.storeAndDeliver(e, &o, except) }) {
+	var repeated *repetition
+	if err == nil && b.unlessSucceeded(e, o.retain, func() { _, repeated = b.deliverKeepingState(e, &o, except) }) {
 		b.realm.Publish(e)
 		b.export(e, o.audience)
+		b.exportRepetition(repeated)
 	}
 }

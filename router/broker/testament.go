@@ -182,14 +182,16 @@ func (b *Broker) Testament(content []byte) {
 	if by, named := authorOf(e); err != nil || named && b.listed(by.session) { // its replica is back already
 		return
 	}
+	var repeated *repetition
 	delivered := b.unlessSucceeded(e, o.retain, func() {
 		if e.Stamp > 0 { // otherwise it is from a replica of another version
 			e.Stamp = b.testamentStamp(e)
 		}
-		b.storeAndDeliver(e, &o, nil)
+		_, repeated = b.deliverKeepingState(e, &o, nil)
 	})
 	if delivered {
 		b.export(e, o.audience)
+		b.exportRepetition(repeated)
 	}
 }
 

@@ -3,6 +3,7 @@ package fleet_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -141,13 +142,13 @@ func TestTestamentBesideSiblings(t *testing.T) {
 	sibling := worker{"w2", "w2 is down"}
 	for name, x := range map[string]struct {
 		later []worker
-		want  string
+		want  []any // after the crash
 	}{
-		"a sibling":                      {[]worker{sibling}, first.testament},
-		"a restart with another name":    {[]worker{{"w1b", first.testament}}, "up"},
-		"a restart with another message": {[]worker{{"w1", "w1 is down again"}}, "up"},
-		"a restart without a name":       {[]worker{{"", "w1 is down again"}}, "up"},
-		"a sibling, and then a restart":  {[]worker{sibling, {"w1", "w1 is down again"}}, "up"},
+		"a sibling":                      {[]worker{sibling}, []any{first.testament, "up"}},
+		"a restart with another name":    {[]worker{{"w1b", first.testament}}, nil},
+		"a restart with another message": {[]worker{{"w1", "w1 is down again"}}, nil},
+		"a restart without a name":       {[]worker{{"", "w1 is down again"}}, nil},
+		"a sibling, and then a restart":  {[]worker{sibling, {"w1", "w1 is down again"}}, nil},
 	} {
 		for _, stateFirst := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, ", state first: ", stateFirst), func(t *testing.T) {
@@ -169,11 +170,60 @@ func TestTestamentBesideSiblings(t *testing.T) {
 					for _, w := range x.later {
 						start(1, w)
 					}
+					seen := watch(c, 1, status)
 					crashing.Kill()
-					expect(x.want)
+					expect("up")
+					if got := seen()[1:]; !slices.Equal(got, x.want) {
+						t.Errorf("got %v after the crash, want %v", got, x.want)
+					}
 				})
 			})
 		}
+	}
+}
+
+// A restart changes both the instance name and the testament, so the device looks like a sibling.
+func TestRestartedDeviceStaysOnline(t *testing.T) {
+	t.Parallel()
+	const documents = routertest.OpenRealm + "  eventHistory: [{uri: " + status + ", limit: 10}]\n"
+	for name, end := range map[string]func(*routertest.Cluster, *wamptest.Client){
+		"the connection ends": func(_ *routertest.Cluster, old *wamptest.Client) { old.Kill() },
+		"the router is lost":  func(c *routertest.Cluster, _ *wamptest.Client) { c.PowerOff(0) },
+		"one router gets the testament late": func(c *routertest.Cluster, old *wamptest.Client) {
+			c.Net.Cut(c.IP(0), c.IP(2))
+			time.AfterFunc(200*time.Millisecond, c.Heal)
+			old.Kill()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+				start := func(at int) *wamptest.Client {
+					device := c.JoinWith(at, map[string]any{"authextra": map[string]any{"instance": fmt.Sprint("process-", at)}})
+					leaveTestament(device, status, retained, "offline", at)
+					must(device.Publish(status, retained, "online"))
+					time.Sleep(time.Second)
+					return device
+				}
+				expect := watchEverywhere(t, c)
+				old := start(0)
+				next := start(1)
+				own := next.Listen(status, nil)
+				end(c, old)
+				expect("online")
+				if len(own) != 1 {
+					t.Errorf("the device got %d events, want only the testament", len(own))
+				}
+				for _, i := range c.Running() {
+					reader := c.Join(i)
+					history := must(reader.Call("wamp.subscription.get_events", uint64(must(reader.Subscribe(status, ignore)))))
+					if text := fmt.Sprint(history.Args); strings.Count(text, "online") != 3 || strings.Count(text, "offline") != 1 {
+						t.Errorf("the history at router %d is %s", i, text)
+					}
+				}
+				next.Kill()
+				expect("offline")
+			})
+		})
 	}
 }
 

@@ -52,6 +52,9 @@ const (
 	SessionEnded Kind = "SessionEnded"
 )
 
+// CallsRejected is the ID of the problem of a callee that rejects most calls. No Effect counts these calls as failed.
+const CallsRejected = string(view.CallsFail) + " rejected"
+
 // DelayRepeatsWithin is the time within which a handover that is still delayed is reported again.
 const DelayRepeatsWithin = 75 * time.Second
 

@@ -348,6 +348,10 @@ func (g *eventGroup) callerClauses(uncounted []string) []string {
 	if waited >= noticeableWait {
 		out = append(out, "calls waited up to "+duration(waited))
 	}
+	isRejection := func(e *Event) bool { return e.Kind == ProblemFound && e.ID == CallsRejected }
+	if g.callers.Failed == 0 && slices.ContainsFunc(g.events, isRejection) { // the problem's own clause states that calls fail
+		return out
+	}
 	failed := failedCalls(g.callers.Failed)
 	if len(uncounted) > 0 {
 		failed += ", not counting callers at " + enumerate(uncounted)

@@ -11,6 +11,9 @@ const (
 	leastSurplus = 10
 	// maxSurplus bounds that lead, so that a callee which works again is soon no problem any more.
 	maxSurplus = 2 * leastSurplus
+	// lastingRun is how long a run must last to be a problem although most of the callee's recent calls were good. A shorter
+	// one is probably the burst of one caller.
+	lastingRun = 10 * time.Second
 	// RejectionsCountFor is how long rejections count without a further one.
 	RejectionsCountFor = 5 * time.Minute
 )
@@ -27,6 +30,27 @@ func IsRejection(errorURI string) bool {
 	return ofProtocol
 }
 
+// RecentCount counts the calls of the current minute and the one before it. The zero value is empty.
+type RecentCount struct {
+	// until is the end of the current minute.
+	until             time.Duration
+	current, previous uint32
+}
+
+// Add counts a call. now is the reading of a monotonic clock.
+func (c *RecentCount) Add(now time.Duration) {
+	switch {
+	case c.current == 0 || now >= c.until+time.Minute:
+		*c = RecentCount{until: now + time.Minute}
+	case now >= c.until:
+		*c = RecentCount{until: c.until + time.Minute, previous: c.current}
+	}
+	c.current++
+}
+
+// Calls returns the count at the time of the last call.
+func (c *RecentCount) Calls() uint64 { return uint64(c.current) + uint64(c.previous) }
+
 // Rejections is a run of the calls of one procedure at one callee, most of which the callee has rejected. The run ends
 // when the other calls have caught up. The zero value is empty.
 type Rejections struct {
@@ -36,15 +60,18 @@ type Rejections struct {
 	count       uint64
 	// before and calls are the callee's numbers of ended calls before the first rejection and with the last one.
 	before, calls uint64
+	// recentBefore is how many of the calls in before were recent at the first rejection.
+	recentBefore uint64
 	// surplus is the lead of the rejected calls at the last rejection.
 	surplus uint64
 }
 
-// Add adds a rejection. calls is the number of all calls that have ended at the callee, including this one.
-func (r *Rejections) Add(errorURI string, calls uint64, now time.Time) {
+// Add adds a rejection. calls is the number of all calls that have ended at the callee, and recent that of its
+// RecentCount. Both include this call.
+func (r *Rejections) Add(errorURI string, calls, recent uint64, now time.Time) {
 	surplus := r.surplusAt(calls-1, now)
 	if surplus == 0 {
-		*r = Rejections{First: now, before: calls - 1}
+		*r = Rejections{First: now, before: calls - 1, recentBefore: max(recent, 1) - 1}
 	}
 	r.Error = errorURI
 	r.Last = now
@@ -66,6 +93,10 @@ func (r *Rejections) IsOver(calls uint64, now time.Time) bool { return r.surplus
 // JudgeRejections returns the problem of a callee that keeps rejecting most calls, if it does.
 func JudgeRejections(subject Subject, instance string, r *Rejections, calls uint64, now time.Time) []Problem {
 	if r.surplusAt(calls, now) < leastSurplus {
+		return nil
+	}
+	mostlyGood := 2*r.count <= r.recentBefore+calls-r.before
+	if mostlyGood && r.Last.Sub(r.First) < lastingRun {
 		return nil
 	}
 	return []Problem{{

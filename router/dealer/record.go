@@ -214,6 +214,6 @@ func (cl *Client) recordDelivery(inv *invocation, errorURI string) {
 		cl.dealer.ended.AddRejection(calllog.Callee{
 			Realm: cl.dealer.name, Procedure: calllog.Pattern{Match: reg.match, URI: reg.uri},
 			Session: uint64(cl.session.ID), Instance: cl.name(), Calls: &reg.served.Times,
-		}, errorURI)
+		}, errorURI, reg.served.recent.Calls())
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/latency"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -15,7 +16,8 @@ type ServedCounts struct {
 	Failed   atomic.Uint64     // calls that it answered with ERROR
 	TimedOut atomic.Uint64     // calls that were interrupted because of their timeout
 
-	figures *Figures // of the procedure; nil in the counts of an entry of spec.traffic
+	figures *Figures         // of the procedure; nil in the counts of an entry of spec.traffic
+	recent  view.RecentCount // of the calls in Times; the callee's mu guards it
 }
 
 // measure starts or ends counting when the procedure is declared or no longer is.
@@ -54,6 +56,7 @@ func (i *invocation) answered(via *backlog.Via, failed bool) time.Duration {
 func (i *invocation) observe(via *backlog.Via, failed bool) time.Duration {
 	d := max(1, time.Duration(via.Now()-i.since))
 	i.registration.served.Times.Observe(d)
+	i.registration.served.recent.Add(time.Duration(i.since) + d)
 	if failed {
 		i.registration.served.Failed.Add(1)
 	}

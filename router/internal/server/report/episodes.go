@@ -154,7 +154,7 @@ func idOf(p *view.Problem) string {
 	case p.Router != "":
 		return string(p.Reason) + " " + p.Router
 	case isOfRejections(p):
-		return string(p.Reason) + " rejected"
+		return incidents.CallsRejected
 	case p.Reason == view.CallsFail:
 		return string(p.Reason) + " " + p.Calls.MainFailure()
 	}

@@ -42,8 +42,8 @@ type runs struct {
 }
 
 // AddRejection records that a callee has rejected a call, which Callee.Calls must already count; see view.IsRejection.
-// l may be nil.
-func (l *Log) AddRejection(by Callee, errorURI string) {
+// recent is the callee's view.RecentCount. l may be nil.
+func (l *Log) AddRejection(by Callee, errorURI string, recent uint64) {
 	if l == nil {
 		return
 	}
@@ -61,7 +61,7 @@ func (l *Log) AddRejection(by Callee, errorURI string) {
 		run = &Run{Callee: by}
 		l.runs.byCallee[by.Calls] = run
 	}
-	run.Add(keep(run.Error, errorURI), by.calls(), time.Now())
+	run.Add(keep(run.Error, errorURI), by.calls(), recent, time.Now())
 }
 
 // Runs returns the runs of rejections that have not ended, in no order, and drops the others.

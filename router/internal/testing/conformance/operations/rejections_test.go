@@ -52,6 +52,7 @@ func TestCalleeThatKeepsRejectingCalls(t *testing.T) {
 		s.expectIncidents(began, "")
 
 		for _, errorURI := range []string{wamp.ErrInvalidArgument, "wamp.error.invalid_payload"} {
+			time.Sleep(2 * time.Minute) // the good calls are no longer recent
 			began = settled()
 			call(20, 1, 2, errorURI)
 			s.expectProblems(`CallsFail: orders.get in realm1: calls fail\. one has answered 40 of its last 59 calls .* ` + errorURI + `\..*`)
@@ -61,11 +62,30 @@ func TestCalleeThatKeepsRejectingCalls(t *testing.T) {
 			s.expectProblems("")
 		}
 
-		call(1, 0, 10, wamp.ErrInvalidArgument)
+		call(1, 100, 12, wamp.ErrInvalidArgument) // a burst after many good calls
+		s.expectProblems("")
+		time.Sleep(10 * time.Second)
+		s.expectProblems("")
+		call(1, 0, 1, wamp.ErrInvalidArgument) // the run has lasted
 		s.expectProblems("CallsFail: .*")
 		s.instance(0, "earlier", answers)
 		stop(callee)
 		time.Sleep(2 * time.Second)
 		s.expectProblems("")
+	})
+}
+
+func TestIncidentOfAReleaseThatRejectsAllCalls(t *testing.T) {
+	runShop(t, routertest.Config{Replicas: 2}, "standbys: 0", func(s *shop) {
+		old := s.instance(0, "old", answers)
+		s.instance(0, "new", rejectsArguments)
+		began := settled()
+		stop(old)
+		for range 100 {
+			time.Sleep(100 * time.Millisecond)
+			s.caller.StartCall("orders.get", wamp.ErrInvalidArgument)
+		}
+		time.Sleep(10 * time.Second)
+		s.expectIncidents(began, `failure: orders moved from old to new .* fail with wamp.error.invalid_argument`)
 	})
 }

@@ -12,6 +12,12 @@ const (
 	AnsweringFor = 10 * time.Second
 )
 
+// concurrencyAdvice is the remedy for log-ins that time out in the queue of an authenticator.
+const concurrencyAdvice = "If the authenticator works on only a few log-ins at a time, register it with that number as the option concurrency."
+
+// AuthenticatorTimeout ends the CallGroup.Detail of log-ins that an authenticator has not answered in time.
+const AuthenticatorTimeout = " (timed out)"
+
 // Authenticator is the procedure that decides on the log-ins of a realm, as one router sees it.
 type Authenticator struct {
 	// Serves is the realm of the clients. Realm is that of the procedure.
@@ -42,8 +48,8 @@ func JudgeAuthenticator(a *Authenticator, now time.Time) []Problem {
 	case a.Unanswered >= leastUnanswered && now.Sub(a.LastUnanswered) <= RecentFor && !a.IsAnswering(now):
 		p.Reason = AuthenticatorSilent
 		p.Summary = "the authenticator " + a.URI + " does not answer"
-		p.Text = fmt.Sprintf("The last %d log-ins that needed it have failed without an answer. Check the program that registers %s in the realm %s.",
-			a.Unanswered, a.URI, a.Realm)
+		p.Text = fmt.Sprintf("The last %d log-ins that needed it have failed without an answer. Check the program that registers %s in the realm %s. %s",
+			a.Unanswered, a.URI, a.Realm, concurrencyAdvice)
 		p.Since = a.FirstUnanswered
 		p.Last = a.LastUnanswered
 	default:

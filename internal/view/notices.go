@@ -106,6 +106,8 @@ func (g *CallGroup) Hint() string {
 		return "The nearest registered URI is " + g.Nearest + "."
 	case g.Permission != "":
 		return fmt.Sprintf("The role %s lacks the permission %s.", g.Role, g.Permission)
+	case g.Cause == CauseLoginFailed && strings.HasSuffix(g.Detail, AuthenticatorTimeout):
+		return "The router said: " + g.Detail + ". " + concurrencyAdvice
 	case g.Detail != "":
 		return "The router said: " + g.Detail + "."
 	}

@@ -1,14 +1,18 @@
 package login
 
 import (
+	"context"
 	"errors"
 	"log/slog"
 	"maps"
 	"sync"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/loglimit"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/opencalls"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/calllog"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/clientlog"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -56,7 +60,7 @@ func (g *Gate) loggedIn(s *session.Session, hello *session.Hello, served bool, m
 	case key.result == loginDenied:
 		g.Realms.Calls.LoginFailed(hello.Realm, key.method, hello.AuthID, loginReason(err), "")
 	case errors.As(err, &refused) && errors.Is(refused.Cause, auth.ErrUnreachable):
-		g.Realms.Calls.LoginFailed(hello.Realm, key.method, hello.AuthID, refused.URI, refused.Cause.Error())
+		g.Realms.Calls.LoginFailed(hello.Realm, key.method, hello.AuthID, refused.URI, describeUnreachable(refused.Cause))
 	}
 	log, leftOut := g.logins.count(key, time.Now())
 	if !log {
@@ -73,6 +77,15 @@ func (g *Gate) loggedIn(s *session.Session, hello *session.Hello, served bool, m
 		attributes = append(attributes, slog.Duration("delayed", delay))
 	}
 	g.Log.Event("authentication failed", leftOut, attributes...)
+}
+
+// describeUnreachable returns the detail of a log-in that got no answer from its authenticator.
+func describeUnreachable(cause error) string {
+	text := cause.Error()
+	if errors.Is(cause, context.DeadlineExceeded) || errors.Is(cause, opencalls.ErrSilent) {
+		return text[:min(len(text), calllog.MaxText-len(view.AuthenticatorTimeout))] + view.AuthenticatorTimeout
+	}
+	return text
 }
 
 // triedMethod returns the method of the CHALLENGE, or else the client's preferred one.

@@ -17,7 +17,7 @@ func TestStatusOfAnAuthenticator(t *testing.T) {
 	const (
 		documents = routertest.OpenRealm + "  authenticators: [{methods: [ticket], procedure: auth.login}]\n"
 		missing   = `AuthenticatorMissing: Realm realm1: the authenticator auth.login is not registered\..*`
-		silent    = `AuthenticatorSilent: Realm realm1: the authenticator auth.login does not answer\. The last \d+ log-ins .*`
+		silent    = `AuthenticatorSilent: Realm realm1: the authenticator auth.login does not answer\. The last \d+ log-ins .* option concurrency\.`
 	)
 	routertest.Run(t, routertest.Config{Replicas: 2, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
 		s := &shop{Cluster: c, t: t}
@@ -61,7 +61,7 @@ func TestStatusOfAnAuthenticator(t *testing.T) {
 		time.Sleep(view.AnsweringFor)
 		logIn(0, "hang")
 		expect(silent)
-		s.expect("notices", describeAll(view.Notices(s.ended(), time.Now())), `(?s:.*)The router said: authenticator auth.login in realm realm1(?s:.*)`)
+		s.expect("notices", describeAll(view.Notices(s.ended(), time.Now())), `(?s:.*)The router said: authenticator auth.login in realm realm1.* option concurrency(?s:.*)`)
 
 		logIn(1, "admit")
 		expect("")

@@ -1,16 +1,22 @@
 package broker
 
 import (
+	"strings"
+
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Eviction selects event streams that have to end. They are in no list of sessions, so every replica
-// gets it. The zero value selects all.
+// Eviction selects event streams and moving sessions that have to end. They are in no list of sessions, so every
+// replica gets it. The zero value selects all.
 type Eviction struct {
 	Session          wamp.ID
 	AuthID, AuthRole string
+	// Killer is the session that has asked for the eviction. Reason and Message are for GOODBYE. All three are zero
+	// in the evictions of routers before 0.8.0.
+	Killer          wamp.ID
+	Reason, Message string
 }
 
 // Selects reports whether the stream of a session has to end.
@@ -26,12 +32,13 @@ const evictionTopic = "wamp.router.evict"
 // OnEviction sets the function that ends streams. It must not block. Call it before the broker is used.
 func (b *Broker) OnEviction(evict func(Eviction)) { b.evict = evict }
 
-// Evict ends event streams on all replicas.
+// Evict ends event streams and moving sessions on all replicas.
 func (b *Broker) Evict(v Eviction) {
 	e := &cluster.Event{
 		Topic: evictionTopic, Publication: wamp.RandomID(), Everywhere: true, Payload: wamp.Payload{Format: wamp.CBOR},
 		Options: wamp.MustDict(wamp.CBOR, map[string]any{
 			"eligible": []any{}, "session": uint64(v.Session), "authid": v.AuthID, "authrole": v.AuthRole,
+			"killer": uint64(v.Killer), "reason": v.Reason, "message": v.Message,
 		}),
 	}
 	b.evicted(e)
@@ -46,5 +53,11 @@ func (b *Broker) evicted(e *cluster.Event) {
 	v := Eviction{Session: wamp.ID(id)}
 	v.AuthID, _ = e.Options.Str("authid")
 	v.AuthRole, _ = e.Options.Str("authrole")
+	killer, _ := e.Options.Uint("killer")
+	v.Killer = wamp.ID(killer)
+	reason, _ := e.Options.Str("reason")
+	message, _ := e.Options.Str("message")
+	v.Reason = strings.Clone(reason) // they are used after the event's buffer
+	v.Message = strings.Clone(message)
 	b.evict(v)
 }

@@ -373,10 +373,18 @@ func (c *Client) Shutdown(ctx context.Context) error {
 func (c *Client) stopServing(ctx context.Context) error {
 	registered := slices.DeleteFunc(c.bindings(), func(b *binding) bool { return b.what != wamp.Register })
 	err := inParallel(len(registered), func(i int) error { return registered[i].release(ctx) })
-	if s := c.live.Load(); s != nil && err == nil {
-		err = s.quiet(ctx)
+	if err != nil {
+		return err
 	}
-	return err
+	c.mu.Lock()
+	sessions := slices.Collect(maps.Keys(c.sessions)) // a session that has moved may still have invocations
+	c.mu.Unlock()
+	for _, s := range sessions {
+		if err := s.quiet(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Close ends the session and everything in it. What waits for an answer ends with [ErrClosed].

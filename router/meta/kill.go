@@ -54,35 +54,56 @@ func (m *Meta) sessionKill(a *arguments) (result, error) {
 	if id == a.caller.ID {
 		return result{}, &cluster.Error{URI: wamp.ErrNoSuchSession, Message: fmt.Sprintf("%d is your own session: leave with GOODBYE", id)}
 	}
-	if m.evictStream(id) {
-		return result{}, nil
-	}
-	if _, ok := m.realm.Session(id); !ok || !m.realm.SendToSession(id, o.encode()) {
+	_, listed := m.realm.Session(id)
+	if !listed && !m.isMoving(a.caller.Realm, id) && !m.isStream(id) {
 		return result{}, noSuchSession(id)
 	}
+	m.evict(a, &o, broker.Eviction{Session: id}) // first, or a killed client could go on in its successor
+	m.realm.SendToSession(id, o.encode())
 	return result{}, nil
 }
 
-// evictStream ends an event stream, which is a subscriber without a session. It returns false for
-// any other id.
-func (m *Meta) evictStream(id wamp.ID) bool {
-	if _, listed := m.realm.Session(id); listed {
-		return false
-	}
-	found := false
-	for s := range m.realm.Subscriptions {
-		if found = slices.Contains(s.Sessions, id); found {
-			break
-		}
-	}
-	if found {
-		m.broker.Evict(broker.Eviction{Session: id})
-	}
-	return found
+// movingSessions is an optional interface of ConnectedSessions.
+type movingSessions interface {
+	// IsMoving reports whether a session at any router is open although a move may keep it out of the list.
+	IsMoving(realm string, session wamp.ID) bool
 }
 
-// killMatching ends the sessions that wanted selects, except for the caller's own.
-func (m *Meta) killMatching(a *arguments, place int, wanted func(*cluster.SessionInfo) bool) ([]wamp.ID, error) {
+func (m *Meta) isMoving(realm string, id wamp.ID) bool {
+	sessions, ok := m.connected.(movingSessions)
+	return ok && sessions.IsMoving(realm, id)
+}
+
+// evictStream ends an event stream. It returns false for any other id.
+func (m *Meta) evictStream(id wamp.ID) bool {
+	if _, listed := m.realm.Session(id); listed || !m.isStream(id) {
+		return false
+	}
+	m.broker.Evict(broker.Eviction{Session: id})
+	return true
+}
+
+// isStream reports whether an id that is not listed is that of an event stream, which is a subscriber without a session.
+func (m *Meta) isStream(id wamp.ID) bool {
+	for s := range m.realm.Subscriptions {
+		if slices.Contains(s.Sessions, id) {
+			return true
+		}
+	}
+	return false
+}
+
+// evict ends what a kill selects outside the list of sessions.
+func (m *Meta) evict(a *arguments, kill *command, selected broker.Eviction) {
+	selected.Killer = a.caller.ID
+	selected.Reason = kill.Reason
+	selected.Message = kill.Message
+	m.broker.Evict(selected)
+}
+
+// killMatching ends the sessions that wanted selects, except for the caller's own. unlisted selects the same
+// outside the list of sessions, or is nil.
+func (m *Meta) killMatching(a *arguments, place int, unlisted *broker.Eviction, wanted func(*cluster.SessionInfo) bool) ([]wamp.ID, error) {
 	o, err := a.killCommand(place)
 	if err != nil {
 		return nil, err
@@ -95,7 +116,18 @@ func (m *Meta) killMatching(a *arguments, place int, wanted func(*cluster.Sessio
 			killed = append(killed, id)
 		}
 	}
+	if unlisted != nil {
+		m.evict(a, &o, *unlisted)
+	}
 	return killed, nil
+}
+
+// unlessEmpty returns nil for the eviction of an empty name, which would select everything.
+func unlessEmpty(v broker.Eviction) *broker.Eviction {
+	if v == (broker.Eviction{}) {
+		return nil
+	}
+	return &v
 }
 
 func (m *Meta) killByAuthID(a *arguments) (result, error) {
@@ -103,10 +135,8 @@ func (m *Meta) killByAuthID(a *arguments) (result, error) {
 	if err != nil {
 		return result{}, err
 	}
-	killed, err := m.killMatching(a, 1, func(info *cluster.SessionInfo) bool { return info.AuthID == authID })
-	if err == nil && authID != "" {
-		m.broker.Evict(broker.Eviction{AuthID: authID})
-	}
+	unlisted := unlessEmpty(broker.Eviction{AuthID: authID})
+	killed, err := m.killMatching(a, 1, unlisted, func(info *cluster.SessionInfo) bool { return info.AuthID == authID })
 	return single(killed), err
 }
 
@@ -115,10 +145,8 @@ func (m *Meta) killByAuthRole(a *arguments) (result, error) {
 	if err != nil {
 		return result{}, err
 	}
-	killed, err := m.killMatching(a, 1, func(info *cluster.SessionInfo) bool { return info.AuthRole == role })
-	if err == nil && role != "" {
-		m.broker.Evict(broker.Eviction{AuthRole: role})
-	}
+	unlisted := unlessEmpty(broker.Eviction{AuthRole: role})
+	killed, err := m.killMatching(a, 1, unlisted, func(info *cluster.SessionInfo) bool { return info.AuthRole == role })
 	if m.crossbar() {
 		return single(killed), err
 	}
@@ -126,9 +154,6 @@ func (m *Meta) killByAuthRole(a *arguments) (result, error) {
 }
 
 func (m *Meta) killAll(a *arguments) (result, error) {
-	killed, err := m.killMatching(a, 0, func(*cluster.SessionInfo) bool { return true })
-	if err == nil {
-		m.broker.Evict(broker.Eviction{})
-	}
+	killed, err := m.killMatching(a, 0, &broker.Eviction{}, func(*cluster.SessionInfo) bool { return true })
 	return single(len(killed)), err
 }

@@ -49,6 +49,12 @@ type leaseRenewer interface {
 	Renews(m *wamp.Message) bool
 }
 
+// firstRequestObserver is an optional interface of a Handler.
+type firstRequestObserver interface {
+	// BeforeFirstRequest is called before the first request is authorized or queued. It may be called again later.
+	BeforeFirstRequest()
+}
+
 // inbox has the requests that wait, the oldest first. It belongs to the reading goroutine, and exists
 // only while it is not empty.
 type inbox struct {
@@ -121,6 +127,11 @@ func (s *Session) dispatch(m *wamp.Message, continues bool) {
 			return
 		}
 	default:
+		if s.requests == 0 {
+			if observer, ok := s.handler.(firstRequestObserver); ok {
+				observer.BeforeFirstRequest()
+			}
+		}
 		if m.Type != wamp.Call || !contract.IsLeaseProcedure(m.URI) {
 			s.requests++
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/sizelimit"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -28,6 +29,9 @@ func (g *Gate) newAttempt(s *session.Session, hello *session.Hello) (*auth.Attem
 	var err error
 	if a.Extra, err = sizelimit.DecodeExtra(hello.AuthExtra); err != nil {
 		return nil, fmt.Errorf("HELLO.Details.authextra cannot be read: %w", err)
+	}
+	if a.Extra[move.AbleKey] == true { // it is meant for the router, and an authenticator may accept only strings
+		delete(a.Extra, move.AbleKey)
 	}
 	a.Challenge = func(method string, extra map[string]any) (string, map[string]any, error) {
 		signature, answer, refusal := s.Challenge(method, extra)

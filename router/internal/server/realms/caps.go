@@ -63,10 +63,11 @@ func (r *Set) limitsCount(s *session.Session) bool {
 	return r.sessionCaps[s.Realm] > 0
 }
 
-// checkSessionCap refuses a session beyond the cap of its realm. Called with mu held.
-func (r *Set) checkSessionCap(in *Realm) *session.Refusal {
+// checkSessionCap refuses a session beyond the cap of its realm, unless it replaces a session at a stopping router.
+// Called with mu held.
+func (r *Set) checkSessionCap(in *Realm, replaces bool) *session.Refusal {
 	most := r.sessionCaps[in.Name]
-	if most == 0 || in.sessions+in.Cluster.SessionsElsewhere() < most {
+	if most == 0 || replaces || in.sessions+r.marks(in, waitingMarks).SessionsElsewhere()+in.Cluster.SessionsElsewhere() < most {
 		return nil
 	}
 	r.refusedSessions++

@@ -28,6 +28,8 @@ type handler struct {
 	moves    bool          // the client has sent move.AbleKey
 	// move is nil until the session has got the notice of a move.
 	move atomic.Pointer[moveState]
+	// succession is nil unless the session has joined as a successor.
+	succession *succession
 }
 
 var _ interface {
@@ -121,6 +123,7 @@ func (h *handler) Leave() {
 		h.dealer.Leave()
 	})
 	h.broker.Leave()
+	h.removeMoving(false)
 	h.set.leave(h)
 	h.set.Changed(admin.ProcedureKey{})
 }

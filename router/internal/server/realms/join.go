@@ -16,16 +16,20 @@ import (
 func (r *Set) Join(s *session.Session, in *Realm, identity auth.Identity, id wamp.ID, hello *session.Hello) (session.Handler, *session.Refusal) {
 	counted := identity.Method != auth.Anonymous
 	most, elsewhere := r.Limits.SessionsPerPrincipal, 0
+	succeeds := r.successionOf(in, &identity, hello)
 	if most > 0 && counted {
-		predecessor, _ := hello.AuthExtra.Uint(move.SucceedsKey)
-		elsewhere = in.elsewhere(r.Replica, identity.AuthID, most, wamp.ID(predecessor))
+		elsewhere = r.elsewhere(in, identity.AuthID, most, succeeds)
 	}
-	h, refused := r.enter(s, in, identity, id, elsewhere, hello)
+	h, refused := r.enter(s, in, identity, id, elsewhere, hello, succeeds)
 	if refused != nil {
 		return nil, refused
 	}
 	h.goClient = hello.Agent == session.GoClient
-	h.list()
+	if succeeds != nil {
+		h.beginSuccession()
+	} else {
+		h.list()
+	}
 	h.allowPings()
 	h.watchExpiry()
 	r.Changed(admin.ProcedureKey{})
@@ -33,8 +37,8 @@ func (r *Set) Join(s *session.Session, in *Realm, identity auth.Identity, id wam
 }
 
 // enter admits or refuses a session; elsewhere is how many sessions its principal has on other
-// replicas.
-func (r *Set) enter(s *session.Session, in *Realm, identity auth.Identity, id wamp.ID, elsewhere int, hello *session.Hello) (*handler, *session.Refusal) {
+// replicas. succeeds may be nil.
+func (r *Set) enter(s *session.Session, in *Realm, identity auth.Identity, id wamp.ID, elsewhere int, hello *session.Hello, succeeds *succession) (*handler, *session.Refusal) {
 	most, counted := r.Limits.SessionsPerPrincipal, identity.Method != auth.Anonymous
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -46,7 +50,8 @@ func (r *Set) enter(s *session.Session, in *Realm, identity auth.Identity, id wa
 	case !rules.StillAdmits(identity): // the credentials were replaced in the meantime
 		return nil, &session.Refusal{URI: wamp.ErrAuthenticationDenied, Message: "these credentials are no longer accepted"}
 	}
-	if refused := r.checkSessionCap(in); refused != nil {
+	replaces := succeeds != nil && succeeds.first && !in.moves.succeeded[succeeds.predecessor]
+	if refused := r.checkSessionCap(in, replaces); refused != nil {
 		return nil, refused
 	}
 	who := principalKey{in.Name, identity.AuthID}
@@ -60,6 +65,16 @@ func (r *Set) enter(s *session.Session, in *Realm, identity auth.Identity, id wa
 	s.OwnIDs = in.Access.Load().OwnIDs()
 	h := &handler{set: r, session: s, realm: in, dealer: in.Dealer.Join(s), broker: in.Broker.Join(s), joined: uint32(time.Now().Unix())}
 	h.moves, _ = hello.AuthExtra.Bool(move.AbleKey)
+	if succeeds != nil {
+		succeeds.first = replaces
+		h.succession = succeeds
+	}
+	if replaces {
+		if in.moves.succeeded == nil {
+			in.moves.succeeded = map[wamp.ID]bool{}
+		}
+		in.moves.succeeded[succeeds.predecessor] = true
+	}
 	h.expiry = newExpiry(&s.Identity)
 	r.handlers[s.ID] = h
 	in.sessions++
@@ -72,14 +87,16 @@ func (r *Set) enter(s *session.Session, in *Realm, identity auth.Identity, id wa
 // elsewhere returns how many sessions a principal has on other replicas, up to the maximum.
 // Anonymous sessions do not count, whatever name an authenticator gave them. Nor does the predecessor of the new
 // session, if its replica stops. A second successor has the first one counted against it.
-func (r *Realm) elsewhere(here, authID string, most int, predecessor wamp.ID) (n int) {
-	r.Cluster.SessionsOf(authID, func(info *cluster.SessionInfo) bool {
-		succeeded := info.Session == predecessor && info.Member.Draining.Load()
-		if info.Replica != here && !succeeded && methodOf(info) != auth.Anonymous {
+func (r *Set) elsewhere(in *Realm, authID string, most int, succeeds *succession) (n int) {
+	count := func(info *cluster.SessionInfo) bool {
+		succeeded := succeeds != nil && info.Session == succeeds.predecessor
+		if info.Replica != r.Replica && !succeeded && methodOf(info) != auth.Anonymous {
 			n++
 		}
 		return n < most
-	})
+	}
+	r.marks(in, waitingMarks).SessionsOf(authID, count) // first, since a successor is listed before its mark is removed
+	in.Cluster.SessionsOf(authID, count)
 	return n
 }
 

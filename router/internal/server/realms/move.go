@@ -2,6 +2,7 @@ package realms
 
 import (
 	"context"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -10,11 +11,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// This file has the router's side of the protocol that package move describes.
+// This file has the stopping router's side of the protocol that package move describes.
 
 const (
-	// noticeAfter is how long a session may take to leave without a move. That is enough for short calls, and then other
-	// clients never see two sessions of the client.
+	// noticeAfter is how long the router waits for a session's open calls before it offers a move. Short calls end within
+	// that time, and their client simply reconnects.
 	noticeAfter = 250 * time.Millisecond
 	// successorWait is how long after the notice no call is held, since the client's next step would wait behind it.
 	successorWait = time.Second
@@ -38,7 +39,8 @@ type moveState struct {
 	done chan struct{}
 }
 
-// mover is a departure.Session whose own calls do not keep it once its client has a successor.
+// mover is a departure.Session that can end with open calls once its client has a successor. These are the session's own
+// calls, and its invocations with duringHandover: Overlap.
 type mover struct {
 	departure.Session
 	handler *handler
@@ -52,10 +54,10 @@ type mover struct {
 	ready bool
 }
 
-// newMover returns a departure.Session that offers a move, if the router stops and the client is able to move.
+// newMover returns a departure.Session that offers a move, if the router stops and both client and realm allow moves.
 func (h *handler) newMover(s departure.Session, deadline time.Time) *mover {
 	m := &mover{Session: s, handler: h}
-	if h.moves && h.set.Refusing.Load() {
+	if h.moves && h.set.Refusing.Load() && !h.realm.moves.disabled.Load() {
 		m.noticeAt = time.Now().Add(noticeAfter)
 		m.lastStart = deadline.Add(-departure.LastAttempt)
 	}
@@ -67,17 +69,64 @@ func (m *mover) Open() (calls, invocations int) {
 	calls, invocations = m.Session.Open()
 	now := time.Now()
 	m.ready = false
-	if calls == 0 || now.Before(m.noticeAt) || !now.Before(m.lastStart) {
+	if calls+invocations == 0 || now.Before(m.noticeAt) || !now.Before(m.lastStart) {
+		return calls, invocations
+	}
+	overlapping := len(m.overlapping()) // afterwards, so that an invocation that ends in between still counts
+	if calls+overlapping == 0 {
 		return calls, invocations
 	}
 	if m.state == nil {
 		m.notify(now)
 	}
-	m.ready = invocations == 0 && m.state.prepare.Load() != 0 && !m.handler.dealer.CallsWait()
-	if m.ready {
-		return 0, 0
+	if !m.canMove() {
+		return calls, invocations
 	}
-	return calls, invocations
+	if invocations > overlapping {
+		return calls, invocations - overlapping
+	}
+	m.ready = true
+	return 0, 0
+}
+
+// canMove reports whether the client has a successor, and only invocations can still delay its move.
+func (m *mover) canMove() bool {
+	return m.state != nil && m.state.prepare.Load() != 0 && time.Now().Before(m.lastStart) && !m.handler.dealer.CallsWait()
+}
+
+// overlapping returns the invocations that may finish in this session while the successor gets new ones. A session with a
+// limit of concurrency has none, because the two sessions together would exceed that limit.
+func (m *mover) overlapping() []wamp.ID {
+	callee := m.handler.dealer
+	open := callee.UnfinishedOf(func(wamp.Match, string) bool { return true }, time.Time{}).Overlapping
+	if len(open) == 0 {
+		return nil
+	}
+	for _, w := range callee.Workloads() {
+		if w.Limit > 0 {
+			return nil
+		}
+	}
+	return open
+}
+
+// Workloads implements departure.Session. It leaves out the invocations that do not delay the move, since a departure
+// does not pause short calls while it sees a long one.
+func (m *mover) Workloads() map[wamp.ID]departure.Workload {
+	all := m.Session.Workloads()
+	if !m.canMove() {
+		return all
+	}
+	overlaps := map[wamp.ID]bool{}
+	for _, id := range m.overlapping() {
+		overlaps[id] = true
+	}
+	for id, w := range all {
+		w.Open = slices.DeleteFunc(w.Open, func(invocation wamp.ID) bool { return overlaps[invocation] })
+		w.Streams = min(w.Streams, len(w.Open))
+		all[id] = w
+	}
+	return all
 }
 
 // Hold implements departure.Session.
@@ -156,17 +205,47 @@ func (h *handler) takeStep(state *moveState, m *wamp.Message) {
 	}
 }
 
-// moveOut ends all of the session but its open calls. It returns when no request of the successor can overtake one of
-// this session.
+// moveOut ends all of the session but its open calls and invocations. It returns when no request of the successor can
+// overtake one of this session.
 func (h *handler) moveOut() {
 	h.session.Via().BeforeWait()
 	ctx, cancel := context.WithTimeout(h.session.Context(), waitingCallsWait)
 	defer cancel()
 	poll(ctx, func() bool { return !h.dealer.CallsWait() })
 	h.unwatchSilence()
-	h.GoodbyeSent()
+	h.addMoving(h.successors(ctx))
+	h.noteEnding("")
+	h.unlist(func() {
+		if !h.Awaited() {
+			h.dealer.GoodbyeSent()
+		}
+	})
 	h.broker.Leave()
 	h.realm.Cluster.AwaitDelivery(onLeave, true)
+	h.awaitOnLeave(ctx)
+}
+
+// successors returns the sessions that have joined to replace this one. Routers before 0.8.0 do not report theirs.
+func (h *handler) successors(ctx context.Context) []wamp.ID {
+	key := markKey(h.session.ID)
+	if found := h.set.marked(h.realm, successorMarks, key); len(found) > 0 {
+		return found
+	}
+	h.realm.Cluster.Refresh(ctx)
+	return h.set.marked(h.realm, successorMarks, key)
+}
+
+// awaitOnLeave waits until subscribers have the on_leave of the session, so that the successor's on_join follows it.
+func (h *handler) awaitOnLeave(ctx context.Context) {
+	if !h.realm.subscribed(onLeave) {
+		return
+	}
+	published := make(chan struct{})
+	h.realm.Cluster.AfterMetaEvents(onLeave, func() { close(published) })
+	select {
+	case <-published:
+	case <-ctx.Done():
+	}
 }
 
 func (h *handler) answerStep(request wamp.ID) {

@@ -29,6 +29,7 @@ func (h *handler) list() {
 // unlist removes the session from all lists, and calls endCalls when no further call is routed to it.
 // Its subscriptions end first: otherwise the client could get the event that it left before its GOODBYE.
 func (h *handler) unlist(endCalls func()) {
+	h.endSuccession()
 	h.broker.EndSubscriptions()
 	if h.dealer.Registered() {
 		h.set.Node.Resign(h.session.ID, h.dealer.GoodbyeSent)

@@ -48,6 +48,7 @@ type Realm struct {
 	// clearTopics are those of the authorizers that are registered here. It belongs to that goroutine too.
 	clearTopics map[string]bool
 	reviews     reviews
+	moves       moves
 }
 
 // Config is what the realms of a replica use.

@@ -32,6 +32,7 @@ func (r *Set) Serve(docs *config.Documents, rules map[string]*auth.Realm) {
 	r.serve(rules, history, r.concurrencies(proceduresOf(procedures)), measured(procedures))
 	r.countTraffic(procedures)
 	r.watchAuthorizers(rules)
+	r.applySessionMoves(docs.Realms)
 	r.describeProcedures(proceduresOf(procedures))
 }
 
@@ -51,7 +52,7 @@ func (r *Set) serve(access map[string]*auth.Realm, history map[string][]broker.H
 			found.Dealer.SetLogger(r.Log.Logger)
 			found.Dealer.SetCallLog(r.Calls)
 			found.HTTP = httpapi.Realm{Name: name, Dealer: found.Dealer, Broker: found.Broker, Access: &found.Access}
-			found.Broker.OnEviction(found.HTTP.Evict)
+			found.Broker.OnEviction(found.evict)
 			found.Broker.SetExport(r.Exporter(name))
 			found.Access.Store(rules)
 			found.remember(history[name])

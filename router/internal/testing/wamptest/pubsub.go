@@ -35,3 +35,10 @@ func (c *Client) CallWith(uri string, args []any, kwargs map[string]any) (*Messa
 	c.t.Helper()
 	return c.Await(c.Start(&wamp.Message{Type: wamp.Call, URI: uri, Payload: wamp.MustPayload(c.conn.Format(), args, kwargs)}))
 }
+
+// Expect sets the handler of events that the router sends without a subscription, such as the notice of a move.
+func (c *Client) Expect(subscription wamp.ID, handle func(*Message)) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.events[subscription] = handle
+}

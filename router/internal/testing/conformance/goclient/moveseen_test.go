@@ -1,0 +1,280 @@
+package goclient_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// These tests check what other clients and authenticators see of a move.
+
+// moveStage has three routers, of which router 0 is to stop. The application at router 2 admits every name, and has a
+// procedure that never answers.
+type moveStage struct {
+	*routertest.Cluster
+	t   *testing.T
+	app *wamptest.Client
+	// extras has the authextra of each log-in.
+	extras chan any
+}
+
+// runMoveStage runs a test with further fields of the realm, or further documents.
+func runMoveStage(t *testing.T, more string, test func(*moveStage)) {
+	documents := routertest.OpenRealm + "  authenticators: [{methods: [ticket], procedure: auth.login}]\n" + more
+	routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+		s := &moveStage{Cluster: c, t: t, app: c.Join(2), extras: make(chan any, 100)}
+		s.must(s.app.Register("auth.login", nil, func(m *wamptest.Message) {
+			s.extras <- m.Args[2].(map[string]any)["authextra"]
+			s.app.Yield(m, "all")
+		}))
+		s.must(s.app.Register("com.example.hang", nil, func(*wamptest.Message) {}))
+		test(s)
+	})
+}
+
+func (s *moveStage) must(_ any, err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+// tryJoin opens a session that is able to move. It is anonymous if authID is empty. predecessor may be nil.
+func (s *moveStage) tryJoin(router int, authID string, predecessor *wamptest.Client) (*wamptest.Client, error) {
+	defer time.Sleep(200 * time.Millisecond)
+	extra := map[string]any{move.AbleKey: true}
+	if predecessor != nil {
+		extra[move.SucceedsKey] = uint64(predecessor.ID)
+	}
+	conn := s.Dial(router, wamp.JSON)
+	if authID == "" {
+		return wamptest.Enter(s.t, conn, wamptest.HelloWith(routertest.Realm, wamp.JSON, map[string]any{"authextra": extra}), nil)
+	}
+	login := wamptest.WithTicket(authID, "secret")
+	login.Extra = extra
+	return wamptest.LogIn(s.t, conn, routertest.Realm, login)
+}
+
+func (s *moveStage) join(router int, authID string, predecessor *wamptest.Client) *wamptest.Client {
+	s.t.Helper()
+	c, err := s.tryJoin(router, authID, predecessor)
+	s.must(c, err)
+	return c
+}
+
+// busy returns a session at router 0 with an open call.
+func (s *moveStage) busy(authID string) *wamptest.Client {
+	c := s.join(0, authID, nil)
+	c.Expect(move.NoticeSubscription, func(*wamptest.Message) {})
+	c.StartCall("com.example.hang")
+	return c
+}
+
+// drain returns when the busy sessions have got the notice. finish ends their calls, and waits for the router.
+func (s *moveStage) drain() (finish func()) {
+	stopped := s.Drain(0)
+	time.Sleep(1500 * time.Millisecond)
+	return func() {
+		s.app.Kill()
+		<-stopped
+	}
+}
+
+func (s *moveStage) move(old *wamptest.Client) {
+	s.t.Helper()
+	s.must(old.Call(move.PrepareProcedure))
+	s.must(old.Call(move.Procedure))
+}
+
+func (s *moveStage) isListed(c *wamptest.Client) bool {
+	_, err := s.app.Call("wamp.session.get", uint64(c.ID))
+	return err == nil
+}
+
+// watch returns a function that checks the topics of all events since its last call.
+func (s *moveStage) watch() func(want ...string) {
+	topics := make(chan string, 100)
+	for name, topic := range map[string]string{"join": "wamp.session.on_join", "leave": "wamp.session.on_leave", "hello": "com.example.hello"} {
+		s.must(s.app.Subscribe(topic, func(*wamptest.Message) { topics <- name }))
+	}
+	return func(want ...string) {
+		s.t.Helper()
+		time.Sleep(500 * time.Millisecond)
+		var got []string
+		for len(topics) > 0 {
+			got = append(got, <-topics)
+		}
+		if !slices.Equal(got, want) {
+			s.t.Errorf("got the events %v, want %v", got, want)
+		}
+	}
+}
+
+func TestMoveLooksLikeAReconnect(t *testing.T) {
+	for _, idle := range []time.Duration{0, time.Second} {
+		runMoveStage(t, "", func(s *moveStage) {
+			old := s.busy("ann")
+			expect := s.watch()
+			defer s.drain()()
+			next := s.join(1, "ann", old)
+			expect()
+			s.Net.Cut(s.IP(0), s.IP(2))
+			time.AfterFunc(80*time.Millisecond, s.Heal)
+			s.move(old)
+			time.Sleep(idle)
+			if idle > 0 && !s.isListed(next) {
+				s.t.Error("an idle successor is not listed")
+			}
+			s.must(next.Publish("com.example.hello", nil))
+			expect("leave", "join", "hello")
+		})
+	}
+}
+
+func TestOnlyAnUnusedSuccessorIsHidden(t *testing.T) {
+	runMoveStage(t, "", func(s *moveStage) {
+		old := s.busy("ann")
+		expect := s.watch()
+		s.join(1, "ann", old) // its router does not stop
+		expect("join")
+		defer s.drain()()
+		s.join(1, "bob", old)
+		expect("join")
+		s.must(s.join(1, "ann", old).Publish("com.example.hello", nil))
+		expect("join", "hello")
+		s.join(1, "ann", old).Kill()
+		s.join(1, "ann", old)
+		expect()
+		old.Kill()
+		expect("leave", "join")
+	})
+}
+
+func TestKillEndsUnlistedSessions(t *testing.T) {
+	for _, moved := range []bool{false, true} {
+		for _, by := range []string{"authid", "authrole", "all", "the listed id", "the unlisted id"} {
+			t.Run(fmt.Sprint(by, ", moved: ", moved), func(t *testing.T) {
+				runMoveStage(t, "", func(s *moveStage) {
+					listed := s.busy("ann")
+					defer s.drain()()
+					unlisted := s.join(1, "ann", listed)
+					if moved {
+						s.move(listed)
+						listed, unlisted = unlisted, listed
+						time.Sleep(2 * time.Second)
+					}
+					kill := map[string]struct {
+						name string
+						args []any
+					}{
+						"authid":          {"kill_by_authid", []any{"ann"}},
+						"authrole":        {"kill_by_authrole", []any{"all"}},
+						"all":             {"kill_all", []any{}},
+						"the listed id":   {"kill", []any{uint64(listed.ID)}},
+						"the unlisted id": {"kill", []any{uint64(unlisted.ID)}},
+					}[by]
+					s.must(s.app.CallWith("wamp.session."+kill.name, kill.args, map[string]any{"reason": "com.example.banned", "message": "spam"}))
+					if end := unlisted.End(); end == nil || end.URI != "com.example.banned" || wamptest.Details(end)["message"] != "spam" {
+						s.t.Errorf("the unlisted session ended with %v", end)
+					}
+					time.Sleep(time.Second)
+					if got, want := s.isListed(listed), by == "the unlisted id"; got != want {
+						s.t.Errorf("the other session is open: %t, want %t", got, want)
+					}
+					if _, err := s.app.Call("wamp.session.kill", uint64(unlisted.ID)); wamptest.URI(err) != wamp.ErrNoSuchSession {
+						s.t.Errorf("a second kill got %v", err)
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestKillSparesTheKillerAndOtherUsers(t *testing.T) {
+	runMoveStage(t, "", func(s *moveStage) {
+		old := s.busy("ann")
+		open := old.StartCall("com.example.hang")
+		defer s.drain()()
+		next := s.join(1, "ann", old)
+		s.must(old.Call("wamp.session.kill_by_authid", "ann"))
+		s.move(old)
+		s.must(next.Call("wamp.session.kill_by_authid", "ann"))
+		s.must(s.app.Call("wamp.session.kill_by_authid", "bob"))
+		s.must(s.app.Call("wamp.session.kill_by_authid", ""))
+		select {
+		case <-open:
+			s.t.Error("the old session has ended")
+		case <-time.After(2 * time.Second):
+		}
+		s.must(next.Call("wamp.session.count"))
+	})
+}
+
+func TestFullRealmAdmitsOneSuccessorOfEachSession(t *testing.T) {
+	const threeSessions = `---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
+metadata: {name: test}
+spec: {replicas: 3, realmLimits: [{realm: realm1, sessions: 3}]}
+`
+	for _, user := range []string{"ann", ""} {
+		runMoveStage(t, threeSessions, func(s *moveStage) {
+			refused := func(what string, router int, authID string, predecessor *wamptest.Client) {
+				if _, err := s.tryJoin(router, authID, predecessor); wamptest.URI(err) != wamp.ErrUnavailable {
+					s.t.Errorf("user %q, %s: got %v", user, what, err)
+				}
+			}
+			one := s.busy(user)
+			two := s.busy(user)
+			refused("a router that does not stop", 1, user, one)
+			defer s.drain()()
+			refused("another user", 1, "bob", one)
+			first := s.join(1, user, one)
+			s.join(1, user, two)
+			refused("a second successor", 1, user, one)
+			refused("a second successor at another router", 2, user, one)
+			first.Kill()
+			time.Sleep(200 * time.Millisecond)
+			s.join(1, user, one)
+			one.Kill()
+			two.Kill()
+			time.Sleep(20 * time.Millisecond)
+			refused("a new client before the successors are listed", 2, "bob", nil)
+		})
+	}
+}
+
+func TestRealmWithoutMovesKeepsABusySession(t *testing.T) {
+	for setting, stays := range map[string]bool{"Enabled": false, "Disabled": true} {
+		runMoveStage(t, "  sessionMoves: "+setting, func(s *moveStage) {
+			caller := dial(s.t, virtual(s.Cluster, 0, 1))
+			first := caller.Session().ID
+			caller.Go(s.t.Context(), func(*client.Result, error) {}, "com.example.hang")
+			defer s.drain()()
+			time.Sleep(3 * time.Second)
+			if _, err := s.app.Call("wamp.session.get", first); (err == nil) != stays {
+				s.t.Errorf("%s: looking up the caller got %v", setting, err)
+			}
+		})
+	}
+}
+
+func TestAuthenticatorDoesNotSeeThatAClientMoves(t *testing.T) {
+	runMoveStage(t, "", func(s *moveStage) {
+		for value, want := range map[any]string{true: "map[instance:a]", "e2-e4": "map[instance:a moves:e2-e4]"} {
+			login := wamptest.WithTicket("ann", "secret")
+			login.Extra = map[string]any{"instance": "a", move.AbleKey: value}
+			s.must(wamptest.LogIn(s.t, s.Dial(0, wamp.JSON), routertest.Realm, login))
+			if got := fmt.Sprint(<-s.extras); got != want {
+				s.t.Errorf("got %s, want %s", got, want)
+			}
+		}
+	})
+}

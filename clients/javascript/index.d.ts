@@ -5,8 +5,6 @@ export type Policy = 'single' | 'first' | 'last' | 'roundrobin' | 'random';
 export type Kwargs = Record<string, any>;
 export type Attributes = Readonly<Record<string, string | undefined>>;
 
-type Token = string | null | undefined;
-
 export interface Logger {
   info(message: string): void;
   warn(message: string): void;
@@ -27,13 +25,10 @@ export interface ServiceOptions {
   authmethod?: 'anonymous' | 'ticket' | 'wampcra' | 'cryptosign' | 'tls';
   /** WAMP_TICKET_FILE */
   ticketFile?: string;
-  /**
-   * Returns the ticket or token to log in with. It is called for each connection, and to renew a token in a session.
-   * Without a token, the state is refused. If the function throws, the state is connecting.
-   */
-  token?: () => Token | Promise<Token>;
+  /** Returns the ticket or token to log in with. It is called for each connection, and to renew a token in a session. */
+  token?: () => string | Promise<string>;
   /** Replaces `token` when a token is renewed in a session. Give it if `token` has a cache, which it must bypass. */
-  freshToken?: () => Token | Promise<Token>;
+  freshToken?: () => string | Promise<string>;
   /** WAMP_SECRET_FILE */
   secretFile?: string;
   /** WAMP_CA_FILE */
@@ -57,6 +52,9 @@ export interface ServiceOptions {
   /** The default writes to standard error. */
   logger?: Logger;
 }
+
+/** While there is no token, the state is refused. If the function throws, the state is connecting. */
+type MissingTokens = { [Name in 'token' | 'freshToken']?: () => string | null | undefined | Promise<string | null | undefined> };
 
 /** A schema of zod, valibot or another library that implements https://standardschema.dev. */
 export interface Schema<Output = any> {
@@ -329,6 +327,7 @@ export class CallError extends ApplicationError {
 // @ts-ignore: a Service with more procedures fits where fewer are needed, which the compiler cannot prove
 export class Service<out Api = any> {
   /** Throws if a setting is bad. */
+  constructor(options: Omit<ServiceOptions, keyof MissingTokens> & MissingTokens);
   constructor(options?: ServiceOptions);
   /** The name of this instance in the status of its WampService. */
   readonly instance: string;
@@ -377,6 +376,12 @@ export class Service<out Api = any> {
    * It works before and after start, and ready waits for it. The result has the type any, so that mocks and overrides may
    * return nothing.
    */
+  subscribe<Args extends any[] = any>(
+    topic: string,
+    handler: EventHandler<Args, Kwargs, Required<Event>> & Function,
+    options?: SubscribeOptions,
+  ): any;
+  // An overload, so that an override need not have the parameter Keywords.
   subscribe<Args extends any[] = any, Keywords = Kwargs>(
     topic: string,
     handler: EventHandler<Args, Keywords, Required<Event>> & Function,
@@ -424,7 +429,7 @@ export class Service<out Api = any> {
   /** Resolves when the service is connected, and has registered and subscribed everything, or is stopping. */
   ready(): Promise<void>;
   /** Finishes the jobs, releases the lease, unregisters, finishes the open calls and disconnects. */
-  stop(options: StopOptions | undefined): Promise<void>;
+  stop<Options extends StopOptions>(options: Options): Promise<void>; // generic, so that an override can have another parameter
   stop(): Promise<void>;
 }
 

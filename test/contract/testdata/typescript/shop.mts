@@ -105,3 +105,12 @@ export async function datesArriveAsStrings(rooms: Service<Rooms>, booking: Booki
   const client = new TestClient(rooms);
   return [received, anything.field, end, client.published[0].topic];
 }
+
+export function logOut(stored: string | null) {
+  const page = new Service({ token: () => stored });
+  page.use(({ uri, attributes }, next) => (uri.startsWith(`com.${attributes.tenant}.`) ? next() : undefined));
+  page.subscribe('com.news', () => {}, { onRefused: (error) => error.error.length });
+  // @ts-expect-error: the timeout is a number
+  void page.stop({ timeout: 'now' });
+  return page.stop({ timeout: 0 });
+}

@@ -1,0 +1,57 @@
+package contract
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/test/previous"
+)
+
+// typedReleases each have a program in testdata/released, which never changes.
+var typedReleases = []previous.Release{
+	{Tag: "0.5.0", Commit: "7e3660bfb54469075da71a9449b70c29f89a0a7d"},
+	{Tag: "0.6.0", Commit: "59266c52a40a83c8c1936e94052adca7d2678a4a"},
+	{Tag: "0.7.0", Commit: "7fde2f0474fa66db299d53f8b836b3b9c5d4c38e"},
+}
+
+// The TypeScript programs of each release compile with today's types. As a control, they compile with those of their release.
+func TestReleasedTypeScriptPrograms(t *testing.T) {
+	t.Parallel()
+	if typedReleases[len(typedReleases)-1].Tag != previous.Tag {
+		t.Errorf("release %s has no program in testdata/released", previous.Tag)
+	}
+	project := t.TempDir()
+	install := func(folder, source string) {
+		must(t, os.CopyFS(filepath.Join(project, folder, "node_modules", "wamp-service"), os.DirFS(source+"/clients/javascript")))
+	}
+	copyAs := func(name, source string) string {
+		content, err := os.ReadFile(source)
+		must(t, err)
+		must(t, os.WriteFile(filepath.Join(project, name), content, 0o600))
+		return name
+	}
+	install(".", "../..")
+	link(t, project, "zod")
+	var programs, controls []string
+	for _, release := range typedReleases {
+		checkout, err := release.Checkout(t.Context(), "../..")
+		must(t, err)
+		install(release.Tag, checkout)
+		program := "testdata/released/" + release.Tag + ".mts"
+		controls = append(controls, copyAs(release.Tag+"/control.mts", program))
+		programs = append(programs, copyAs(release.Tag+".mts", program))
+		ownTests, err := filepath.Glob(checkout + "/test/contract/testdata/typescript/*.mts")
+		must(t, err)
+		for _, file := range ownTests {
+			programs = append(programs, copyAs(release.Tag+"-"+filepath.Base(file), file))
+		}
+	}
+	// With the types of 0.6.0, only TypeScript 7 accepts a Service in place of one with fewer procedures.
+	for modules, files := range map[string][]string{compilers[0]: programs, compilers[1]: slices.Concat(programs, controls)} {
+		if mistakes := compile(t, modules, project, append([]string{"--skipLibCheck"}, files...)...); mistakes != "" {
+			t.Errorf("%s reports:\n%s", modules, mistakes)
+		}
+	}
+}

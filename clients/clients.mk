@@ -30,9 +30,9 @@ test-clients: ## Lint and test the packages, and run the contract suite in three
 test-contract: clients-tools tested-programs
 	@$(CONTRACT) -count=1 -run '$(CONTRACT_RUN)' -args $(CONTRACT_FLAGS)
 
-# Run the contract suite three times, with each tested Autobahn, and the shop's page in Chromium.
+# Run the contract suite three times, with each tested Autobahn, the shop's page in Chromium, and Bun, webpack and Next.js.
 .PHONY: test-clients-long
-test-clients-long: clients-tools tested-programs chromium
+test-clients-long: clients-tools tested-programs chromium test/contract/frameworks/node_modules/.package-lock.json
 	@export CHROMIUM="$(CHROMIUM)" && $(CONTRACT) -count=$(call scaled,3) -parallel 6 \
 		-run '$(if $(filter .,$(CONTRACT_RUN)),$(call share_of_tests,test/contract),$(CONTRACT_RUN))' -args $(CONTRACT_FLAGS) -long
 

@@ -150,6 +150,7 @@ func refusedProcedure(t *testing.T, w *world) {
 	two := w.launch("service", "two", "JOBS=steady", "LEDGER=1")
 	caller := w.caller()
 	eventually(t, "the second instance to serve the pool", func() bool { return caller.probe("com.search.find").Instance == "two" })
+	two.awaitLog(`no job runs until .*com\.ledger\.`)
 	time.Sleep(2 * time.Second) // for a request for the wrong lease
 	if len(two.all("job_started", "")) > 0 {
 		t.Error("the job runs in both instances")

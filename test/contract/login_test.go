@@ -55,7 +55,7 @@ func logIn(t *testing.T, w *world) {
 		{"WAMP_AUTHMETHOD=cryptosign", "WAMP_SECRET_FILE=" + w.write("seed", hex.EncodeToString(private.Seed()))},
 		{"WAMP_AUTHMETHOD=tls", "WAMP_CERT_FILE=" + certificate, "WAMP_KEY_FILE=" + key},
 	}
-	if w.command[0] != "node" { // Autobahn|JS has no SCRAM
+	if !strings.HasSuffix(w.command[len(w.command)-1], ".js") { // Autobahn|JS has no SCRAM
 		logins = append(logins, []string{"WAMP_AUTHMETHOD=scram", "WAMP_AUTHID=bob", "WAMP_SECRET_FILE=" + w.write("password", password)})
 	}
 	for _, env := range logins {

@@ -56,6 +56,17 @@ func TestValuesAreEncodedAndValidated(t *testing.T) {
 	}
 }
 
+func TestCallWithoutAStandInIsNotRepeated(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		service := client.NewService()
+		clienttest.New(t, service)
+		began := time.Now()
+		if _, err := service.Call(t.Context(), "com.missing"); !errors.Is(err, client.ErrNotExecuted) || time.Since(began) > 0 {
+			t.Errorf("got %v after %v", err, time.Since(began))
+		}
+	})
+}
+
 func TestCallerAndTerm(t *testing.T) {
 	service := client.NewService()
 	service.Procedure("com.example.who", func(_ context.Context, call *client.Invocation) (any, error) {

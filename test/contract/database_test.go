@@ -1,0 +1,108 @@
+package contract
+
+import (
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"syscall"
+	"testing"
+)
+
+// postgres is a PostgreSQL server that listens only on a Unix socket in its folder.
+type postgres struct {
+	t   *testing.T
+	dir string
+}
+
+func newPostgres(t *testing.T) *postgres {
+	t.Helper()
+	p := &postgres{t: t, dir: t.TempDir()}
+	run(t, p.dir, p.command("initdb", "--no-sync", "--no-locale", "--encoding=UTF8", "--auth=trust", "--username=test")...)
+	return p
+}
+
+// command returns a command of the newest Python's environment. PostgreSQL does not run with the user id 0.
+func (p *postgres) command(name string, arguments ...string) []string {
+	command := append([]string{filepath.Join(filepath.Dir(*pythonNewest), name), "-D", p.dir}, arguments...)
+	if os.Geteuid() == 0 {
+		return append([]string{"unshare", "--map-user=nobody"}, command...)
+	}
+	return command
+}
+
+// while runs the server during a function. Its stop ends all connections.
+func (p *postgres) while(do func()) {
+	p.t.Helper()
+	server := startProcess(p.t, "postgres", p.command("postgres", "-k", p.dir, "-h", "", "-F"))
+	server.awaitLog("ready to accept connections")
+	defer server.exitCode()
+	defer server.signal(syscall.SIGINT)
+	do()
+}
+
+// awaitLog waits until the log matches a regular expression, and returns the match.
+func (p *process) awaitLog(pattern string) string {
+	p.t.Helper()
+	wanted := regexp.MustCompile(pattern)
+	eventually(p.t, p.name+" to log "+pattern, func() bool { return !p.running() || wanted.MatchString(p.log()) })
+	if !p.running() {
+		p.t.Fatalf("%s has exited", p.name)
+	}
+	return wanted.FindString(p.log())
+}
+
+// expectBody expects a text as the answer to a GET.
+func expectBody(t *testing.T, url, want string) {
+	t.Helper()
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
+	must(t, err)
+	response, err := (&http.Client{Timeout: patience}).Do(request)
+	must(t, err)
+	defer func() { _ = response.Body.Close() }()
+	body, err := io.ReadAll(response.Body)
+	must(t, err)
+	if string(body) != want {
+		t.Errorf("%s answers %s with %q, want %q", url, response.Status, body, want)
+	}
+}
+
+// With the manual's hooks, a Django service outlasts a restart of its database. The same service without them does not.
+func TestDjangoDatabase(t *testing.T) {
+	t.Parallel()
+	project, interpreter := pythonProject(t, "database")
+	database := newPostgres(t)
+	w := newWorld(t)
+	w.start(setup{})
+	for _, name := range []string{"hooked", "bare"} {
+		env := append(w.settings(name), "PGHOST="+database.dir, "PGUSER=test")
+		startProcess(t, name, []string{interpreter, filepath.Join(project, "app.py")}, env...).awaitLog(`ready \(`)
+	}
+	caller := w.peer(0)
+	expectAnswers := func(want ...int) {
+		t.Helper()
+		procedures := []string{"com.hooked.query", "com.hooked.async_query", "com.bare.query", "com.bare.async_query"}
+		got := make([]int, len(procedures))
+		for i, procedure := range procedures {
+			for range 10 {
+				if _, err := caller.Call(t.Context(), procedure); err == nil {
+					got[i]++
+				}
+			}
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("of 10 calls of %v, %v have succeeded, want %v", procedures, got, want)
+		}
+	}
+	database.while(func() { expectAnswers(10, 10, 10, 10) })
+	database.while(func() {
+		expectAnswers(10, 10, 0, 0)
+
+		// Django has no lifespan, so the first request of an async view starts the Service.
+		command := []string{interpreter, "-m", "uvicorn", "--app-dir", project, "--host", w.ip, "--port=0", "app:application"}
+		site := startProcess(t, "uvicorn", command, w.settings("site")...)
+		expectBody(t, site.awaitLog(`http://[\d.]+:\d+`), "42")
+	})
+}

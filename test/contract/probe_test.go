@@ -1,0 +1,179 @@
+package contract
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/client/clienttest"
+)
+
+// goProbe answers the scenarios of TestTestClients. It is no program, because the test client needs a test.
+type goProbe struct {
+	*client.Service
+	seen    sync.Map
+	running atomic.Int64
+}
+
+func runGoProbes(w *world, mode string, names []string) (answers []string) {
+	ask := func(ctx context.Context, call func(context.Context, string, ...any) (*client.Result, error)) {
+		for _, name := range names {
+			answers = append(answers, probeOutcome(call(ctx, "com.billing."+name, client.CallOptions{Timeout: patience})))
+		}
+	}
+	if mode != "router" {
+		synctest.Test(w.t, func(t *testing.T) {
+			c := clienttest.New(t, newGoProbe().Service)
+			c.SetRealistic(mode == "realistic")
+			c.StartJobs()
+			ask(t.Context(), c.CallContext)
+		})
+		return answers
+	}
+	p := newGoProbe(func(cfg *client.Config) {
+		*cfg = client.Config{Addresses: []string{w.address(0)}, Realm: "realm1", SilenceTimeout: patience}
+	})
+	ctx, stop := context.WithCancel(w.t.Context())
+	defer stop()
+	go func() {
+		defer stop()
+		<-p.Ready()
+		ask(ctx, p.Call)
+	}()
+	must(w.t, p.Run(ctx))
+	return answers
+}
+
+func probeOutcome(result *client.Result, err error) string {
+	failure, answered := errors.AsType[*client.Error](err)
+	switch {
+	case err == nil:
+		return fmt.Sprint(result.Args()...)
+	case !answered:
+		return err.Error()
+	case errors.Is(err, client.ErrNotExecuted):
+		return failure.URI + ", not executed"
+	default:
+		return failure.URI
+	}
+}
+
+func newGoProbe(configure ...func(*client.Config)) *goProbe {
+	p := &goProbe{Service: client.NewService(configure...)}
+	for name, scenario := range map[string]func(context.Context) (any, error){
+		"hook":                   func(context.Context) (any, error) { return nil, nil },
+		"concurrency":            p.concurrency,
+		"canceled_call_ran":      p.canceledCallRan,
+		"missing":                func(ctx context.Context) (any, error) { return probeOutcome(p.Client().Call(ctx, "com.missing")), nil },
+		"passed_on":              func(ctx context.Context) (any, error) { return p.Client().Call(ctx, "com.missing") },
+		"job_reads_own_event":    p.jobReadsOwnEvent,
+		"handler_gets_own_event": p.handlerGetsOwnEvent,
+	} {
+		p.Procedure("com.billing."+name, func(ctx context.Context, _ *client.Invocation) (any, error) { return scenario(ctx) })
+	}
+	p.Use(func(ctx context.Context, call *client.Incoming, next func(context.Context) error) error {
+		if call.URI == "com.billing.hook" {
+			return &client.Error{URI: "com.refused"}
+		}
+		return next(ctx)
+	})
+	p.Subscribe("com.own", func(e *client.Event) { p.note(e.Args()[0]) })
+	p.Job(p.read)
+	p.Procedure("com.limited", client.Func(p.limited), client.RegisterOptions{Concurrency: 2})
+	return p
+}
+
+func (p *goProbe) note(name any) { p.seen.Store(name, true) }
+
+func (p *goProbe) hasSeen(name any) bool {
+	_, seen := p.seen.Load(name)
+	return seen
+}
+
+func (p *goProbe) await(ctx context.Context, name string) bool {
+	for !p.hasSeen(name) && ctx.Err() == nil {
+		time.Sleep(5 * time.Millisecond)
+	}
+	return p.hasSeen(name)
+}
+
+// passBarrier returns when the router has read the earlier requests.
+func (p *goProbe) passBarrier(ctx context.Context) {
+	time.Sleep(50 * time.Millisecond)
+	_, _ = p.Client().Call(ctx, "com.missing")
+}
+
+func (p *goProbe) read(ctx context.Context, _ *client.Lease) error {
+	for entry, err := range p.Events(ctx, "com.news", "") {
+		if err != nil {
+			return err
+		}
+		p.note("reading")
+		if entry.Event != nil {
+			p.note(entry.Event.Args()[0])
+		}
+	}
+	return nil
+}
+
+func (p *goProbe) limited(ctx context.Context, _ *client.Invocation, name string) (bool, error) {
+	p.note(fmt.Sprint(name, " ", p.running.Add(1)))
+	defer p.running.Add(-1)
+	p.note(name)
+	return p.await(ctx, "release "+name), nil
+}
+
+// fill makes calls of com.limited, and waits until two run. The returned function lets them end, and waits for that.
+func (p *goProbe) fill(ctx context.Context, name string, count int) (release func()) {
+	var calls sync.WaitGroup
+	for range count {
+		calls.Go(func() { _, _ = p.Call(ctx, "com.limited", name) })
+	}
+	p.await(ctx, name+" 2")
+	return func() {
+		p.passBarrier(ctx)
+		p.note("release " + name)
+		calls.Wait()
+	}
+}
+
+func (p *goProbe) concurrency(ctx context.Context) (any, error) {
+	release := p.fill(ctx, "many", 5)
+	release()
+	most := 0
+	for p.hasSeen(fmt.Sprint("many ", most+1)) {
+		most++
+	}
+	return most, nil
+}
+
+func (p *goProbe) canceledCallRan(ctx context.Context) (any, error) {
+	release := p.fill(ctx, "first", 2)
+	brief, cancel := context.WithCancel(ctx)
+	time.AfterFunc(50*time.Millisecond, cancel)
+	_, _ = p.Call(brief, "com.limited", "canceled")
+	release()
+	p.passBarrier(ctx)
+	return p.hasSeen("canceled"), nil
+}
+
+func (p *goProbe) jobReadsOwnEvent(ctx context.Context) (any, error) {
+	p.await(ctx, "reading")
+	err := p.Publish(ctx, "com.news", "news")
+	return p.await(ctx, "news"), err
+}
+
+func (p *goProbe) handlerGetsOwnEvent(ctx context.Context) (any, error) {
+	err := errors.Join(p.Publish(ctx, "com.own", "unasked"), p.Publish(ctx, "com.own", "asked", client.PublishOptions{IncludeMe: true}))
+	p.await(ctx, "asked")
+	if p.hasSeen("unasked") {
+		return "always", err
+	}
+	return "if asked", err
+}

@@ -1,0 +1,105 @@
+package contract
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// nightlyModule returns the first path that matches a pattern in the modules that only make test-clients-long installs.
+func nightlyModule(t *testing.T, pattern string) string {
+	t.Helper()
+	if !*long {
+		t.Skip("make test-clients-long runs this")
+	}
+	pattern, err := filepath.Abs(filepath.Join("frameworks/node_modules", pattern))
+	must(t, err)
+	found, _ := filepath.Glob(pattern)
+	if len(found) == 0 {
+		t.Fatalf("%s is missing: run make test-clients-long", pattern)
+	}
+	return found[0]
+}
+
+// Under Bun, a service from the archive keeps a quiet connection, and still notices a dead router.
+func TestBun(t *testing.T) {
+	bun := nightlyModule(t, "@oven/bun-*/bin/bun")
+	program := filepath.Join(javascriptProject(t, "programs"), "program.js")
+	for name, scenario := range map[string]func(*testing.T, *world){
+		"QuietConnection": quietConnection, "FrozenRouter": frozenRouter, "Rollout": rollout, "SIGTERM": sigterm, "Values": values,
+		"SlowReader": slowReader, "LogIn": logIn,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newWorld(t)
+			w.command = []string{bun, "--no-install", program}
+			w.env = []string{"DO_NOT_TRACK=1"}
+			scenario(t, w)
+		})
+	}
+}
+
+// quietConnection makes a call that lasts three times the silence timeout.
+func quietConnection(t *testing.T, w *world) {
+	w.start(setup{})
+	one := w.service("one", "WAMP_SILENCE_TIMEOUT=4")
+	answer := w.caller().do(callOf("slow", charge, "slow", 12_000))
+	if connections := strings.Count(one.log(), "connected to"); answer.Error != "" || connections != 1 {
+		t.Errorf("got %+v, after %d connections", answer, connections)
+	}
+}
+
+// The example's service runs from a bundle that webpack has made with the manual's setting.
+func TestWebpack(t *testing.T) {
+	webpack := nightlyModule(t, "webpack")
+	project := javascriptProject(t, "../../examples/javascript")
+	run(t, project, "node", "-e", "require("+strconv.Quote(webpack)+`)(
+		{ entry: './service.js', target: 'node', mode: 'production', externals: { vertx: 'commonjs vertx' } },
+		(error, stats) => { if (error || stats.hasErrors()) throw error ?? stats.toString(); })`)
+	must(t, os.RemoveAll(filepath.Join(project, "node_modules")))
+	w := newWorld(t)
+	w.start(setup{})
+	startProcess(t, "bundle", []string{"node", filepath.Join(project, "dist", "main.js")}, w.settings("bundle")...).awaitLog(`ready \(`)
+	if got := probeOutcome(w.peer(0).Call(t.Context(), "com.example.greet", "world")); got != "Hello world, from bundle" {
+		t.Errorf("got %q", got)
+	}
+}
+
+// A Next.js site with the manual's code builds from the archive. Its server calls, and its page subscribes in Chromium.
+func TestNextJS(t *testing.T) {
+	modules := nightlyModule(t, ".")
+	project := javascriptProject(t, "testdata/next")
+	must(t, os.CopyFS(filepath.Join(project, "app"), os.DirFS("testdata/next/app")))
+	run(t, project, "cp", "-R", modules, ".") // Turbopack follows no link out of a project
+	w := newWorld(t)
+	w.start(setup{})
+	env := append(w.settings("site"), "NEXT_TELEMETRY_DISABLED=1", "NEXT_IGNORE_INCORRECT_LOCKFILE=1", "NEXT_PUBLIC_ROUTER="+w.address(0))
+	next := filepath.Join(project, "node_modules", ".bin", "next")
+	if startProcess(t, "next build", []string{next, "build", project}, env...).exitCode() != 0 {
+		t.Fatal("the build has failed")
+	}
+	site := startProcess(t, "next start", []string{next, "start", project, "--hostname", w.ip, "--port", "0"}, env...)
+	site.prints("Ready")
+	url := regexp.MustCompile(`http://[\d.]+:\d+`).FindString(site.output())
+
+	backend := w.peer(0)
+	_, err := backend.Register(t.Context(), "com.example.greet", client.Func(func(_ context.Context, _ *client.Invocation, name string) (string, error) {
+		return "hello " + name, nil
+	}))
+	must(t, err)
+	expectBody(t, url+"/greeting", "hello world")
+
+	p := w.browse(project, "")
+	must(t, chromedp.Do(p.ctx, chromedp.Navigate(url)))
+	p.shows("#state", "ready")
+	must(t, backend.Publish(t.Context(), "com.chat.lobby", "welcome"))
+	p.shows("h2", "welcome")
+}

@@ -1,0 +1,75 @@
+package contract
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// probes are the scenarios in which a test client has to agree with a router. Each is a procedure of programs/probe.py,
+// programs/probe.js and goProbe, whose answer describes what it has observed.
+var probes = []struct {
+	name, want string
+	// byDefault has the answers that differ without the option realistic, by language. Users' tests rely on them.
+	byDefault map[string]string
+	// except names a language that lacks the feature.
+	except string
+}{
+	{name: "hook", want: "com.refused"},
+	{name: "concurrency", want: "2", byDefault: map[string]string{"python": "5", "javascript": "5", "go": "5"}},
+	{name: "canceled_call_ran", want: "false", byDefault: map[string]string{"python": "true", "javascript": "true", "go": "true"}},
+	{name: "missing", want: "wamp.error.no_such_procedure, not executed"},
+	{name: "passed_on", want: "wamp.error.runtime_error", byDefault: map[string]string{"go": "wamp.error.no_such_procedure"}},
+	{name: "session", want: "true", byDefault: map[string]string{"javascript": "false"}, except: "go"},
+	{name: "job_reads_own_event", want: "true", byDefault: map[string]string{"javascript": "false"}},
+	{name: "handler_gets_own_event", want: "if asked", byDefault: map[string]string{"javascript": "never"}},
+}
+
+func TestTestClients(t *testing.T) {
+	t.Parallel()
+	for _, l := range languages {
+		if l.variant {
+			continue
+		}
+		for _, mode := range []string{"router", "realistic", "default"} {
+			t.Run(l.name+"/"+mode, func(t *testing.T) {
+				t.Parallel()
+				var names, want []string
+				for _, p := range probes {
+					if p.except == l.name {
+						continue
+					}
+					if mode == "default" {
+						p.want = cmp.Or(p.byDefault[l.name], p.want)
+					}
+					names = append(names, p.name)
+					want = append(want, p.want)
+				}
+				if got := runProbes(t, l, mode, names); !slices.Equal(got, want) {
+					t.Errorf("for  %q\ngot  %q\nwant %q", names, got, want)
+				}
+			})
+		}
+	}
+}
+
+// runProbes returns the answer of each scenario.
+func runProbes(t *testing.T, l language, mode string, names []string) []string {
+	t.Helper()
+	w := newWorld(t)
+	if mode == "router" {
+		w.start(setup{})
+	}
+	if l.name == "go" {
+		return runGoProbes(w, mode, names)
+	}
+	command, env := l.prepare(t)
+	last := len(command) - 1
+	command[last] = strings.Replace(command[last], "program.", "probe.", 1)
+	probe := startProcess(t, "probe", slices.Concat(command, []string{mode}, names), append(env, w.settings("probe")...)...)
+	if code := probe.exitCode(); code != 0 {
+		t.Errorf("the probe has exited with %d", code)
+	}
+	return strings.Split(strings.TrimSpace(probe.output()), "\n")
+}

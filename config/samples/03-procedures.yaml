@@ -56,6 +56,9 @@ spec:
   invoke: random
   failover: {}
   idempotent: true
+  concurrency: 100 # open calls at each callee
+  queue:
+    timeout: 5s # further calls wait for this long, and are then refused
 ---
 # One callee in the whole cluster; a second one is refused. While it restarts, calls wait for it.
 apiVersion: wamp-operator.io/v1alpha1

@@ -50,6 +50,9 @@ spec:
   clusterRef: {name: shop}
   realm: realm1
   invoke: roundrobin # all instances get calls, and one of them runs the job
+  concurrency: 100 # open calls of each procedure at each instance
+  queue: {timeout: 5s} # further calls wait for this long, and are then refused
   procedures:
   - {uri: com.shop.stock., match: prefix}
   - {uri: com.shop.stock.price, idempotent: true}
+  - {uri: com.shop.stock.catalog, concurrency: 4}

@@ -130,6 +130,7 @@ func (d *day) run(ctx context.Context, plan []scenario) error {
 	}
 	if d.Programs.OldRouter {
 		d.original.removeDuringHandover()
+		d.original.removeQueues()
 	}
 	d.ctx = ctx
 	d.manifest = d.original

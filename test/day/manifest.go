@@ -68,6 +68,8 @@ func loadManifest(repo string, settings Settings) (*manifest, error) {
 		merged.ClusterRef = own.ClusterRef
 		merged.Invoke = own.Invoke
 		merged.Procedures = own.Procedures
+		merged.Concurrency = own.Concurrency
+		merged.Queue = own.Queue
 		m.Services[name] = merged
 	}
 	return m, nil
@@ -116,6 +118,13 @@ func (m *manifest) removeDuringHandover() {
 		for i := range service.Procedures {
 			service.Procedures[i].DuringHandover = ""
 		}
+	}
+}
+
+// removeQueues suits the manifest to routers before 0.8.0, which refuse the field queue in the same way.
+func (m *manifest) removeQueues() {
+	for _, service := range m.Services {
+		service.Queue = nil
 	}
 }
 

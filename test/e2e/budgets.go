@@ -76,7 +76,11 @@ const (
 	placementTime       = "placement"
 	placementAnswer     = "placement-node"
 	manyFailed          = "many-failed"
-	uninstallTime       = "uninstall"
+
+	overloadUnused        = "overload-unused"
+	overloadRolloutUnused = "overload-rollout-unused"
+	overloadFailed        = "overload-failed"
+	uninstallTime         = "uninstall"
 )
 
 // Budgets are all of them, in the order in which they are documented.
@@ -137,6 +141,9 @@ var Budgets = []Budget{
 	{placementTime, "s", 120, "each of three nodes has been drained in turn, until no node has the majority of the routers"},
 	{placementAnswer, "s", 7, "... then the node with the most routers dies: the longest time without an answer for a caller of the Go example"},
 	{manyFailed, "calls", 0, "calls that failed while the routers were replaced under 500 WampServices and 2,000 WampProcedures"},
+	{overloadUnused, "%", 25, "the shop's pool gets five times the calls that it can answer: its capacity that successful calls do not use"},
+	{overloadRolloutUnused, "%", 50, "... while the routers get another image"},
+	{overloadFailed, "calls", 0, "calls that failed meanwhile, other than those that the queue refused"},
 }
 
 func budget(name string) (Budget, bool) {

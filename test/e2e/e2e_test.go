@@ -115,6 +115,7 @@ func broken(t *testing.T, b *bench) {
 func withExamples(t *testing.T, b *bench) {
 	b.local(t, "Releases of the callees", func(t *testing.T, ctx context.Context) { releases(t, ctx, b.exampleSite(t, ctx)) })
 	b.local(t, "Releases of the shop", func(t *testing.T, ctx context.Context) { shopReleases(t, ctx, b) })
+	b.local(t, "Overload of the shop", func(t *testing.T, ctx context.Context) { shopOverloaded(t, ctx, b) })
 	b.local(t, "A node dies behind the Service", func(t *testing.T, ctx context.Context) {
 		nodeDiesBehindService(t, ctx, b.exampleSite(t, ctx))
 		// The WampCluster of the demonstration may have had routers on that node.

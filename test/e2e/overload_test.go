@@ -1,0 +1,144 @@
+package e2e
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const stockDeployment = `
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: stock}
+spec:
+  replicas: 2
+  selector: {matchLabels: {app: stock}}
+  template:
+    metadata: {labels: {app: stock}}
+    spec:
+      readinessGates: [{conditionType: wamp-operator.io/registered}]
+      containers:
+      - name: stock
+        image: shop-stock:dev
+        command: [/app/stock]
+        env:
+        - {name: WAMP_ADDRESS, value: "ws://shop:8080/ws"}
+        - {name: INSTANCE, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+`
+
+const (
+	// Two instances of stock send four catalogs each at once, and a catalog takes at least 3.2 s.
+	catalogPlaces   = 2 * 4
+	catalogDuration = 3200 * time.Millisecond
+	catalogTimeout  = 12 * time.Second
+	overloadFactor  = 5
+)
+
+// shopOverloaded asks the shop's pool for five times the catalogs that it can send, and replaces the routers meanwhile.
+func shopOverloaded(t *testing.T, ctx context.Context, b *bench) {
+	b.Step("The pool of examples/shop at five times its capacity")
+	s := &site{bench: b, namespace: "wamp-shop", cluster: "shop"}
+	image, archive, err := s.Images.BuildRouter(ctx, s.Cluster, nextImage)
+	must(t, err)
+	_, err = s.Cluster.Kube(ctx, "load", archive)
+	must(t, err)
+	s.startStock(t, ctx)
+
+	load := s.startDownloads(t, ctx)
+	time.Sleep(2 * catalogTimeout) // a pool without a queue has collapsed by then
+	s.figure(t, overloadUnused, load.unusedDuring(func() { time.Sleep(10 * catalogDuration) }))
+	s.figure(t, overloadRolloutUnused, load.unusedDuring(func() {
+		s.do(t, ctx, "patch", "wampcluster", s.cluster, "--type=merge", "-p", `{"spec":{"image":"`+image+`"}}`)
+		s.rolledTo(t, ctx, image, 4*time.Minute)
+	}))
+	s.figure(t, overloadUnused, load.unusedDuring(func() { time.Sleep(10 * catalogDuration) }))
+	load.stop()
+
+	s.Say("%d catalogs were sent, and %d refused", load.answered.Load(), load.refused.Load())
+	s.figure(t, overloadFailed, float64(load.failed.Load()))
+	if load.refused.Load() < load.answered.Load() {
+		t.Error("the pool was not overloaded")
+	}
+	_, err = s.Cluster.Kubectl(ctx, "delete", "namespace", s.namespace, "--timeout=90s")
+	must(t, err)
+}
+
+// startStock applies the shop's manifest in a fresh namespace, and returns when its pool serves.
+func (s *site) startStock(t *testing.T, ctx context.Context) {
+	t.Helper()
+	dir := filepath.Join(s.Images.Dir, "stock")
+	build := s.Cluster.Command(ctx, "go", "run", "./hack/images", "-out", dir, "-repo", "docker.io/library", "-tag", "dev", "shop-stock=./examples/shop/stock")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("building stock: %v\n%s", err, out)
+	}
+	_, err := s.Cluster.Kube(ctx, "load", filepath.Join(dir, "shop-stock.tar"))
+	must(t, err)
+	s.fresh(t, ctx)
+	s.do(t, ctx, "apply", "-f", "examples/shop/wamp.yaml")
+	s.whole(t, ctx, 3, 90*time.Second)
+	must(t, s.Cluster.Apply(ctx, s.namespace, stockDeployment))
+	s.kubectl(t, ctx, "rollout", "status", "deployment/stock", "--timeout=90s")
+}
+
+// downloads are calls of the catalog that begin at a fixed rate, whatever becomes of the earlier ones.
+type downloads struct {
+	answered, refused, failed atomic.Int64
+	// stop returns when all calls have ended.
+	stop func()
+}
+
+func (s *site) startDownloads(t *testing.T, ctx context.Context) *downloads {
+	t.Helper()
+	var callers []*client.Client
+	for range 6 { // the Service spreads them over the routers
+		caller, err := client.Dial(ctx, client.Config{Addresses: []string{"ws://" + s.service(t, ctx) + "/ws"}, Realm: "realm1"})
+		must(t, err)
+		t.Cleanup(caller.Close)
+		callers = append(callers, caller)
+	}
+	offering, cancel := context.WithCancel(ctx)
+	var calls sync.WaitGroup
+	d := &downloads{stop: func() {
+		cancel()
+		calls.Wait()
+	}}
+	t.Cleanup(d.stop)
+	calls.Go(func() {
+		tick := time.Tick(catalogDuration / catalogPlaces / overloadFactor)
+		for i := 0; offering.Err() == nil; i++ {
+			calls.Go(func() { d.download(t, ctx, callers[i%len(callers)]) })
+			<-tick
+		}
+	})
+	return d
+}
+
+func (d *downloads) download(t *testing.T, ctx context.Context, caller *client.Client) {
+	discard := client.Progress(func(*client.Result) {})
+	_, err := caller.Call(ctx, "com.shop.stock.catalog", discard, client.CallOptions{Timeout: catalogTimeout, Retry: true})
+	switch {
+	case err == nil:
+		d.answered.Add(1)
+	case errors.Is(err, client.ErrNotExecuted) && errors.Is(err, &client.Error{URI: wamp.ErrTimeout}):
+		d.refused.Add(1)
+	default:
+		d.failed.Add(1)
+		t.Logf("a download failed: %v", err)
+	}
+}
+
+// unusedDuring returns the percentage of the pool's capacity that no successful call has used during an action.
+func (d *downloads) unusedDuring(action func()) float64 {
+	before := d.answered.Load()
+	began := time.Now()
+	action()
+	possible := catalogPlaces * time.Since(began).Seconds() / catalogDuration.Seconds()
+	return max(0, 100*(1-float64(d.answered.Load()-before)/possible))
+}

@@ -21,7 +21,7 @@ func TestScalingQuery(t *testing.T) {
 	known := exposed(t)
 	var series strings.Builder
 	series.WriteString("load 1m\n")
-	for name, values := range map[string][2]string{"in_flight": {"3", "4"}, "waiting": {"5", "0"}} {
+	for name, values := range map[string][2]string{"in_flight": {"3", "4"}, "waiting": {"5", "0"}, "unmet": {"0", "8"}} {
 		metric := "wamp_router_procedure_calls_" + name
 		if _, there := known[metric]; !there {
 			t.Errorf("routers have no metric %s", metric)
@@ -32,7 +32,7 @@ func TestScalingQuery(t *testing.T) {
 		}
 	}
 	expression := strings.Replace(string(query[1]), "<<.LabelMatchers>>", `namespace="wamp",procedure="com.shop.resize",realm="shop"`, 1)
-	if !fires(t, series.String(), expression+" == 12", 0) {
-		t.Errorf("%s is not 12, the sum of\n%s", expression, series.String())
+	if !fires(t, series.String(), expression+" == 20", 0) {
+		t.Errorf("%s is not 20, the sum of\n%s", expression, series.String())
 	}
 }

@@ -1,0 +1,104 @@
+package programs
+
+import (
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+var keyedCache = service("cache", "roundrobin, selection: {by: Key, key: {argument: 0}}")
+
+// serveCache registers the procedures of the cache with a fixed answer, and returns the worker.
+func (w *world) serveCache(worker *client.Client, answer string) *client.Client {
+	handler := answers(func(*client.Invocation) (any, error) { return answer, nil })
+	for _, uri := range []string{"com.cache.put", "com.cache.get"} {
+		_, err := worker.Register(w.ctx, uri, handler, client.Options{"invoke": "roundrobin"})
+		must(w.t, err)
+	}
+	return worker
+}
+
+// keyOwners returns the answer for each of some keys.
+func (w *world) keyOwners(uri string, caller *client.Client) []string {
+	owners := make([]string, 200)
+	for key := range owners {
+		result, err := caller.Call(w.ctx, uri, key, client.CallOptions{Timeout: 10 * time.Second, Idempotent: true})
+		must(w.t, err)
+		must(w.t, result.Decode(&owners[key]))
+	}
+	return owners
+}
+
+// A cache whose workers have no names reads a key where it has written it, also through the release's router.
+func TestKeysOfUnnamedWorkers(t *testing.T) {
+	play := func(w *world) string {
+		for i := range 3 {
+			w.serveCache(w.join(""), fmt.Sprint(i))
+		}
+		reader := w.joinSecond("reader")
+		if slices.Equal(w.keyOwners("com.cache.put", w.join("writer")), w.keyOwners("com.cache.get", reader)) {
+			return "hits"
+		}
+		return "misses"
+	}
+	compare(t, scenario{release: "0.7.0", mixed: true, documents: keyedCache, outcome: "hits", wrongOutcome: "misses", play: play})
+}
+
+// A cache relies on one worker for each key, whichever release the routers of caller and worker have.
+func TestKeysBesideAnOlderRouter(t *testing.T) {
+	play := func(w *world) string {
+		named := w.serveCache(w.joinSecond("named"), "named")
+		for i, instance := range []string{"", "twin", "twin"} {
+			w.serveCache(w.join(instance), fmt.Sprint("first-", i))
+			w.serveCache(w.joinSecond(instance), fmt.Sprint("second-", i))
+		}
+		caller := w.join("caller")
+		owners := w.keyOwners("com.cache.get", caller)
+		agree := slices.Equal(owners, w.keyOwners("com.cache.get", w.joinSecond("caller")))
+
+		named.Close()
+		w.serveCache(w.join("named"), "named")
+		kept := w.await(func() bool { return slices.Equal(owners, w.keyOwners("com.cache.get", caller)) })
+		slices.Sort(owners)
+		return fmt.Sprintf("%d workers have keys; routers agree: %t; a name keeps its keys: %t", len(slices.Compact(owners)), agree, kept)
+	}
+	compare(t, scenario{
+		release: "0.7.0", mixed: true, documents: keyedCache,
+		outcome: "7 workers have keys; routers agree: true; a name keeps its keys: true", play: play,
+	})
+}
+
+// The healthy workers of a random pool share the calls of the ejected ones.
+func TestRandomBesideEjectedWorkers(t *testing.T) {
+	const (
+		broken = 6
+		calls  = 600
+	)
+	play := func(w *world) string {
+		var served [broken + 2]atomic.Int32
+		for i := range served {
+			handler := answers(func(*client.Invocation) (any, error) {
+				if i < broken {
+					return nil, &client.Error{URI: "wamp.error.timeout"}
+				}
+				return served[i].Add(1), nil
+			})
+			_, err := w.join("").Register(w.ctx, "com.pool.work", handler, client.Options{"invoke": "random"})
+			must(w.t, err)
+		}
+		caller := w.join("caller")
+		for range calls {
+			_, _ = caller.Call(w.ctx, "com.pool.work") // the first call of each broken worker fails
+		}
+		if min(served[broken].Load(), served[broken+1].Load()) > calls/3 {
+			return "even"
+		}
+		return "uneven"
+	}
+	documents := service("pool", "random, outlierDetection: {consecutiveFailures: 1}")
+	compare(t, scenario{release: "0.7.0", documents: documents, outcome: "even", wrongOutcome: "uneven", play: play})
+}

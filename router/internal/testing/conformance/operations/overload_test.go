@@ -54,3 +54,23 @@ func TestBacklogIsANoticeAndNoProblem(t *testing.T) {
 		s.expectOverloads("")
 	})
 }
+
+// Five workers would be needed, and a short queue hides four of them from the running and waiting calls.
+func TestRefusedCallsAreReportedAsDemand(t *testing.T) {
+	const fields = "invoke: roundrobin, enforcement: Override, standbys: 0, instanceConcurrency: 1, queue: {timeout: 100ms}"
+	runShop(t, routertest.Config{Replicas: 2}, fields, func(s *shop) {
+		s.instance(0, "a", answersAfter(490*time.Millisecond))
+		for range 200 {
+			s.caller.StartCall("orders.get")
+			time.Sleep(100 * time.Millisecond)
+		}
+		s.expectOverloads(`Overloaded: .* The queue has refused 1[56]\d calls in the last minute\. ` +
+			`Add callees, or raise instanceConcurrency if each can do more at once\.`)
+		s.expectMetricBetween("procedure_calls_unmet", 4, 4)
+
+		time.Sleep(62 * time.Second)
+		s.expectOverloads("")
+		s.expectMetricBetween("procedure_calls_unmet", 0, 0)
+		s.expectMetricBetween("procedure_queue_refusals_total", 155, 165)
+	})
+}

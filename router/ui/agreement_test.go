@@ -31,3 +31,14 @@ func TestPageAgreesWithTheView(t *testing.T) {
 		}
 	})
 }
+
+func TestBacklogOfAJobIsANotice(t *testing.T) {
+	h := newHub(nowhere{})
+	reading := view.Reading{Subject: view.Subject{Realm: "shop", Service: "mail"}, Topic: "com.placed", Backlog: 30}
+	h.peers["a"] = &peer{hub: h, connected: true, reported: &view.Problems{Readings: []view.Reading{reading}}}
+	h.mergeProblems()
+	const want = "The job has yet to handle 30 events of com.placed."
+	if got := h.notices(); len(got) != 1 || got[0].Text != want || got[0].Severity != noticed {
+		t.Errorf("the notices are %+v", got)
+	}
+}

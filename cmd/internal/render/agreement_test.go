@@ -18,8 +18,12 @@ func TestCommandsAgreeWithTheView(t *testing.T) {
 		for name := range c.States {
 			cluster.Addresses[name] = name + ":9090"
 			cluster.Problems[name] = view.NewProblems(c.Problems)
+			cluster.Problems[name].Readings = []view.Reading{{Topic: "com.placed", Backlog: 900, HistoryShare: 0.9, LastGap: now}}
 		}
 		status := NewStatus(cluster, now)
+		if len(status.Notices) != 2 { // a backlog and a possible gap, which need no attention
+			t.Errorf("the notices are %+v", status.Notices)
+		}
 		if row := status.Services[0]; row.Instances != len(c.Roles) || row.Active != c.ActiveName() {
 			t.Errorf("status has %+v", row)
 		}

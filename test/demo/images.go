@@ -68,7 +68,11 @@ func (i *Images) values() (helmArgs []string) {
 	if i.repository() == chartRepository {
 		return nil
 	}
-	return []string{"--set", "image.repository=" + i.repository() + "/wamp-operator", "--set", "router.image.repository=" + i.repository() + "/wamp-router"}
+	return []string{
+		"--reset-then-reuse-values",
+		"--set", "image.repository=" + i.repository() + "/wamp-operator",
+		"--set", "router.image.repository=" + i.repository() + "/wamp-router",
+	}
 }
 
 var appVersion = regexp.MustCompile(`(?m)^appVersion:\s*"?([^"\s]+)`)

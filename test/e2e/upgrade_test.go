@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -35,6 +36,8 @@ type upgraded struct {
 	previousOperator, previousRouter string
 	// resources is what stored returned before the first upgrade.
 	resources string
+	// fromValues is what ofValues returned before the first upgrade.
+	fromValues string
 }
 
 // upgrades are the steps from the previous version to this one and back. Both charts use their own image tags, as
@@ -64,11 +67,12 @@ func (u *upgraded) installPrevious(t *testing.T, ctx context.Context) {
 	previousChart, err := previous.Chart(ctx, u.Cluster.Repo)
 	must(t, err)
 	u.fresh(t, ctx)
-	u.helm(t, ctx, previousChart)
+	u.helm(t, ctx, previousChart, ownValues()...)
 	u.operatorIs(t, ctx, operator.Ref)
 	must(t, u.Cluster.Apply(ctx, u.namespace, upgradeManifest+trafficManifest(u.cluster)))
 	u.whole(t, ctx, 3, 90*time.Second)
 	u.resources = u.stored(t, ctx)
+	u.fromValues = u.ofValues(t, ctx)
 	u.Good("three routers of the previous version are one dealer")
 }
 
@@ -78,7 +82,7 @@ func (u *upgraded) upgradeOperator(t *testing.T, ctx context.Context) {
 	before := u.lives(t, ctx)
 	calls := u.traffic(t, ctx, nil)
 	upgrade := func() {
-		u.helm(t, ctx, "charts/wamp-operator", "router.image.tag="+previous.Tag)
+		u.upgradeAsPrinted(t, ctx, "--set", "router.image.tag="+previous.Tag)
 		u.keepsRouters(t, ctx, chartImage(t, u.bench, "wamp-operator"))
 	}
 	upgrade()
@@ -105,16 +109,18 @@ func (u *upgraded) keepsRouters(t *testing.T, ctx context.Context, image string)
 	u.resourcesKept(t, ctx)
 }
 
-// upgradeRouters upgrades with the chart's own values.
+// upgradeRouters upgrades to the chart's own router image.
 func (u *upgraded) upgradeRouters(t *testing.T, ctx context.Context) {
 	u.Step("The routers of this version take the place of the previous ones, under load")
 	calls := u.traffic(t, ctx, nil)
 	// Old and new routers are all ready only for a moment, which a busy machine can miss.
 	var mixed func() []string
+	var unpin []string
 	if *long {
+		unpin = []string{"--set", "router.image.tag="} // only the long run ends with a pinned image
 		mixed = u.mixtures(t, ctx, u.previousRouter)
 	}
-	u.helm(t, ctx, "charts/wamp-operator")
+	u.upgradeAsPrinted(t, ctx, unpin...)
 	u.rolledTo(t, ctx, chartImage(t, u.bench, "wamp-router"), 3*time.Minute)
 	calls.end(t, ctx, mixedFailed)
 	u.resourcesKept(t, ctx)
@@ -144,6 +150,43 @@ func (u *upgraded) rollBackRouters(t *testing.T, ctx context.Context) {
 	must(t, err)
 }
 
+// ownValues returns the values of the first installation, which each upgrade has to keep. The gate leaves out the chart's
+// WampCluster, because each revision would wait for its Job.
+func ownValues() []string {
+	values := []string{"podAnnotations.team=platform"}
+	if *long {
+		values = append(values, "cluster.enabled=true", "cluster.spec.replicas=0")
+	}
+	return values
+}
+
+// ofValues returns the parts of the installation that ownValues configure.
+func (u *upgraded) ofValues(t *testing.T, ctx context.Context) string {
+	t.Helper()
+	out, err := u.Cluster.Kubectl(ctx, "get", "deployments,wampclusters", "-n", demo.OperatorNamespace, "-o",
+		`jsonpath={range .items[*]}{.kind} {.metadata.uid} {.spec.template.metadata.annotations.team}{"\n"}{end}`)
+	must(t, err)
+	if !strings.Contains(out, "platform") {
+		t.Errorf("the operator lacks the annotation of the release's values:\n%s", out)
+	}
+	return out
+}
+
+// upgradeAsPrinted runs the first command of docs/upgrade.md with further flags, in the namespace of the test's operator.
+func (u *upgraded) upgradeAsPrinted(t *testing.T, ctx context.Context, flags ...string) {
+	t.Helper()
+	page, err := os.ReadFile(filepath.Join(u.Cluster.Repo, "docs/upgrade.md"))
+	must(t, err)
+	printed := regexp.MustCompile(`(?m)^    helm (upgrade .*)$`).FindStringSubmatch(string(page))
+	if printed == nil {
+		t.Fatal("docs/upgrade.md has no command helm upgrade")
+	}
+	args := slices.Concat(strings.Fields(strings.ReplaceAll(printed[1], "wamp-system", demo.OperatorNamespace)), flags)
+	u.Command("helm " + strings.Join(args, " "))
+	_, err = u.Cluster.Helm(ctx, args...)
+	must(t, err)
+}
+
 // rollback returns to a revision of the release, or to the one before the current.
 func (u *upgraded) rollback(t *testing.T, ctx context.Context, revision ...string) {
 	t.Helper()
@@ -159,6 +202,10 @@ func (u *upgraded) resourcesKept(t *testing.T, ctx context.Context) {
 	now := u.stored(t, ctx)
 	if now != u.resources {
 		t.Errorf("the stored resources have changed from\n%s\nto\n%s", u.resources, now)
+	}
+	now = u.ofValues(t, ctx)
+	if now != u.fromValues {
+		t.Errorf("what the release's own values configure has changed from\n%s\nto\n%s", u.fromValues, now)
 	}
 }
 

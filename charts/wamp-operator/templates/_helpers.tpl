@@ -15,7 +15,7 @@
 {{- /* helm upgrade reuses the tag that make deploy has set, and would run the old operator with the new CRDs. */ -}}
 {{- $tag := toString .Values.image.tag }}
 {{- if and (regexMatch "-dev[.][0-9a-f]{16}$" $tag) (not (hasPrefix (printf "%s-dev." .Chart.AppVersion) $tag)) }}
-{{- fail (printf "image.tag %s is a build of make deploy for another version than %s. Run make deploy again, or use the released images with --reset-values" $tag .Chart.AppVersion) }}
+{{- fail (printf "image.tag %s is a build of make deploy for another version than %s. Run make deploy again, or use the chart's own tags with --reset-then-reuse-values --set image.tag=,router.image.tag=" $tag .Chart.AppVersion) }}
 {{- end }}
 {{- end -}}
 

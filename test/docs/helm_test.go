@@ -1,0 +1,79 @@
+package docs
+
+import (
+	"io/fs"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var (
+	// endOfAdvice separates paragraphs, items of lists, rows of tables and commands. It keeps the name of Helm's subcommand.
+	endOfAdvice = regexp.MustCompile(`\n\s*\n|\n\s*(?:- |\d+\. |\|)|\n +(?:helm|kubectl|make)\b`)
+	// passesValues matches a flag with values, and an upgrade "with the value a.b=c".
+	passesValues = regexp.MustCompile("(?s)--set(?:-\\w+)?[ =]|--values[ =]|(?:^|helm)\\supgrade\\b.*(?: -f |values?\\s+`?[\\w.]+=)")
+	firstInstall = regexp.MustCompile(`(?:^|helm)\s(?:install|template)\b`)
+)
+
+// adviceThatDropsValues returns the passages of a text that make Helm forget the values of an installed release.
+func adviceThatDropsValues(text string) []string {
+	return slices.DeleteFunc(endOfAdvice.Split(text, -1), func(advice string) bool {
+		if strings.Contains(advice, "--reset-values") {
+			return false
+		}
+		onlyInstalls := firstInstall.MatchString(advice) && !strings.Contains(advice, "upgrade")
+		return onlyInstalls || !passesValues.MatchString(advice) || strings.Contains(advice, "--reset-then-reuse-values")
+	})
+}
+
+func TestAdviceThatDropsValuesIsRecognized(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]int{
+		"Add `--set a=b` to `helm upgrade`.":                                                          1,
+		"To run only one, pass `--set replicas=1`.":                                                   1,
+		"Run\n`helm upgrade` with the chart value `a.b=c`.":                                           1,
+		"Use the released images with --reset-values":                                                 1,
+		"Run:\n\n    helm upgrade x . \\\n      -f own.yaml":                                          1,
+		"Run:\n\n    helm upgrade x . --reset-then-reuse-values\n    helm upgrade y . --set-json a=1": 1,
+		"Run:\n\n    helm upgrade x . --reset-then-reuse-values \\\n      --set a=b":                  0,
+		"Run:\n\n    helm upgrade x .\n    kubectl apply -f a.yaml\n    helm install y . --set a=b":   0,
+	} {
+		if got := adviceThatDropsValues(text); len(got) != want {
+			t.Errorf("%q has the harmful passages %q, want %d", text, got, want)
+		}
+	}
+}
+
+// An upgrade that passes a value drops all others by default. Without cluster.enabled, the chart deletes its WampCluster.
+func TestPrintedUpgradesKeepValues(t *testing.T) {
+	t.Parallel()
+	skipped := []string{"bin", "dist", "node_modules", "testdata"}
+	kinds := []string{".md", ".txt", ".tpl", ".tmpl", ".gotmpl", ".yaml", ".go"}
+	upgrades := 0
+	err := filepath.WalkDir("..", func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || path == ".." {
+			return err
+		}
+		if entry.IsDir() && (slices.Contains(skipped, entry.Name()) || strings.HasPrefix(entry.Name(), ".")) {
+			return filepath.SkipDir
+		}
+		if entry.IsDir() || !slices.Contains(kinds, filepath.Ext(path)) || strings.HasSuffix(path, "_test.go") {
+			return nil
+		}
+		text := read(t, path)
+		mentions := func(word string) bool { return strings.Contains(text, word) }
+		if !slices.ContainsFunc([]string{"helm", "--set", "-values"}, mentions) {
+			return nil
+		}
+		upgrades += strings.Count(text, "helm upgrade")
+		for _, advice := range adviceThatDropsValues(text) {
+			t.Errorf("%s drops the values of a release; use --reset-then-reuse-values:\n%s", path, advice)
+		}
+		return nil
+	})
+	if err != nil || upgrades == 0 {
+		t.Fatalf("found %d upgrades: %v", upgrades, err)
+	}
+}

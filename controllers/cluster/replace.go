@@ -25,6 +25,10 @@ import (
 // roomWait is the pause between two searches for the room of a router's successor.
 const roomWait = 15 * time.Second
 
+// roomTimeout bounds one such search. The API server waits 10 s for a silent webhook by default. Only its answer after
+// that shows whether pods can be created without the webhook.
+const roomTimeout = 15 * time.Second
+
 // rollout is what is remembered of the replacement of pods between passes; an operator that has
 // forgotten it decides the same a little later.
 type rollout struct {
@@ -40,7 +44,8 @@ type rollout struct {
 	room roomSearch
 	// yielding lasts while no other WampCluster tries the default image.
 	yielding spell
-	// held lasts while the routers are held by what heldBy identifies.
+	// held measures how long one cause has blocked the routers, which decides when the WampCluster is Stalled.
+	// heldBy identifies that cause; see timeHold.
 	held   spell
 	heldBy string
 }
@@ -109,7 +114,7 @@ func (r *Reconciler) replaceIfRoom(ctx context.Context, s *scope, set *appsv1.St
 	if obstacle.Uncertain {
 		s.decision.message += " " + forceAdvice(s, set)
 	}
-	s.requeueAfter(roomWait - s.now.Sub(s.memory.rollout.room.at))
+	s.requeueAfter(max(settle, roomWait-r.Now().Sub(s.memory.rollout.room.at)))
 	return nil
 }
 
@@ -138,7 +143,7 @@ func (r *Reconciler) updateObstacle(ctx context.Context, s *scope, set *appsv1.S
 	if last.subject == subject && s.now.Sub(last.at) < roomWait {
 		return last.obstacle
 	}
-	bounded, cancel := context.WithTimeout(ctx, gracePeriod)
+	bounded, cancel := context.WithTimeout(ctx, roomTimeout)
 	defer cancel()
 	var obstacle placement.Obstacle
 	nodes, err := r.nodes.ByName(bounded)
@@ -148,7 +153,10 @@ func (r *Reconciler) updateObstacle(ctx context.Context, s *scope, set *appsv1.S
 	if err != nil && !apierrors.IsForbidden(err) {
 		ctrl.LoggerFrom(ctx).Error(err, "checking the room for a router's successor", "pod", router.Name)
 	}
-	*last = roomSearch{subject: subject, at: s.now, obstacle: obstacle}
+	// A pass that has run out of time stops no router, and the next pass must not take its search for a success.
+	if ctx.Err() == nil {
+		*last = roomSearch{subject: subject, at: r.Now(), obstacle: obstacle}
+	}
 	return obstacle
 }
 

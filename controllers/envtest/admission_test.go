@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	. "github.com/onsi/gomega"
+	admissionv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -120,6 +121,7 @@ func TestAdmissionOfASuccessor(t *testing.T) {
 				obstacle, err := placement.UpdateObstacle(w.ctx, api, set, router, nil)
 				w.Expect(err).NotTo(HaveOccurred(), way)
 				w.Expect(obstacle.Message).To(MatchRegexp(test.want), way)
+				w.Expect(obstacle.Message).NotTo(MatchRegexp("team.*rbac.updates=false"), way)
 			}
 		})
 	}
@@ -151,4 +153,28 @@ func TestPodSecurityRefusesTheSuccessor(t *testing.T) {
 	var pods corev1.PodList
 	w.Expect(admin.List(w.ctx, &pods, client.InNamespace(w.namespace))).To(Succeed())
 	w.Expect(pods.Items).To(HaveLen(1))
+}
+
+// The obstacle names a remedy, and that remedy works.
+func TestPolicyAgainstBarePods(t *testing.T) {
+	t.Parallel()
+	w := newQuietWorld(t)
+	router, set := w.routerAndSet("{}", "{}")
+	policy := parsed[admissionv1.ValidatingAdmissionPolicy](w, fmt.Sprintf(`
+metadata: {name: %[1]s}
+spec:
+  matchConstraints:
+    namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: %[1]s}}
+    resourceRules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}]
+  validations: [{expression: "request.userInfo.username.endsWith(':statefulset-controller')"}]`, w.namespace))
+	enforced := parsed[admissionv1.ValidatingAdmissionPolicyBinding](w, fmt.Sprintf(
+		"{metadata: {name: %[1]s}, spec: {policyName: %[1]s, validationActions: [Deny]}}", w.namespace))
+	w.create(&policy, &enforced)
+	api := w.operatorClient()
+	w.Eventually(func() (placement.Obstacle, error) {
+		return placement.UpdateObstacle(w.ctx, api, set, router, nil)
+	}).Should(HaveField("Message", ContainSubstring("--set rbac.updates=false")))
+
+	w.withoutUpdateRights()
+	w.Expect(placement.UpdateObstacle(w.ctx, w.operatorClient(), set, router, nil)).To(BeZero())
 }

@@ -47,6 +47,11 @@ func admit(ctx context.Context, api API, set *appsv1.StatefulSet, router *corev1
 	if answer == nil {
 		return admission{pod: submitted}, nil
 	}
+	if isWebhookDown(answer) {
+		return admission{obstacle: Obstacle{Transient: true, Uncertain: true, Message: fmt.Sprintf(
+			"Kubernetes cannot create the successor of %s while an admission webhook is down: %s. Restore the webhook.",
+			router.Name, quote(answer, submitted.GenerateName, router))}}, nil
+	}
 	exceeded, requested := parseExceeded(answer.Error())
 	if exceeded == nil && isRefusal(answer) && mayCreatePods(ctx, api, router.Namespace) {
 		return admission{obstacle: refusal(answer, submitted.GenerateName, router)}, nil
@@ -84,6 +89,12 @@ func admit(ctx context.Context, api API, set *appsv1.StatefulSet, router *corev1
 	return admission{pod: pod}, nil
 }
 
+// isWebhookDown reports whether the API server has failed to call a webhook with failurePolicy Fail. Only the text
+// distinguishes that from other internal errors.
+func isWebhookDown(err error) bool {
+	return apierrors.IsInternalError(err) && strings.Contains(err.Error(), "failed calling webhook")
+}
+
 // isRefusal reports whether the API server has judged a pod, or the operator's right to create it. A webhook with
 // side effects makes it refuse every dry run, which says nothing about the pod.
 func isRefusal(err error) bool {
@@ -102,19 +113,29 @@ func mayCreatePods(ctx context.Context, api API, namespace string) bool {
 // maxQuoted bounds the bytes of a refusal in a condition.
 const maxQuoted = 512
 
-// refusal returns the obstacle for a refused dry run. The generated name is replaced, so that the status does not
+// quote returns the answer to a dry run for a message. The generated name is replaced, so that the status does not
 // change with each try.
-func refusal(answer error, prefix string, router *corev1.Pod) Obstacle {
+func quote(answer error, prefix string, router *corev1.Pod) string {
 	generated := regexp.MustCompile(regexp.QuoteMeta(prefix) + `[a-z0-9]{5}\b`)
 	text := strings.TrimRight(strings.TrimSpace(generated.ReplaceAllLiteralString(answer.Error(), router.Name)), ".")
 	if len(text) > maxQuoted {
 		text = strings.ToValidUTF8(text[:maxQuoted], "") + " …"
 	}
-	return Obstacle{
-		Message: fmt.Sprintf("Kubernetes refuses the successor of %s in a dry run: %s. Correct spec.pod, or the quota or policy.", router.Name, text),
-		// A policy may treat the operator differently from the StatefulSet controller. A quota does not.
-		Uncertain: !strings.Contains(text, "failed quota: "),
+	return text
+}
+
+// avoidDryRuns is the remedy for a policy that admits only the pods of Kubernetes' own controllers.
+const avoidDryRuns = "If a policy refuses only the operator, run helm upgrade with --reset-then-reuse-values --set rbac.updates=false."
+
+// refusal returns the obstacle for a refused dry run.
+func refusal(answer error, prefix string, router *corev1.Pod) Obstacle {
+	text := quote(answer, prefix, router)
+	message := fmt.Sprintf("Kubernetes refuses the successor of %s in a dry run: %s. Correct spec.pod, or the quota or policy.", router.Name, text)
+	// A policy may treat the operator differently from the StatefulSet controller. A quota does not.
+	if strings.Contains(text, "failed quota: ") {
+		return Obstacle{Message: message}
 	}
+	return Obstacle{Uncertain: true, Message: message + " " + avoidDryRuns}
 }
 
 // exceededQuota matches the refusal of Kubernetes' quota admission, which has no structured form.

@@ -118,7 +118,8 @@ func statedRequests(resources corev1.ResourceRequirements) corev1.ResourceList {
 	return stated
 }
 
-// withDefaults returns next with those amounts of admitted that neither template states.
+// withDefaults returns the amounts of the next template, plus the defaults that admission will probably add. An amount counts
+// as a default if the admitted pod has it although its template, previous, did not.
 func withDefaults(next, previous, admitted corev1.ResourceList) corev1.ResourceList {
 	all := corev1.ResourceList{}
 	for name, amount := range admitted {

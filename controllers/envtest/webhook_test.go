@@ -1,0 +1,74 @@
+package envtest
+
+import (
+	"fmt"
+	"net"
+	"testing"
+	"time"
+
+	. "github.com/onsi/gomega"
+	admissionv1 "k8s.io/api/admissionregistration/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/placement"
+)
+
+// silentWebhook installs a webhook for the world's new pods that never answers.
+func (w *world) silentWebhook(policy admissionv1.FailurePolicyType, timeoutSeconds int) *admissionv1.ValidatingWebhookConfiguration {
+	w.t.Helper()
+	listener, err := new(net.ListenConfig).Listen(w.ctx, "tcp", "127.0.0.1:0")
+	w.Expect(err).NotTo(HaveOccurred())
+	w.t.Cleanup(func() { _ = listener.Close() })
+	webhook := parsed[admissionv1.ValidatingWebhookConfiguration](w, fmt.Sprintf(`
+metadata: {name: %[1]s}
+webhooks:
+- name: policy.example.com
+  clientConfig: {url: "https://%[2]s"}
+  failurePolicy: %[3]s
+  timeoutSeconds: %[4]d
+  sideEffects: None
+  admissionReviewVersions: [v1]
+  namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: %[1]s}}
+  rules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}]`, w.namespace, listener.Addr(), policy, timeoutSeconds))
+	w.create(&webhook)
+	return &webhook
+}
+
+func TestOnlyARequiredWebhookIsAnObstacle(t *testing.T) {
+	t.Parallel()
+	w := newQuietWorld(t)
+	router, set := w.routerAndSet("{}", "{}")
+	webhook := w.silentWebhook(admissionv1.Fail, 1)
+	api := w.operatorClient()
+	obstacle := func() (placement.Obstacle, error) { return placement.UpdateObstacle(w.ctx, api, set, router, nil) }
+	w.Eventually(obstacle).Should(And(HaveField("Transient", true), HaveField("Uncertain", true),
+		HaveField("Message", And(ContainSubstring("policy.example.com"), Not(ContainSubstring("rbac.updates"))))))
+
+	webhook.Webhooks[0].FailurePolicy = new(admissionv1.Ignore)
+	w.Expect(admin.Update(w.ctx, webhook)).To(Succeed())
+	w.Eventually(obstacle).Should(BeZero())
+}
+
+// The webhook has Kubernetes' default timeout, so the dry run takes 10 s.
+func TestUpdateWaitsForASilentWebhook(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
+	t.Parallel()
+	w := newWorld(t)
+	w.startKubernetes()
+	cluster := w.cluster("demo", 1)
+	w.startClusters(cluster)
+	before := w.routerUIDs(cluster)
+	webhook := w.silentWebhook(admissionv1.Fail, 10)
+	w.upgradeTo(nextImage)
+	w.Eventually(w.condition(cluster, v1alpha1.ConditionProgressing)).WithTimeout(time.Minute).
+		Should(And(be(metav1.ConditionTrue, "NoRoom"), HaveField("Message", ContainSubstring("admission webhook is down"))))
+	w.Expect(w.condition(cluster, v1alpha1.ConditionStalled)()).To(HaveField("Status", metav1.ConditionFalse))
+	w.Expect(w.routerUIDs(cluster)).To(Equal(before))
+
+	w.Expect(admin.Delete(w.ctx, webhook)).To(Succeed())
+	w.upgradeTo(nextImage) // a new operator tries again without a pause
+	w.awaitImage(nextImage, cluster)
+}

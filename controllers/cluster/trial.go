@@ -62,7 +62,7 @@ func (t *trials) forget(cluster types.UID) {
 	delete(t.begun, cluster)
 }
 
-// recordOf returns the record of a WampCluster's images. A trial ends when the WampCluster is to run another image.
+// recordOf returns the record of a WampCluster's images. A trial is forgotten only when the default image changes.
 func (r *Reconciler) recordOf(cluster *v1alpha1.WampCluster, set *appsv1.StatefulSet) trial.Record {
 	r.trials.mu.Lock()
 	defer r.trials.mu.Unlock()
@@ -71,7 +71,7 @@ func (r *Reconciler) recordOf(cluster *v1alpha1.WampCluster, set *appsv1.Statefu
 		record.Trying = r.Image
 		record.Since = since
 	}
-	if record.Trying != r.Image || cluster.Spec.Image != "" {
+	if record.Trying != r.Image {
 		return trial.Record{Served: record.Served}
 	}
 	return record
@@ -173,7 +173,7 @@ func (r *Reconciler) awaitTrial(s *scope, set *appsv1.StatefulSet, other *trial.
 	return wait
 }
 
-// otherTrials returns the other WampClusters of this operator that use the default image.
+// otherTrials returns the part that each other WampCluster of this operator has in the trial of the default image.
 func (r *Reconciler) otherTrials(ctx context.Context, s *scope) ([]trial.Cluster, error) {
 	var clusters v1alpha1.WampClusterList
 	err := r.Client.List(ctx, &clusters, client.UnsafeDisableDeepCopy)
@@ -183,7 +183,7 @@ func (r *Reconciler) otherTrials(ctx context.Context, s *scope) ([]trial.Cluster
 	var others []trial.Cluster
 	for i := range clusters.Items {
 		cluster := &clusters.Items[i]
-		if cluster.UID == s.cluster.UID || cluster.Spec.Image != "" || cluster.DeletionTimestamp != nil {
+		if cluster.UID == s.cluster.UID || cluster.DeletionTimestamp != nil {
 			continue
 		}
 		// A WampCluster whose owner cannot be read is not reconciled either.
@@ -210,7 +210,12 @@ func (r *Reconciler) trialOf(ctx context.Context, cluster *v1alpha1.WampCluster,
 	}
 	record := r.recordOf(cluster, set)
 	if record.Trying == "" {
-		result.Candidate = canSpareRouter(cluster) && isFreeToUpdate(cluster)
+		result.Candidate = cluster.Spec.Image == "" && canSpareRouter(cluster) && isFreeToUpdate(cluster)
+		return result, nil
+	}
+	if cluster.Spec.Image != "" && cluster.Spec.Image != r.Image {
+		result.State = trial.Failed
+		result.Failure = "its spec.image was set before a router became ready; remove that field to repeat the trial."
 		return result, nil
 	}
 	var pods corev1.PodList

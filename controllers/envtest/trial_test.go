@@ -83,6 +83,33 @@ func TestMissingDefaultImageCostsOneRouter(t *testing.T) {
 	w.Expect(w.routerUIDs(alone)).To(Equal(before[alone]))
 }
 
+func TestFailedTrialOutlivesTheRescueOfItsCluster(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
+	t.Parallel()
+	w := newWorld(t)
+	w.startKubernetes()
+	spared := w.cluster("spared", 1)
+	tried := w.cluster("tried", 2)
+	w.startClusters(spared, tried)
+	before := w.routerUIDs(spared)
+	w.upgradeTo(brokenImage)
+	held := be(metav1.ConditionTrue, "ImageTrialFailed")
+	w.Eventually(w.condition(spared, v1alpha1.ConditionStalled)).Should(held)
+
+	w.patch(tried, fmt.Sprintf(`{"spec":{"image":%q}}`, routerImage))
+	w.awaitImage(routerImage, tried)
+	w.upgradeTo(brokenImage) // the next operator has only the record
+	w.Eventually(w.condition(spared, v1alpha1.ConditionStalled)).Should(And(held, HaveField("Message", ContainSubstring("its spec.image was set"))))
+	w.Expect(w.routerUIDs(spared)).To(Equal(before))
+
+	// The rescued WampCluster neither tries the next image nor holds it up.
+	w.upgradeTo(nextImage)
+	w.awaitImage(nextImage, spared)
+	w.Expect(w.imagesOf("tried", 2)()).To(HaveEach(routerImage))
+}
+
 // The WampCluster that could spare a router is held by its budgets. So the single router goes first.
 func TestStuckClusterPassesTheTrialOn(t *testing.T) {
 	if testing.Short() {

@@ -6,6 +6,7 @@
 //   - The router becomes ready. The image is recorded as served, and nothing waits for it again, not even after a
 //     later upgrade and a rollback.
 //   - The image cannot be pulled, or its router crashes or stays unready. The others keep waiting.
+//   - The owner selects another image with spec.image first. That counts as a failure, since it is how owners repair one.
 //   - The pod does not get as far as its image, for example for lack of a node. Another WampCluster tries the image.
 //
 // An image fails only in a WampCluster that stopped a ready router for it, so an already broken one blocks no other.
@@ -69,7 +70,7 @@ const (
 	Failed
 )
 
-// Cluster is a WampCluster that uses the default image.
+// Cluster is the part that one WampCluster has in the trial of the default image.
 type Cluster struct {
 	Name  types.NamespacedName
 	State State

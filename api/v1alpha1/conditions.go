@@ -22,7 +22,7 @@ const (
 	ConditionProgressing = "Progressing"
 	// ConditionConsistent: the routers of a WampCluster hold the same callee lists.
 	ConditionConsistent = "Consistent"
-	// ConditionResourcesSufficient: no router of a WampCluster reports that its CPU limit delays its heartbeats.
+	// ConditionResourcesSufficient: no router of a WampCluster was OOM-killed recently, or reports that its CPU limit delays its heartbeats.
 	ConditionResourcesSufficient = "ResourcesSufficient"
 	// ConditionStalled: nothing goes on until somebody changes something; tools that know nothing of
 	// this API, kstatus among them, take it for a failure. Its message says what to change.

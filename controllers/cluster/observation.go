@@ -53,6 +53,8 @@ type observation struct {
 	hold *hold
 	// refusedObjects has a warning for each optional object that Kubernetes refuses.
 	refusedObjects string
+	// memoryShortage describes a recent OOM kill of a router. It is empty without one.
+	memoryShortage string
 	// paused is spec.paused.
 	paused bool
 	// last is what the status says of the routers, as long as some of them have still to be heard
@@ -265,6 +267,9 @@ func trouble(pod *corev1.Pod) (text string, stuck bool) {
 			why := ": see its log."
 			if last := c.LastTerminationState.Terminated; last != nil {
 				why = fmt.Sprintf(" with exit code %d: see its log.", last.ExitCode)
+				if last.Reason == oomKilled {
+					why = " for lack of memory (OOMKilled): raise the memory in spec.pod.resources."
+				}
 			}
 			return "the router keeps crashing" + why, c.RestartCount >= crashes
 		case waiting == nil || slices.Contains(starting, waiting.Reason):

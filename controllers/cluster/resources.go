@@ -2,20 +2,34 @@ package cluster
 
 import (
 	"fmt"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
 // Reasons of the condition ResourcesSufficient.
 const (
 	ReasonNoShortage     = "NoShortage"
 	ReasonCPULimitTooLow = "CPULimitTooLow"
+	reasonOutOfMemory    = "OutOfMemory"
 )
 
-// resourcesSufficient reports whether the routers get the CPU time that their heartbeats need. It is no part of Ready:
-// such routers serve, but under load the others may drop them.
+// oomKilled is the reason that Kubernetes gives for a container that the kernel has killed for lack of memory.
+const oomKilled = "OOMKilled"
+
+// oomReportTime is how long an OOM kill is reported. Routers report a shortage of CPU for as long.
+const oomReportTime = 10 * time.Minute
+
+// resourcesSufficient returns whether the routers get the memory that they need, and the CPU time for their heartbeats.
+// It is no part of Ready: such routers serve, but may fail under load.
 func resourcesSufficient(o observation) conditions.State {
+	if o.memoryShortage != "" {
+		return conditions.False(reasonOutOfMemory, o.memoryShortage)
+	}
 	for _, pod := range o.pods {
 		state := o.view.Replicas[pod.name].State
 		if state != nil && state.CPUShortage != "" {
@@ -24,8 +38,45 @@ func resourcesSufficient(o observation) conditions.State {
 		}
 	}
 	last, kept := o.last[v1alpha1.ConditionResourcesSufficient]
-	if kept {
+	if kept && last.Reason != reasonOutOfMemory {
 		return last
 	}
-	return conditions.True(ReasonNoShortage, "No router reports that its CPU limit delays its heartbeats.")
+	return conditions.True(ReasonNoShortage, "No router was OOM-killed recently, or reports that its CPU limit delays its heartbeats.")
+}
+
+// memoryShortage returns the message about a router that was OOM-killed within oomReportTime, or "". It requests a pass
+// for the end of that time.
+func memoryShortage(s *scope) string {
+	for i := range s.pods {
+		pod := &s.pods[i]
+		remaining := lastOOMKill(pod).Add(oomReportTime).Sub(s.now)
+		if remaining > 0 {
+			s.requeueAfter(remaining)
+			return oomMessage(pod)
+		}
+	}
+	return ""
+}
+
+// lastOOMKill returns when the router of a pod was OOM-killed. It is zero if the pod's status shows no such kill.
+func lastOOMKill(pod *corev1.Pod) time.Time {
+	for _, c := range pod.Status.ContainerStatuses {
+		for _, end := range []*corev1.ContainerStateTerminated{c.State.Terminated, c.LastTerminationState.Terminated} {
+			if c.Name == resource.ContainerName && end != nil && end.Reason == oomKilled {
+				return end.FinishedAt.Time
+			}
+		}
+	}
+	return time.Time{}
+}
+
+// oomMessage returns the remedy for an OOM kill. It names the pod's own limit, which a LimitRange may have set.
+func oomMessage(pod *corev1.Pod) string {
+	for _, c := range pod.Spec.Containers {
+		if limit := c.Resources.Limits.Memory(); c.Name == resource.ContainerName && !limit.IsZero() {
+			return fmt.Sprintf("Router %s was OOM-killed with a memory limit of %s: raise spec.pod.resources.limits.memory, or lower spec.limits.connections.",
+				pod.Name, limit)
+		}
+	}
+	return fmt.Sprintf("Router %s was OOM-killed without a memory limit, so its node ran out of memory: raise spec.pod.resources.requests.memory.", pod.Name)
 }

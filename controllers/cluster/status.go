@@ -173,6 +173,7 @@ func (r *Reconciler) observation(ctx context.Context, s *scope) observation {
 	}
 	o.decision = s.decision
 	o.hold = s.timeHold(holdOf(s, o.outdated, o.lost))
+	o.memoryShortage = memoryShortage(s)
 	o.scaling = scalingWait(s)
 	o.refusedObjects = refusedObjects(s)
 	o.disagreement = s.patiently(disagreement(s.view))

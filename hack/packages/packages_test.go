@@ -1,7 +1,9 @@
 package main
 
 import (
+	"archive/zip"
 	"bytes"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -36,6 +38,26 @@ func TestArchivesAreReproducible(t *testing.T) {
 	for _, name := range []string{"wamp_service-1.2.3rc1-py3-none-any.whl", "wamp-service-1.2.3-rc.1.tgz"} {
 		if !bytes.Equal(content(t, filepath.Join(folders[0], name)), content(t, filepath.Join(folders[1], name))) {
 			t.Errorf("two builds of %s differ", name)
+		}
+	}
+}
+
+// PyPI refuses data descriptors, although pip installs a wheel that has them.
+func TestWheelHasNoDataDescriptors(t *testing.T) {
+	created := time.Unix(1e9, 0).UTC()
+	built, err := wheel(os.DirFS("../../clients/python"), "1.2.3", created)
+	if err != nil {
+		t.Fatal(err)
+	}
+	archive, err := zip.NewReader(bytes.NewReader(built.data), int64(len(built.data)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	const hasDataDescriptor = 1 << 3
+	for _, member := range archive.File {
+		_, err := fs.ReadFile(archive, member.Name) // verifies size and checksum
+		if err != nil || member.Flags&hasDataDescriptor != 0 || !member.Modified.Equal(created) {
+			t.Errorf("%s has the flags %#x and the time %s; reading it: %v", member.Name, member.Flags, member.Modified, err)
 		}
 	}
 }

@@ -3,9 +3,11 @@ package main
 import (
 	"archive/zip"
 	"bytes"
+	"compress/flate"
 	"crypto/sha256"
 	"encoding/base64"
 	"fmt"
+	"hash/crc32"
 	"io/fs"
 	"regexp"
 	"strings"
@@ -114,16 +116,44 @@ func wheel(source fs.FS, version string, created time.Time) (file, error) {
 	var out bytes.Buffer
 	archive := zip.NewWriter(&out)
 	for _, f := range files {
-		header := &zip.FileHeader{Name: f.name, Method: zip.Deflate, Modified: created}
-		header.SetMode(0o644)
-		member, err := archive.CreateHeader(header)
-		if err != nil {
-			return file{}, err
-		}
-		if _, err := member.Write(f.data); err != nil {
+		if err := addMember(archive, f, created); err != nil {
 			return file{}, err
 		}
 	}
 	err = archive.Close()
 	return file{module + "-" + version + "-py3-none-any.whl", out.Bytes()}, err
+}
+
+// addMember adds a file with its sizes and checksum in its local header. Writer.CreateHeader would put those into a
+// data descriptor, and PyPI refuses a wheel that has one.
+func addMember(archive *zip.Writer, f file, created time.Time) error {
+	var compressed bytes.Buffer
+	compressor, err := flate.NewWriter(&compressed, flate.DefaultCompression)
+	if err != nil {
+		return err
+	}
+	if _, err := compressor.Write(f.data); err != nil {
+		return err
+	}
+	if err := compressor.Close(); err != nil {
+		return err
+	}
+	const zipVersion = 20 // 2.0 introduced Deflate
+	header := &zip.FileHeader{
+		Name:               f.name,
+		Method:             zip.Deflate,
+		CreatorVersion:     zipVersion,
+		ReaderVersion:      zipVersion,
+		CRC32:              crc32.ChecksumIEEE(f.data),
+		CompressedSize64:   uint64(compressed.Len()),
+		UncompressedSize64: uint64(len(f.data)),
+	}
+	header.SetMode(0o644)
+	header.SetModTime(created) //nolint:staticcheck // CreateRaw ignores the field Modified
+	member, err := archive.CreateRaw(header)
+	if err != nil {
+		return err
+	}
+	_, err = compressed.WriteTo(member)
+	return err
 }

@@ -63,6 +63,7 @@ func TestNotes(t *testing.T) {
 		"[this](" + repository + "/blob/v1.2.3/docs/upgrade.md#rolling-back)",
 		"[that](" + repository + "/blob/v1.2.3/CHANGELOG.md#122)",
 		"[the rest](https://example.com/a).\n\n### Install",
+		"npm install ./wamp-service-1.2.3.tgz\n", // npm 12 refuses a URL
 		"cosign verify ghcr.io/another-owner/$name:1.2.3",
 		"--certificate-identity " + repository + "/.github/workflows/" + filepath.Base(workflowFile) + "@refs/tags/v1.2.3",
 	} {

@@ -99,7 +99,7 @@ func publishLocally(t *testing.T) *rehearsal {
 
 	authority := filepath.Join(r.dir, "authority.pem")
 	must(t, os.WriteFile(authority, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: r.server.Certificate().Raw}), 0o644))
-	for _, variable := range []string{"SSL_CERT_FILE", "PIP_CERT", "REQUESTS_CA_BUNDLE", "npm_config_cafile"} {
+	for _, variable := range []string{"SSL_CERT_FILE", "CURL_CA_BUNDLE", "PIP_CERT", "REQUESTS_CA_BUNDLE", "npm_config_cafile"} {
 		t.Setenv(variable, authority)
 	}
 	for _, variable := range []string{"DOCKER_CONFIG", "HELM_CONFIG_HOME", "HELM_CACHE_HOME", "KUBECACHEDIR", "npm_config_cache"} {
@@ -249,7 +249,7 @@ func (r *rehearsal) checkPip() {
 
 // checkNPM installs the npm archive with empty packages in place of its dependencies, which need the network.
 func (r *rehearsal) checkNPM() {
-	if !r.has("npm") {
+	if !r.has("npm") || !r.has("curl") {
 		return
 	}
 	data, err := os.ReadFile("clients/javascript/package.json")
@@ -265,7 +265,10 @@ func (r *rehearsal) checkNPM() {
 	project, err := json.Marshal(map[string]any{"overrides": overrides})
 	must(r.t, err)
 	must(r.t, os.WriteFile(filepath.Join(r.dir, "package.json"), project, 0o644))
+	r.run(r.command("curl "))
 	r.run(r.command("npm "), "npm_config_registry="+r.server.URL, "npm_config_audit=false", "npm_config_update_notifier=false")
+	// npm 12 refuses a dependency on a URL. The npm of this machine may be older.
+	r.expect(r.run("cat package.json"), `"file:wamp-service-`)
 	// npm accepts the provenance of a package only from the repository that the package names.
 	r.expect(r.run("cat node_modules/wamp-service/package.json"), "git+"+r.home.URL+".git")
 }

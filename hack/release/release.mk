@@ -22,6 +22,7 @@ SYSTEMS ?= linux
 # Make a release of the newest commit twice, in different places: it has to be the same (SYSTEMS=linux,darwin,windows for all).
 .PHONY: release-check
 release-check: kube-tool
+	@$(GO_TEST) -short ./hack/packages ./$(RELEASE_SRC)
 	@set -e; bin="$$($(KUBE) binaries helm kubectl)"; at=$$(mktemp -d); trap 'rm -rf "$$at"' EXIT; \
 	for place in one another/place; do \
 		git clone --quiet --no-local --no-tags . "$$at/$$place"; \

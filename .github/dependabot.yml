@@ -24,7 +24,7 @@ updates:
   directory: /
   schedule: {interval: monthly}
 - package-ecosystem: github-actions
-  directory: /
+  directories: [/, /.github/actions/setup]
   schedule: {interval: monthly}
   groups:
     actions:

@@ -6,19 +6,21 @@ on:
 permissions:
   contents: read
 jobs:
-  # A wrong tag fails here, and not after the gate.
+  # A wrong tag or a known vulnerability fails here, and not after the gate.
   tag:
     runs-on: ubuntu-24.04
-    timeout-minutes: 10
+    timeout-minutes: 20
     steps:
-    - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+    - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       with:
         persist-credentials: false
-    - uses: actions/setup-go@d35c59abb061a4a6fb18e82ac0862c26744d6ab5 # v5.5.0
+    - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
       with:
         go-version: "1.26.x"
+        check-latest: true
         cache: false
     - run: go run ./hack/release -check -version "$GITHUB_REF_NAME"
+    - run: make vulncheck
   gate:
     needs: [tag]
     uses: ./.github/workflows/ci.yml
@@ -34,17 +36,16 @@ jobs:
       id-token: write # the identity that signs
       attestations: write # provenance
     steps:
-    - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+    - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       with:
         persist-credentials: false
-    - uses: actions/setup-go@d35c59abb061a4a6fb18e82ac0862c26744d6ab5 # v5.5.0
+    - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
       with:
         go-version: "1.26.x" # the newest patch; go.mod names the oldest
         check-latest: true
         cache: false # nothing that another run left goes into a release
-    - run: make vulncheck
     - run: make release VERSION="$GITHUB_REF_NAME"
-    - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+    - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
       with:
         name: dist
         path: dist
@@ -60,7 +61,7 @@ jobs:
     - name: Push the images and the chart
       id: push
       run: go run ./hack/release -push -out dist >> "$GITHUB_OUTPUT"
-    - uses: sigstore/cosign-installer@faadad0cce49287aee09b3a48701e75088a2c6ad # v4.0.0
+    - uses: sigstore/cosign-installer@6f9f17788090df1f26f669e9d70d6ae9567deba6 # v4.1.2
     - name: Sign the images and the chart
       env:
         REGISTRY: ${{ steps.push.outputs.registry }}
@@ -72,19 +73,21 @@ jobs:
           cosign sign --yes "$REGISTRY/$reference"
         done
     - name: Attest the provenance of the operator's image
-      uses: actions/attest-build-provenance@977bb373ede98d70efdf65b84cb5f73e068dcc2a # v3.0.0
+      uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
       with:
         subject-name: ${{ steps.push.outputs.registry }}/wamp-operator
         subject-digest: ${{ steps.push.outputs.wamp-operator }}
         push-to-registry: true
+        create-storage-record: false # needs an organization and a further permission
     - name: Attest the provenance of the router's image
-      uses: actions/attest-build-provenance@977bb373ede98d70efdf65b84cb5f73e068dcc2a # v3.0.0
+      uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
       with:
         subject-name: ${{ steps.push.outputs.registry }}/wamp-router
         subject-digest: ${{ steps.push.outputs.wamp-router }}
         push-to-registry: true
+        create-storage-record: false # needs an organization and a further permission
     - name: Attest the provenance of the files
-      uses: actions/attest-build-provenance@977bb373ede98d70efdf65b84cb5f73e068dcc2a # v3.0.0
+      uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
       with:
         subject-path: dist/*
   publish:
@@ -94,7 +97,7 @@ jobs:
     permissions:
       contents: write # the release and its files
     steps:
-    - uses: actions/download-artifact@d3f86a106a0bac45b974a628896c90dbdf5c8093 # v4.3.0
+    - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
       with:
         name: dist
         path: dist
@@ -132,12 +135,12 @@ jobs:
     permissions:
       id-token: write # the identity that PyPI trusts
     steps:
-    - uses: actions/download-artifact@d3f86a106a0bac45b974a628896c90dbdf5c8093 # v4.3.0
+    - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
       with:
         name: dist
         path: dist
     - run: mkdir wheel && cp dist/*.whl wheel/
-    - uses: pypa/gh-action-pypi-publish@ed0c53931b1dc9bd32cbe73a98c7f6766f8a527e # v1.13.0
+    - uses: pypa/gh-action-pypi-publish@dc37677b2e1c63e2034f94d8a5b11f265b73ba33 # v1.14.2
       with:
         packages-dir: wheel
   npm:
@@ -149,11 +152,11 @@ jobs:
     permissions:
       id-token: write # the identity that npm trusts
     steps:
-    - uses: actions/download-artifact@d3f86a106a0bac45b974a628896c90dbdf5c8093 # v4.3.0
+    - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
       with:
         name: dist
         path: dist
-    - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
+    - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
       with:
         node-version: 24 # trusted publishing needs npm 11.5.1
     - name: Publish the package

@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -42,6 +43,41 @@ func TestNothingIsPublishedBeforeTheGate(t *testing.T) {
 	}
 	if jobs["gate"].Uses != "./.github/workflows/ci.yml" || !strings.Contains(jobs["pypi"].If, "vars.") || !strings.Contains(jobs["npm"].If, "vars.") {
 		t.Errorf("the gate is %q, and the packages are published if %q and %q", jobs["gate"].Uses, jobs["pypi"].If, jobs["npm"].If)
+	}
+}
+
+func TestVulnerabilitiesAreCheckedBeforeTheGateAndEachNight(t *testing.T) {
+	check := step{Run: "make vulncheck"}
+	if !slices.Contains(readJobs(t)["tag"].Steps, check) {
+		t.Errorf("the first job of a release does not run %s", check.Run)
+	}
+	data, err := os.ReadFile("../../.github/workflows/nightly.yml")
+	must(t, err)
+	var nightly struct{ Jobs map[string]job }
+	must(t, yaml.Unmarshal(data, &nightly))
+	if !slices.Contains(nightly.Jobs["vulncheck"].Steps, check) {
+		t.Errorf("the nightly workflow does not run %s", check.Run)
+	}
+}
+
+// With one commit for each action, ordinary runs try the versions that a release will use.
+func TestEachActionIsPinnedToOneCommit(t *testing.T) {
+	files, err := filepath.Glob("../../.github/workflows/*.yml")
+	must(t, err)
+	use := regexp.MustCompile(`uses: (\S+)@(.*)`)
+	commit := regexp.MustCompile(`^[0-9a-f]{40} # v[\d.]+$`)
+	pins := map[string]string{}
+	for _, file := range append(files, "../../.github/actions/setup/action.yml") {
+		data, err := os.ReadFile(file)
+		must(t, err)
+		for _, found := range use.FindAllStringSubmatch(string(data), -1) {
+			action := found[1]
+			pin := found[2]
+			if other, seen := pins[action]; !commit.MatchString(pin) || seen && other != pin {
+				t.Errorf("%s uses %s at %q, want a commit with its version; another use has %q", file, action, pin, other)
+			}
+			pins[action] = pin
+		}
 	}
 }
 

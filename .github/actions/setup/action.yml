@@ -7,17 +7,17 @@ inputs:
 runs:
   using: composite
   steps:
-  - uses: actions/setup-go@d35c59abb061a4a6fb18e82ac0862c26744d6ab5 # v5.5.0
+  - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
     id: go
     with:
       go-version: "1.26.x" # the newest patch; go.mod names the oldest
       check-latest: true
       cache: false # all jobs would share one cache
-  - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
+  - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
     with:
       node-version: "22"
   # The key changes with what is slow to build: dependencies, Kubernetes, tools and the previous release.
-  - uses: actions/cache@5a3ec84eff668545956fd18022155c47e93e2684 # v4.2.3
+  - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
     with:
       path: |
         ~/.cache/go-build

@@ -106,6 +106,10 @@ test: $(GOTESTSUM) kube-tool ## Test router, simulation, controllers, chart and 
 		$(GOTESTSUM) --format none --hide-summary skipped,output --raw-command -- cat $(RESULTS)/*.json; \
 		[ $$status = 0 ] && echo PASS || { echo FAIL; exit 1; }
 
+.PHONY: test-quick
+test-quick: ## Test calls and failover on whole routers, for a first verdict; downloads only Go modules
+	@$(LESS_GC) $(GO_TEST) -short $(CONFORMANCE)/calls $(CONFORMANCE)/failover
+
 # The parts of make test. Most tests wait, so more packages run at once than a small machine has cores.
 .PHONY: test-packages test-api-server test-interfaces
 test-packages: $(GOTESTSUM)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// Each command of the README's first screen can be pasted. CI runs those of make, and test/e2e runs the block with kubectl.
+// Each command of the README's first screen can be pasted. CI runs those of make, and test/e2e runs the rest of the page.
 func TestFirstScreenCanBePasted(t *testing.T) {
 	t.Parallel()
 	screen, _, _ := strings.Cut(read(t, "../README.md"), "\n## ")
@@ -25,8 +25,25 @@ func TestFirstScreenCanBePasted(t *testing.T) {
 			if !strings.Contains(workflow, "- run: "+command+"\n") {
 				t.Errorf("ci.yml does not run %q", command)
 			}
-		case program != "git" && program != "eval" && program != "kubectl":
+		case program != "git":
 			t.Errorf("no test runs %q", command)
+		}
+	}
+}
+
+// People copy the first example. Without hold, its calls fail while the callees' router restarts. Without max_retry_delay,
+// Autobahn reconnects later after each restart.
+func TestFirstExampleIsSafeToCopy(t *testing.T) {
+	t.Parallel()
+	applied := read(t, "../examples/standby/greet.yaml")
+	for _, page := range []string{"../README.md", "getting-started.md"} {
+		if !strings.Contains(read(t, page), "```yaml\n"+applied+"```") {
+			t.Errorf("%s does not show examples/standby/greet.yaml", page)
+		}
+	}
+	for _, setting := range []string{"  hold: 10s", `"max_retry_delay": 1}`} {
+		if !strings.Contains(read(t, "getting-started.md"), setting) {
+			t.Errorf("the first example lacks %s", setting)
 		}
 	}
 }

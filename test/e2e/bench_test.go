@@ -49,6 +49,7 @@ var shortSteps = []string{
 	"Another image",
 	"helm uninstall while everything serves",
 	"Upgrade from the previous version",
+	"README",
 }
 
 // stepsSelected reports whether -run names steps.

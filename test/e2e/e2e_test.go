@@ -55,6 +55,7 @@ func TestOneDealer(t *testing.T) {
 	upgrades(t, b)
 	b.local(t, "All in one", func(t *testing.T, ctx context.Context) { allInOne(t, ctx, b) })
 	onThreeNodes(t, b)
+	b.local(t, "README", func(t *testing.T, ctx context.Context) { followREADME(t, ctx, b) })
 	b.report(t)
 }
 
@@ -62,12 +63,7 @@ func TestOneDealer(t *testing.T) {
 func demonstrated(t *testing.T, b *bench) {
 	main := b.main()
 	b.step(t, "Rotation is exact", func(t *testing.T, ctx context.Context) { rotation(t, ctx, b.Demo) })
-	b.step(t, "Failover", func(t *testing.T, ctx context.Context) {
-		failover(t, ctx, main)
-		if b.Cluster.Local() {
-			followREADME(t, ctx, b.Demo)
-		}
-	})
+	b.step(t, "Failover", func(t *testing.T, ctx context.Context) { failover(t, ctx, main) })
 	b.step(t, "Failover to the next standby", func(t *testing.T, ctx context.Context) { failover(t, ctx, main) })
 	b.step(t, "Rotation is exact after failover", func(t *testing.T, ctx context.Context) { rotation(t, ctx, b.Demo) })
 	b.step(t, "Refusals", func(t *testing.T, ctx context.Context) { refusals(t, ctx, b.Demo) })

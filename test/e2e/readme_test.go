@@ -5,42 +5,83 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/wamp-operator/wamp-operator/test/demo"
 )
 
-// readmeCommands matches the block of the README that works on the Kubernetes of the demonstration.
-var readmeCommands = regexp.MustCompile(`(?m)^    eval .*\n(?:    kubectl .*\n)+`)
+var (
+	// readmeCommand matches an indented command, or a command after a prompt together with its output.
+	readmeCommand = regexp.MustCompile("(?m)^    (\\w.*)$|^\\$ (.*)\\n((?:[^$`].*\\n)*)")
+	// varying matches the router and session of a callee, and an age.
+	varying = regexp.MustCompile(`demo-\d/\d+|\b(?:\d+[ms])+\b`)
+)
 
-// followREADME pastes those commands into a shell. It needs the state that make demo leaves: one failover has happened.
-func followREADME(t *testing.T, ctx context.Context, d *demo.Demo) {
-	page, err := os.ReadFile(filepath.Join(d.Cluster.Repo, "README.md"))
+// followREADME runs the README's commands from its heading "Install" on, and compares their output with the page.
+// The commands replace the Kubernetes, so this is the last step, and it needs no earlier one.
+func followREADME(t *testing.T, ctx context.Context, b *bench) {
+	b.Step("The README, as printed")
+	page, err := os.ReadFile(filepath.Join(b.Cluster.Repo, "README.md"))
 	must(t, err)
-	script := readmeCommands.Find(page)
-	if script == nil {
-		t.Fatal("the README has no commands for the Kubernetes of the demonstration")
+	_, guide, _ := strings.Cut(string(page), "\n## Install\n")
+	// The commands have to find their cluster themselves, and must not fall back to ~/.kube/config.
+	shell := &terminal{bench: b, exports: "export KUBECONFIG=" + os.DevNull}
+	compared := 0
+	for _, found := range readmeCommand.FindAllStringSubmatch(guide, -1) {
+		command := found[1] + found[2]
+		b.Command(command)
+		if shown := found[3]; shown != "" {
+			shell.expect(t, ctx, command, shown)
+			compared++
+		} else {
+			shell.run(t, ctx, command)
+		}
 	}
-	shell := d.Cluster.Command(ctx, "sh", "-ec", string(script))
-	shell.Env = append(shell.Env, "KUBECONFIG=") // the commands have to find the cluster themselves
-	out, err := shell.CombinedOutput()
-	if err != nil || !strings.Contains(string(out), "demo-1/") {
-		t.Fatalf("the commands have to show an active callee at demo-1 (error: %v):\n%s", err, out)
+	if compared == 0 {
+		t.Fatal("the README shows no output of a command")
 	}
+	shell.run(t, ctx, "make kube-down")
+}
 
-	for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(300 * time.Millisecond) {
-		procedure, err := d.Procedure(ctx, "primary")
-		must(t, err)
-		list := procedure.Status.CalleeList
-		returned := len(list) == 3 && list[2].Replica == "demo-1"
-		if returned && strings.HasPrefix(procedure.Status.ActiveCallee, "demo-2/") {
-			break
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%s is active among %v, want the callee at demo-2, and that at demo-1 last", procedure.Status.ActiveCallee, list)
-		}
+// terminal runs commands as one shell would: the variables of an eval apply to the later commands.
+type terminal struct {
+	*bench
+	// exports is the script that restores those variables.
+	exports string
+}
+
+// run returns the standard output of a command, which must succeed.
+func (s *terminal) run(t *testing.T, ctx context.Context, command string) string {
+	t.Helper()
+	script := s.exports + "\n" + command
+	setsVariables := strings.HasPrefix(command, "eval ")
+	if setsVariables {
+		script += "\nexport -p"
 	}
-	must(t, d.Return(ctx, &demo.Takeover{Pod: "demo-1", Active: "bob"}))
+	var stderr strings.Builder
+	process := s.Cluster.Command(ctx, "sh", "-ec", script)
+	process.Stderr = &stderr
+	out, err := process.Output()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s%s", command, err, out, &stderr)
+	}
+	if setsVariables {
+		s.exports = string(out)
+	}
+	return string(out)
+}
+
+// expect checks the output of a command. It repeats only kubectl get, because a status lags behind the routers.
+func (s *terminal) expect(t *testing.T, ctx context.Context, command, shown string) {
+	t.Helper()
+	words := func(output string) []string { return strings.Fields(varying.ReplaceAllString(output, "*")) }
+	s.eventually(t, ctx, time.Minute, "the output\n"+shown, func() (bool, string) {
+		out := s.run(t, ctx, command)
+		same := slices.Equal(words(out), words(shown))
+		if !same && !strings.HasPrefix(command, "kubectl get ") {
+			t.Fatalf("%s printed\n%s\nand the README shows\n%s", command, out, shown)
+		}
+		return same, out
+	})
 }

@@ -15,7 +15,7 @@ import (
 
 var threeNodes = []string{first, further, "node3"}
 
-// onThreeNodes are the steps that need a node for each router. They come last, because they replace the Kubernetes.
+// onThreeNodes are the steps that need a node for each router. They come late, because they replace the Kubernetes.
 func onThreeNodes(t *testing.T, b *bench) {
 	started := false
 	start := func(t *testing.T, ctx context.Context) *site {

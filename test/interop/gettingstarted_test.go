@@ -7,11 +7,11 @@ import (
 	"testing"
 )
 
-// The example of the README works as printed. The caller's loop ends at the first call that fails.
-func TestExampleOfTheREADME(t *testing.T) {
+// The first example of Getting started works as printed. The caller's loop ends at the first call that fails.
+func TestFirstExample(t *testing.T) {
 	t.Parallel()
 	w := newWalkthrough(t)
-	w.open("README.md")
+	w.open("docs/getting-started.md")
 	w.save("greet.yaml")
 	w.save("greet.py")
 	w.startRouters()
@@ -31,6 +31,7 @@ func TestGettingStarted(t *testing.T) {
 	t.Parallel()
 	w := newWalkthrough(t)
 	w.open("docs/getting-started.md")
+	w.skipTo("Make it a service")
 	w.save("greet.yaml")
 	w.save("greet.py")
 	w.startRouters()
@@ -70,6 +71,7 @@ func TestRoutersWithoutKubernetes(t *testing.T) {
 	t.Parallel()
 	w := newWalkthrough(t)
 	w.open("docs/getting-started.md")
+	w.skipTo("Make it a service")
 	w.save("greet.py")
 	w.open("examples/production.yaml")
 	w.write("production.yaml", w.page)

@@ -69,6 +69,12 @@ func (w *walkthrough) open(page string) {
 	w.page = string(text)
 }
 
+// skipTo drops the part of the page before a heading.
+func (w *walkthrough) skipTo(heading string) {
+	w.t.Helper()
+	w.page = w.find("(?s)\n## " + regexp.QuoteMeta(heading) + "\n(.*)")
+}
+
 func (w *walkthrough) write(name, content string) {
 	w.t.Helper()
 	path := filepath.Join(w.dir, name)

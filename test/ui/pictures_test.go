@@ -29,16 +29,16 @@ func (b *browser) keep(name string) {
 
 var takeover = flag.String("takeover", "", "file to write the picture of a take-over to")
 
-// TestTakeoverPicture takes the picture of the README, with the manifest of its example.
+// TestTakeoverPicture takes the picture of the README, with the first manifest of Getting started.
 func TestTakeoverPicture(t *testing.T) {
 	if *takeover == "" {
 		t.Skip("no file given: -args -takeover FILE")
 	}
-	readme, err := os.ReadFile("../../README.md")
+	page, err := os.ReadFile("../../docs/getting-started.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	manifest := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindSubmatch(readme)
+	manifest := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindSubmatch(page)
 	s := startServing(t, string(manifest[1]))
 	s.realm = "realm1"
 	s.register(s.joinAs(0, "one"), "com.example.greet", "first")

@@ -1104,7 +1104,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, procedures: [{uri: com.a, queue:
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: unknown-flow, annotations: {says: "spec.queue.fairness.by|Unsupported value"}}
+metadata: {name: unknown-flow, annotations: {says: "spec.queue.fairness.by|Unsupported value", validate: "must be one of Session, AuthID, Attribute"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.a, queue: {fairness: {by: Tenant}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1

@@ -42,6 +42,14 @@ type scenario struct {
 	seed       uint64
 	workers    int
 	speed      speed
+	// A client is in a cache with the probability inCache, and is then answered without a worker. One further cached
+	// client comes in each interval of length cachedEvery, until lasts.
+	inCache     float64
+	cachedEvery time.Duration
+	// losesFirst reports that the first call about each client of the burst gets no answer.
+	losesFirst bool
+	// The clients are divided among 1 + otherRouters routers.
+	otherRouters int
 	// burst is the number of healthy clients that come at burstAt.
 	burst   int
 	burstAt time.Duration
@@ -62,12 +70,19 @@ func (s scenario) String() string {
 	return fmt.Sprintf("%+v", fields(s))
 }
 
+// visitor is one client.
+type visitor struct {
+	id                         string
+	limits                     *Limits
+	healthy, cached, losesNext bool
+}
+
 // attempt is one log-in of a healthy client. Its times count from the start of the scenario.
 type attempt struct {
 	arrived, ended time.Duration
 	// waited is the time in the router. Without a bound it would be 0.
-	waited          time.Duration
-	asked, admitted bool
+	waited                  time.Duration
+	asked, admitted, cached bool
 }
 
 // outcome is what happened in a scenario.
@@ -77,15 +92,14 @@ type outcome struct {
 	answers []time.Duration
 	// healthy is the number of healthy clients, and admitted that of those who got in.
 	healthy, admitted int
-	// requests counts the calls about healthy clients.
+	// requests counts the calls about healthy clients outside the cache.
 	requests int
 }
 
 // simulation plays a scenario. As in a real procedure, a worker finishes a call although it has timed out.
 type simulation struct {
 	scenario
-	limits Limits
-	start  time.Time
+	start time.Time
 
 	mu     sync.Mutex
 	random *rand.Rand
@@ -100,26 +114,31 @@ func play(t *testing.T, s scenario) outcome {
 	synctest.Test(t, func(t *testing.T) {
 		sim.start = time.Now()
 		var clients sync.WaitGroup
-		come := func(at time.Duration, healthy bool) {
-			id := strconv.Itoa(sim.healthy) + "/" + strconv.FormatUint(sim.random.Uint64(), 36)
+		routers := make([]Limits, 1+s.otherRouters)
+		come := func(at time.Duration, v visitor) {
+			v.limits = &routers[sim.healthy%len(routers)]
+			v.id = strconv.Itoa(sim.healthy) + "/" + strconv.FormatUint(sim.random.Uint64(), 36)
 			at += sim.jitter()
-			if healthy {
+			if v.healthy {
 				sim.healthy++
 			}
 			clients.Go(func() {
 				time.Sleep(at)
-				sim.client(t.Context(), id, healthy)
+				sim.client(t.Context(), &v)
 			})
 		}
 		sim.mu.Lock()
 		for range s.troubled {
-			come(s.troubleAt, false)
+			come(s.troubleAt, visitor{})
 		}
 		for range s.burst {
-			come(s.burstAt, true)
+			come(s.burstAt, visitor{healthy: true, cached: s.inCache > 0 && sim.random.Float64() < s.inCache, losesNext: s.losesFirst})
 		}
 		for at := s.every; s.every > 0 && at < s.lasts; at += s.every {
-			come(at, true)
+			come(at, visitor{healthy: true})
+		}
+		for at := s.cachedEvery; s.cachedEvery > 0 && at < s.lasts; at += s.cachedEvery {
+			come(at, visitor{healthy: true, cached: true})
 		}
 		sim.mu.Unlock()
 		clients.Wait()
@@ -134,17 +153,17 @@ func (sim *simulation) jitter() time.Duration {
 	return time.Duration(sim.random.Int64N(int64(100 * time.Millisecond)))
 }
 
-func (sim *simulation) client(ctx context.Context, id string, healthy bool) {
+func (sim *simulation) client(ctx context.Context, v *visitor) {
 	until := sim.lasts
-	if healthy {
+	if v.healthy {
 		until = sim.deadline
 	}
 	ctx, cancel := context.WithDeadline(ctx, sim.start.Add(until))
 	defer cancel()
 	for ctx.Err() == nil {
-		a := sim.logIn(ctx, id, healthy)
+		a := sim.logIn(ctx, v)
 		sim.mu.Lock()
-		if healthy {
+		if v.healthy {
 			sim.attempts = append(sim.attempts, a)
 		}
 		pause := time.Second + sim.jitter()
@@ -156,21 +175,21 @@ func (sim *simulation) client(ctx context.Context, id string, healthy bool) {
 	}
 }
 
-func (sim *simulation) logIn(ctx context.Context, id string, healthy bool) attempt {
-	a := attempt{arrived: sim.now()}
-	call := Call{Subject: id, Patience: callTimeout}
+func (sim *simulation) logIn(ctx context.Context, v *visitor) attempt {
+	a := attempt{arrived: sim.now(), cached: v.cached}
+	call := Call{Subject: v.id, Patience: callTimeout}
 	if sim.oneSubject {
-		call = Call{Subject: "shared", Proof: id, Patience: callTimeout}
+		call = Call{Subject: "shared", Proof: v.id, Patience: callTimeout}
 	}
-	end, err := sim.limits.Begin(ctx, call)
+	end, err := v.limits.Begin(ctx, call)
 	a.waited = sim.now() - a.arrived
 	a.asked = err == nil
 	if a.asked {
-		took := sim.ask(healthy)
+		took := sim.ask(v)
 		time.Sleep(min(took, callTimeout))
 		answered := took < callTimeout
 		end(answered)
-		a.admitted = answered && healthy
+		a.admitted = answered && v.healthy
 		sim.record(answered, a.admitted)
 	}
 	a.ended = sim.now()
@@ -178,11 +197,18 @@ func (sim *simulation) logIn(ctx context.Context, id string, healthy bool) attem
 }
 
 // ask simulates a call of the procedure, and returns the time until its answer.
-func (sim *simulation) ask(healthy bool) time.Duration {
+func (sim *simulation) ask(v *visitor) time.Duration {
+	if v.cached {
+		return time.Millisecond
+	}
+	if v.losesNext {
+		v.losesNext = false
+		return hangs
+	}
 	sim.mu.Lock()
 	defer sim.mu.Unlock()
 	work := sim.refusal
-	if healthy {
+	if v.healthy {
 		sim.requests++
 		work = sim.speed.draw(sim.random)
 	}
@@ -209,11 +235,11 @@ func (sim *simulation) record(answered, admitted bool) {
 	}
 }
 
-// lastAdmission returns when the last healthy client got in.
+// lastAdmission returns when the last healthy client outside the cache got in.
 func (o *outcome) lastAdmission() time.Duration {
 	var last time.Duration
 	for _, a := range o.attempts {
-		if a.admitted {
+		if a.admitted && !a.cached {
 			last = max(last, a.ended)
 		}
 	}

@@ -12,6 +12,9 @@
 // A backlog of calls that all hang gives no measurement. While there is none, the router makes single calls beyond the
 // limit, called probes. It also remembers the subjects that got no answer, and asks about all others first (queue.go).
 // Those subjects are not probed, so clients that try again cannot keep a procedure overloaded with probes.
+//
+// A procedure with a cache before its queue does not begin its calls in order. The router notices that only when calls
+// time out, and then bounds the calls of the clients that try again (hiddenqueue.go).
 package opencalls
 
 import (

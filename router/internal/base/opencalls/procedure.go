@@ -9,7 +9,10 @@ import (
 type procedure struct {
 	mu     sync.Mutex
 	window window
-	// waiting is empty unless backlog has reached the limit of the window.
+	hidden hiddenQueue
+	// opened counts the calls that were made.
+	opened uint64
+	// waiting has only retries that hidden holds back, unless backlog has reached the limit of the window.
 	waiting queue
 	// requests counts the open and the waiting calls.
 	requests int
@@ -52,7 +55,8 @@ func (p *procedure) enter(r *request) bool {
 		p.quietSince = now
 		p.window.expire(now)
 	}
-	if p.backlog.Len() < p.window.size() {
+	r.retry = p.waiting.unanswered.has(r.subject)
+	if p.backlog.Len() < p.window.size() && (!r.retry || p.hidden.admitsRetry(now)) {
 		p.open(r, now)
 		return true
 	}
@@ -64,6 +68,11 @@ func (p *procedure) enter(r *request) bool {
 
 func (p *procedure) open(r *request, now time.Time) {
 	r.inBacklog = p.backlog.PushBack(r)
+	if r.retry {
+		p.hidden.retries++
+	}
+	p.opened++
+	r.number = p.opened
 	r.began = now
 	r.position = p.backlog.Len()
 	r.limit = p.window.size()
@@ -82,6 +91,7 @@ func (p *procedure) end(r *request, answered, canceled bool) {
 	case answered:
 		p.answers = Answers{Last: now}
 		p.waiting.unanswered.remove(r.subject)
+		p.hidden.answered(r, now)
 		if r.inBacklog != nil {
 			p.window.measure(measurement{position: r.position, overtaken: p.overtake(r), took: took}, now)
 			p.quietSince = now
@@ -92,6 +102,7 @@ func (p *procedure) end(r *request, answered, canceled bool) {
 	default:
 		p.answers.miss(now)
 		p.waiting.unanswered.add(r.subject)
+		p.hidden.timedOut(r, now)
 		p.window.timedOut(r.limit, r.inBacklog != nil, now)
 	}
 	p.leave(r, now)
@@ -127,13 +138,16 @@ func (p *procedure) leave(r *request, now time.Time) {
 	if r.inBacklog != nil {
 		p.removeFromBacklog(r)
 	}
+	if r.retry && !r.began.IsZero() {
+		p.hidden.retries--
+	}
 	p.requests--
 	p.byName[r.named]--
 	if p.byName[r.named] == 0 {
 		delete(p.byName, r.named)
 	}
 	p.lastEnd = now
-	for p.backlog.Len() < p.window.size() && p.waiting.len() > 0 {
+	for p.backlog.Len() < p.window.size() && p.waiting.len() > 0 && (p.waiting.hasProbe() || p.hidden.admitsRetry(now)) {
 		p.open(p.waiting.pop(), now)
 	}
 	p.scheduleProbe(now)

@@ -22,6 +22,10 @@ type request struct {
 	group string
 	// named is the hash of Call.Subject, and proven that of subject and proof. subject is one of them; see Call.Proof.
 	subject, named, proven uint64
+	// retry reports that the last call about the subject had got no answer when this one arrived.
+	retry bool
+	// number orders the calls of a procedure as they were opened.
+	number uint64
 
 	// waits is set while the request is in the queue. admitted is nil unless it has been there.
 	waits    bool
@@ -49,7 +53,8 @@ type requestList struct{ list.List }
 func (l *requestList) first() *request { return l.Front().Value.(*request) }
 func (l *requestList) last() *request  { return l.Back().Value.(*request) }
 
-// queue has the waiting calls of a procedure. Those about an unanswered subject wait until no other call does.
+// queue has the waiting calls of a procedure. A retry is taken from it only when no other call waits, so
+// clients whose calls hang cannot delay the others.
 type queue struct {
 	// unanswered has the subjects whose last call got no answer.
 	unanswered subjectSet
@@ -68,7 +73,7 @@ func (q *queue) len() int { return q.waiting }
 func (q *queue) push(r *request) {
 	r.waits = true
 	q.waiting++
-	if q.unanswered.has(r.subject) {
+	if r.retry {
 		q.repeated.Push(r.group, r)
 		return
 	}

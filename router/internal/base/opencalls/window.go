@@ -92,8 +92,8 @@ func (w *window) measure(m measurement, now time.Time) {
 
 func (w *window) isOverloaded(now time.Time) bool { return now.Sub(w.overloaded) <= forgetAfter }
 
-// showsQueue reports whether an answer took longer than the last one at about a quarter of its position. Without
-// such an answer it uses the nearest one at a lower position.
+// showsQueue reports whether answers get slower as the backlog grows. It compares an answer with the latest one whose
+// call met a backlog about a quarter as long, or else the next shorter backlog.
 func (w *window) showsQueue(m measurement) bool {
 	if m.position == 1 {
 		return false

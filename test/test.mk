@@ -152,14 +152,15 @@ test-behavior-files:
 	@$(BEHAVIOR) -behavior=files
 
 .PHONY: test-programs
-test-programs: tested-programs day-libraries ## Run ordinary programs with this source and with the release that they come from (PROGRAMS_RUN=Testament)
+test-programs: tested-programs day-libraries ## Run ordinary programs with this source and with the release that they come from (PROGRAMS_RUN=Testament PROGRAMS_LONG=true)
 	@cd $(TEST_SRC) && $(GO_TEST) -count=1 -parallel 4 ./released/programs -run '$(PROGRAMS_RUN)' \
-		-args -programs.bin='$(CURDIR)/bin' -programs.python='$(OLDEST_PYTHON)'
+		-args -programs.bin='$(CURDIR)/bin' -programs.python='$(OLDEST_PYTHON)' -programs.long=$(or $(PROGRAMS_LONG),false)
 
 # Run each release's own black-box tests against this source (BEHAVIOR_RUN=v0.4.0/failover BEHAVIOR_TESTS= BEHAVIOR_COMMIT=).
 .PHONY: test-behavior-long
 test-behavior-long: $(NPM_CLIENTS:%=%/node_modules/.package-lock.json) python-client clients-tools
 	@$(BEHAVIOR) -behavior=all
+	@$(MAKE) --no-print-directory test-programs PROGRAMS_LONG=true
 
 # Check links, manifests and excerpts of the documentation (part of make test).
 .PHONY: test-docs

@@ -14,6 +14,7 @@ import (
 var (
 	bin    = flag.String("programs.bin", "", "the folder with wamp-router and wamp of this source")
 	python = flag.String("programs.python", "/usr/bin/python3", "a Python that has Autobahn")
+	long   = flag.Bool("programs.long", false, "also run the long scenarios")
 )
 
 // repository is the root of the repository.
@@ -39,6 +40,12 @@ type scenario struct {
 	documents, realm string
 	// mixed adds a second router, which is always that of the release.
 	mixed bool
+	// twoRouters adds a second router like the first.
+	twoRouters bool
+	// remedy has the fields of the realm with which this source behaves like the release. The release does not get them.
+	remedy string
+	// long leaves the scenario out of the gate.
+	long bool
 	// play returns what a user sees, which has to equal outcome.
 	play    func(*world) string
 	outcome string
@@ -50,6 +57,9 @@ type scenario struct {
 func compare(t *testing.T, s scenario) {
 	if *bin == "" {
 		t.Skip("make test-programs runs this test")
+	}
+	if s.long && !*long {
+		t.Skip("make test-programs PROGRAMS_LONG=true runs this test")
 	}
 	t.Parallel()
 	t.Run("today", func(t *testing.T) {

@@ -6,7 +6,8 @@
 // with those of that release. The second run is the control. If it fails, the scenario describes no behavior of that release.
 //
 // To add a scenario, write a test that calls compare, and put its Python or JavaScript into testdata. That code must
-// use only what the release had.
+// use only what the release had. A changed rule gets two scenarios: the program that needs the change, which states the
+// release's result as wrongOutcome, and the program that liked the old behavior, which may use a remedy.
 //
 //	make test-programs PROGRAMS_RUN=Testament
 package programs

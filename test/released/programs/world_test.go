@@ -27,7 +27,11 @@ spec:
   clusterRef: {name: test}
   realm: realm1
   anonymous: {role: all}
-  roles: [{name: all, permissions: [{uri: "", match: prefix, allow: [call, register, publish, subscribe, disclose]}]}]
+  roles:
+  - name: all
+    permissions:
+    - {uri: "", match: prefix, allow: [call, register, publish, subscribe, disclose]}
+    - {uri: wamp.session., match: prefix, allow: [call, subscribe]}
   %s
 `
 
@@ -50,7 +54,7 @@ type world struct {
 	dir     string
 	replica routerproc.Replica
 	process *routerproc.Process
-	// second is the second router of a mixed scenario.
+	// second is the second router, if the scenario has one.
 	second routerproc.Replica
 }
 
@@ -60,7 +64,10 @@ func newWorld(t *testing.T, p product, s scenario) *world {
 	t.Cleanup(cancel)
 	w.ctx = ctx
 	names := []string{"r0"}
-	if s.mixed {
+	if !p.released {
+		s.realm += "\n  " + s.remedy
+	}
+	if s.mixed || s.twoRouters {
 		names = append(names, "r1")
 	}
 	replicas, err := routerproc.Cluster{
@@ -74,6 +81,8 @@ func newWorld(t *testing.T, p product, s scenario) *world {
 	t.Cleanup(func() { _ = w.process.Kill() }) // the scenario may have killed it
 	if s.mixed {
 		w.startSecond(replicas[1], productOf(t, s.release))
+	} else if s.twoRouters {
+		w.startSecond(replicas[1], p)
 	}
 	must(t, w.process.AwaitReady(w.replica.Admin, patience))
 	return w
@@ -126,7 +135,7 @@ func (w *world) await(holds func() bool) bool {
 // join opens a session with the Go client of this source, which only drives and watches the scenario.
 func (w *world) join(instance string) *client.Client { return w.joinAt(w.url(), instance) }
 
-// joinSecond is join for the second router of a mixed scenario.
+// joinSecond is join for the second router.
 func (w *world) joinSecond(instance string) *client.Client {
 	return w.joinAt("ws://"+w.second.Address+"/ws", instance)
 }

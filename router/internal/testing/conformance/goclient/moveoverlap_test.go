@@ -56,11 +56,12 @@ func TestWhichCalleesMoveBesideAnOpenCall(t *testing.T) {
 		concurrency    int
 		moves          bool
 	}{
-		"Overlap":                {service: overlappingPool, moves: true},
-		"Wait":                   {service: "invoke: roundrobin"},
-		"a limit of the callee":  {service: overlappingPool, concurrency: 1},
-		"a limit of the service": {service: overlappingPool + ", concurrency: 2"},
-		"moves are switched off": {service: overlappingPool, realm: "  sessionMoves: Disabled"},
+		"Overlap":                 {service: overlappingPool, moves: true},
+		"Wait":                    {service: "invoke: roundrobin"},
+		"a limit of the callee":   {service: overlappingPool, concurrency: 1},
+		"a limit of the service":  {service: overlappingPool + ", concurrency: 2"},
+		"a limit of the instance": {service: overlappingPool + ", instanceConcurrency: 2"},
+		"moves are switched off":  {service: overlappingPool, realm: "  sessionMoves: Disabled"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			documents := routertest.OpenRealm + x.realm + routertest.Service("pool", x.service)

@@ -1,0 +1,91 @@
+package programs
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+var shopWithoutStandby = service("shop", "roundrobin, standbys: 0")
+
+// startShop starts an instance that rejects all arguments but one.
+func (w *world) startShop(instance, accepts string) *client.Client {
+	c := w.join(instance)
+	_, err := c.Register(w.ctx, "com.shop.get", answers(func(call *client.Invocation) (any, error) {
+		if call.Args()[0] != accepts {
+			return nil, &client.Error{URI: "wamp.error.invalid_argument"}
+		}
+		return nil, nil
+	}), client.Options{"invoke": "roundrobin"})
+	must(w.t, err)
+	return c
+}
+
+func (w *world) callShop(caller *client.Client, times int, argument string) {
+	for range times {
+		_, _ = caller.Call(w.ctx, "com.shop.get", argument) // the scenarios judge what commands report
+	}
+}
+
+// inspect runs a command that reads the administration port.
+func (w *world) inspect(args ...string) (output string, status int) {
+	return w.runWamp(nil, append(args, "--address", w.replica.Address, "--admin", w.replica.Admin)...)
+}
+
+// checkAfter returns a scenario's play with some good calls, and then 12 that are rejected.
+func checkAfter(good int) func(*world) string {
+	return func(w *world) string {
+		w.startShop("shop", "good")
+		w.await(func() bool {
+			_, status := w.inspect("status", "--check")
+			return status == 0
+		})
+		caller := w.join("caller")
+		w.callShop(caller, good, "good")
+		w.callShop(caller, 12, "bad")
+		time.Sleep(1500 * time.Millisecond) // routers reuse their list of problems for a moment
+		_, status := w.inspect("status", "--check")
+		return fmt.Sprint("exit status ", status)
+	}
+}
+
+func TestCheckPassesAfterABurstOfWrongCalls(t *testing.T) {
+	compare(t, scenario{release: "0.7.0", documents: shopWithoutStandby, outcome: "exit status 0", wrongOutcome: "exit status 1", play: checkAfter(100)})
+}
+
+func TestCheckFailsAfterAQuickSmokeTest(t *testing.T) {
+	compare(t, scenario{release: "0.7.0", documents: shopWithoutStandby, outcome: "exit status 1", play: checkAfter(0)})
+}
+
+// eventsOfRelease returns a scenario's play that replaces an instance, while a caller goes on with the old argument.
+func eventsOfRelease(accepts string) func(*world) string {
+	return func(w *world) string {
+		caller := w.join("caller")
+		callFor := func(d time.Duration) {
+			for began := time.Now(); time.Since(began) < d; time.Sleep(100 * time.Millisecond) {
+				w.callShop(caller, 1, "old")
+			}
+		}
+		old := w.startShop("one", "old")
+		callFor(3 * time.Second)
+		w.startShop("two", accepts)
+		must(w.t, old.Shutdown(w.ctx))
+		callFor(15 * time.Second)
+		output, _ := w.inspect("events")
+		return fmt.Sprint("no call failed: ", strings.Contains(output, "no call failed"))
+	}
+}
+
+func TestEventsOfAReleaseThatRejectsAllCalls(t *testing.T) {
+	compare(t, scenario{
+		release: "0.7.0", long: true, documents: shopWithoutStandby, play: eventsOfRelease("new"),
+		outcome: "no call failed: false", wrongOutcome: "no call failed: true",
+	})
+}
+
+func TestEventsOfAGoodRelease(t *testing.T) {
+	compare(t, scenario{release: "0.7.0", long: true, documents: shopWithoutStandby, play: eventsOfRelease("old"), outcome: "no call failed: true"})
+}

@@ -1,0 +1,88 @@
+package programs
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// logInStorm connects devices at once, which try again after a second. The authenticator has every fifth in its cache, as well
+// as the visitors that keep coming. It calls lookUp for the others. The result states whether all devices get in within a time.
+func logInStorm(w *world, devices int, within time.Duration, lookUp func(ctx context.Context, authID string)) string {
+	ctx, cancel := context.WithTimeout(w.ctx, within)
+	_, err := w.join("authenticator").Register(w.ctx, "com.login", answers(func(call *client.Invocation) (any, error) {
+		if authID := call.Args()[1].(string); !strings.HasPrefix(authID, "cached") {
+			lookUp(ctx, authID)
+		}
+		return "all", nil
+	}))
+	var all sync.WaitGroup
+	defer all.Wait()
+	defer cancel()
+	must(w.t, err)
+	logIn := func(authID string) bool {
+		for ; ctx.Err() == nil; time.Sleep(time.Second) {
+			c, err := client.Dial(ctx, client.Config{Addresses: []string{w.url()}, Realm: "realm1", Login: client.Ticket(authID, "secret")})
+			if err == nil {
+				c.Close()
+				return ctx.Err() == nil
+			}
+		}
+		return false
+	}
+	var admitted atomic.Int64
+	for i := range devices {
+		authID := fmt.Sprint("device-", i)
+		if i%5 == 0 {
+			authID = "cached-" + authID
+		}
+		all.Go(func() {
+			if logIn(authID) && admitted.Add(1) == int64(devices) {
+				cancel()
+			}
+		})
+	}
+	for i := 0; ctx.Err() == nil; i++ {
+		all.Go(func() { logIn(fmt.Sprint("cached-visitor-", i)) })
+		time.Sleep(250 * time.Millisecond)
+	}
+	return fmt.Sprint("all admitted: ", admitted.Load() == int64(devices))
+}
+
+// The authenticator has one connection to its database, and cancels no query. That is 20 s of work.
+func TestStormAtASerialAuthenticatorWithACache(t *testing.T) {
+	play := func(w *world) string {
+		database := make(chan struct{}, 1)
+		return logInStorm(w, 250, time.Minute, func(ctx context.Context, _ string) {
+			select {
+			case database <- struct{}{}:
+				time.Sleep(100 * time.Millisecond)
+				<-database
+			case <-ctx.Done():
+			}
+		})
+	}
+	compare(t, scenario{
+		release: "0.7.0", long: true, realm: ticketAuthenticator, play: play, outcome: "all admitted: true", wrongOutcome: "all admitted: false",
+	})
+}
+
+// The first look-up of each device hangs, and further ones take 3 s in parallel. The devices must not take turns.
+func TestStormAtAParallelAuthenticatorWithACache(t *testing.T) {
+	compare(t, scenario{release: "0.7.0", long: true, realm: ticketAuthenticator, outcome: "all admitted: true", play: func(w *world) string {
+		var asked sync.Map
+		return logInStorm(w, 250, 25*time.Second, func(ctx context.Context, authID string) {
+			if _, again := asked.LoadOrStore(authID, true); again {
+				time.Sleep(3 * time.Second)
+				return
+			}
+			<-ctx.Done()
+		})
+	}})
+}

@@ -212,6 +212,7 @@ func TestNothingForgotten(t *testing.T) {
 	leftOut := []string{
 		"wamp_operator_events_left_out_total", // an event says it too
 		"wamp_router_limit",                   // what is configured
+		"wamp_router_procedure_calls_unmet",   // for autoscalers; the refusals are shown
 		"wamp_router_retained_events",         // their memory is shown
 		"wamp_router_history_events",          // likewise
 		"wamp_router_sessions_refused_total",  // rare, and in the log with the name

@@ -172,3 +172,27 @@ func TestProposedPermissionOpensNoTenantToOthers(t *testing.T) {
 		}
 	})
 }
+
+// The users of a tenant count together, although each of them retains less than the other tenant's only user.
+func TestTenantDisplacesOnlyItsOwnRetainedEvents(t *testing.T) {
+	if testing.Short() {
+		t.Skip("fills the store of retained events")
+	}
+	run(t, routertest.Config{Documents: withTenantURIs}, func(t *testing.T, c *routertest.Cluster) {
+		retain := func(tenant, user string, events int) {
+			client := must(logIn(t, c, "", token(time.Hour, dict{"sub": user, "role": "device", "org": dict{"id": tenant}})))
+			for i := range events {
+				must(client.Publish(fmt.Sprintf("shop.%s.%s.%d", tenant, user, i), dict{"retain": true}, i))
+			}
+		}
+		retain("acme", "ann", 2000)
+		for user := range 9 {
+			retain("globex", fmt.Sprint("user", user), 1000)
+		}
+		for topic, want := range map[string]int{"shop.acme.ann.0": 1, "shop.globex.user0.0": 0} {
+			if got := received(c.Join(0).Listen(topic, dict{"get_retained": true})); len(got) != want {
+				t.Errorf("%s retains %q", topic, got)
+			}
+		}
+	})
+}

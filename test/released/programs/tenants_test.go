@@ -1,0 +1,93 @@
+package programs
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/transport"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// tenantScenario returns a scenario whose realm verifies the attribute tenant of ann, beside a router of 0.7.0.
+func tenantScenario() scenario {
+	return scenario{
+		release: "0.7.0", mixed: true,
+		realm:     "principals: [{authid: ann, role: all, ticket: {secretRef: {name: s, key: k}}, attributes: {values: {tenant: acme}}}]",
+		documents: "\n---\n{apiVersion: v1, kind: Secret, metadata: {name: s}, stringData: {k: secret}}\n",
+	}
+}
+
+// subscribeWithHello subscribes to com.orders with details in HELLO, which the Go client cannot send. The result waits
+// for the event "end", and returns the earlier ones.
+func (w *world) subscribeWithHello(address string, details map[string]any) func() string {
+	conn, err := transport.Dial(w.ctx, "ws://"+address+"/ws", wamp.JSON)
+	must(w.t, err)
+	context.AfterFunc(w.ctx, conn.Abort)
+	exchange := func(m *wamp.Message) {
+		must(w.t, conn.Send(m))
+		_, err := conn.ReadMessage()
+		must(w.t, err)
+	}
+	details["roles"] = map[string]any{"subscriber": map[string]any{}}
+	exchange(&wamp.Message{Type: wamp.Hello, URI: "realm1", Dict: wamp.MustDict(wamp.JSON, details)})
+	if details["authid"] != nil {
+		exchange(&wamp.Message{Type: wamp.Authenticate, Text: "secret"})
+	}
+	exchange(&wamp.Message{Type: wamp.Subscribe, Request: 1, URI: "com.orders"})
+	return func() string {
+		var events []string
+		for {
+			message, err := conn.ReadMessage()
+			must(w.t, err)
+			_, arguments, _ := strings.Cut(string(message), `["`)
+			event, _, _ := strings.Cut(arguments, `"`)
+			if event == "end" {
+				return fmt.Sprint(events)
+			}
+			events = append(events, event)
+		}
+	}
+}
+
+// publishSelected publishes an event for a value, one for an empty list, and the end.
+func (w *world) publishSelected(from *client.Client, option, value string) {
+	must(w.t, from.Publish(w.ctx, "com.orders", value, client.Options{option: []string{value}}))
+	must(w.t, from.Publish(w.ctx, "com.orders", "empty", client.Options{option: []string{}}))
+	must(w.t, from.Publish(w.ctx, "com.orders", "end"))
+}
+
+// A name that is no attribute selects by HELLO, and an empty list is ignored, as in nexus.
+func TestSelectionByHelloInARealmWithAttributes(t *testing.T) {
+	s := tenantScenario()
+	s.outcome = "[eu empty] [eu empty] [empty]"
+	s.play = func(w *world) string {
+		here := w.subscribeWithHello(w.replica.Address, map[string]any{"region": "eu"})
+		there := w.subscribeWithHello(w.second.Address, map[string]any{"region": "eu"})
+		other := w.subscribeWithHello(w.replica.Address, map[string]any{"region": "us"})
+		w.publishSelected(w.join("backend"), "eligible_region", "eu")
+		return here() + " " + there() + " " + other()
+	}
+	compare(t, s)
+}
+
+// A router verifies the tenants of its own subscribers, whichever release the publisher's router has.
+func TestSelectionByVerifiedTenantBesideAnOlderRouter(t *testing.T) {
+	s := tenantScenario()
+	s.outcome = "member [acme] guest [] older [acme]; member [acme] guest [] older [acme empty]; "
+	s.wrongOutcome = strings.Repeat("member [empty] guest [acme empty] older [acme empty]; ", 2)
+	s.play = func(w *world) string {
+		member := w.subscribeWithHello(w.replica.Address, map[string]any{"authid": "ann", "authmethods": []string{"ticket"}})
+		guest := w.subscribeWithHello(w.replica.Address, map[string]any{"tenant": "acme"})
+		older := w.subscribeWithHello(w.second.Address, map[string]any{"tenant": "acme"})
+		var seen strings.Builder
+		for _, backend := range []*client.Client{w.join("one"), w.joinSecond("two")} {
+			w.publishSelected(backend, "eligible_tenant", "acme")
+			fmt.Fprintf(&seen, "member %s guest %s older %s; ", member(), guest(), older())
+		}
+		return seen.String()
+	}
+	compare(t, s)
+}

@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/grants"
 	"github.com/wamp-operator/wamp-operator/internal/ownuris"
 )
 
@@ -51,6 +52,9 @@ func encode(object client.Object, kind string, spec any) ([]byte, error) {
 		roles, annotations, err := ownuris.ForSnapshot(realm.Roles)
 		if err != nil {
 			return nil, err
+		}
+		if names := object.GetAnnotations()[grants.AttributesAnnotation]; names != "" {
+			annotations[grants.AttributesAnnotation] = names
 		}
 		if len(annotations) > 0 {
 			metadata["annotations"] = annotations

@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/grants"
 	"github.com/wamp-operator/wamp-operator/internal/ownuris"
 )
 
@@ -70,4 +71,12 @@ func TestAcceptedWarnsOfADottedAuthID(t *testing.T) {
 	r.Spec.Principals = []v1alpha1.Principal{{AuthID: "john.doe", Role: "user", Certificate: &v1alpha1.CertificateCredential{Names: []string{"john"}}}}
 	s := compile(new(Compiler), info(), []v1alpha1.WampRealm{r}, nil)
 	expect(t, s, key(v1alpha1.KindWampRealm, "apps", "r"), ReasonAccepted, `"john.doe" has a dot`)
+}
+
+func TestAttributeStaysDeclaredWithoutAGrant(t *testing.T) {
+	lab := tenant(t, "lab", "authenticators: [{methods: [ticket], procedure: login, realm: shop, attributes: {fields: {tenant: org}}}]")
+	s := compile(new(Compiler), sharedCluster(), []v1alpha1.WampRealm{lab, tenant(t, "shop", "authGrants: []")}, nil)
+	if served := load(t, s).Realms[0]; len(served.Spec.Authenticators) > 0 || !grants.DeclaredAttributes(served)["tenant"] {
+		t.Errorf("routers get %+v", served)
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/grants"
 	"github.com/wamp-operator/wamp-operator/internal/ownuris"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/attributes"
 )
@@ -82,7 +83,7 @@ func CompileWith(r *v1alpha1.WampRealm, with Options) *Realm {
 		principals: make(map[string]*principal, len(r.Spec.Principals)), byKey: map[string]*principal{},
 		authenticators: map[string]*authenticator{}, offered: map[string]bool{}, warn: with.Warn, warned: new(sync.Map),
 	}
-	realm.attributeNames = ownuris.DeclaredAttributes(&r.Spec)
+	realm.attributeNames = grants.DeclaredAttributes(r)
 	realm.ownIDs = r.Spec.IDs == v1alpha1.IDsPerSession || r.Spec.IDs == "" && realm.crossbar
 	for i := range r.Spec.Roles {
 		served := ownuris.Served(r.Spec.Roles[i])

@@ -24,6 +24,7 @@ func (p *parser) enforceGrants() {
 		case *v1alpha1.WampRealm:
 			served, missing := grants.Apply(o, realms)
 			o.Spec = served.Spec
+			o.Annotations = served.Annotations
 			for _, err := range missing {
 				refuse("served only in part", err)
 			}

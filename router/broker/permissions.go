@@ -57,7 +57,10 @@ func (c *Client) Grants() []access.Grant {
 // Recheck revokes the subscriptions that are no longer allowed. It may be called from any goroutine.
 func (c *Client) Recheck() {
 	for _, g := range c.Grants() {
-		c.RecheckGrant(g.Request)
+		// A cleared refusal revokes nothing. It withholds events until the review has asked the authorizer again.
+		if !c.session.Outdated(g.Request, g.Answer.Load()) {
+			c.RecheckGrant(g.Request)
+		}
 	}
 }
 

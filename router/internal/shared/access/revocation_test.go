@@ -227,3 +227,23 @@ spec:
 		}
 	})
 }
+
+// A permission admits a pattern, and the authorizer refuses its other topics. Then the authorizer takes over, and allows all.
+func TestClearedRefusalRevokesNoSubscription(t *testing.T) {
+	t.Parallel()
+	const permitted = "permissions: [{uri: a, allow: [subscribe]}]"
+	runSite(t, permitted+", "+withAuthorizer, func(t *testing.T, s *site) {
+		s.answer(func(question) any { return false })
+		events := subscribe(s.ann(), "a", map[string]any{"match": "prefix"})
+		s.Declare(documents(permitted))
+		s.answer(func(question) any { return true })
+		time.Sleep(settle)
+		s.Declare(documents(withAuthorizer))
+		time.Sleep(settle)
+		s.must(s.backend.Publish("a.b", nil, "event"))
+		time.Sleep(settle)
+		if got := events.take(); len(got) != 1 {
+			t.Errorf("got %q", got)
+		}
+	})
+}

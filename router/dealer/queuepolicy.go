@@ -18,14 +18,14 @@ import (
 const minPlaceTime = 30 * time.Second
 
 // Flow implements contract.Caller.
-func (c *call) Flow(fairness v1alpha1.QueueFairness) contract.Flow {
+func (c *call) Flow(by, attribute string) contract.Flow {
 	s := c.client.session
 	switch {
-	case fairness.By == v1alpha1.FlowByAuthID:
+	case v1alpha1.FlowSource(by) == v1alpha1.FlowByAuthID:
 		return contract.Flow{Value: s.Identity.ProvenAuthID()}
-	case fairness.By == v1alpha1.FlowByAttribute:
+	case v1alpha1.FlowSource(by) == v1alpha1.FlowByAttribute:
 		all := s.Identity.Attributes.Value()
-		value, _ := wamp.Dict{Format: all.Format, Raw: all.Raw}.Str(fairness.Attribute)
+		value, _ := wamp.Dict{Format: all.Format, Raw: all.Raw}.Str(attribute)
 		return contract.Flow{Value: value}
 	case s.Info().Protocol == transport.HTTP:
 		return contract.Flow{} // each request has a session, and would get a turn of its own

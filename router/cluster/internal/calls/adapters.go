@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
@@ -73,6 +72,6 @@ func (basicCaller) Serving() bool { return false }
 
 func (basicCaller) RefusedInMinority() {}
 
-func (basicCaller) Flow(v1alpha1.QueueFairness) contract.Flow { return contract.Flow{} }
+func (basicCaller) Flow(_, _ string) contract.Flow { return contract.Flow{} }
 
 func (basicCaller) RefuseOverloaded(*backlog.Via, wamp.Payload) bool { return false }

@@ -15,7 +15,7 @@ import (
 
 // Flow implements waiting.Request.
 func (r *routing) Flow(fairness v1alpha1.QueueFairness) contract.Flow {
-	return r.dealerCall().Flow(fairness)
+	return r.dealerCall().Flow(string(fairness.By), fairness.Attribute)
 }
 
 // Timeout implements waiting.Request.

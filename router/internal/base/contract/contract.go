@@ -11,7 +11,6 @@ package contract
 import (
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -47,8 +46,9 @@ type Caller interface {
 	Serving() bool
 	// RefusedInMinority is called before a router without a majority refuses the call.
 	RefusedInMinority()
-	// Flow returns the flow of the session's calls.
-	Flow(fairness v1alpha1.QueueFairness) Flow
+	// Flow returns the flow of the session's calls, for the fields of queue.fairness. They are strings because the Go
+	// client imports this package, and must not link the API types.
+	Flow(by, attribute string) Flow
 	// RefuseOverloaded answers a call that has waited as long as spec.queue allows, with the error that its client
 	// expects. If it reports false, the cluster answers.
 	RefuseOverloaded(via *backlog.Via, payload wamp.Payload) bool

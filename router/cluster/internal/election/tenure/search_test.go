@@ -3,6 +3,7 @@ package tenure
 import (
 	"flag"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -115,6 +116,36 @@ func (w *world) step(m mix, random *rand.Rand) {
 	w.judge()
 }
 
+// replaceUnnoticed cuts off the router of the first holder, which does not notice that. The next holder ends its tenure, so
+// the others would vote for the first one again. Random faults seldom lead to this worst case of a suspension.
+func (w *world) replaceUnnoticed(random *rand.Rand) {
+	const maxSteps = 500
+	awaitHolder := func(except *node) *candidate {
+		for range maxSteps {
+			w.step(mix{deliver: 400, advance: 100, pass: 20}, random)
+			at := slices.IndexFunc(w.seats, func(c *candidate) bool { return c.node != except && w.serves(c) })
+			if at >= 0 {
+				return w.seats[at]
+			}
+		}
+		return nil
+	}
+	first := awaitHolder(nil)
+	if first == nil {
+		return
+	}
+	for _, other := range w.nodes {
+		w.cut(first.node, other)
+		w.notice(other, first.node)
+	}
+	next := awaitHolder(first.node)
+	if next == nil {
+		return
+	}
+	w.publish(next, standing.Standby, 0)
+	w.connect(first.node, next.node)
+}
+
 // randomRun returns the world at the end of the run with a seed. trace may be nil.
 func randomRun(table *registry.Table, seed uint64, trace *[]string) *world {
 	const steps = 1500
@@ -126,6 +157,9 @@ func randomRun(table *registry.Table, seed uint64, trace *[]string) *world {
 	}
 	for number := range 2 + random.IntN(2) {
 		w.add(w.nodes[random.IntN(len(w.nodes))], number, grounds[random.IntN(len(grounds))])
+	}
+	if seed%8 == 4 {
+		w.replaceUnnoticed(random)
 	}
 	m := randomMix(random)
 	for i := 0; i < steps && w.failure == ""; i++ {

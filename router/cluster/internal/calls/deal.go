@@ -183,6 +183,11 @@ func (x *Router) owns(procedure wamp.ID) bool {
 	return x.OwnedEpoch(&x.table.Slots[registry.SlotOf(procedure)]) != 0
 }
 
+// deals reports whether this router deals the turns of a procedure. A slow owner may do so while it decides nothing else.
+func (x *Router) deals(procedure wamp.ID) bool {
+	return x.table.DealingEpoch(&x.table.Slots[registry.SlotOf(procedure)], x.clock.Now()) != 0
+}
+
 // onDeal chooses the callee for a call of another router, as the owner of its procedure.
 func (x *Router) onDeal(from *registry.Member, f *wire.Frame) {
 	deal := f.Deal()

@@ -43,7 +43,7 @@ func (x *Router) onRecall(via *backlog.Via, from *registry.Member, recall wire.R
 	if from.Hash == recall.Origin {
 		answer.Through = x.self.Hash
 	}
-	if !x.owns(recall.Procedure.ID) {
+	if !x.deals(recall.Procedure.ID) {
 		answer.Reason = waiting.NotOwner
 	}
 	origin := x.table.Member(recall.Origin)

@@ -37,6 +37,7 @@ var scenarios = []scenario{
 	{"pool-job", failingPoolJob},
 	{"kill", killInstances},
 	{"kill-router", killRouter},
+	{"starve", starveRouters},
 	{"denied", deniedCalls},
 	{"exceptions", failingHandlers},
 	{"job", failingJob},

@@ -1,0 +1,79 @@
+package day
+
+import (
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+const (
+	// starvation is how long routers are short of CPU. It is longer than a lease and than the timeout of a call.
+	starvation = 20 * time.Second
+	// A starved router runs for one turn in three. So each pause outlasts the 0.8 s for which its voters back it.
+	starvedTurn = 425 * time.Millisecond
+	// The first rounds have shorter turns, after which a router announces its shortage. Without that, its links would break.
+	announcingTurn   = 150 * time.Millisecond
+	announcingRounds = 4
+)
+
+// starveRouters stops and continues routers, as a CPU limit or a crowded node does. No link breaks, so no term may change.
+func starveRouters(d *day) {
+	d.step("starve the router of the active instance", func() {
+		active := d.active(orders)
+		d.awaitRegistered(active)
+		names := []string{routerName(0), routerName(1), routerName(2)}
+		d.starve(hitsNothing, max(0, slices.Index(names, d.routers.lookUp(active.name).Replica)))
+	})
+	d.step("starve all routers", func() {
+		hits := hitsNothing
+		if d.manifest.Cluster.PartitionPolicy == v1alpha1.PartitionMajority { // no round trip ends within 0.8 s
+			hits = ranOutOfTime
+			for _, service := range services {
+				d.withoutJob(service)
+			}
+		}
+		d.starve(hits, 0, 1, 2)
+	})
+}
+
+// ranOutOfTime reports whether a request, or a call nested in it, has waited too long for the routers.
+func ranOutOfTime(o *operation) bool {
+	return slices.Contains([]string{errTimeout, "wamp.error.unavailable", "wamp.error.no_available_callee"}, o.Error)
+}
+
+// starve lets each of some routers run only in its turn. hits reports which requests may fail meanwhile.
+func (d *day) starve(hits func(*operation) bool, starved ...int) {
+	d.stir()
+	f := d.exceptions.addFault(d.journal.now(), hits)
+	if d.Programs.OldRouter { // routers before 0.8.0 end terms and stop rotations, as if one of them were lost
+		f.router = true
+		f.hits = func(*operation) bool { return true }
+		for _, service := range services {
+			d.withoutJob(service)
+		}
+	}
+	d.journal.notef("starve the routers %v", starved)
+	signal := func(s syscall.Signal, routers ...int) {
+		for _, i := range routers {
+			if slices.Contains(starved, i) {
+				must(d.routers.processes[i].Signal(s))
+			}
+		}
+	}
+	defer signal(syscall.SIGCONT, starved...)
+	signal(syscall.SIGSTOP, starved...)
+	for round := 0; d.journal.now() < f.during.From+starvation; round++ {
+		turn := starvedTurn
+		if round < announcingRounds {
+			turn = announcingTurn
+		}
+		for i := range routerCount {
+			signal(syscall.SIGCONT, i)
+			d.sleep(turn)
+			signal(syscall.SIGSTOP, i)
+		}
+	}
+	f.during.To = d.journal.now() + slack
+}

@@ -27,7 +27,6 @@ spec:
       containers:
       - name: stock
         image: shop-stock:dev
-        command: [/app/stock]
         env:
         - {name: WAMP_ADDRESS, value: "ws://shop:8080/ws"}
         - {name: INSTANCE, valueFrom: {fieldRef: {fieldPath: metadata.name}}}

@@ -14,7 +14,8 @@ var yamlBlock = regexp.MustCompile("(?s)```yaml\n(.*?)```")
 // What the pages about log-ins show can be served as it stands, with all its principals.
 func TestAuthenticationShowsWhatIsServed(t *testing.T) {
 	text := read(t, "authentication.md") + read(t, "authenticators.md")
-	var all []string
+	// The page asks the reader to create this Secret.
+	all := []string{"apiVersion: v1\nkind: Secret\nmetadata: {name: site}\nstringData: {ticket: a long one that nobody guesses}\n"}
 	for _, block := range yamlBlock.FindAllStringSubmatch(text, -1) {
 		all = append(all, block[1])
 	}
@@ -22,7 +23,7 @@ func TestAuthenticationShowsWhatIsServed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(docs.Realms) != 3 {
+	if len(docs.Realms) != 4 {
 		t.Errorf("%d realms are shown", len(docs.Realms))
 	}
 	for _, realm := range docs.Realms {

@@ -159,7 +159,12 @@ func (r *routing) Resolve() registry.ProcedureKey {
 
 // Class implements waiting.Selector.
 func (r *routing) Class(v *registry.CalleeList) waiting.Class {
-	return waiting.Class{Declined: string(wire.SkipsOf(&registry.Skip{Tried: r.skip.Tried})), Lost: r.lost > 0, Group: r.group(v)}
+	declined := r.skip.Tried
+	if !slices.IsSorted(declined) {
+		// Otherwise each order in which the same callees have declined would be a lane, and a queue visits all its lanes.
+		declined = slices.Sorted(slices.Values(declined))
+	}
+	return waiting.Class{Declined: string(wire.SkipsOf(&registry.Skip{Tried: declined})), Lost: r.lost > 0, Group: r.group(v)}
 }
 
 // Keyed implements waiting.Selector.

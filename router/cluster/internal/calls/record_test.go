@@ -53,3 +53,12 @@ func TestEveryFieldOfACallSurvives(t *testing.T) {
 		t.Errorf("a copy for a retry lacks %v, want only its connection and what the dealer sets for each attempt", empty)
 	}
 }
+
+func TestCallsThatTheSameCalleesDeclinedShareALane(t *testing.T) {
+	t.Parallel()
+	one := routing{skip: registry.Skip{Tried: []uint64{2, 3, 1}}}
+	other := routing{skip: registry.Skip{Tried: []uint64{3, 1, 2}}}
+	if one.Class(registry.NoCallees) != other.Class(registry.NoCallees) {
+		t.Error("the class depends on the order in which the callees declined")
+	}
+}

@@ -209,6 +209,9 @@ func (p *poolPlan) fields() string {
 		limit = "instanceConcurrency"
 	}
 	remedy := map[defect]string{raises: ", outlierDetection: {errors: [" + brokenURI + "]}", declines: ", reroute: true"}[p.defect]
+	if p.defect == declines && len(p.workers) > 40 {
+		remedy += ", outlierDetection: {}" // otherwise each waiting call visits each of these workers, and a run takes minutes
+	}
 	return fmt.Sprintf("invoke: %s, %s: %d, timeout: %v, queue: {%s}%s", p.policy, limit, p.limit, p.timeout, queue, remedy)
 }
 

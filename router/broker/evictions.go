@@ -1,12 +1,14 @@
 package broker
 
 import (
+	"bytes"
 	"maps"
 	"strings"
 	"sync"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
+	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -14,6 +16,8 @@ const (
 	// maxEvictionBytes bounds the evictions of a realm. Each costs its topic and evictionOverhead.
 	maxEvictionBytes = 64 << 10
 	evictionOverhead = 64
+	// maxEvictedOptions bounds the options of an addressed event, and is what they cost in addition.
+	maxEvictedOptions = 512
 )
 
 // evictions has the last event of each topic that left a history.
@@ -24,8 +28,21 @@ const (
 type evictions struct {
 	// mu is locked after history.mu.
 	mu      sync.Mutex
-	byTopic map[string]*eviction
+	byTopic map[evictionKey]*eviction
 	bytes   int
+}
+
+// evictionKey keeps an event for selected subscribers from replacing one for all: it proves nothing about the others.
+type evictionKey struct {
+	topic     string
+	addressed bool
+}
+
+func (k evictionKey) cost() int {
+	if k.addressed {
+		return len(k.topic) + evictionOverhead + maxEvictedOptions
+	}
+	return len(k.topic) + evictionOverhead
 }
 
 type eviction struct {
@@ -33,67 +50,79 @@ type eviction struct {
 	stamp  uint64
 	// declared is set if a rule names exactly this topic. The many topics of a pattern do not displace it.
 	declared bool
+	// options are those of an addressed event.
+	options wamp.Dict
 }
 
-// note records that a rule has dropped an event. One for selected subscribers proves nothing about the others, and
-// one without an origin has another place on each replica.
+// note records that a rule has dropped an event. One without an origin has another place on each replica.
 func (x *evictions) note(rule HistoryRule, e *cluster.Event) {
 	o, err := parseForwarded(e.Options)
-	if err == nil && o.audience == nil && e.Origin != 0 {
-		x.add(e.Topic, eviction{origin: e.Origin, stamp: e.Stamp, declared: rule.Match == wamp.Exact})
+	key := evictionKey{topic: e.Topic, addressed: o.audience != nil}
+	if err != nil || e.Origin == 0 || key.addressed && len(e.Options.Raw) > maxEvictedOptions {
+		return
 	}
+	next := eviction{origin: e.Origin, stamp: e.Stamp, declared: rule.Match == wamp.Exact}
+	if key.addressed {
+		next.options = wamp.Dict{Format: e.Options.Format, Raw: bytes.Clone(e.Options.Raw)}
+	}
+	x.add(key, next)
 }
 
-func (x *evictions) add(topic string, next eviction) {
+func (x *evictions) add(key evictionKey, next eviction) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if last := x.byTopic[topic]; last != nil {
+	if last := x.byTopic[key]; last != nil {
 		if next.stamp > last.stamp {
 			*last = next
 		}
 		return
 	}
 	if x.byTopic == nil {
-		x.byTopic = map[string]*eviction{}
+		x.byTopic = map[evictionKey]*eviction{}
 	}
 	if x.bytes >= maxEvictionBytes {
 		x.shrink()
 	}
-	x.byTopic[strings.Clone(topic)] = new(next)
-	x.bytes += len(topic) + evictionOverhead
+	key.topic = strings.Clone(key.topic)
+	x.byTopic[key] = new(next)
+	x.bytes += key.cost()
 }
 
 // shrink keeps only declared topics, in at most half of the room.
 func (x *evictions) shrink() {
 	x.bytes = 0
-	maps.DeleteFunc(x.byTopic, func(topic string, e *eviction) bool {
+	maps.DeleteFunc(x.byTopic, func(key evictionKey, e *eviction) bool {
 		if !e.declared || x.bytes >= maxEvictionBytes/2 {
 			return true
 		}
-		x.bytes += len(topic) + evictionOverhead
+		x.bytes += key.cost()
 		return false
 	})
 }
 
-// anyBetween reports whether an evicted event of a wanted topic is in until, and not in from.
-func (x *evictions) anyBetween(from, until cursor.Position, wanted func(topic string) bool) bool {
+// anyBetween reports whether a reader's evicted event of a wanted topic is in until, and not in from.
+func (x *evictions) anyBetween(reader *session.Session, from, until cursor.Position, wanted func(topic string) bool) bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	for topic, e := range x.byTopic {
-		if from.Of(e.origin) < e.stamp && e.stamp <= until.Of(e.origin) && wanted(topic) {
+	for key, e := range x.byTopic {
+		skipped := from.Of(e.origin) < e.stamp && e.stamp <= until.Of(e.origin)
+		if skipped && wanted(key.topic) && (!key.addressed || isAddressedTo(reader, e.options)) {
 			return true
 		}
 	}
 	return false
 }
 
-// encode returns the evictions for a summary, so that they outlast a rolling update.
+// encode returns the evictions of unaddressed events for a summary, so that they outlast a rolling update.
 func (x *evictions) encode() map[string]any {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	encoded := make(map[string]any, len(x.byTopic))
-	for topic, e := range x.byTopic {
-		encoded[topic] = map[string]any{"origin": uint64(e.origin), "stamp": e.stamp, "declared": e.declared}
+	for key, e := range x.byTopic {
+		if key.addressed {
+			continue
+		}
+		encoded[key.topic] = map[string]any{"origin": uint64(e.origin), "stamp": e.stamp, "declared": e.declared}
 	}
 	return encoded
 }
@@ -106,6 +135,6 @@ func (x *evictions) merge(encoded wamp.Value) {
 		origin, _ := fields.Uint("origin")
 		stamp, _ := fields.Uint("stamp")
 		declared, _ := fields.Bool("declared")
-		x.add(topic, eviction{origin: uint32(origin), stamp: stamp, declared: declared})
+		x.add(evictionKey{topic: topic}, eviction{origin: uint32(origin), stamp: stamp, declared: declared})
 	}
 }

@@ -19,7 +19,7 @@ func (b *Broker) Unread(reader *session.Session, match wamp.Match, uri string, f
 	h := b.history.Load()
 	wanted := topicsOf(reader, match, uri, nil)
 	dropped, _ := h.bounds(match, uri)
-	unread := contract.Unread{Evicted: b.evictions.anyBetween(from, dropped, wanted)}
+	unread := contract.Unread{Evicted: b.evictions.anyBetween(reader, from, dropped, wanted)}
 	for _, t := range h.topics {
 		if !t.rule.overlaps(match, uri) {
 			continue
@@ -27,7 +27,7 @@ func (b *Broker) Unread(reader *session.Session, match wamp.Match, uri string, f
 		// From the reader's oldest event on, the events of other topics take room too.
 		var own, events, bytes int
 		for _, e := range h.tail(t, from) {
-			if place(e) > from.Of(e.Origin) && wanted(e.Topic) && isAddressedTo(reader, e) {
+			if place(e) > from.Of(e.Origin) && wanted(e.Topic) && isAddressedTo(reader, e.Options) {
 				own++
 			}
 			if own > 0 {
@@ -51,8 +51,8 @@ func topicsOf(reader *session.Session, match wamp.Match, uri string, answer *acc
 	}
 }
 
-func isAddressedTo(reader *session.Session, e *cluster.Event) bool {
-	o, err := parseForwarded(e.Options)
+func isAddressedTo(reader *session.Session, given wamp.Dict) bool {
+	o, err := parseForDelivery(given, reader.Access.Load())
 	return err == nil && o.audience.admits(reader)
 }
 
@@ -72,6 +72,7 @@ func (h *history) tail(t *topicHistory, from cursor.Position) []*cluster.Event {
 
 // notifySkip sends the gap notice of a follower that has skipped from a position to its present one. Called with s.mu held.
 func (b *Broker) notifySkip(s *subscription, from cursor.Position) {
-	lost := b.evictions.anyBetween(from, s.follower.at, topicsOf(s.client.session, s.match, s.uri, s.answer.Load()))
+	reader := s.client.session
+	lost := b.evictions.anyBetween(reader, from, s.follower.at, topicsOf(reader, s.match, s.uri, s.answer.Load()))
 	s.sendNotice(cursor.Gap, lost)
 }

@@ -169,6 +169,23 @@ func TestEventsForOthersProveNoLoss(t *testing.T) {
 	})
 }
 
+func TestEventsForTheJobProveALoss(t *testing.T) {
+	t.Parallel()
+	runBacklog(t, 1, ownHistory, func(w *backlogWorld) {
+		stop := w.start(time.Hour)
+		for range 50 {
+			options := client.Options{"acknowledge": true, "exclude_authrole": []any{"auditor"}}
+			if err := w.publisher.Publish(w.t.Context(), "com.news.orders", 1, options); err != nil {
+				w.t.Fatal(err)
+			}
+		}
+		w.expect(`problem JobBehindHistory: .* 50 events .*`)
+		stop()
+		w.start(0)
+		w.expect(`problem JobLostEvents: .*`)
+	})
+}
+
 func TestBacklogWithoutHistoryIsNoProblem(t *testing.T) {
 	t.Parallel()
 	runBacklog(t, 1, "", func(w *backlogWorld) {

@@ -189,7 +189,7 @@ func TestErrorsAreForPeople(t *testing.T) {
 		"callees demo x --pattern y":         "write exact, prefix or wildcard",
 		"explain com.example.subtract":       "the name of the resource, not the URI",
 		"rotate-gossip-key dmo":              "it has: demo",
-		"rotate-gossip-key demo --timeout x": "invalid duration",
+		"rotate-gossip-key demo --timeout x": "must be a duration",
 	} {
 		if out, err := run(kubernetes(t, interceptor.Funcs{}), strings.Split(line, " ")...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q\n%s", line, err, want, out)

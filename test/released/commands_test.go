@@ -109,7 +109,7 @@ func command(t *testing.T, name string, path, subcommands []string) []string {
 
 var (
 	listedCommand = regexp.MustCompile(`^  (\S+)\s`)
-	listedFlag    = regexp.MustCompile(`^ {2,6}(-\w, )?(--[\w-]+)( (\S+))?( {2,}.*)?$`)
+	listedFlag    = regexp.MustCompile(`^ {2,6}(-\w, )?(--[\w-]+)(?:\[=true\|false\])?( (\S+))?( {2,}.*)?$`)
 	listedDefault = regexp.MustCompile(`.*\(default (.*)\)$`)
 )
 

@@ -48,7 +48,7 @@ func (cl *Client) abandonInvocation(id wamp.ID, inv *invocation, reason string) 
 	inv.caller = abandonedCaller{since: time.Now()}
 	if reason == wamp.ErrTimeout {
 		inv.overdue = true
-		inv.registration.overdue++
+		inv.registration.addOverdue(1)
 	}
 	return nil
 }

@@ -253,7 +253,7 @@ func (cl *Client) endInvocation(id wamp.ID) (inv invocation, failed []failedDeli
 		cl.dealer.finished(inv.registration)
 		cl.releaseAbandoned(&inv)
 		if inv.overdue {
-			inv.registration.overdue--
+			inv.registration.addOverdue(-1)
 		}
 		cl.ends(inv.registration)
 		if len(inv.registration.queue) > 0 {

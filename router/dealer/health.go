@@ -120,7 +120,7 @@ func (cl *Client) watchOverdue(id wamp.ID, timeout time.Duration) {
 			return
 		}
 		reg := inv.registration
-		if reg.capacity() > 0 && reg.open >= reg.capacity() && reg.overdue == reg.open {
+		if reg.isFullOfOverdue() {
 			cl.recordFailure(reg, reg.health.Period())
 		}
 		cl.watchOverdue(id, timeout)

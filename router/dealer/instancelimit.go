@@ -11,12 +11,21 @@ type instanceLoad struct {
 	service string
 	// calls is the sum of the open and the queued calls of the registrations that point here, including removed ones.
 	calls int
+	// overdue counts those of them that have timed out.
+	overdue int
 }
 
 // add counts calls that begin, or end if n is negative. l may be nil.
 func (l *instanceLoad) add(n int) {
 	if l != nil {
 		l.calls += n
+	}
+}
+
+// addOverdue is add for calls that have timed out.
+func (l *instanceLoad) addOverdue(n int) {
+	if l != nil {
+		l.overdue += n
 	}
 }
 
@@ -45,10 +54,12 @@ func (r *registration) setPool(cl *Client, pool *callsettings.Pool) {
 	}
 	calls := r.open + len(r.queue)
 	r.instance.add(-calls)
+	r.instance.addOverdue(-r.overdue)
 	r.instance = nil
 	if pool.InstanceConcurrency > 0 {
 		r.instance = loadOfService(cl, pool.Service)
 		r.instance.add(calls)
+		r.instance.addOverdue(r.overdue)
 	}
 }
 
@@ -56,6 +67,20 @@ func (r *registration) setPool(cl *Client, pool *callsettings.Pool) {
 func (r *registration) addOpen(n int) {
 	r.open += n
 	r.instance.add(n)
+}
+
+// addOverdue counts an open invocation that times out with n = 1, and its end with n = -1.
+func (r *registration) addOverdue(n int) {
+	r.overdue += n
+	r.instance.addOverdue(n)
+}
+
+// isFullOfOverdue reports whether calls that have timed out take all places of one of the registration's limits.
+func (r *registration) isFullOfOverdue() bool {
+	if r.busy() && r.overdue == r.open {
+		return true
+	}
+	return r.instance != nil && r.sharedRoom() <= 0 && r.instance.overdue == r.instance.calls
 }
 
 // sharedRoom returns what instanceConcurrency leaves for further calls.

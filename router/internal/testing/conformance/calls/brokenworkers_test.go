@@ -117,3 +117,38 @@ func TestRerouteLetsAnyWorkerDecline(t *testing.T) {
 		expect("pool.loading", map[string]int{wamp.ErrUnavailable: 18})
 	})
 }
+
+// A hung instance gets no further call that it could fail, and neither procedure fills its limit alone.
+func TestStandbyReplacesAnInstanceThatHangsInTwoProcedures(t *testing.T) {
+	for name, test := range map[string]struct {
+		fields  string
+		cancels bool
+	}{
+		"a callee that gets no INTERRUPT": {},
+		"calls that keep their places":    {", queue: {}", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			fields := "invoke: first, timeout: 1s, instanceConcurrency: 2, outlierDetection: {}" + test.fields
+			withJobs(t, "", fields, func(t *testing.T, c *routertest.Cluster) {
+				callee := map[string]any{"features": map[string]any{"call_canceling": test.cancels}}
+				hung := c.JoinWith(0, map[string]any{"roles": map[string]any{"callee": callee}})
+				hung.On(wamp.Interrupt, func(*wamptest.Message) {})
+				standby := c.Join(1)
+				for _, uri := range []string{"jobs.a", "jobs.b"} {
+					mustRegister(t, hung, uri, nil, func(*wamptest.Message) {})
+					mustRegister(t, standby, uri, nil, func(m *wamptest.Message) { standby.Yield(m) })
+				}
+				time.Sleep(2 * time.Second)
+				caller := c.Join(1)
+				caller.StartCall("jobs.a")
+				if _, err := caller.Call("jobs.b"); wamptest.URI(err) != wamp.ErrTimeout {
+					t.Fatalf("a call of the hung instance got %v", err)
+				}
+				time.Sleep(20 * time.Second)
+				if _, err := caller.Call("jobs.a"); err != nil {
+					t.Errorf("the standby has not taken over: %v", err)
+				}
+			})
+		})
+	}
+}

@@ -188,7 +188,8 @@ func (r *poolRun) checkCalls() {
 	for number, c := range r.calls {
 		a := r.arrivals[number]
 		took := c.answered - a.at
-		disturbed := r.fault.kind != "" && (a.at < r.steady.from || !r.judged) || c.worker != nil && !c.worker.healthy()
+		endedBeforeFault := c.outcome != "" && c.answered < r.fault.after
+		disturbed := r.fault.kind != "" && !endedBeforeFault && (a.at < r.steady.from || !r.judged) || c.worker != nil && !c.worker.healthy()
 		switch {
 		case c.outcome == "" && (a.at >= r.fault.after || !r.losesRouter(r.callers[a.caller])):
 			r.t.Fatalf("call %d at %v has no answer", number, a.at)

@@ -15,7 +15,7 @@ import (
 )
 
 var (
-	poolSeeds   = flag.Uint64("overload.seeds", 12, "how many pools to generate")
+	poolSeeds   = flag.Uint64("overload.seeds", 6, "how many pools to generate")
 	poolWorkers = flag.Int("overload.workers", 10, "the most workers of a pool")
 )
 

@@ -16,8 +16,11 @@ import (
 
 // roles are what this client can do (WAMP advanced profile, "Feature Announcement").
 var roles = map[string]any{
-	"caller":    features("progressive_call_results", "call_canceling", "call_timeout", "caller_identification"),
-	"callee":    features("progressive_call_results", "call_canceling", "caller_identification", "pattern_based_registration", "shared_registration", "registration_revocation"),
+	"caller": features("progressive_call_results", "call_canceling", "call_timeout", "caller_identification"),
+	"callee": features(
+		"progressive_call_results", "call_canceling", "caller_identification", "pattern_based_registration", "shared_registration",
+		"registration_revocation", move.OverlapFeature,
+	),
 	"publisher": features("publisher_identification", "publisher_exclusion", "subscriber_blackwhite_listing"),
 	"subscriber": features(
 		"publisher_identification", "pattern_based_subscription", "subscription_revocation",

@@ -3,6 +3,7 @@ package session
 import (
 	"maps"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -42,6 +43,9 @@ const (
 	SubscriberPatterns
 	SubscriberRevocation
 	SubscriberPPT
+
+	// CalleeOverlappingMoves states that the client still answers the invocations of a session that has moved.
+	CalleeOverlappingMoves
 )
 
 // Has reports whether the set contains all of f.
@@ -72,6 +76,7 @@ var clientFeatures = map[string]map[string]Features{
 		"registration_revocation":      CalleeRevocation,
 		"call_reroute":                 CalleeReroute,
 		"payload_passthru_mode":        CalleePPT,
+		move.OverlapFeature:            CalleeOverlappingMoves,
 	},
 	"publisher": {
 		"publisher_identification":      PublisherIdentification,

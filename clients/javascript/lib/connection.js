@@ -2,7 +2,7 @@
 //
 // One session is current: it gets all new requests, and has all registrations and subscriptions. A stopping router invites
 // a session with open calls to move. That is a reconnect in which the old session stays open for the answers to its calls.
-// The successor joins first. The router answers prepare_move when the old session has no lease and no open invocation, and
+// The successor joins first. The router answers prepare_move when the old session has no lease and only Overlap invocations, and
 // move when its calls and events have reached their receivers. New requests wait for that answer, and so keep their order.
 'use strict';
 const { text } = require('./errors');

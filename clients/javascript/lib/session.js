@@ -33,6 +33,7 @@ const ROLES = {
       progressive_call_results: true,
       registration_revocation: true,
       call_canceling: true,
+      x_overlapping_moves: true,
     },
   },
   publisher: { features: { publisher_identification: true, subscriber_blackwhite_listing: true, publisher_exclusion: true } },

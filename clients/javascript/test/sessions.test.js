@@ -21,6 +21,7 @@ async function invite(t) {
   service.subscribe('com.t', () => {}, { resume: true });
   const old = await world.join();
   assert.equal(old.hello.authextra.moves, true);
+  assert.equal(old.hello.roles.callee.features.x_overlapping_moves, true);
   await old.acceptSubscription(5, [{ _position: 'a' }]);
   await service.ready();
   const states = [];

@@ -241,6 +241,7 @@ class MoveTest(RouterTest):
         old = await self.join()
         old.send(SUBSCRIBED, (await old.expect(SUBSCRIBE))[1], 5)
         self.assertIs(old.hello["authextra"]["moves"], True)
+        self.assertIs(old.hello["roles"]["callee"]["features"]["x_overlapping_moves"], True)
         self.long = asyncio.create_task(self.service.call("com.long", timeout=600))
         self.long_request = (await old.expect(CALL))[1]
         self.old = old

@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import copy
 import math
 import time
 from collections.abc import Callable
@@ -11,6 +12,7 @@ from typing import Any
 from autobahn.asyncio.wamp import ApplicationSession
 from autobahn.exception import Disconnected
 from autobahn.wamp import message
+from autobahn.wamp.role import DEFAULT_CLIENT_ROLES
 from autobahn.wamp.types import ComponentConfig
 
 from . import _json
@@ -40,6 +42,13 @@ class Request:
     error_details: dict[str, Any] | None = None  # of the ERROR that has answered it
 
 
+def _roles() -> dict[str, Any]:
+    """Returns the roles for HELLO. Autobahn announces each attribute of a role as a feature."""
+    roles: dict[str, Any] = copy.deepcopy(DEFAULT_CLIENT_ROLES)
+    roles["callee"].x_overlapping_moves = True
+    return roles
+
+
 class Session(ApplicationSession):
     """One session with one router.
 
@@ -49,6 +58,7 @@ class Session(ApplicationSession):
 
     def __init__(self, settings: Settings, address: str, succeeds: int | None = None) -> None:
         super().__init__(ComponentConfig(settings.realm))
+        self._session_roles = _roles()
         self._settings = settings
         self._succeeds = succeeds  # the session at a stopping router that this one is to replace
         self.address = address

@@ -7,7 +7,7 @@
 //  3. The client opens the successor, a session at another router, with [SucceedsKey]. It does not use that session yet,
 //     and other clients do not see it if it has the same authid.
 //  4. It calls [PrepareProcedure] in the old session, and goes on working there. The result comes when the session has no
-//     lease, no invocation without duringHandover: Overlap, and no call that waits for a callee. The session has no
+//     lease, no invocation (but see [OverlapFeature]), and no call that waits for a callee. The session has no
 //     registration from then on.
 //  5. It holds its new requests, and calls [Procedure] in the old session. The result comes when the earlier calls and events
 //     have reached the routers of their receivers. For all other clients the session has ended then.
@@ -20,6 +20,9 @@ package move
 const (
 	// AbleKey is the entry of HELLO.Details.authextra by which a client asks for the notice. Its value is true.
 	AbleKey = "moves"
+	// OverlapFeature is the feature of a callee that can move while invocations with duringHandover: Overlap are open.
+	// Clients that were written for 0.7.0 rely on a moved session having none, and may close it before they have answered.
+	OverlapFeature = "x_overlapping_moves"
 	// SucceedsKey is the entry of HELLO.Details.authextra with the id of the session that has got the notice.
 	SucceedsKey = "succeeds"
 	// NoticeSubscription is the subscription id of the notice: the largest id.

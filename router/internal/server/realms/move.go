@@ -8,6 +8,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/departure"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
+	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -97,6 +98,9 @@ func (m *mover) canMove() bool {
 // overlapping returns the invocations that may finish in this session while the successor gets new ones. A session with a
 // limit of concurrency has none, because the two sessions together would exceed that limit.
 func (m *mover) overlapping() []wamp.ID {
+	if !m.handler.session.Has(session.CalleeOverlappingMoves) {
+		return nil
+	}
 	callee := m.handler.dealer
 	open := callee.UnfinishedOf(func(wamp.Match, string) bool { return true }, time.Time{}).Overlapping
 	if len(open) == 0 {

@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
 const overlappingPool = "invoke: roundrobin, duringHandover: Overlap"
@@ -90,4 +92,26 @@ func TestWhichCalleesMoveBesideAnOpenCall(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The Go client of 0.7.0 is such a callee: its Shutdown waits only for the invocations of the current session.
+func TestCalleeWithoutTheFeatureAnswersBeforeItMoves(t *testing.T) {
+	runMoveStage(t, routertest.Service("pool", overlappingPool), func(s *moveStage) {
+		old := s.busy("ann")
+		invocations := make(chan *wamptest.Message, 1)
+		s.must(old.Register("pool.answer", map[string]any{"invoke": "roundrobin"}, func(m *wamptest.Message) { invocations <- m }))
+		answer := s.app.StartCall("pool.answer")
+		invocation := <-invocations
+		defer s.drain()()
+		s.join(1, "ann", old)
+
+		const work = 4 * time.Second
+		began := time.Now()
+		time.AfterFunc(work, func() { old.Yield(invocation) })
+		s.must(old.Call(move.PrepareProcedure))
+		if took := time.Since(began); took < work {
+			s.t.Errorf("the move was prepared after %v, while an invocation was open", took)
+		}
+		s.must(s.app.Await(answer))
+	})
 }

@@ -229,9 +229,11 @@ func TestNewTermWaitsForTheLeaseOfTheOldOne(t *testing.T) {
 		leased := wholeNumber(result.Args[0].(map[string]any)["term"])
 		activeTerm := func() int64 { return wholeNumber(s.meta(active, "wamp.registration.get_active", nil)["term"]) }
 
-		s.c.Pause(0)
-		time.Sleep(700 * time.Millisecond) // long enough to end the term, and too short to break the links
-		s.c.Resume(0)
+		// No vote stands after that. A pause that breaks the links would also end the session.
+		s.c.Kill(1)
+		s.c.Kill(2)
+		s.c.Start(1)
+		s.c.Start(2)
 		time.Sleep(5 * time.Second)
 		if term := activeTerm(); term > leased {
 			t.Errorf("the term is %d while the lease of the term %d lasts", term, leased)

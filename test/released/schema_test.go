@@ -85,6 +85,13 @@ var relaxed = []string{
 	`self.all(o, o == '*' || o == 'null' || o == 'file://' || o.matches('^[a-z][a-z0-9+.-]*://([*][.])?[^*/?#@\\s]+$'))`,
 }
 
+// aboutNestedField are rules that hold for every object without a new nested field, which aboutNewField cannot see.
+var aboutNestedField = []string{
+	// outlierDetection.errors is only for pools.
+	"self.invoke == 'random' || self.invoke == 'roundrobin' || !has(self.outlierDetection) || !has(self.outlierDetection.errors) || size(self.outlierDetection.errors) == 0",
+	"self.invoke == 'random' || self.invoke == 'roundrobin' || self.procedures.all(p, !has(p.outlierDetection) || !has(p.outlierDetection.errors) || size(p.outlierDetection.errors) == 0)",
+}
+
 // compareSchema returns what is changed in a schema, gone from it, or refused that was valid.
 func compareSchema(path string, released, now map[string]any) (problems []string) {
 	found := func(format string, args ...any) {
@@ -128,7 +135,8 @@ func compareSchema(path string, released, now map[string]any) (problems []string
 			for _, rule := range list(current) {
 				rule := rule.(map[string]any)["rule"].(string)
 				isReleased := func(r any) bool { return r.(map[string]any)["rule"] == rule }
-				if !slices.ContainsFunc(list(old), isReleased) && !slices.Contains(relaxed, rule) && !aboutNewField(rule, child(released, "properties"), child(now, "properties")) {
+				listed := slices.Contains(relaxed, rule) || slices.Contains(aboutNestedField, rule)
+				if !slices.ContainsFunc(list(old), isReleased) && !listed && !aboutNewField(rule, child(released, "properties"), child(now, "properties")) {
 					found("there is a new rule: %s", rule)
 				}
 			}

@@ -61,7 +61,7 @@ func ratio(a, b []*load.Report, f figure) (float64, bool) {
 
 // rival is who e is compared with: the other server on the same number of replicas.
 func rival(e Entry, server string) Entry {
-	if server == NATS && e.Protocol == wire.SecureWeb {
+	if server == NATS && (e.Protocol == wire.SecureWeb || e.Protocol == wire.SecureNATS) {
 		return Entry{NATS, wire.SecureNATS, e.Replicas}
 	}
 	if server == NATS {

@@ -89,6 +89,9 @@ func Run(spec Spec) (*Report, error) {
 			}
 		}
 	}
+	if err := g.loop.FlushAll(); err != nil {
+		return nil, err
+	}
 	if err := g.work(spec.Warmup); err != nil {
 		return nil, err
 	}

@@ -3,6 +3,7 @@ package oracle
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -137,11 +138,19 @@ func (p *poolPlan) timeFor(calls int) time.Duration {
 	return time.Duration(float64(calls)/p.capacity*float64(time.Second)).Truncate(ms) + ms
 }
 
+// reliableTimeFor returns a time in which the pool nearly always finishes a number of calls; timeFor is only the mean.
+// Places become free independently of each other, so in a large pool their number in a short time has a Poisson
+// distribution. The margin is three standard deviations, and less for a pool with few places, which is more regular.
+func (p *poolPlan) reliableTimeFor(calls int) time.Duration {
+	variance := min(calls, len(p.workers)*p.limit-1)
+	return p.timeFor(calls + int(math.Ceil(3*math.Sqrt(float64(variance)))))
+}
+
 func (p *poolPlan) setTimes(g *generator) {
 	p.wait = p.timeFor(10)
 	measured := p.timeFor(300)
 	if p.modest > 0 {
-		p.wait = max(p.wait, p.timeFor(5*len(p.callers)))
+		p.wait = max(p.wait, p.reliableTimeFor(5*len(p.callers)))
 		measured = p.timeFor(300 * 2 * len(p.callers) / p.modest)
 	}
 	p.timeout = max(4*p.longest, 2*p.wait)

@@ -89,7 +89,7 @@ func (cl *Client) Interrupt(i *cluster.Interruption) bool {
 	caller := inv.caller
 	tell := i.Mode != cluster.Skip && cl.session.Has(session.CalleeCanceling)
 	keepsPlace := tell && i.Mode == cluster.KillNoWait && inv.registration.keepsPlaces()
-	cl.recordInterrupt(id, inv, i, tell && !keepsPlace)
+	cl.recordInterrupt(id, inv, i, tell)
 	if i.Reason == wamp.ErrTimeout || inv.isSlow(inv.age()) {
 		cl.recordDelivery(inv, i.Reason)
 	}

@@ -70,7 +70,7 @@ func (i *invocation) age() time.Duration {
 func usedUp(timeout, had time.Duration) bool { return timeout > 0 && had >= timeout-timeout/10 }
 
 // recordInterrupt records that a call has timed out at the callee, or that its caller has given it up. told reports that
-// the callee gets INTERRUPT, and that the call leaves its place.
+// the callee gets INTERRUPT. If such a call keeps its place, watchPlace records its further failures.
 func (cl *Client) recordInterrupt(id wamp.ID, inv *invocation, i *cluster.Interruption, told bool) {
 	reg := inv.registration
 	if !reg.watched {

@@ -67,13 +67,38 @@ func (i *invocation) keepPlace(cl *Client, id wamp.ID, reason string) []failedDe
 	i.counted = true
 	i.span.End(reason)
 	i.span = nil
-	longest := max(minPlaceTime, cl.dealer.realm.DeclaredTimeout(i.registration.id))
-	expiry := time.AfterFunc(longest, func() {
+	i.caller = abandonedCaller{since: time.Now(), expiry: cl.watchPlace(id, i)}
+	return nil
+}
+
+// watchPlace returns the timer that ends an invocation which keeps its place. Until then it does the work of
+// watchOverdue. One timer serves both, because the last failure can be due at the moment at which the place is freed, and
+// must be recorded first. Called with cl.mu held.
+func (cl *Client) watchPlace(id wamp.ID, inv *invocation) *time.Timer {
+	reg := inv.registration
+	timeout := cl.dealer.realm.DeclaredTimeout(reg.id)
+	watched := inv.overdue && reg.watched && timeout > 0
+	left := max(minPlaceTime, timeout)
+	step := left
+	if watched {
+		step = timeout
+	}
+	var timer *time.Timer
+	timer = time.AfterFunc(step, func() {
 		cl.mu.Lock()
-		_, unsent := cl.endInvocation(id)
+		open := cl.invocations.Get(id) != nil
+		left -= step // negative after a last step that was shorter than the timeout
+		if open && watched && left >= 0 && reg.isFullOfOverdue() {
+			cl.recordFailure(reg, reg.health.Period())
+		}
+		var unsent []failedDelivery
+		if open && left > 0 {
+			timer.Reset(min(step, left))
+		} else {
+			_, unsent = cl.endInvocation(id)
+		}
 		cl.unlock(nil)
 		cl.refuseDeliveries(unsent)
 	})
-	i.caller = abandonedCaller{since: time.Now(), expiry: expiry}
-	return nil
+	return timer
 }

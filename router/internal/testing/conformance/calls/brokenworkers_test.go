@@ -152,3 +152,29 @@ func TestStandbyReplacesAnInstanceThatHangsInTwoProcedures(t *testing.T) {
 		})
 	}
 }
+
+// With these timeouts, an interrupted call loses its place at the moment at which it counts as a further failure.
+func TestKeptPlaceDoesNotDelayAnEjection(t *testing.T) {
+	for _, timeout := range []time.Duration{15 * time.Second, 30 * time.Second, 31 * time.Second} {
+		t.Run(timeout.String(), func(t *testing.T) {
+			kept := max(30*time.Second, timeout)
+			failures := 1 + int(kept/timeout)
+			fields := fmt.Sprintf("invoke: first, timeout: %v, concurrency: 1, queue: {}, "+
+				"outlierDetection: {consecutiveFailures: %d}", timeout, failures)
+			withJobs(t, "", fields, func(t *testing.T, c *routertest.Cluster) {
+				hung, invocations := manualWorker(t, c, 0, queuedURI)
+				hung.On(wamp.Interrupt, func(*wamptest.Message) {})
+				standby := c.Join(1)
+				mustRegister(t, standby, queuedURI, nil, func(m *wamptest.Message) { standby.Yield(m) })
+				time.Sleep(2 * time.Second)
+				caller := c.Join(1)
+				caller.StartCall(queuedURI)
+				time.Sleep(timeout + kept + 5*time.Second)
+				wantPending(t, invocations, 1, "calls of the hung instance")
+				if _, err := caller.Call(queuedURI); err != nil {
+					t.Errorf("the standby has not taken over: %v", err)
+				}
+			})
+		})
+	}
+}

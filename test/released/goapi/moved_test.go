@@ -95,11 +95,13 @@ var (
 	typeChange    = regexp.MustCompile(`^\.(/[\w/]+\.).*: changed from (.*) to (.*)$`)
 )
 
-// renamedPackages lists the internal packages that released signatures mention under an earlier name. No program
+// renamedPackages lists the internal packages and types that released signatures mention under an earlier name. No program
 // outside the module can name such a package, so none can notice the change.
 var renamedPackages = strings.NewReplacer(
 	"/internal/merged.", "/internal/view.",
 	"/router/internal/handover.", "/router/internal/contract.",
+	"/router/internal/contract.LongCall", "/router/internal/longcalls.Call",
+	"/router/internal/contract.Procedure", "/router/internal/longcalls.Procedure",
 	"/router/internal/lines.", "/router/internal/loglimit.",
 	"/router/internal/oversize.", "/router/internal/sizelimit.",
 )

@@ -25,7 +25,7 @@ func (c *call) Flow(by, attribute string) contract.Flow {
 		return contract.Flow{Value: s.Identity.ProvenAuthID()}
 	case v1alpha1.FlowSource(by) == v1alpha1.FlowByAttribute:
 		all := s.Identity.Attributes.Value()
-		value, _ := wamp.Dict{Format: all.Format, Raw: all.Raw}.Str(attribute)
+		value, _ := wamp.Dict(all).Str(attribute)
 		return contract.Flow{Value: value}
 	case s.Info().Protocol == transport.HTTP:
 		return contract.Flow{} // each request has a session, and would get a turn of its own

@@ -39,6 +39,8 @@ func TestPagesWorkAsPrinted(t *testing.T) {
 	if out, err := s.kubectl(t.Context(), nil, append([]string{"wait", "crd", "--for=condition=Established", "--timeout=60s"}, crds...)...); err != nil {
 		t.Fatal(out)
 	}
+	r := &release{s, t}
+	r.namespace(t, "platform") // of the shared realm in security.md
 	manifests, commands := 0, 0
 	for _, name := range []string{"install", "operations", "network", "security", "scaling", "production", "failover", "handovers"} {
 		content, err := os.ReadFile("../../docs/" + name + ".md")

@@ -110,7 +110,7 @@ func TestNotesAboutTags(t *testing.T) {
 	}
 	r := &release{serve(t), t}
 	r.namespace(t, releaseNamespace)
-	const advice = "add --set router.image.tag=dev"
+	const advice = "--reset-then-reuse-values --set router.image.tag=dev"
 	for set, want := range map[string]bool{"image.tag=dev": true, "image.tag=dev,router.image.tag=dev": false, "replicas=1": false} {
 		out, err := r.output("install", "notes", ".", "--dry-run=server", "--set", "crds.install=false", "--set", set)
 		if err != nil || strings.Contains(out, advice) != want {

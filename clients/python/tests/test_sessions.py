@@ -296,8 +296,10 @@ class MoveTest(RouterTest):
         old, new = await self.announce()
         old.send(ERROR, CALL, (await old.expect(CALL))[1], {}, "wamp.error.unavailable")
         old.send(GOODBYE, {}, "wamp.close.drained")
-        await new.expect(SUBSCRIBE)
-        new.send(RESULT, (await new.expect_call("com.long"))[1], {})
+        # The call is repeated after a pause, which can end before the subscription is restored.
+        subscribe, call = sorted([await soon(new.inbox.get()) for _ in range(2)])
+        self.assertEqual((subscribe[0], call[0], call[3]), (SUBSCRIBE, CALL, "com.long"))
+        new.send(RESULT, call[1], {})
         await soon(self.long)
         self.assertTrue(self.factory.peers.empty())
 

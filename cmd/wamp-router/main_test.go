@@ -21,7 +21,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	// memberlist does not wait for a probe under way when it shuts down; the probe ends at its timeout.
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"))
+}
 
 func run(ctx context.Context, out io.Writer, args ...string) error {
 	cmd := command()

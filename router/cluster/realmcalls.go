@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -91,4 +92,10 @@ func (r *Realm) Withdraw(call uint64) bool {
 // received. No lock of the dealer may be held.
 func (r *Realm) Waits(call uint64) bool {
 	return r.node.calls.Waits(call)
+}
+
+// QueueDeadline returns when spec.queue ends the wait of a call for a busy callee. It reports false for all other calls.
+// The conditions of Waits apply.
+func (r *Realm) QueueDeadline(call uint64) (time.Time, bool) {
+	return r.node.calls.QueueDeadline(call)
 }

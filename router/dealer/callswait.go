@@ -1,9 +1,17 @@
 package dealer
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // CallsWait reports whether a call of this session waits at this replica for a callee. It may be called from any goroutine.
 func (cl *Client) CallsWait() bool {
+	return cl.CallsWaitUntil(time.Time{})
+}
+
+// CallsWaitUntil is like CallsWait, but leaves out the calls whose wait spec.queue ends before a time.
+func (cl *Client) CallsWaitUntil(t time.Time) bool {
 	realm, ok := cl.dealer.realm.(interface{ Waits(call uint64) bool })
 	if !ok {
 		return false
@@ -16,5 +24,11 @@ func (cl *Client) CallsWait() bool {
 		}
 	}
 	cl.mu.Unlock()
-	return slices.ContainsFunc(open, realm.Waits)
+	return slices.ContainsFunc(open, func(call uint64) bool {
+		deadline, limited := cl.dealer.realm.QueueDeadline(call)
+		if limited {
+			return !deadline.Before(t)
+		}
+		return realm.Waits(call)
+	})
 }

@@ -23,6 +23,7 @@ type clusterRealm interface {
 	QueuedCalls() int
 	InFlight(call uint64) bool
 	Withdraw(call uint64) bool
+	QueueDeadline(call uint64) (time.Time, bool)
 	AwaitCalls(ctx context.Context, via *backlog.Via, o *cluster.Order, registration wamp.ID)
 	DeclaredTimeout(registration wamp.ID) time.Duration
 	DuringHandover(called string, match cluster.Match, registered string) callsettings.HandoverPolicy
@@ -66,6 +67,8 @@ func (basicRealm) QueuedCalls() int { return 0 }
 func (basicRealm) InFlight(uint64) bool { return false }
 
 func (basicRealm) Withdraw(uint64) bool { return false }
+
+func (basicRealm) QueueDeadline(uint64) (time.Time, bool) { return time.Time{}, false }
 
 func (basicRealm) AwaitCalls(context.Context, *backlog.Via, *cluster.Order, wamp.ID) {}
 

@@ -41,6 +41,20 @@ func (cl *Client) RefuseCall(m *wamp.Message, uri, text string) {
 // RefuseWaitingCalls answers each queued call that has reached no callee with wamp.error.unavailable, and marks the call as
 // not executed.
 func (cl *Client) RefuseWaitingCalls(text string) {
+	cl.refuseWithdrawn(text, cl.dealer.realm.Withdraw)
+}
+
+// RefuseLimitedWaits is like RefuseWaitingCalls, but only for the calls whose wait spec.queue limits.
+func (cl *Client) RefuseLimitedWaits(text string) {
+	realm := cl.dealer.realm
+	cl.refuseWithdrawn(text, func(call uint64) bool {
+		_, limited := realm.QueueDeadline(call)
+		return limited && realm.Withdraw(call)
+	})
+}
+
+// refuseWithdrawn refuses each open call for whose number withdraw reports true.
+func (cl *Client) refuseWithdrawn(text string, withdraw func(call uint64) bool) {
 	var open []*call
 	cl.mu.Lock()
 	for _, c := range cl.calls.Ascending() {
@@ -50,7 +64,7 @@ func (cl *Client) RefuseWaitingCalls(text string) {
 	}
 	cl.mu.Unlock()
 	for _, c := range open {
-		if !cl.dealer.realm.Withdraw(c.sentNumber.Load()) || !c.endSilently() {
+		if !withdraw(c.sentNumber.Load()) || !c.endSilently() {
 			continue
 		}
 		refused := call{client: cl, request: c.request, extras: c.extras, figures: c.figures, since: c.since}

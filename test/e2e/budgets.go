@@ -142,7 +142,7 @@ var Budgets = []Budget{
 	{placementAnswer, "s", 7, "... then the node with the most routers dies: the longest time without an answer for a caller of the Go example"},
 	{manyFailed, "calls", 0, "calls that failed while the routers were replaced under 500 WampServices and 2,000 WampProcedures"},
 	{overloadUnused, "%", 25, "the shop's pool gets five times the calls that it can answer: its capacity that successful calls do not use"},
-	{overloadRolloutUnused, "%", 50, "... while the routers get another image"},
+	{overloadRolloutUnused, "%", 30, "... while the routers get another image"},
 	{overloadFailed, "calls", 0, "calls that failed meanwhile, other than those that the queue refused"},
 }
 

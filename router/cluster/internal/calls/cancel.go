@@ -1,6 +1,8 @@
 package calls
 
 import (
+	"time"
+
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
@@ -116,6 +118,12 @@ func (x *Router) Withdraw(call uint64) (withdrawn bool) {
 		}
 	})
 	return withdrawn
+}
+
+// QueueDeadline implements cluster.Realm.QueueDeadline, which has the contract.
+func (x *Router) QueueDeadline(call uint64) (deadline time.Time, ok bool) {
+	x.withWaiting(call, func(s *waitState) { deadline, ok = s.Deadline() })
+	return deadline, ok
 }
 
 // Waits implements cluster.Realm.Waits, which has the contract.

@@ -91,8 +91,11 @@ func (m *mover) Open() (calls, invocations int) {
 }
 
 // canMove reports whether the client has a successor, and only invocations can still delay its move.
+//
+// A waiting call delays the move, since it might be refused at the deadline and repeated after the successor's calls. That
+// cannot happen if spec.queue ends its wait earlier, and the caller of an overloaded pool always has such calls.
 func (m *mover) canMove() bool {
-	return m.state != nil && m.state.prepare.Load() != 0 && time.Now().Before(m.lastStart) && !m.handler.dealer.CallsWait()
+	return m.state != nil && m.state.prepare.Load() != 0 && time.Now().Before(m.lastStart) && !m.handler.dealer.CallsWaitUntil(m.lastStart)
 }
 
 // overlapping returns the invocations that may finish in this session while the successor gets new ones. A session with a

@@ -133,10 +133,18 @@ func (r retiring) Hold(held bool) {
 	if held {
 		h.newCalls.CompareAndSwap(callsPass, callsHeld)
 		if time.Until(r.deadline) <= departure.LastAttempt {
-			h.newCalls.CompareAndSwap(callsHeld, allCallsHeld)
+			h.holdAllCalls()
 		}
 	} else if h.newCalls.CompareAndSwap(callsHeld, callsPass) || h.newCalls.CompareAndSwap(allCallsHeld, callsPass) {
 		h.session.Wake()
+	}
+}
+
+// holdAllCalls begins the last attempt. A stopping router also refuses the calls that spec.queue would send during that
+// attempt, since the deadline would cut those that are sent last.
+func (h *handler) holdAllCalls() {
+	if h.newCalls.CompareAndSwap(callsHeld, allCallsHeld) && h.set.Refusing.Load() {
+		h.dealer.RefuseLimitedWaits(droppedText)
 	}
 }
 

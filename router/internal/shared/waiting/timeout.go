@@ -123,6 +123,19 @@ func (q *Queue) endWait(w *limitedWait) {
 	q.retime(w.call.lane)
 }
 
+// Deadline returns when a waiting call is refused if its callees stay at their limit. It reports false if spec.queue does
+// not limit the call's present wait.
+func (c *Call) Deadline() (time.Time, bool) {
+	if c.policy == nil {
+		return time.Time{}, false
+	}
+	w := &c.policy.wait
+	if w.watch == nil || w.watch.started.IsZero() {
+		return time.Time{}, false
+	}
+	return w.watch.started.Add(w.ends - w.watch.elapsed), true
+}
+
 // limitsOf returns the counts of the tickets that a lane waits for.
 func (q *Queue) limitsOf(l *lane) (limits limitCounts) {
 	switch {

@@ -18,7 +18,7 @@ const (
 	reasonOutOfMemory    = "OutOfMemory"
 )
 
-// oomKilled is the reason that Kubernetes gives for a container that the kernel has killed for lack of memory.
+// oomKilled is the termination reason of a container that the kernel has killed for lack of memory.
 const oomKilled = "OOMKilled"
 
 // oomReportTime is how long an OOM kill is reported. Routers report a shortage of CPU for as long.

@@ -24,7 +24,7 @@ const (
 //
 // A gap notice only means that events may be missing: the history may have dropped those of other topics. An eviction
 // beyond a reader's position proves that one of its own is gone. The record is bounded, so it may lack a proof, but it
-// never gives a false one.
+// never reports a false loss.
 type evictions struct {
 	// mu is locked after history.mu.
 	mu      sync.Mutex

@@ -17,7 +17,7 @@ import (
 const verifiedOption = "verified"
 
 // verify applies the attributes that a realm declares to the audience. An option eligible_NAME without a list of values
-// then selects nobody. It returns the fault of a malformed option about such an attribute, if there is one.
+// then matches no subscriber. It returns the fault of a malformed option about such an attribute, if there is one.
 func (o *options) verify(given wamp.Dict, rules *auth.Realm) (malformed error) {
 	if !o.byAttribute {
 		return nil

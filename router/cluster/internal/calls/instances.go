@@ -55,7 +55,7 @@ func (s *instances) find(v *registry.CalleeList, e *registry.Entry) *instance {
 	return s.byKey[key]
 }
 
-// assign gives an arbiter the instance of its callee, which follows the declaration. a.mu must be held.
+// assign links an arbiter to the instance of its callee, which follows the declaration. a.mu must be held.
 func (s *instances) assign(a *arbiter, v *registry.CalleeList, e *registry.Entry) {
 	key := instanceOf(v, e)
 	if a.instance != nil && a.instance.key == key {

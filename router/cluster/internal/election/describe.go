@@ -42,7 +42,7 @@ func (m *Machine) describe(c *candidate) {
 	if s.Left {
 		return
 	}
-	if s.Identity == sessionIdentity(c.entry.Session) { // it only assigns keys, and gives neither place nor rank
+	if s.Identity == sessionIdentity(c.entry.Session) { // it only assigns keys, and affects neither place nor rank
 		s.Identity = 0
 	}
 	if s.Service != "" { // the candidacy has rank and place

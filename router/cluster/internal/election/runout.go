@@ -60,7 +60,7 @@ func (s *seat) awaited(now time.Time, calls []longcalls.Call) []longcalls.Call {
 type runOut struct {
 	elections map[Key]struct{}
 	since     time.Time
-	// handle gives access to the open calls of the session, and realm is the name of its realm. finishWithin is the longest
+	// handle is used to inspect the open calls of the session, and realm is the name of its realm. finishWithin is the longest
 	// failover.finishWithin among the elections that have joined.
 	handle       registry.CalleeHandle
 	realm        string

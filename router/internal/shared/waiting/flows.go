@@ -153,7 +153,7 @@ func (q *Queue) nextTurn(t *ticket) (c *Call, flows int) {
 	return first.call, min(flows, len(q.policy.flows)) // a flow may be in several lanes
 }
 
-// endTurn gives the flow of a call that was sent to a ticket's callee the last turn there.
+// endTurn moves the flow of a call that was sent to a ticket's callee behind the other flows that wait there.
 func (q *Queue) endTurn(c *Call, t *ticket) {
 	if !q.isFair() {
 		return

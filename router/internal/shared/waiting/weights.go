@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// With queue.fairness, an arbiter gives each router a share of the callee in proportion to its flows, by stride
+// With queue.fairness, an arbiter divides its callee among the routers in proportion to their flows, by stride
 // scheduling (Waldspurger and Weihl, 1995). Time is counted in rounds, in each of which every flow has one turn. Each
 // claim has the round at which its next call is due, and a place goes to the claim that is due first.
 //

@@ -137,7 +137,7 @@ func TestStoredEventIsVerifiedIfTheAttributeWasOrIsDeclared(t *testing.T) {
 	}
 }
 
-// withTenantURIs gives the role device the URIs of its tenant.
+// withTenantURIs lets the role device use the URIs of its tenant.
 var withTenantURIs = strings.Replace(documents, `{uri: "device.{authid}."`, `{uri: wamp.session.add_testament, allow: [call]}, {uri: "shop.{attribute:tenant}."`, 1)
 
 func TestTestamentOnATenantsTopicOutlivesItsRouter(t *testing.T) {

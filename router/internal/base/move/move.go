@@ -3,7 +3,8 @@
 // A move is a reconnect in which the old session stays open for the answers to its calls:
 //
 //  1. The client has sent [AbleKey] in HELLO.
-//  2. The stopping router sends the notice, an EVENT with [NoticeSubscription] and [NoticeTopic].
+//  2. If the session has open calls, the stopping router sends the notice: an EVENT with [NoticeSubscription] and
+//     [NoticeTopic].
 //  3. The client opens the successor, a session at another router, with [SucceedsKey]. It does not use that session yet,
 //     and other clients do not see it if it has the same authid.
 //  4. It calls [PrepareProcedure] in the old session, and goes on working there. The result comes when the session has no
@@ -11,7 +12,8 @@
 //     that wait before the router stops. The session has no registration from then on.
 //  5. It holds its new requests, and calls [Procedure] in the old session. The result comes when the earlier calls and events
 //     have reached the routers of their receivers. For all other clients the session has ended then.
-//  6. It uses the successor like any new session. The router ends the old one when its last call is answered.
+//  6. It uses the successor like any new session. The router ends the old one when its last call is answered,
+//     or at drainTimeout.
 //
 // So only one session at a time has the client's registrations, subscriptions and testaments, and no request overtakes
 // an earlier one. Calls that still wait stay ahead of the successor's, since a callee's router serves the oldest call first.

@@ -22,7 +22,7 @@ const (
 	// maxRequestsPerStep is the largest number of requests in one step. Calls are delayed by the
 	// work that a step causes at all replicas. But each step also costs several writes on each link, and a
 	// busy router takes only some tens of these steps in a second.
-	maxRequestsPerStep = 64
+	maxRequestsPerStep = 128
 	// minBatch is the smallest number of requests in one step that later requests wait for. So clients that make one
 	// request after the other do not wait for each other.
 	minBatch = 8

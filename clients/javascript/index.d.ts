@@ -354,7 +354,9 @@ export class Service<out Api = any> {
   onSession(step: () => unknown): () => void;
 
   /** Runs a hook around the handler of each call and event. The first hook is the outermost. Add all before the start. */
-  use(hook: Hook): void;
+  use<Given extends Hook>(hook: Given, ...none: never[]): void;
+  // The compiler ignores the constraints of overloads in an override. So a subclass can keep an unrelated method of this name.
+  use<Given extends Hook>(hook: Given, ...none: never[]): void;
   /** Registers a handler in each session. */
   procedure<Args extends any[] = any, Keywords = Kwargs>(
     uri: AnyUri<Api>,

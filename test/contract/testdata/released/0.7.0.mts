@@ -22,3 +22,17 @@ export const bearer = async (options: Required<ServiceOptions>): Promise<string>
 const client = new TestClient(service);
 await client.call<string>('com.due', [], { caller: { authid: 'ann' } });
 await client.startJobs().finish();
+
+// Subclasses with a method whose name a later Service has too.
+export class WithPlugins extends Service {
+  use(plugin: { install(service: Service): void }): this {
+    plugin.install(this);
+    return this;
+  }
+}
+export class WithRoutes extends Service {
+  use(uri: string, handler: () => unknown) {
+    this.procedure(uri, handler);
+  }
+}
+export const services: Service[] = [new WithPlugins().use({ install() {} }), new WithRoutes()];

@@ -109,6 +109,8 @@ export async function datesArriveAsStrings(rooms: Service<Rooms>, booking: Booki
 export function logOut(stored: string | null) {
   const page = new Service({ token: () => stored });
   page.use(({ uri, attributes }, next) => (uri.startsWith(`com.${attributes.tenant}.`) ? next() : undefined));
+  // @ts-expect-error: a hook is a function
+  page.use({ install() {} });
   page.subscribe('com.news', () => {}, { onRefused: (error) => error.error.length });
   // @ts-expect-error: the timeout is a number
   void page.stop({ timeout: 'now' });

@@ -82,6 +82,9 @@ func (m *Machine) summarizeMembers() election.Members {
 		}
 		s.Hash += registry.Score(p.Hash+state, 0)
 		s.CutOff = s.CutOff && !p.Up.Load()
+		if p.Linked && !p.Synced && m.Now.Sub(p.upSince) < AckTimeout {
+			s.ListsPending = true
+		}
 	}
 	s.CutOff = s.CutOff || !m.Table.HasLease(m.Now) && !m.isMajority(reached)
 	return s

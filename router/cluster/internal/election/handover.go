@@ -141,8 +141,9 @@ func (m *Machine) dueChange(c *candidate) (change, bool) {
 		return change{cause: standing.InstanceDrained}, true
 	case s.Term == 0: // it may hold the procedure only in order to hand it over
 		return change{regroups: true}, !s.Switching && !s.Drained
-	case s.Term < m.ledger.LargestTerm(c.key) && !m.ledger.HasRival(c.id()):
-		// Another callee was active on the other side of a split. A fence would refuse this term for ever.
+	case s.Term < m.ledger.LargestTerm(c.key) && !m.ledger.HasRival(c.id()) && !m.members.ListsPending:
+		// Another callee was active on the other side of a split. A fence would refuse this term for ever. A pending list
+		// may show that callee as a holder, which would stay if this one resumed now.
 		return change{regroups: true, cause: standing.Recovered}, true
 	}
 	return change{regroups: true}, c.declared == nil && m.ownLease(c) != nil

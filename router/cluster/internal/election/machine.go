@@ -64,6 +64,8 @@ type Members struct {
 	Hash uint64
 	// CutOff reports that this router is alone or without a majority.
 	CutOff bool
+	// ListsPending reports that a link is new, and that the list of its router is still expected.
+	ListsPending bool
 }
 
 // Output is what the host has to do after a step.

@@ -1,0 +1,36 @@
+package simulation
+
+import (
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// On a new link, the news of the largest term can overtake the list that shows who holds that term.
+func TestHolderOfTheLargerSideStaysAfterASplit(t *testing.T) {
+	t.Parallel()
+	for split := 700 * time.Millisecond; split < 4*time.Second; split += 50 * time.Millisecond {
+		s := newLeaseSceneOf(0)
+		s.net.declare[registry.ServiceKey("realm1", "billing")].Failover.Exclusive = false
+		s.declareAt(s.holder, s.voter, s.standby)
+		s.pass(2 * control.LeaseExpiry)
+		for _, n := range []*simNode{s.holder, s.standby} {
+			s.register(n)
+			s.pass(time.Second)
+		}
+		s.cut(s.standby, s.holder)
+		s.cut(s.standby, s.voter)
+		s.pass(split)
+		isolatedTerm, _ := termOf(s.services[1])
+
+		s.mend(s.standby, s.holder)
+		s.mend(s.standby, s.voter)
+		s.pass(healed)
+		term, active := termOf(s.services[0])
+		if !active || term <= isolatedTerm {
+			t.Errorf("after a split of %v, the holder is active: %t, with term %d; want a term above %d", split, active, term, isolatedTerm)
+		}
+	}
+}

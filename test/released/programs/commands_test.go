@@ -78,3 +78,10 @@ stringData: {admin: ticket-of-the-admin, reader: ticket-of-the-reader}
 		return output
 	}})
 }
+
+func TestScriptRecognizesAnInvalidFlagValue(t *testing.T) {
+	compare(t, scenario{release: "0.7.0", outcome: "exit status 2, names the flag: true", play: func(w *world) string {
+		output, status := w.runWamp(nil, "call", "com.work", "--address", w.replica.Address, "--timeout", "soon")
+		return fmt.Sprintf("exit status %d, names the flag: %t", status, strings.Contains(output, "--timeout"))
+	}})
+}

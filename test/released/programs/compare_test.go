@@ -40,10 +40,12 @@ type scenario struct {
 	documents, realm string
 	// mixed adds a second router, which is always that of the release.
 	mixed bool
-	// twoRouters adds a second router like the first.
-	twoRouters bool
+	// peers is the number of further routers like the first.
+	peers int
 	// remedy has the fields of the realm with which this source behaves like the release. The release does not get them.
 	remedy string
+	// remedyDocuments replace documents for this source, if the remedy is not in the realm.
+	remedyDocuments string
 	// long leaves the scenario out of the gate.
 	long bool
 	// play returns what a user sees, which has to equal outcome.

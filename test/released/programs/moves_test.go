@@ -32,7 +32,7 @@ type stoppingRouter struct {
 // compareStop is compare for a stoppingRouter. The control is 0.7.0 unless the scenario names another.
 func compareStop(t *testing.T, s scenario, play func(*stoppingRouter) string) {
 	s.release = cmp.Or(s.release, "0.7.0")
-	s.twoRouters = true
+	s.peers = 1
 	s.realm = ticketAuthenticator
 	s.play = func(w *world) string {
 		r := &stoppingRouter{world: w, app: w.joinSecond("app"), extras: make(chan map[string]any, 1000), result: make(chan error, 1)}

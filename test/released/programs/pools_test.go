@@ -72,33 +72,45 @@ func TestKeysBesideAnOlderRouter(t *testing.T) {
 	})
 }
 
-// The healthy workers of a random pool share the calls of the ejected ones.
-func TestRandomBesideEjectedWorkers(t *testing.T) {
-	const (
-		broken = 6
-		calls  = 600
-	)
-	play := func(w *world) string {
-		var served [broken + 2]atomic.Int32
-		for i := range served {
-			handler := answers(func(*client.Invocation) (any, error) {
-				if i < broken {
-					return nil, &client.Error{URI: "wamp.error.timeout"}
-				}
-				return served[i].Add(1), nil
-			})
-			_, err := w.join("").Register(w.ctx, "com.pool.work", handler, client.Options{"invoke": "random"})
-			must(w.t, err)
-		}
-		caller := w.join("caller")
-		for range calls {
-			_, _ = caller.Call(w.ctx, "com.pool.work") // the first call of each broken worker fails
-		}
-		if min(served[broken].Load(), served[broken+1].Load()) > calls/3 {
-			return "even"
-		}
-		return "uneven"
+// sharesBesideEjectedWorkers calls a random pool with six broken workers, and returns how the two healthy ones share the calls.
+func sharesBesideEjectedWorkers(w *world) string {
+	const calls = 600
+	register := func(instance string, handler func(*client.Invocation) (any, error)) {
+		_, err := w.join(instance).Register(w.ctx, "com.pool.work", answers(handler), client.Options{"invoke": "random"})
+		must(w.t, err)
 	}
-	documents := service("pool", "random, outlierDetection: {consecutiveFailures: 1}")
-	compare(t, scenario{release: "0.7.0", documents: documents, outcome: "even", wrongOutcome: "uneven", play: play})
+	for range 6 {
+		register("", func(*client.Invocation) (any, error) { return nil, &client.Error{URI: "wamp.error.timeout"} })
+	}
+	var large, small atomic.Int32
+	register("large", func(*client.Invocation) (any, error) { return large.Add(1), nil })
+	register("small", func(*client.Invocation) (any, error) { return small.Add(1), nil })
+	caller := w.join("caller")
+	for range calls {
+		_, _ = caller.Call(w.ctx, "com.pool.work") // the first call of each broken worker fails
+	}
+	switch {
+	case min(large.Load(), small.Load()) > calls/3:
+		return "even"
+	case large.Load() > calls*3/4 && small.Load() > 0:
+		return "mostly large"
+	}
+	return fmt.Sprintf("large %d, small %d", large.Load(), small.Load())
+}
+
+const randomWithEjection = "random, outlierDetection: {consecutiveFailures: 1}"
+
+func TestRandomBesideEjectedWorkers(t *testing.T) {
+	compare(t, scenario{
+		release: "0.7.0", documents: service("pool", randomWithEjection),
+		play: sharesBesideEjectedWorkers, outcome: "even", wrongOutcome: "mostly large",
+	})
+}
+
+func TestRandomSparesASmallWorker(t *testing.T) {
+	compare(t, scenario{
+		release: "0.7.0", documents: service("pool", randomWithEjection),
+		remedyDocuments: service("pool", randomWithEjection+", traffic: [{instances: small, percent: 12}]"),
+		play:            sharesBesideEjectedWorkers, outcome: "mostly large",
+	})
 }

@@ -16,7 +16,7 @@ func tenantScenario() scenario {
 	return scenario{
 		release: "0.7.0", mixed: true,
 		realm:     "principals: [{authid: ann, role: all, ticket: {secretRef: {name: s, key: k}}, attributes: {values: {tenant: acme}}}]",
-		documents: "\n---\n{apiVersion: v1, kind: Secret, metadata: {name: s}, stringData: {k: secret}}\n",
+		documents: ticketOfAnn,
 	}
 }
 

@@ -1,6 +1,7 @@
 package programs
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -56,6 +57,8 @@ type world struct {
 	process *routerproc.Process
 	// second is the second router, if the scenario has one.
 	second routerproc.Replica
+	// peers are the processes of all routers but the first.
+	peers []*routerproc.Process
 }
 
 func newWorld(t *testing.T, p product, s scenario) *world {
@@ -66,9 +69,15 @@ func newWorld(t *testing.T, p product, s scenario) *world {
 	names := []string{"r0"}
 	if !p.released {
 		s.realm += "\n  " + s.remedy
+		s.documents = cmp.Or(s.remedyDocuments, s.documents)
 	}
-	if s.mixed || s.twoRouters {
-		names = append(names, "r1")
+	peer := p
+	if s.mixed {
+		s.peers = 1
+		peer = productOf(t, s.release)
+	}
+	for i := range s.peers {
+		names = append(names, fmt.Sprint("r", i+1))
 	}
 	replicas, err := routerproc.Cluster{
 		Name: "test", Host: routerproc.PrivateHost(), Replicas: names, Dir: w.dir,
@@ -76,24 +85,28 @@ func newWorld(t *testing.T, p product, s scenario) *world {
 	}.Write()
 	must(t, err)
 	w.replica = replicas[0]
-	w.process, err = routerproc.Start(routerproc.Options{Program: p.router, Configuration: w.replica.Configuration, Log: w.logFile("router")})
-	must(t, err)
-	t.Cleanup(func() { _ = w.process.Kill() }) // the scenario may have killed it
-	if s.mixed {
-		w.startSecond(replicas[1], productOf(t, s.release))
-	} else if s.twoRouters {
-		w.startSecond(replicas[1], p)
+	w.process = w.startRouter(names[0], w.replica, p)
+	for i := range s.peers {
+		w.peers = append(w.peers, w.startRouter(names[i+1], replicas[i+1], peer))
 	}
-	must(t, w.process.AwaitReady(w.replica.Admin, patience))
+	if s.peers > 0 {
+		w.second = replicas[1]
+	}
+	for i, process := range w.routers() {
+		must(t, process.AwaitReady(replicas[i].Admin, patience))
+	}
 	return w
 }
 
-func (w *world) startSecond(replica routerproc.Replica, p product) {
-	w.second = replica
-	process, err := routerproc.Start(routerproc.Options{Program: p.router, Configuration: replica.Configuration, Log: w.logFile("second")})
+func (w *world) startRouter(name string, replica routerproc.Replica, p product) *routerproc.Process {
+	process, err := routerproc.Start(routerproc.Options{Program: p.router, Configuration: replica.Configuration, Log: w.logFile(name)})
 	must(w.t, err)
-	w.t.Cleanup(func() { _ = process.Kill() }) // it may have ended
-	must(w.t, process.AwaitReady(replica.Admin, patience))
+	w.t.Cleanup(func() { _ = process.Kill() }) // the scenario may have ended it
+	return process
+}
+
+func (w *world) routers() []*routerproc.Process {
+	return append([]*routerproc.Process{w.process}, w.peers...)
 }
 
 // write writes a file into the folder of the world, and returns its path.

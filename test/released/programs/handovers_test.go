@@ -1,0 +1,173 @@
+package programs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// export is an open stream of the service report, whose caller and callee use the first router.
+type export struct {
+	active *client.Client
+	finish context.CancelFunc
+	result chan error
+}
+
+// joinPatiently is join for a client that stays connected while its router is paused.
+func (w *world) joinPatiently(instance string) *client.Client {
+	c, err := client.Dial(w.ctx, client.Config{Addresses: []string{w.url()}, Realm: "realm1", Instance: instance, SilenceTimeout: -1})
+	must(w.t, err)
+	w.t.Cleanup(c.Close)
+	return c
+}
+
+// startExport returns when the stream has begun at the active instance, and standby has registered too.
+func (w *world) startExport(standby *client.Client) export {
+	finished, finish := context.WithCancel(w.ctx)
+	e := export{active: w.joinPatiently("active"), finish: finish, result: make(chan error, 1)}
+	handler := func(ctx context.Context, call *client.Invocation) (any, error) {
+		for finished.Err() == nil && ctx.Err() == nil {
+			if err := call.Progress(ctx, "row"); err != nil {
+				return nil, err
+			}
+			time.Sleep(100 * time.Millisecond)
+		}
+		return nil, ctx.Err()
+	}
+	_, err := e.active.Register(w.ctx, "com.report.export", handler)
+	must(w.t, err)
+	begun, begin := context.WithCancel(w.ctx)
+	defer begin()
+	caller := w.joinPatiently("reader")
+	go func() {
+		_, err := caller.Call(w.ctx, "com.report.export", client.Progress(func(*client.Result) { begin() }))
+		e.result <- err
+	}()
+	select {
+	case <-begun.Done():
+	case err := <-e.result:
+		w.t.Fatalf("the export did not begin: %v", err)
+	}
+	_, err = standby.Register(w.ctx, "com.report.export", answers(func(*client.Invocation) (any, error) { return nil, nil }))
+	must(w.t, err)
+	return e
+}
+
+// endAfter lets the export go on for some time, and returns what its caller gets.
+func (e export) endAfter(d time.Duration) string {
+	defer time.AfterFunc(d, e.finish).Stop()
+	err := <-e.result
+	if ended, ok := errors.AsType[*client.Error](err); ok && ended.URI == "wamp.error.canceled" {
+		return "cut off"
+	}
+	if err != nil {
+		return err.Error()
+	}
+	return "finished"
+}
+
+// A stream of this service counts as endless from an age of 18 s.
+const finishWithin6s = "first, failover: {finishWithin: 6s}"
+
+// switchBesideOldStream returns a scenario's play with a stream that counts as endless, and has some time left at a switchover.
+func switchBesideOldStream(left time.Duration) func(*world) string {
+	return func(w *world) string {
+		e := w.startExport(w.join("standby"))
+		time.Sleep(19 * time.Second)
+		_, err := w.join("admin").Call(w.ctx, "wamp.registration.switchover", "com.report.export")
+		must(w.t, err)
+		return e.endAfter(left)
+	}
+}
+
+func TestHandoverSparesANearlyFinishedExport(t *testing.T) {
+	compare(t, scenario{
+		release: "0.7.0", long: true, documents: service("report", finishWithin6s),
+		play: switchBesideOldStream(2 * time.Second), outcome: "finished", wrongOutcome: "cut off",
+	})
+}
+
+func TestHandoverEndsAnEndlessStreamAtOnce(t *testing.T) {
+	compare(t, scenario{
+		release: "0.7.0", long: true, documents: service("report", finishWithin6s),
+		remedyDocuments: service("report", finishWithin6s+", duringHandover: End"),
+		play:            switchBesideOldStream(2 * time.Second), outcome: "cut off",
+	})
+}
+
+func TestHandoverEndsAnUndeclaredEndlessStream(t *testing.T) {
+	compare(t, scenario{
+		release: "0.7.0", long: true, documents: service("report", finishWithin6s),
+		play: switchBesideOldStream(15 * time.Second), outcome: "cut off",
+	})
+}
+
+const prefersEast = "first, failover: {prefer: [east], failbackAfter: 1s}"
+
+// failBackUnderLoad calls one procedure for quick previews and for overlapping renderings, while the preferred instance
+// returns. It returns how many calls failed, and how many that instance got.
+func (w *world) failBackUnderLoad() (failed, atEast int32) {
+	var failures, west, east atomic.Int32
+	serve := func(instance string, served *atomic.Int32) {
+		_, err := w.join(instance).Register(w.ctx, "com.render.page", answers(func(call *client.Invocation) (any, error) {
+			served.Add(1)
+			var milliseconds int64
+			err := call.Decode(&milliseconds)
+			time.Sleep(time.Duration(milliseconds) * time.Millisecond)
+			return nil, err
+		}))
+		must(w.t, err)
+	}
+	caller := w.join("caller")
+	var calls sync.WaitGroup
+	call := func(takes, timeout time.Duration) {
+		calls.Add(1)
+		caller.Go(w.ctx, func(_ *client.Result, err error) {
+			defer calls.Done()
+			if err != nil {
+				failures.Add(1)
+			}
+		}, "com.render.page", takes.Milliseconds(), client.Options{"timeout": timeout.Milliseconds()})
+	}
+	serve("west", &west)
+	for tick := range 72 {
+		if tick == 16 {
+			serve("east", &east)
+		}
+		call(1500*time.Millisecond, 10*time.Second)
+		if tick%6 == 0 {
+			call(15*time.Second, time.Minute)
+		}
+		time.Sleep(500 * time.Millisecond)
+	}
+	calls.Wait()
+	return failures.Load(), east.Load()
+}
+
+func TestFailbackTimesOutNoQuickCall(t *testing.T) {
+	compare(t, scenario{
+		release: "0.7.0", long: true, documents: service("render", prefersEast),
+		outcome: "calls failed: false", wrongOutcome: "calls failed: true",
+		play: func(w *world) string {
+			failed, _ := w.failBackUnderLoad()
+			return fmt.Sprint("calls failed: ", failed > 0)
+		},
+	})
+}
+
+func TestFailbackComesUnderLoad(t *testing.T) {
+	compare(t, scenario{
+		release: "0.7.0", long: true, documents: service("render", prefersEast), outcome: "east got calls: true",
+		remedyDocuments: service("render", prefersEast+", duringHandover: Overlap"),
+		play: func(w *world) string {
+			_, atEast := w.failBackUnderLoad()
+			return fmt.Sprint("east got calls: ", atEast > 0)
+		},
+	})
+}

@@ -1,0 +1,83 @@
+package programs
+
+import (
+	"fmt"
+	"testing"
+)
+
+// outputOf returns a scenario's play that runs a program until it prints "done".
+func outputOf(file string, env ...string) func(*world) string {
+	return func(w *world) string {
+		p := w.start(file, "program", env...)
+		p.prints("done")
+		return p.output()
+	}
+}
+
+const (
+	principalAnn = "principals: [{authid: ann, role: all, ticket: {secretRef: {name: s, key: k}}}]"
+	ticketOfAnn  = "\n---\n{apiVersion: v1, kind: Secret, metadata: {name: s}, stringData: {k: secret}}\n"
+)
+
+func TestPageWithoutATokenShowsItsLogInForm(t *testing.T) {
+	for _, missing := range []string{"null", "undefined"} {
+		t.Run(missing, func(t *testing.T) {
+			compare(t, scenario{
+				release: "0.7.0", realm: principalAnn, documents: ticketOfAnn,
+				play: outputOf("token.js", "MISSING="+missing), outcome: "log-in form, done", wrongOutcome: "done",
+			})
+		})
+	}
+}
+
+func TestPageShowsNoLogInFormWhileItsTokenLoads(t *testing.T) {
+	for _, remedy := range []string{"promise", "throw"} {
+		t.Run(remedy, func(t *testing.T) {
+			compare(t, scenario{release: "0.7.0", realm: principalAnn, documents: ticketOfAnn, outcome: "done", play: func(w *world) string {
+				if w.released {
+					return outputOf("token.js", "MISSING=null")(w)
+				}
+				return outputOf("token.js", "MISSING="+remedy)(w)
+			}})
+		})
+	}
+}
+
+func TestDescriptionOfAnOptionalResult(t *testing.T) {
+	compare(t, scenario{
+		release: "0.7.0", long: true, play: outputOf("describe.js", "OPTIONAL=true"),
+		outcome: "allows null: true, done", wrongOutcome: "allows null: false, done",
+	})
+}
+
+func TestDescriptionOfARequiredResult(t *testing.T) {
+	compare(t, scenario{release: "0.7.0", long: true, play: outputOf("describe.js"), outcome: "allows null: false, done"})
+}
+
+const unmarkedMissing = "wamp.error.no_such_procedure, not executed: False, done"
+
+func TestUnitTestOfAFallbackForAMissingProcedure(t *testing.T) {
+	compare(t, scenario{
+		release: "0.7.0", long: true, play: outputOf("missing.py"),
+		outcome: "wamp.error.no_such_procedure, not executed: True, done", wrongOutcome: unmarkedMissing,
+	})
+}
+
+func TestUnitTestOfACallThatMayHaveBeenExecuted(t *testing.T) {
+	compare(t, scenario{release: "0.7.0", long: true, outcome: unmarkedMissing, play: func(w *world) string {
+		return outputOf("missing.py", fmt.Sprint("STAND_IN=", !w.released))(w)
+	}})
+}
+
+func TestSubclassKeepsItsOwnUse(t *testing.T) {
+	for _, file := range []string{"plugins.js", "plugins.py"} {
+		t.Run(file, func(t *testing.T) {
+			compare(t, scenario{release: "0.7.0", long: true, outcome: "[pong]", play: func(w *world) string {
+				w.start(file, "app").awaitReady()
+				result, err := w.join("caller").Call(w.ctx, "com.ping")
+				must(w.t, err)
+				return fmt.Sprint(result.Args())
+			}})
+		})
+	}
+}

@@ -1,0 +1,115 @@
+package programs
+
+import (
+	"crypto/ed25519"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+var (
+	issuerKey = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	base64URL = base64.RawURLEncoding.EncodeToString
+)
+
+// compareTokens is compare for a realm of 0.7.0 whose issuer states the attribute groups.
+func compareTokens(t *testing.T, s scenario) {
+	s.release = "0.7.0"
+	s.realm = `tokens:
+  - {issuer: "https://login.example", audience: shop, role: all, keysRef: {name: keys, key: k}, attributes: {claims: {groups: groups}}}`
+	s.documents = fmt.Sprintf(`
+---
+{apiVersion: v1, kind: Secret, metadata: {name: keys}, stringData: {k: '{"keys": [{"kty": "OKP", "crv": "Ed25519", "x": %q}]}'}}
+`, base64URL(issuerKey.Public().(ed25519.PublicKey)))
+	compare(t, s)
+}
+
+func (w *world) token(lasts time.Duration, groups ...string) string {
+	claims, err := json.Marshal(map[string]any{
+		"iss": "https://login.example", "aud": "shop", "sub": "ann", "exp": time.Now().Add(lasts).Unix(), "groups": groups,
+	})
+	must(w.t, err)
+	signed := base64URL([]byte(`{"alg":"EdDSA"}`)) + "." + base64URL(claims)
+	return signed + "." + base64URL(ed25519.Sign(issuerKey, []byte(signed)))
+}
+
+func (w *world) joinInGroups(groups ...string) *client.Client {
+	login := client.Ticket("ann", w.token(time.Hour, groups...))
+	c, err := client.Dial(w.ctx, client.Config{Addresses: []string{w.url()}, Realm: "realm1", Login: login})
+	must(w.t, err)
+	w.t.Cleanup(c.Close)
+	return c
+}
+
+func TestRenewalWithReorderedGroups(t *testing.T) {
+	compareTokens(t, scenario{outcome: "renewed: true", wrongOutcome: "renewed: false", play: func(w *world) string {
+		_, err := w.joinInGroups("sales", "admin").Call(w.ctx, "wamp.session.renew_token", w.token(2*time.Hour, "admin", "sales"))
+		return fmt.Sprint("renewed: ", err == nil)
+	}})
+}
+
+// The callee takes the first group for the primary one, and the user reconnects to change it.
+func TestCalleeSeesTheOrderOfGroups(t *testing.T) {
+	compareTokens(t, scenario{outcome: `[["sales","admin"] ["admin","sales"]]`, play: func(w *world) string {
+		handler := answers(func(call *client.Invocation) (any, error) { return call.Caller().Attributes["groups"], nil })
+		_, err := w.join("callee").Register(w.ctx, "com.groups", handler, client.Options{"disclose_caller": true})
+		must(w.t, err)
+		var seen []any
+		for _, groups := range [][]string{{"sales", "admin"}, {"admin", "sales"}} {
+			result, err := w.joinInGroups(groups...).Call(w.ctx, "com.groups")
+			must(w.t, err)
+			seen = append(seen, result.Args()...)
+		}
+		return fmt.Sprint(seen)
+	}})
+}
+
+const issuerWithoutKeys = `
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: shop}
+spec:
+  clusterRef: {name: test}
+  realm: shop
+  roles: [{name: guest, permissions: [{uri: com.shop.list, allow: [call]}]}]
+  tokens: [{issuer: "https://login.example", audience: shop, role: guest}]
+---
+{apiVersion: wamp-operator.io/v1alpha1, kind: WampCluster, metadata: {name: test}, spec: {replicas: 3}}
+`
+
+// checkStrictly runs wamp-router check as a pipeline does, and returns "passes" or the exit status.
+func (w *world) checkStrictly(args ...string) string {
+	output, err := w.command(nil, w.router, append([]string{"check", "--strict", "--external-secrets"}, args...)...).CombinedOutput()
+	w.t.Logf("%s", output)
+	if err != nil {
+		return err.Error()
+	}
+	return "passes"
+}
+
+func TestStrictCheckOfKeysThatTheOperatorFetches(t *testing.T) {
+	compare(t, scenario{release: "0.7.0", outcome: "passes", wrongOutcome: "exit status 1", play: func(w *world) string {
+		return w.checkStrictly("-f", w.write("shop.yaml", issuerWithoutKeys))
+	}})
+}
+
+func TestStrictCheckOfKeysThatAStandaloneRouterLacks(t *testing.T) {
+	const configuration = `
+apiVersion: wamp-operator.io/v1alpha1
+kind: RouterConfiguration
+listen: 127.0.0.1:8080
+admin: {listen: "127.0.0.1:8081"}
+documents: [shop.yaml]
+`
+	compare(t, scenario{release: "0.7.0", outcome: "exit status 1", play: func(w *world) string {
+		documents := w.write("shop.yaml", issuerWithoutKeys)
+		if w.released {
+			return w.checkStrictly("-f", documents)
+		}
+		return w.checkStrictly("--config", w.write("router.yaml", configuration))
+	}})
+}

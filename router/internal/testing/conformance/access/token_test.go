@@ -19,6 +19,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -47,23 +48,31 @@ stringData:
   keys: 'KEYS'
 `
 
-func startWithTokens(t *testing.T, replicas int, change ...func(*router.DevConfig)) *router.Dev {
+func documentsWithKeys(t *testing.T) string {
 	t.Helper()
 	keys, err := json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: suite.LoginKey.Public()}}})
 	if err != nil {
 		t.Fatal(err)
 	}
+	return strings.ReplaceAll(tokenDocuments, "KEYS", string(keys))
+}
+
+func startWithTokens(t *testing.T, change ...func(*router.DevConfig)) *router.Dev {
+	t.Helper()
 	path := filepath.Join(t.TempDir(), "documents.yaml")
-	if err := os.WriteFile(path, []byte(strings.ReplaceAll(tokenDocuments, "KEYS", string(keys))), 0o600); err != nil {
+	if err := os.WriteFile(path, []byte(documentsWithKeys(t)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	return suite.Start(t, replicas, append(change, func(c *router.DevConfig) { c.Documents = []string{path} })...)
+	return suite.Start(t, 1, append(change, func(c *router.DevConfig) { c.Documents = []string{path} })...)
 }
 
 // The session of a callee ends with its token. The callee is back with a new one, and no call is lost.
 func TestSessionEndsWithItsToken(t *testing.T) {
 	t.Parallel()
-	dev := startWithTokens(t, 3)
+	routertest.Run(t, routertest.Config{Replicas: 3, Documents: documentsWithKeys(t)}, callWhileTokensExpire)
+}
+
+func callWhileTokensExpire(t *testing.T, routers *routertest.Cluster) {
 	ctx, cancel := context.WithTimeout(t.Context(), suite.Patience)
 	defer cancel()
 	var mu sync.Mutex
@@ -76,7 +85,7 @@ func TestSessionEndsWithItsToken(t *testing.T) {
 		return suite.LoginToken(2 * time.Second)
 	}
 	callee, err := client.Dial(ctx, client.Config{
-		Addresses: []string{suite.WebSocket(dev.Routers[0])}, Realm: "shop",
+		Addresses: []string{"ws://" + routers.Address(0) + "/ws"}, NetDial: routers.NetDial, Realm: "shop",
 		Login: client.TicketFunc("", onlyToLogIn),
 		OnConnect: func(s client.Session) {
 			mu.Lock()
@@ -100,7 +109,7 @@ func TestSessionEndsWithItsToken(t *testing.T) {
 	if _, err := callee.Register(ctx, "com.shop.slow", slow); err != nil {
 		t.Fatal(err)
 	}
-	caller, err := client.Dial(ctx, client.Config{Addresses: []string{suite.WebSocket(dev.Routers[1])}, Realm: "shop"})
+	caller, err := client.Dial(ctx, client.Config{Addresses: []string{"ws://" + routers.Address(1) + "/ws"}, NetDial: routers.NetDial, Realm: "shop"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -128,7 +137,7 @@ func TestSessionEndsWithItsToken(t *testing.T) {
 func TestRefusedTokenIsLogged(t *testing.T) {
 	t.Parallel()
 	var log suite.Logbook
-	dev := startWithTokens(t, 1, func(c *router.DevConfig) { c.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
+	dev := startWithTokens(t, func(c *router.DevConfig) { c.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
 	old, err := suite.LoginToken(-time.Minute)
 	if err != nil {
 		t.Fatal(err)
@@ -141,7 +150,7 @@ func TestRefusedTokenIsLogged(t *testing.T) {
 
 func TestTokenInTheHeader(t *testing.T) {
 	t.Parallel()
-	dev := startWithTokens(t, 1)
+	dev := startWithTokens(t)
 	token, err := suite.LoginToken(time.Hour)
 	if err != nil {
 		t.Fatal(err)

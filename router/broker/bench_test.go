@@ -6,6 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -82,6 +83,60 @@ func BenchmarkPublishToPatterns(b *testing.B) {
 				m.Request++
 				publisher.Publish(m)
 			}
+		})
+	}
+}
+
+// fullHistory returns a broker whose history has the largest limit and is full, and a function that publishes one more event.
+func fullHistory(b *testing.B, topics int, options map[string]any) (*Broker, func()) {
+	const limit = 100_000
+	broker := New(Config{Name: "realm1", Realm: &silent{}})
+	broker.SetHistory([]HistoryRule{{URI: "com.", Match: wamp.Prefix, Limit: limit}})
+	uris := make([]string, topics)
+	for i := range uris {
+		uris[i] = fmt.Sprint("com.device.", i)
+	}
+	publisher := bareJoin(b, broker, wamp.JSON)
+	m := &wamp.Message{Type: wamp.Publish, Dict: wamp.MustDict(wamp.JSON, options), Payload: wamp.MustPayload(wamp.JSON, []any{"an order"}, nil)}
+	publish := func() {
+		m.Request++
+		m.URI = uris[int(m.Request)%topics]
+		publisher.Publish(m)
+	}
+	for range limit {
+		publish()
+	}
+	return broker, publish
+}
+
+var benchAudiences = map[string]map[string]any{"all": {}, "role": {"eligible_authrole": []any{"all"}}}
+
+// BenchmarkEviction is one PUBLISH that displaces an event from a history.
+func BenchmarkEviction(b *testing.B) {
+	for audience, options := range benchAudiences {
+		for _, topics := range []int{1, 10_000} {
+			b.Run(fmt.Sprintf("audience=%s/topics=%d", audience, topics), func(b *testing.B) {
+				_, publish := fullHistory(b, topics, options)
+				b.ReportAllocs()
+				for b.Loop() {
+					publish()
+				}
+			})
+		}
+	}
+}
+
+// BenchmarkUnread is what the renewal of a lease costs if the job's backlog is a whole history.
+func BenchmarkUnread(b *testing.B) {
+	for audience, options := range benchAudiences {
+		b.Run("audience="+audience, func(b *testing.B) {
+			broker, _ := fullHistory(b, 1, options)
+			reader := bareJoin(b, broker, wamp.JSON).session
+			events := 0
+			for b.Loop() {
+				events = broker.Unread(reader, wamp.Prefix, "com.", cursor.Position{}).Events
+			}
+			b.ReportMetric(float64(events), "events")
 		})
 	}
 }

@@ -56,9 +56,8 @@ type eviction struct {
 
 // note records that a rule has dropped an event. One without an origin has another place on each replica.
 func (x *evictions) note(rule HistoryRule, e *cluster.Event) {
-	o, err := parseForwarded(e.Options)
-	key := evictionKey{topic: e.Topic, addressed: o.audience != nil}
-	if err != nil || e.Origin == 0 || key.addressed && len(e.Options.Raw) > maxEvictedOptions {
+	key := evictionKey{topic: e.Topic, addressed: mayHaveAudience(e.Options)}
+	if e.Origin == 0 || key.addressed && len(e.Options.Raw) > maxEvictedOptions {
 		return
 	}
 	next := eviction{origin: e.Origin, stamp: e.Stamp, declared: rule.Match == wamp.Exact}
@@ -66,6 +65,12 @@ func (x *evictions) note(rule HistoryRule, e *cluster.Event) {
 		next.options = wamp.Dict{Format: e.Options.Format, Raw: bytes.Clone(e.Options.Raw)}
 	}
 	x.add(key, next)
+}
+
+// mayHaveAudience reports false only if a stored event is for all subscribers. It parses nothing, since publishers wait for
+// it. A router has written these keys, so they contain no escapes.
+func mayHaveAudience(stored wamp.Dict) bool {
+	return bytes.Contains(stored.Raw, []byte("eligible")) || bytes.Contains(stored.Raw, []byte("exclude"))
 }
 
 func (x *evictions) add(key evictionKey, next eviction) {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -113,6 +114,27 @@ func TestEventIsRememberedBeforeItIsDelivered(t *testing.T) {
 		join(t, b, wamp.JSON).publish(topicURI, options, "x")
 		if found != 1 {
 			t.Errorf("%v: %d events were remembered when one came", options, found)
+		}
+	}
+}
+
+func TestUnreadParsesEachAudienceOnce(t *testing.T) {
+	const rounds = 50
+	for _, format := range []wamp.Format{wamp.JSON, wamp.MessagePack, wamp.CBOR} {
+		b := remembering(HistoryRule{URI: topicURI})
+		publisher := bareJoin(t, b, format)
+		for range rounds {
+			for _, given := range []map[string]any{
+				{}, {"eligible_authrole": []any{"origin", "all"}}, {"eligible_authrole": []any{"origin", "few"}}, {"exclude_authrole": []any{"all"}},
+			} {
+				publisher.Publish(&wamp.Message{Type: wamp.Publish, URI: topicURI, Dict: wamp.MustDict(format, given)})
+			}
+		}
+		reader := bareJoin(t, b, format).session
+		events := 0
+		allocations := testing.AllocsPerRun(10, func() { events = b.Unread(reader, wamp.Exact, topicURI, cursor.Position{}).Events })
+		if events != 2*rounds || allocations > 3*rounds {
+			t.Errorf("%v: %d unread events, with %v allocations", format, events, allocations)
 		}
 	}
 }

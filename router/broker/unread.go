@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"bytes"
 	"math"
 	"slices"
 
@@ -18,6 +19,7 @@ import (
 func (b *Broker) Unread(reader *session.Session, match wamp.Match, uri string, from cursor.Position) contract.Unread {
 	h := b.history.Load()
 	wanted := topicsOf(reader, match, uri, nil)
+	addressed := audiencesOf(reader)
 	dropped, _ := h.bounds(match, uri)
 	unread := contract.Unread{Evicted: b.evictions.anyBetween(reader, from, dropped, wanted)}
 	for _, t := range h.topics {
@@ -25,18 +27,18 @@ func (b *Broker) Unread(reader *session.Session, match wamp.Match, uri string, f
 			continue
 		}
 		// From the reader's oldest event on, the events of other topics take room too.
-		var own, events, bytes int
+		var own, events, size int
 		for _, e := range h.tail(t, from) {
-			if place(e) > from.Of(e.Origin) && wanted(e.Topic) && isAddressedTo(reader, e.Options) {
+			if place(e) > from.Of(e.Origin) && wanted(e.Topic) && addressed(e.Options) {
 				own++
 			}
 			if own > 0 {
 				events++
-				bytes += eventSize(e)
+				size += eventSize(e)
 			}
 		}
 		unread.Events = max(unread.Events, own) // rules may overlap
-		unread.Share = max(unread.Share, float64(events)/float64(t.rule.Limit), float64(bytes)/float64(max(h.bytes, 1)))
+		unread.Share = max(unread.Share, float64(events)/float64(t.rule.Limit), float64(size)/float64(max(h.bytes, 1)))
 	}
 	if unread.Evicted {
 		unread.Share = 1
@@ -48,6 +50,31 @@ func (b *Broker) Unread(reader *session.Session, match wamp.Match, uri string, f
 func topicsOf(reader *session.Session, match wamp.Match, uri string, answer *access.Answer) func(topic string) bool {
 	return func(topic string) bool {
 		return pattern.Matches(match, uri, topic) && (match == wamp.Exact || access.Receives(reader.Role(), topic, answer))
+	}
+}
+
+// audiencesOf returns isAddressedTo for the stored events of one scan, during which the reader's session waits. It parses
+// a recurring audience once: such options differ only in the place that [Broker.record] has appended.
+func audiencesOf(reader *session.Session) func(stored wamp.Dict) bool {
+	const maxKnown = 1024
+	known := map[string]bool{}
+	return func(stored wamp.Dict) bool {
+		if !mayHaveAudience(stored) {
+			return true
+		}
+		key := stored.Raw
+		if at := bytes.LastIndex(key, []byte(originOption)); at >= 0 {
+			key = key[:at]
+		}
+		admitted, found := known[string(key)]
+		if found {
+			return admitted
+		}
+		admitted = isAddressedTo(reader, stored)
+		if len(known) < maxKnown {
+			known[string(key)] = admitted
+		}
+		return admitted
 	}
 }
 

@@ -40,6 +40,7 @@ type Link struct {
 	peerSent     atomic.Uint64 // beat.sent of the latest heartbeat from the other side
 	peerSlow     atomic.Bool   // beat.slow of that heartbeat
 	patience     patience      // what the other side knows of the heartbeats of this side
+	starvation   *starvation   // of this replica; the links of a Mesh share it
 	movedStreams atomic.Int32  // number of connections that have been moved to direct ones
 	handling     atomic.Bool   // control messages are being handled, so later data is not read yet
 	Done         chan struct{} // closed when the link is broken
@@ -55,6 +56,7 @@ func FromConns(to member.ID, replica string, control, calls net.Conn) *Link {
 
 func newLink(to member.ID, replica string, control, calls *stream) *Link {
 	l := &Link{To: to, Replica: replica, control: control, calls: calls, UpSince: time.Now(), Done: make(chan struct{}), Ended: make(chan struct{})}
+	l.starvation = &starvation{}
 	l.noteReceived()
 	control.in.onReceive, calls.in.onReceive = l.noteReceived, l.noteReceived
 	return l

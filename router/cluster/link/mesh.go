@@ -33,6 +33,8 @@ type Mesh struct {
 	// given member. It is nil if relays are not used.
 	witnesses func(member.ID) []Neighbor
 	relays    relays
+	// starvation outlasts the links that it breaks, so that their successors announce it at once.
+	starvation starvation
 
 	ctx       context.Context
 	stop      context.CancelFunc
@@ -134,6 +136,7 @@ func (l *Mesh) run(link *Link) {
 	}
 	l.active[link] = struct{}{}
 	l.mu.Unlock()
+	link.starvation = &l.starvation
 	l.serve(link)
 	l.mu.Lock()
 	delete(l.active, link)

@@ -1,6 +1,7 @@
 package link
 
 import (
+	"sync"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
@@ -20,21 +21,48 @@ const (
 	slowPatience = 5 * time.Second
 )
 
-// starvation detects from the delays of a goroutine that it lacks CPU, as on an overloaded node.
+// starvation detects from the delays of the links' checks that this replica lacks CPU, as on an overloaded node.
 type starvation struct {
+	mu       sync.Mutex
 	lastLate time.Time
 	until    time.Time
 }
 
-// observe records whether a check was late, and reports whether the replica is starved.
-func (s *starvation) observe(now time.Time, late bool) bool {
-	if late {
+// observe records a link's check and the time of its previous one, and reports whether the replica is starved. A pause counts
+// once, although it delays the checks of all links.
+func (s *starvation) observe(previous, now time.Time) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if now.Sub(previous) > lateCheck && !previous.Before(s.lastLate) {
 		if now.Sub(s.lastLate) < starvedWithin {
 			s.until = now.Add(starvedWithin)
 		}
 		s.lastLate = now
 	}
 	return now.Before(s.until)
+}
+
+// absence measures the other side's silence across the pauses of this replica. Each pause restarts [Link.silence], so a
+// replica that pauses often would otherwise keep its link to a lost one, and its votes for that one's callees.
+type absence struct {
+	// beat is the last heartbeat of the other side, and checks counts the checks since it arrived.
+	beat   uint64
+	checks int
+}
+
+// exceeded counts a check, and reports whether the other side has been silent for longer than even a slow replica may be.
+// This replica must have run for a part of that time, since a pause of its whole machine also stops its kernel.
+func (a *absence) exceeded(l *Link) bool {
+	beat := l.peerSent.Load()
+	if beat != a.beat || l.handling.Load() {
+		*a = absence{beat: beat}
+	}
+	a.checks++
+	if a.checks <= int(member.BreakAfter/CheckInterval) {
+		return false
+	}
+	state, ok := l.control.tcpState()
+	return ok && state.SinceData > slowPatience+member.BreakAfter
 }
 
 // monitor sends heartbeats, and each change of the other side's silence to silences. It returns when the link
@@ -46,7 +74,7 @@ func (l *Link) monitor(throttled func() bool, silences chan bool) error {
 	var (
 		via            backlog.Via
 		control, calls stall
-		starved        starvation
+		absent         absence
 		silent         bool
 		announced      bool // beat.slow of the last heartbeat
 		lastBeat       time.Time
@@ -60,11 +88,15 @@ func (l *Link) monitor(throttled func() bool, silences chan bool) error {
 		}
 		now := time.Now()
 		late := now.Sub(lastCheck) > lateCheck
+		starved := l.starvation.observe(lastCheck, now)
 		lastCheck = now
+		if absent.exceeded(l) && late {
+			return errSilence
+		}
 		if late || l.handling.Load() {
 			l.noteReceived()
 		}
-		slow := starved.observe(now, late) || throttled != nil && throttled()
+		slow := throttled != nil && throttled() || starved
 		if slow != announced || now.Sub(lastBeat) > HeartbeatInterval-CheckInterval/2 {
 			if err := l.sendBeat(&via, slow); err != nil {
 				return err

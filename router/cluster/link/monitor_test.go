@@ -129,8 +129,81 @@ func TestOnePauseIsNoStarvation(t *testing.T) {
 		{7 * time.Second, false, true},
 		{9 * time.Second, false, false},
 	} {
-		if got := s.observe(start.Add(step.at), step.late); got != step.starved {
-			t.Errorf("at %v: starved is %v", step.at, got)
+		now := start.Add(step.at)
+		previous := now.Add(-CheckInterval)
+		if step.late {
+			previous = now.Add(-2 * lateCheck)
+		}
+		for link := range 2 {
+			if got := s.observe(previous, now); got != step.starved {
+				t.Errorf("at %v, link %d: starved is %v", step.at, link, got)
+			}
 		}
 	}
+}
+
+// pausing returns a handler that holds up every fourth check of its link.
+func pausing(pause time.Duration) Handler {
+	handler := quiet(func(time.Time) {})
+	checks := 0
+	handler.Throttled = func() bool {
+		checks++
+		if checks%4 == 0 {
+			time.Sleep(pause)
+		}
+		return false
+	}
+	return handler
+}
+
+func TestStarvedReplicaGivesUpOnlyASilentOne(t *testing.T) {
+	for _, receives := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			var deaf atomic.Bool
+			stop := time.Now().Add(time.Second)
+			other, starved := linkPair(func(c net.Conn) net.Conn {
+				return &kernelConn{deafConn: deafConn{Conn: c, deaf: &deaf}, stopped: stop, receives: receives}
+			})
+			var running sync.WaitGroup
+			running.Go(func() { _ = other.Run(quiet(func(time.Time) {})) })
+			running.Go(func() { _ = starved.Run(pausing(2 * lateCheck)) })
+			defer running.Wait()
+			defer starved.Close(ErrClosed)
+
+			time.Sleep(time.Until(stop))
+			deaf.Store(true)
+			time.Sleep(slowPatience)
+			if starved.isClosed() {
+				t.Fatal("the link was closed early")
+			}
+			time.Sleep(2 * time.Second)
+			if starved.isClosed() == receives {
+				t.Errorf("data reaches the kernel: %t, link closed: %t", receives, starved.isClosed())
+			}
+		})
+	}
+}
+
+// Each pause breaks a link on which the starvation has not been announced, so no single link sees two of them.
+func TestNewLinkAnnouncesAKnownStarvation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		mesh := &Mesh{ctx: t.Context(), relays: newRelays(), active: map[*Link]struct{}{}}
+		mesh.serve = func(l *Link) { _ = l.Run(quiet(func(time.Time) {})) }
+		for range 2 {
+			paused := time.Now()
+			time.Sleep(time.Second)
+			mesh.starvation.observe(paused, time.Now())
+		}
+		starved, other := linkPair(func(c net.Conn) net.Conn { return c })
+		var running sync.WaitGroup
+		running.Go(func() { mesh.run(starved) })
+		running.Go(func() { mesh.serve(other) })
+		defer running.Wait()
+		defer other.Close(ErrClosed)
+
+		time.Sleep(2 * CheckInterval)
+		if !other.peerSlow.Load() {
+			t.Error("the first heartbeat does not announce the starvation")
+		}
+	})
 }

@@ -293,8 +293,11 @@ func (w *simWorld) judgeDeath(n *simNode, died time.Time, pauses map[*simNode]in
 	if n.restartedAs != nil && n.restartedAs.id == n.id {
 		return
 	}
-	// A starved router does not notice that another one is silent, and its link keeps that one listed; see the exceptions of P4.
-	if gone && slices.ContainsFunc(s.nodes, func(x *simNode) bool { return x != n && x.starvedUntil.After(died) }) {
+	// A starved router notices late that another one is silent, and its link keeps that one listed; see the exceptions of P4.
+	latest := died.Add(forgotten + simLateNotice)
+	starved := slices.ContainsFunc(s.nodes, func(x *simNode) bool { return x != n && x.starvedUntil.After(died) })
+	if gone && starved && s.now.Before(latest) {
+		s.at(latest, func() { w.judgeDeath(n, died, pauses, true) })
 		return
 	}
 	for _, o := range w.ready() {

@@ -9,7 +9,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/link"
-	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
@@ -47,6 +46,8 @@ type simLink struct {
 	deaf   time.Time
 	deafs  int
 	masked bool
+	// absent is like deaf, but a pause of its member does not reset it.
+	absent time.Time
 	// good is since when it has stood and been heard in both directions.
 	good time.Time
 
@@ -150,6 +151,7 @@ func (l *simLink) listen() {
 		s.joined(n, l.to)
 	}
 	if hears {
+		l.absent = time.Time{}
 		if !l.deaf.IsZero() {
 			l.deaf = time.Time{}
 			l.deafs++
@@ -164,6 +166,9 @@ func (l *simLink) listen() {
 			})
 		}
 		return
+	}
+	if l.absent.IsZero() {
+		l.absent = s.now
 	}
 	if n.paused {
 		l.deaf = time.Time{} // it starts anew when it wakes
@@ -192,7 +197,7 @@ func (l *simLink) listen() {
 		l.masked = true
 		l.reportSilence()
 	})
-	check(member.BreakAfter, func() {
+	check(l.breakAfter(), func() {
 		s.note("%s gives up the link to %s: silent", n.id, l.to.id)
 		if s.unreachable(n, l.to) || !s.cut(n, l.to) {
 			s.part(n, l.to, heard)
@@ -244,6 +249,7 @@ func (n *simNode) unlink(l *simLink) {
 		l.pair.ended = n.net.now
 	}
 	delete(n.links, l.to.id)
+	n.unlinked = n.net.now
 	if n.net.unreachable(n, l.to) {
 		n.net.part(n, l.to, n.net.now)
 	}

@@ -41,6 +41,8 @@ type simNode struct {
 	starved bool
 	// starvedUntil is the end of its latest starvation, or zero.
 	starvedUntil time.Time
+	// unlinked is when it last lost a link, or zero.
+	unlinked time.Time
 
 	// While it is paused timers that are due and what arrives wait.
 	paused      bool

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/link"
+	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
@@ -14,6 +15,8 @@ import (
 const (
 	// simPatience is slowPatience of package link. No pause of a starved member is that long.
 	simPatience = 5 * time.Second
+	// simLateNotice is how much later a starved member gives up a silent one: simPatience, a run and a pause.
+	simLateNotice = simPatience + 2*time.Second
 	// simCheckLinkAfter is checkLinkAfter of package cluster.
 	simCheckLinkAfter = 2*link.HeartbeatInterval + link.CheckInterval
 	// simAnnouncement is the time from the announcement of a starvation to its first pause.
@@ -39,6 +42,14 @@ func (l *simLink) carriesBeats() bool {
 // isPatient reports whether this side keeps the link while the other side is in a pause of its starvation.
 func (l *simLink) isPatient() bool {
 	return l.beats.peerSlow && l.to.starved && l.pair.via == nil && !l.from.net.cut(l.from, l.to)
+}
+
+// breakAfter returns for how long a member that begins to listen keeps a silent link; see absence in package link.
+func (l *simLink) breakAfter() time.Duration {
+	if l.from.starved && l.from.net.now.Sub(l.absent) > simPatience+member.BreakAfter {
+		return 0
+	}
+	return member.BreakAfter
 }
 
 // PatientUntil is the method of link.Link.

@@ -173,6 +173,23 @@ func playStarvedTerm(_ *testing.T, seed uint64, options ...simOption) *simWorld 
 	return s.simWorld
 }
 
+// starvedCaller counts no failure for a call that was lost with a link. The link to an added router breaks if a pause
+// precedes its first heartbeat.
+type starvedCaller struct {
+	countedCaller
+	net   *simNet
+	began time.Time
+}
+
+func (c *starvedCaller) Answer(a *cluster.Answer) {
+	linkBroke := slices.ContainsFunc(c.net.nodes, func(n *simNode) bool { return n.unlinked.After(c.began) })
+	if linkBroke && a.Error == wamp.ErrCanceled {
+		*c.answers++
+		return
+	}
+	c.countedCaller.Answer(a)
+}
+
 // playStarvedRotation checks without Majority that the calls of each router succeed, in one rotation.
 func playStarvedRotation(_ *testing.T, seed uint64, options ...simOption) *simWorld {
 	const procedures = 6
@@ -200,15 +217,12 @@ func playStarvedRotation(_ *testing.T, seed uint64, options ...simOption) *simWo
 	s.every(50*time.Millisecond, s.end, func() {
 		calls++
 		n := routers[s.net.random.IntN(len(routers))]
-		call := &cluster.Call{URI: uri(calls % procedures), Caller: &countedCaller{answers: &answers, failures: &failures}}
+		caller := &starvedCaller{countedCaller: countedCaller{answers: &answers, failures: &failures}, net: s.net, began: s.net.now}
+		call := &cluster.Call{URI: uri(calls % procedures), Caller: caller}
 		n.input(func() { n.realm.Call(call) })
 	})
 	s.finish()
-	// The link to an added router breaks if a pause precedes its first heartbeat, and loses the calls that are on it.
-	relinked := slices.ContainsFunc(s.net.nodes, func(n *simNode) bool {
-		return slices.ContainsFunc(n.m.Peers, func(p *control.Peer) bool { return p.LinkCount.Load() > 1 })
-	})
-	if answers != calls || failures > 0 && !relinked {
+	if answers != calls || failures > 0 {
 		s.net.fail("of %d calls, %d were answered and %d have failed", calls, answers, failures)
 	}
 	for procedure, callees := range turns {

@@ -45,9 +45,12 @@
 // No return: a suspended holder never serves again once another tenure has won. Otherwise take the first time that its router
 // finds it backed for a moment after that win. By rule 6, all votes that it has counted until then arrived before the win. One
 // of these voters backed the winner too. But that voter has answered on the link of its vote, at most 0.8 s before the moment
-// or later. So it has kept the holder's record from its vote until that moment, and by rule 2 has backed no other tenure. This
-// needs no bound on the suspension, and does not assume that the holder's router notices a broken link. Of the voters it asks
-// only rule 2, which every release follows.
+// or later. So it has kept the holder's record from its vote until that moment, and by rule 2 has backed no other tenure. Of
+// the voters this asks only rule 2, which every release follows.
+//
+// That step compares majorities of different times. They intersect unless the cluster has shrunk by two or more routers since
+// the win. Only for that case does the argument assume that the holder's router notices its broken links first, which ends
+// the term. Package link does so within seconds, even in a router that is short of CPU.
 //
 // Growing terms: the majorities of two tenures share a router. It saw the earlier term end before it voted again, so by rule 2
 // the claim got a larger one. If it restarted meanwhile, rules 5 and 1 ensure that, given synchronized clocks.

@@ -250,9 +250,13 @@ func (c *Client) Start(m *wamp.Message) <-chan *Message { return c.start(m, nil)
 
 // start also runs a function on the answer, before the next message is looked at.
 func (c *Client) start(m *wamp.Message, then func(*Message)) <-chan *Message {
-	answer := make(chan *Message, 1)
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	return c.startLocked(m, then)
+}
+
+func (c *Client) startLocked(m *wamp.Message, then func(*Message)) <-chan *Message {
+	answer := make(chan *Message, 1)
 	c.next++
 	m.Request = c.next
 	c.replies[m.Request] = func(got *Message) {
@@ -269,16 +273,15 @@ func (c *Client) start(m *wamp.Message, then func(*Message)) <-chan *Message {
 }
 
 // StartOptions calls a procedure with options, and hands progressive results to a function in the
-// goroutine that reads. It also gives the id of the request, for Cancel and More. Not while another
-// goroutine sends requests.
+// goroutine that reads. It also gives the id of the request, for Cancel and More.
 func (c *Client) StartOptions(uri string, options map[string]any, progress func(*Message), args ...any) (wamp.ID, <-chan *Message) {
 	m := &wamp.Message{Type: wamp.Call, Dict: c.dict(options), URI: uri, Payload: c.Payload(args...)}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	answer := c.startLocked(m, nil)
 	if progress != nil {
-		c.mu.Lock()
-		c.progress[c.next+1] = progress
-		c.mu.Unlock()
+		c.progress[m.Request] = progress
 	}
-	answer := c.Start(m)
 	return m.Request, answer
 }
 

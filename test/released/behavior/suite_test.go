@@ -53,6 +53,9 @@ func compile(t *testing.T, dir string) *suite {
 		if err == nil {
 			return s
 		}
+		if bytes.Contains(out, []byte("existing contents have changed since last read")) {
+			continue // a parallel suite of the same module has updated go.mod first
+		}
 		before := len(s.leftOut)
 		for _, found := range compileError.FindAllStringSubmatch(string(out), -1) {
 			s.leaveOut(found[1], strings.TrimSpace(found[0]))

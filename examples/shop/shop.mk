@@ -29,4 +29,4 @@ test-shop-front: clients/node_modules/.package-lock.json
 # The checks of the client packages include the front. Its types are tested with TypeScript 5 and 7, and with quicktype.
 lint-clients: shop-types
 test-clients-unit: test-shop-front
-test-contract test-clients-long: $(patsubst %,test/contract/%/node_modules/.package-lock.json,typescript7 quicktype)
+test-contract test-clients-long test-behavior-long: $(patsubst %,test/contract/%/node_modules/.package-lock.json,typescript7 quicktype)

@@ -37,7 +37,10 @@ var movedSuites = map[string]string{"router/internal/testing/conformance/names":
 var readAsText = []string{"router/internal/base/handover"}
 
 // npmFolders have the client libraries that make installs in the repository.
-var npmFolders = []string{"clients", "test/contract/oldest", "test/interop/autobahn", "test/interop/autobahn17", "test/interop/wampy"}
+var npmFolders = []string{
+	"clients", "test/interop/autobahn", "test/interop/autobahn17", "test/interop/wampy",
+	"test/contract/oldest", "test/contract/node20", "test/contract/typescript7", "test/contract/quicktype",
+}
 
 // tree is the product of this source with the tests of a release. Its other paths are relative, with slashes.
 type tree struct {

@@ -1,5 +1,4 @@
 // The driver of Autobahn|JS.
 'use strict';
-// The library uses the WebSocket that Node.js has from version 22 on.
-globalThis.WebSocket ??= require('ws').WebSocket;
+require('./websocket.js');
 require('../autobahn.js')(require('autobahn'));

@@ -1,8 +1,7 @@
 // What the scripts share: open and close sessions, and tell the test what was seen, as one line of
 // JSON for each observation.
 'use strict';
-// The library uses the WebSocket that Node.js has from version 22 on.
-globalThis.WebSocket ??= require('ws').WebSocket;
+require('./websocket.js');
 const autobahn = require('autobahn');
 
 const serializers = {

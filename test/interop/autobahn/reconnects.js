@@ -1,11 +1,6 @@
 // Leaves it to Autobahn to reconnect.
 'use strict';
-globalThis.WebSocket ??= class extends require('ws').WebSocket {
-  constructor(...parameters) {
-    super(...parameters);
-    this.on('error', () => {}); // close follows, as with the WebSocket of Node.js 22
-  }
-};
+require('./websocket.js');
 const autobahn = require('autobahn');
 
 const connection = new autobahn.Connection({ url: process.argv[2], realm: 'realm1' });

@@ -1,13 +1,7 @@
 // A callee of Autobahn|JS with default options: node standby.js CONFIG. Package test/chaos/autobahn describes
 // CONFIG, the arguments of a call and the lines that are printed.
 'use strict';
-// Autobahn does not listen for errors, so with ws a refused connection would end the process.
-globalThis.WebSocket ??= class extends require('ws').WebSocket {
-  constructor(...args) {
-    super(...args);
-    this.on('error', () => {});
-  }
-};
+require('./websocket.js');
 console.warn = () => {};
 const autobahn = require('autobahn');
 const crypto = require('crypto');

@@ -2,7 +2,7 @@
 // caller calls all the time until standard input ends, and prints what became of its calls:
 // node stay.js URL REALM PROCEDURE
 'use strict';
-globalThis.WebSocket ??= require('ws').WebSocket;
+require('./websocket.js');
 console.warn = () => {}; // the library tells of every connection that ends
 const autobahn = require('autobahn');
 

@@ -1,7 +1,7 @@
 // A callee of Autobahn|JS as its users write it: nothing in it deals with routers that go. It prints a line
 // for each REGISTERED, and ends with its standard input: node stays.js URL REALM PROCEDURE [INVOKE]
 'use strict';
-globalThis.WebSocket ??= require('ws').WebSocket;
+require('./websocket.js');
 console.warn = () => {}; // the library tells of every connection that ends
 const autobahn = require('autobahn');
 

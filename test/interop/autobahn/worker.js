@@ -1,7 +1,7 @@
 // A callee of Autobahn|JS that finishes its calls when it is stopped, as docs/scaling.md shows it:
 // node worker.js URL REALM PROCEDURE. A call takes as many milliseconds as its first argument says.
 'use strict';
-globalThis.WebSocket ??= require('ws').WebSocket;
+require('./websocket.js');
 console.warn = () => {};
 const autobahn = require('autobahn');
 

@@ -24,8 +24,9 @@ const (
 // First calls are never held back by this bound, and so cached clients still get in at once.
 //
 // A router that gets fewer than two of the queue's answers, or no late one, cannot tell it from calls that hang. That happens
-// if the procedure stalls or needs seconds for a call, or if other routers have filled the queue. Only a declared
-// concurrency ends such a storm.
+// if the procedure stalls or needs seconds for a call, or if other routers have filled the queue. Taking weaker evidence
+// for a queue delays the retries at parallel procedures. Only a declared concurrency ends such a storm. A slow procedure
+// that goes on with interrupted calls also needs spec.queue, so that these keep their places.
 type hiddenQueue struct {
 	run answerRun
 	// retries counts the open retries. Before until, limit bounds them, and is at least 1.

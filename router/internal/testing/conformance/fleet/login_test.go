@@ -72,6 +72,40 @@ func TestDevicesLogInAtTheSpeedOfTheAuthenticator(t *testing.T) {
 	})
 }
 
+// No router gets enough answers to detect this queue, and the authenticator finishes look-ups that have timed out.
+func TestDeclaredLimitsEndAStormBehindACache(t *testing.T) {
+	t.Parallel()
+	const devices, each = 40, time.Second
+	const work = devices / 2 * each // every second device is in the cache
+	documents := fleetRealm + routertest.Procedure("auth.login", "queue: {timeout: 2s}")
+	routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+		began := time.Now()
+		var free time.Duration
+		callee := c.Join(2)
+		callee.On(wamp.Interrupt, ignore)
+		must(callee.Register("auth.login", map[string]any{"concurrency": 1}, func(m *wamptest.Message) {
+			if ticketOf(m) == "cached" {
+				callee.Yield(m, "all")
+				return
+			}
+			free = max(free, time.Since(began)) + each
+			time.AfterFunc(free-time.Since(began), func() { callee.Yield(m, "all") })
+		}))
+		failed, took := together(devices, func(i int) error {
+			for {
+				_, err := logIn(t, c, i, fmt.Sprint("d", i), []string{"cached", "stored"}[i%2])
+				if err == nil || time.Since(began) > 2*work {
+					return err
+				}
+				time.Sleep(time.Second)
+			}
+		})
+		if failed > 0 || took > work*5/4 {
+			t.Errorf("%d devices are left after %v", failed, took)
+		}
+	})
+}
+
 func TestSlowAuthenticatorWithoutAQueueGetsManyCalls(t *testing.T) {
 	t.Parallel()
 	const each = 2 * time.Second

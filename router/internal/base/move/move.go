@@ -16,8 +16,8 @@
 //     or at drainTimeout.
 //
 // So only one session at a time has the client's registrations, subscriptions and testaments, and no request overtakes
-// an earlier one. Calls that still wait stay ahead of the successor's, since a callee's router serves the oldest call first.
-// With queue.fairness, the two sessions take turns instead. The router may send GOODBYE at any step.
+// an earlier one. To that end, step 5 refuses the calls that still wait under spec.queue after a second, as not executed.
+// The router may send GOODBYE at any step.
 package move
 
 const (

@@ -22,6 +22,8 @@ const (
 	successorWait = time.Second
 	// waitingCallsWait is how long a move waits for calls that have no callee. Later calls may overtake them then (P7).
 	waitingCallsWait = time.Second
+	// otherRoutersWait is how long a move waits for other routers to report the successor and to get on_leave.
+	otherRoutersWait = time.Second
 	// lastStepWait is how long a move may take after it was prepared.
 	lastStepWait = 3 * time.Second
 )
@@ -92,8 +94,8 @@ func (m *mover) Open() (calls, invocations int) {
 
 // canMove reports whether the client has a successor, and only invocations can still delay its move.
 //
-// A waiting call delays the move, since it might be refused at the deadline and repeated after the successor's calls. That
-// cannot happen if spec.queue ends its wait earlier, and the caller of an overloaded pool always has such calls.
+// A waiting call delays the move, since it might be refused at the deadline and repeated after the successor's calls. A call
+// whose wait spec.queue ends earlier does not, because the caller of an overloaded pool always has such calls; see endWaits.
 func (m *mover) canMove() bool {
 	return m.state != nil && m.state.prepare.Load() != 0 && time.Now().Before(m.lastStart) && !m.handler.dealer.CallsWaitUntil(m.lastStart)
 }
@@ -216,9 +218,9 @@ func (h *handler) takeStep(state *moveState, m *wamp.Message) {
 // overtake one of this session.
 func (h *handler) moveOut() {
 	h.session.Via().BeforeWait()
-	ctx, cancel := context.WithTimeout(h.session.Context(), waitingCallsWait)
+	h.endWaits()
+	ctx, cancel := context.WithTimeout(h.session.Context(), otherRoutersWait)
 	defer cancel()
-	poll(ctx, func() bool { return !h.dealer.CallsWait() })
 	h.unwatchSilence()
 	h.addMoving(h.successors(ctx))
 	h.noteEnding("")
@@ -230,6 +232,15 @@ func (h *handler) moveOut() {
 	h.broker.Leave()
 	h.realm.Cluster.AwaitDelivery(onLeave, true)
 	h.awaitOnLeave(ctx)
+}
+
+// endWaits gives the session's waiting calls a moment to reach a callee. It then refuses those whose wait spec.queue limits,
+// since they would arrive after on_leave (P7). To wait longer would hold up all other requests of the client.
+func (h *handler) endWaits() {
+	ctx, cancel := context.WithTimeout(h.session.Context(), waitingCallsWait)
+	defer cancel()
+	poll(ctx, func() bool { return !h.dealer.CallsWait() })
+	h.dealer.RefuseLimitedWaits(movedText)
 }
 
 // successors returns the sessions that have joined to replace this one. Routers before 0.8.0 do not report theirs.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
 // busyPool is a service with queue whose caller always has calls waiting when router 0 stops.
@@ -99,25 +100,31 @@ func TestStoppingRouterCutsNoCallOfAnOverloadedPool(t *testing.T) {
 	}
 }
 
-// The caller does not repeat calls, and each of them waits for about 6 s.
-func TestBacklogWithinTheQueueSurvivesAMoveInOrder(t *testing.T) {
+// The caller does not repeat calls, and each of them waits for about two calls' duration.
+func TestQueuedCallsKeepTheirOrderInAMove(t *testing.T) {
 	t.Parallel()
-	for _, worker := range []int{1, 2} {
-		p := busyPool{queue: "timeout: 10s", takes: 3 * time.Second, workers: []int{worker}}
+	for _, p := range []busyPool{
+		{queue: "timeout: 10s", takes: 400 * time.Millisecond, workers: []int{1}},
+		{queue: "timeout: 10s", takes: 3 * time.Second, workers: []int{1}},
+		{queue: "timeout: 10s, fairness: {by: Session}", takes: 3 * time.Second, workers: []int{1}},
+		{queue: "timeout: 10s, fairness: {by: Session}", takes: 3 * time.Second, workers: []int{2}},
+	} {
 		p.run(t, func(t *testing.T, caller *client.Client, arrived *recorder) {
 			var open sync.WaitGroup
 			window := make(chan struct{}, 3*placesOfWorker)
+			waitsLong := 2*p.takes > time.Second
 			for n := range int(busyTime / p.interval()) {
 				window <- struct{}{}
 				open.Add(1)
 				caller.Go(t.Context(), func(_ *client.Result, err error) {
 					defer open.Done()
 					<-window
-					if err != nil {
+					mayFail := waitsLong && errors.Is(err, client.ErrNotExecuted)
+					if err != nil && !mayFail {
 						t.Errorf("call %d: %v", n, err)
 					}
 				}, "jobs.work", n)
-				time.Sleep(100 * time.Millisecond) // handlers that begin together would record in any order
+				time.Sleep(20 * time.Millisecond) // handlers that begin together would record in any order
 			}
 			open.Wait()
 			if got := arrived.all(); !slices.IsSorted(got) {
@@ -125,4 +132,33 @@ func TestBacklogWithinTheQueueSurvivesAMoveInOrder(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestNoQueuedCallFollowsTheOnLeaveOfAMovedCaller(t *testing.T) {
+	t.Parallel()
+	documents := routertest.OpenRealm + routertest.Service("jobs", "invoke: roundrobin, concurrency: 1, queue: {timeout: 10s}")
+	routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+		left := c.Join(2).Listen("wamp.session.on_leave", nil)
+		register(t, dial(t, virtual(c, 2)), "jobs.work", func(context.Context, *client.Invocation) (any, error) {
+			if len(left) > 0 {
+				t.Error("a call arrived after its caller's on_leave")
+			}
+			time.Sleep(3 * time.Second)
+			return nil, nil
+		})
+		caller := dial(t, virtual(c, 0, 1))
+		var open sync.WaitGroup
+		for range 3 {
+			open.Go(func() {
+				_, err := caller.Call(t.Context(), "jobs.work", client.CallOptions{Timeout: time.Minute})
+				if err != nil && !errors.Is(err, client.ErrNotExecuted) {
+					t.Error(err)
+				}
+			})
+		}
+		time.Sleep(100 * time.Millisecond)
+		<-c.Drain(0)
+		open.Wait()
+		wamptest.Receive(t, left)
+	})
 }

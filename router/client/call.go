@@ -239,6 +239,9 @@ func (s *session) ask(ctx context.Context, o order, what *content, bind func(*se
 	}
 	if err != nil {
 		w.free()
+		if s.refusedByMove(err) {
+			return nil, errGone
+		}
 		return nil, err
 	}
 	return w, nil

@@ -149,16 +149,46 @@ func TestNoQueuedCallFollowsTheOnLeaveOfAMovedCaller(t *testing.T) {
 		caller := dial(t, virtual(c, 0, 1))
 		var open sync.WaitGroup
 		for range 3 {
-			open.Go(func() {
-				_, err := caller.Call(t.Context(), "jobs.work", client.CallOptions{Timeout: time.Minute})
+			open.Add(1)
+			// Call would repeat a refused call in the successor.
+			caller.Go(t.Context(), func(_ *client.Result, err error) {
+				defer open.Done()
 				if err != nil && !errors.Is(err, client.ErrNotExecuted) {
 					t.Error(err)
 				}
-			})
+			}, "jobs.work")
 		}
 		time.Sleep(100 * time.Millisecond)
 		<-c.Drain(0)
 		open.Wait()
 		wamptest.Receive(t, left)
+	})
+}
+
+// The command wamp calls like this. The pool has room long before queue.timeout.
+func TestMoveFailsNoQueuedCallWithoutRetry(t *testing.T) {
+	t.Parallel()
+	p := busyPool{queue: "timeout: 10s", takes: 3 * time.Second, workers: []int{1}}
+	p.run(t, func(t *testing.T, caller *client.Client, arrived *recorder) {
+		const calls = 2 * placesOfWorker
+		time.Sleep(stopsAfter - 100*time.Millisecond)
+		var open sync.WaitGroup
+		for n := range calls {
+			args := []any{n}
+			if n%2 == 0 {
+				args = append(args, client.CallOptions{Timeout: time.Minute})
+			}
+			open.Go(func() {
+				_, err := caller.Call(t.Context(), "jobs.work", args...)
+				if err != nil {
+					t.Errorf("call %d: %v", n, err)
+				}
+			})
+			time.Sleep(time.Millisecond)
+		}
+		open.Wait()
+		if got := arrived.all(); len(got) != calls {
+			t.Errorf("the calls %v arrived, want each of %d once", got, calls)
+		}
 	})
 }

@@ -32,7 +32,9 @@ func TestLostTermEndsOnlyCallsWithEnd(t *testing.T) {
 				watch := f.openStream(0, "svc.watch")
 				report := f.openStream(0, "svc.report")
 				undeclared := f.openStream(0, "svc.import")
-				time.Sleep(time.Second)
+				// A router checks at each half second whether it is in the minority, and ends sessions at the second check.
+				// From this offset, its time in the minority includes only one check.
+				time.Sleep(1250 * time.Millisecond)
 				f.c.Pause(0)
 				time.Sleep(test.apart)
 				f.c.Resume(0)

@@ -234,7 +234,7 @@ func (h *handler) moveOut() {
 	h.awaitOnLeave(ctx)
 }
 
-// endWaits gives the session's waiting calls a moment to reach a callee. It then refuses those whose wait spec.queue limits,
+// endWaits waits a moment for the session's calls to reach a callee. It then refuses those whose wait spec.queue limits,
 // since they would arrive after on_leave (P7). To wait longer would hold up all other requests of the client.
 func (h *handler) endWaits() {
 	ctx, cancel := context.WithTimeout(h.session.Context(), waitingCallsWait)

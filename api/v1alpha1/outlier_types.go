@@ -28,8 +28,8 @@ type OutlierDetection struct {
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('24h')",message="must be a duration between 1s and 24h, for example 5m"
 	MaxEjectionTime *metav1.Duration `json:"maxEjectionTime,omitempty"`
-	// errors lists the application's errors that mean a broken callee, and count as failures too. If there are any,
-	// ejections are ignored while more than half of the callees are ejected. It needs invoke random or roundrobin.
+	// errors lists the application's errors that mean a broken callee, and count as failures too. Ejections for these
+	// errors are ignored while more than half of the callees are ejected. It needs invoke random or roundrobin.
 	// +optional
 	Errors *ErrorURIs `json:"errors,omitempty"`
 }

@@ -16,7 +16,23 @@ type CallQueue struct {
 	// fairness lets the waiting calls of different callers take turns. If unset, the oldest call goes first.
 	// +optional
 	Fairness *QueueFairness `json:"fairness,omitempty"`
+	// share is what turns divide evenly, among the flows of fairness and among the procedures of instanceConcurrency.
+	// With Calls, each gets the same number of calls. With Time, each occupies the callees for the same time, so slow
+	// calls do not crowd out quick ones. If unset, Calls applies.
+	// +optional
+	Share QueueShare `json:"share,omitempty"`
 }
+
+// QueueShare is what the turns of waiting calls divide evenly.
+// +kubebuilder:validation:Enum=Calls;Time
+type QueueShare string
+
+const (
+	// ShareCalls divides the number of calls.
+	ShareCalls QueueShare = "Calls"
+	// ShareTime divides the time for which calls count toward a concurrency limit.
+	ShareTime QueueShare = "Time"
+)
 
 // QueueFairness divides waiting calls into flows, which take turns. Each flow keeps its order.
 // +kubebuilder:validation:XValidation:rule="has(self.attribute) == (self.by == 'Attribute')",message="attribute must be set when by is Attribute, and only then",fieldPath=".attribute"

@@ -20,6 +20,10 @@ const (
 	FeatureDuringHandover RouterFeature = "duringHandover"
 	// FeaturePools is the fields queue, reroute, instanceConcurrency and outlierDetection.errors.
 	FeaturePools RouterFeature = "pools"
+	// FeatureQueueShare is the field queue.share.
+	FeatureQueueShare RouterFeature = "queueShare"
+	// FeatureScalesToZero is the field scalesToZero.
+	FeatureScalesToZero RouterFeature = "scalesToZero"
 )
 
 // MaxMissingProcedures is how many missing procedures a RouterServiceState and the status of a WampService name.

@@ -9,6 +9,9 @@ func (q *CallQueue) validate(path *field.Path) (errs field.ErrorList) {
 	if t := q.Timeout; t != nil && (t.Duration < 0 || t.Duration > maxTimeout) {
 		errs = append(errs, field.Invalid(path.Child("timeout"), t.Duration.String(), "must be a duration between 0s and 24h, for example 1s"))
 	}
+	if q.Share != "" {
+		errs = append(errs, validateEnum(path.Child("share"), q.Share, ShareCalls, ShareTime)...)
+	}
 	return append(errs, q.Fairness.validate(path.Child("fairness"))...)
 }
 

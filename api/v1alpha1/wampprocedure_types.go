@@ -123,6 +123,11 @@ type WampProcedureSpec struct {
 	// +kubebuilder:default=1
 	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 1000",message="must be between 0 and 1000"
 	Standbys *int32 `json:"standbys,omitempty"`
+	// scalesToZero declares that no callee is needed, for example because an autoscaler starts one on demand. Without
+	// callees, the WampProcedure is then Ready, and neither wamp status nor an alert reports their absence. While there
+	// are callees, standbys applies. It does not affect routing: set hold to let calls wait. Ignored with http.
+	// +optional
+	ScalesToZero bool `json:"scalesToZero,omitempty"`
 	// http makes an HTTP service answer the calls. Every router registers as a callee for it, so invoke must be random
 	// or roundrobin. Unless selection is set, the caller's router sends the request. The WampProcedure must be in the
 	// namespace of its WampRealm.

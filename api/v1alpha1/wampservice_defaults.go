@@ -82,6 +82,7 @@ func (s *WampServiceSpec) ProcedureSpec(policy PartitionPolicy) WampProcedureSpe
 		Queue:            s.Queue,
 		Reroute:          s.Reroute,
 		Standbys:         s.Standbys,
+		ScalesToZero:     s.ScalesToZero,
 	}
 	if len(s.Traffic) > 0 {
 		spec.Traffic = &s.Traffic

@@ -119,6 +119,11 @@ type WampServiceSpec struct {
 	// +kubebuilder:default=1
 	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 1000",message="must be between 0 and 1000"
 	Standbys *int32 `json:"standbys,omitempty"`
+	// scalesToZero declares that no instance is needed, for example because an autoscaler starts one on demand. Without
+	// instances, the WampService and its WampProcedures are then Ready, and neither wamp status nor an alert reports
+	// their absence. While there are instances, standbys applies. It does not affect routing: set hold to let calls wait.
+	// +optional
+	ScalesToZero bool `json:"scalesToZero,omitempty"`
 }
 
 // ServiceProcedure selects procedures of a WampService, and overrides limits of the service for them.

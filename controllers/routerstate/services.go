@@ -28,6 +28,7 @@ func (w *Watcher) Service(name types.NamespacedName, id string) (Service, bool) 
 var features = []v1alpha1.RouterFeature{
 	v1alpha1.FeatureServices, v1alpha1.FeatureLeases, v1alpha1.FeaturePreferPatterns, v1alpha1.FeatureTraffic,
 	v1alpha1.FeatureOptionalProcedures, v1alpha1.FeatureDuringHandover, v1alpha1.FeaturePools,
+	v1alpha1.FeatureQueueShare, v1alpha1.FeatureScalesToZero,
 }
 
 // MissingFeatures returns the features that at least one serving router lacks.

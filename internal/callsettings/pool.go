@@ -35,7 +35,12 @@ type Queue struct {
 	Timeout time.Duration
 	// Fairness is the zero value if it is not set.
 	Fairness v1alpha1.QueueFairness
+	// SharesTime reports share: Time.
+	SharesTime bool
 }
+
+// SharesTime reports whether the registration has queue.share: Time. p may be nil.
+func (p *Pool) SharesTime() bool { return p != nil && p.Queue != nil && p.Queue.SharesTime }
 
 // MaxWait returns how long a call with a timeout, or with 0 for none, may wait for a busy callee.
 func (q *Queue) MaxWait(timeout time.Duration) time.Duration {
@@ -54,7 +59,7 @@ func PoolOf(spec *v1alpha1.WampProcedureSpec) Pool {
 	if spec.Queue == nil {
 		return pool
 	}
-	pool.Queue = &Queue{Timeout: Unbounded}
+	pool.Queue = &Queue{Timeout: Unbounded, SharesTime: spec.Queue.Share == v1alpha1.ShareTime}
 	if spec.Queue.Timeout != nil {
 		pool.Queue.Timeout = spec.Queue.Timeout.Duration
 	}

@@ -118,7 +118,11 @@ func mergeQueues(over, base *v1alpha1.CallQueue) *v1alpha1.CallQueue {
 	if over == nil || base == nil {
 		return cmp.Or(over, base)
 	}
-	return &v1alpha1.CallQueue{Timeout: cmp.Or(over.Timeout, base.Timeout), Fairness: cmp.Or(over.Fairness, base.Fairness)}
+	return &v1alpha1.CallQueue{
+		Timeout:  cmp.Or(over.Timeout, base.Timeout),
+		Fairness: cmp.Or(over.Fairness, base.Fairness),
+		Share:    cmp.Or(over.Share, base.Share),
+	}
 }
 
 // refine applies a WampProcedure inside a service. The API server fills in defaults, so a field that has its
@@ -132,6 +136,7 @@ func refine(spec, by *v1alpha1.WampProcedureSpec) {
 	spec.Concurrency = cmp.Or(by.Concurrency, spec.Concurrency)
 	spec.Queue = mergeQueues(by.Queue, spec.Queue)
 	spec.Reroute = spec.Reroute || by.Reroute
+	spec.ScalesToZero = spec.ScalesToZero || by.ScalesToZero
 	spec.Selection = cmp.Or(by.Selection, spec.Selection)
 	spec.OutlierDetection = cmp.Or(by.OutlierDetection, spec.OutlierDetection)
 	if by.Enforcement == v1alpha1.EnforceOverride {

@@ -376,7 +376,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.a, invoke: random, traf
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
 metadata: {name: no-wait}
-spec: {clusterRef: {name: demo}, realm: realm1, uri: com.a, invoke: random, reroute: true, queue: {timeout: 0s, fairness: {by: AuthID}}, outlierDetection: {errors: [com.a.broken]}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.a, invoke: random, reroute: true, scalesToZero: true, queue: {timeout: 0s, share: Time, fairness: {by: AuthID}}, outlierDetection: {errors: [com.a.broken]}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampService

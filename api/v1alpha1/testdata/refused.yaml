@@ -1109,6 +1109,11 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.a, queue: {fairness: {b
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
+metadata: {name: unknown-share, annotations: {says: "spec.queue.share|Unsupported value", validate: "must be one of Calls, Time"}}
+spec: {clusterRef: {name: demo}, realm: realm1, uri: com.a, queue: {share: Bytes}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
 metadata: {name: flow-without-attribute, annotations: {says: "spec.queue.fairness.attribute|attribute must be set when by is Attribute"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.a, queue: {fairness: {by: Attribute}}}
 ---

@@ -302,7 +302,7 @@ groups:
     annotations:
       summary: The procedure or service {{ $labels.procedure }}{{ $labels.wamp_service }} in {{ $labels.realm }} of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} is not served ({{ $labels.reason }}).
       description: No callee is registered, all callees are unreachable, ejected or drained, or the active instance of a service lacks procedures.
-      runbook: kubectl wamp status and kubectl wamp callees show the details. If you scale the callees to zero on purpose, silence this alert by declaring a hold and setting standbys to 0.
+      runbook: kubectl wamp status and kubectl wamp callees show the details. If you scale the callees to zero on purpose, silence this alert by setting scalesToZero.
   - alert: WampProcedureAtRisk
     expr: max by (namespace, wamp_cluster, realm, wamp_service, procedure, match, reason) (wamp_router_problem{reason=~"StandbyMissing|CalleesFailing|PolicyDiffers|GuaranteeLimited"})
     for: 15m

@@ -16,9 +16,9 @@ import (
 
 const (
 	// Commit is what upgrades are tested from.
-	Commit = "7fde2f0474fa66db299d53f8b836b3b9c5d4c38e"
+	Commit = "f17d5eba3ebc74384b4520aac719a388d8042e39"
 	// Tag is the tag of its images: the appVersion of its chart.
-	Tag = "0.7.0"
+	Tag = "0.8.0"
 )
 
 // Image is an image of that version, and the file that has it.

@@ -17,6 +17,7 @@ var Releases = []Release{
 	{Tag: "0.4.0", Commit: "06eabda155fd0b57900603b86972d54f5fb45e92"},
 	{Tag: "0.5.0", Commit: "7e3660bfb54469075da71a9449b70c29f89a0a7d"},
 	{Tag: "0.6.0", Commit: "59266c52a40a83c8c1936e94052adca7d2678a4a"},
+	{Tag: "0.7.0", Commit: "7fde2f0474fa66db299d53f8b836b3b9c5d4c38e"},
 	latest,
 }
 

@@ -29,6 +29,7 @@ var releases = []release{
 	{"v0.5.0", "7e3660bfb54469075da71a9449b70c29f89a0a7d"},
 	{"v0.6.0", "59266c52a40a83c8c1936e94052adca7d2678a4a"},
 	{"v0.7.0", "7fde2f0474fa66db299d53f8b836b3b9c5d4c38e"},
+	{"v0.8.0", "f17d5eba3ebc74384b4520aac719a388d8042e39"},
 }
 
 // suitePatterns match the folders of a release that have black-box tests. The tests of the examples are in interop.

@@ -47,6 +47,7 @@ WEEKLY_6 = e2e-keda
 WEEKLY_7 = guarantees
 
 .PHONY: nightly
+nightly: export PROGRAMS_FROM := modules
 nightly: ## Run fresh seeds, long runs and the aims in wall time, as root (PARTS='seeds days long pods weekly' PERCENT=100 WEEKDAYS='1 7')
 	@.ci/run $(or $(foreach part,$(PARTS),$(or $(NIGHTLY_$(part)),$(error PARTS has "$(part)"; the parts are seeds, days, long, pods and weekly))),$(error PARTS is empty))
 

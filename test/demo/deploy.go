@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -46,6 +47,10 @@ func (d *Demo) Deploy(ctx context.Context, namespace string, helmArgs ...string)
 		"upgrade", "--install", Release, "charts/wamp-operator", "--kube-context", current, "--namespace", namespace, "--create-namespace",
 		"--reset-then-reuse-values", "--wait", "--timeout=3m",
 	}, d.Images.values(), helmArgs)
+	if keepsDeletedValues(helmArgs) {
+		d.Text("Helm keeps the values that you have deleted from your file. If the file has all your values,\n" +
+			"use HELM_FLAGS='--reset-values --values FILE'.")
+	}
 	d.Command("helm " + strings.Join(args, " "))
 	if _, err := c.Helm(ctx, args...); err != nil {
 		pods, _ := c.Kubectl(ctx, "get", "pods", "-n", namespace)
@@ -54,6 +59,16 @@ func (d *Demo) Deploy(ctx context.Context, namespace string, helmArgs ...string)
 	d.Good("the operator runs in the namespace %s. To start three routers with a realm:", namespace)
 	d.Command("kubectl apply -f config/samples")
 	return nil
+}
+
+var (
+	valuesFileFlag = regexp.MustCompile(`^(-f|--values\b)`)
+	resetFlag      = regexp.MustCompile(`^--(reset-values)(=true)?$`)
+)
+
+// keepsDeletedValues reports whether Helm merges a values file with the earlier values of the release.
+func keepsDeletedValues(helmArgs []string) bool {
+	return slices.ContainsFunc(helmArgs, valuesFileFlag.MatchString) && !slices.ContainsFunc(helmArgs, resetFlag.MatchString)
 }
 
 // chooseArch builds the images for the nodes, whose processors may differ from this machine's.

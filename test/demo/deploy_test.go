@@ -76,3 +76,16 @@ func TestDeployFailsBeforeItBuilds(t *testing.T) {
 		}
 	}
 }
+
+func TestDeployWarnsOfDeletedValues(t *testing.T) {
+	for flags, want := range map[string]bool{
+		"--set a=b --force":                false,
+		"-f own.yaml":                      true,
+		"--values=own.yaml":                true,
+		"--reset-values --values own.yaml": false,
+	} {
+		if got := keepsDeletedValues(strings.Fields(flags)); got != want {
+			t.Errorf("%s warns: %t, want %t", flags, got, want)
+		}
+	}
+}

@@ -14,17 +14,23 @@ var (
 	endOfAdvice = regexp.MustCompile(`\n\s*\n|\n\s*(?:- |\d+\. |\|)|\n +(?:helm|kubectl|make)\b`)
 	// passesValues matches a flag with values, and an upgrade "with the value a.b=c".
 	passesValues = regexp.MustCompile("(?s)--set(?:-\\w+)?[ =]|--values[ =]|(?:^|helm)\\supgrade\\b.*(?: -f |values?\\s+`?[\\w.]+=)")
-	firstInstall = regexp.MustCompile(`(?:^|helm)\s(?:install|template)\b`)
+	// replacesValues matches the flags for a file that has all values.
+	replacesValues = regexp.MustCompile(`--reset-values --values \S+`)
+	passesFile     = regexp.MustCompile(`--values[ =]| -f `)
+	firstInstall   = regexp.MustCompile(`(?:^|helm)\s(?:install|template)\b`)
 )
 
-// adviceThatDropsValues returns the passages of a text that make Helm forget the values of an installed release.
+// adviceThatDropsValues returns the passages of a text that make Helm forget the values of an installed release,
+// or the deletions from its values file.
 func adviceThatDropsValues(text string) []string {
 	return slices.DeleteFunc(endOfAdvice.Split(text, -1), func(advice string) bool {
-		if strings.Contains(advice, "--reset-values") {
+		advice = replacesValues.ReplaceAllString(advice, "")
+		reuses := strings.Contains(advice, "--reset-then-reuse-values")
+		if strings.Contains(advice, "--reset-values") || reuses && passesFile.MatchString(advice) {
 			return false
 		}
 		onlyInstalls := firstInstall.MatchString(advice) && !strings.Contains(advice, "upgrade")
-		return onlyInstalls || !passesValues.MatchString(advice) || strings.Contains(advice, "--reset-then-reuse-values")
+		return onlyInstalls || !passesValues.MatchString(advice) || reuses
 	})
 }
 
@@ -34,6 +40,9 @@ func TestAdviceThatDropsValuesIsRecognized(t *testing.T) {
 		"Add `--set a=b` to `helm upgrade`.":                                                          1,
 		"To run only one, pass `--set replicas=1`.":                                                   1,
 		"Run\n`helm upgrade` with the chart value `a.b=c`.":                                           1,
+		"helm upgrade x . --reset-then-reuse-values -f own.yaml":                                      1,
+		"helm upgrade x . --values own.yaml --reset-then-reuse-values":                                1,
+		"helm upgrade x . --reset-values --values own.yaml":                                           0,
 		"Use the released images with --reset-values":                                                 1,
 		"Run:\n\n    helm upgrade x . \\\n      -f own.yaml":                                          1,
 		"Run:\n\n    helm upgrade x . --reset-then-reuse-values\n    helm upgrade y . --set-json a=1": 1,
@@ -69,7 +78,7 @@ func TestPrintedUpgradesKeepValues(t *testing.T) {
 		}
 		upgrades += strings.Count(text, "helm upgrade")
 		for _, advice := range adviceThatDropsValues(text) {
-			t.Errorf("%s drops the values of a release; use --reset-then-reuse-values:\n%s", path, advice)
+			t.Errorf("%s drops values or deletions; use --reset-then-reuse-values, or --reset-values --values for a file:\n%s", path, advice)
 		}
 		return nil
 	})

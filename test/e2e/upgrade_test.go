@@ -67,7 +67,7 @@ func (u *upgraded) installPrevious(t *testing.T, ctx context.Context) {
 	previousChart, err := previous.Chart(ctx, u.Cluster.Repo)
 	must(t, err)
 	u.fresh(t, ctx)
-	u.helm(t, ctx, previousChart, ownValues()...)
+	u.helm(t, ctx, previousChart, append(ownValues(), "podAnnotations.removed=later")...)
 	u.operatorIs(t, ctx, operator.Ref)
 	must(t, u.Cluster.Apply(ctx, u.namespace, upgradeManifest+trafficManifest(u.cluster)))
 	u.whole(t, ctx, 3, 90*time.Second)
@@ -82,8 +82,9 @@ func (u *upgraded) upgradeOperator(t *testing.T, ctx context.Context) {
 	before := u.lives(t, ctx)
 	calls := u.traffic(t, ctx, nil)
 	upgrade := func() {
-		u.upgradeAsPrinted(t, ctx, "--set", "router.image.tag="+previous.Tag)
+		u.upgradeAsPrinted(t, ctx, "", "--set", "router.image.tag="+previous.Tag)
 		u.keepsRouters(t, ctx, chartImage(t, u.bench, "wamp-operator"))
+		u.hasRemovedValue(t, ctx, true)
 	}
 	upgrade()
 	u.rollback(t, ctx)
@@ -115,12 +116,11 @@ func (u *upgraded) upgradeRouters(t *testing.T, ctx context.Context) {
 	calls := u.traffic(t, ctx, nil)
 	// Old and new routers are all ready only for a moment, which a busy machine can miss.
 	var mixed func() []string
-	var unpin []string
 	if *long {
-		unpin = []string{"--set", "router.image.tag="} // only the long run ends with a pinned image
 		mixed = u.mixtures(t, ctx, u.previousRouter)
 	}
-	u.upgradeAsPrinted(t, ctx, unpin...)
+	u.upgradeAsPrinted(t, ctx, valuesFile(t))
+	u.hasRemovedValue(t, ctx, false)
 	u.rolledTo(t, ctx, chartImage(t, u.bench, "wamp-router"), 3*time.Minute)
 	calls.end(t, ctx, mixedFailed)
 	u.resourcesKept(t, ctx)
@@ -160,6 +160,28 @@ func ownValues() []string {
 	return values
 }
 
+// valuesFile returns the path of a file that has ownValues, and nothing else.
+func valuesFile(t *testing.T) string {
+	t.Helper()
+	content := "podAnnotations: {team: platform}\n"
+	if *long {
+		content += "cluster: {enabled: true, spec: {replicas: 0}}\n"
+	}
+	path := filepath.Join(t.TempDir(), "values.yaml")
+	must(t, os.WriteFile(path, []byte(content), 0o600))
+	return path
+}
+
+// hasRemovedValue checks whether the value of the first installation that valuesFile lacks is in effect.
+func (u *upgraded) hasRemovedValue(t *testing.T, ctx context.Context, want bool) {
+	t.Helper()
+	out, err := u.Cluster.Kubectl(ctx, "get", "deployments", "-n", demo.OperatorNamespace, "-o", "jsonpath={.items[*].spec.template.metadata.annotations}")
+	must(t, err)
+	if got := strings.Contains(out, `"removed"`); got != want {
+		t.Errorf("podAnnotations.removed is in effect: %t, want %t; the annotations are %s", got, want, out)
+	}
+}
+
 // ofValues returns the parts of the installation that ownValues configure.
 func (u *upgraded) ofValues(t *testing.T, ctx context.Context) string {
 	t.Helper()
@@ -172,16 +194,19 @@ func (u *upgraded) ofValues(t *testing.T, ctx context.Context) string {
 	return out
 }
 
-// upgradeAsPrinted runs the first command of docs/upgrade.md with further flags, in the namespace of the test's operator.
-func (u *upgraded) upgradeAsPrinted(t *testing.T, ctx context.Context, flags ...string) {
+// upgradeAsPrinted runs a command of docs/upgrade.md with further flags, in the namespace of the test's operator.
+// It takes the command for a values file, unless file is empty.
+func (u *upgraded) upgradeAsPrinted(t *testing.T, ctx context.Context, file string, flags ...string) {
 	t.Helper()
 	page, err := os.ReadFile(filepath.Join(u.Cluster.Repo, "docs/upgrade.md"))
 	must(t, err)
-	printed := regexp.MustCompile(`(?m)^    helm (upgrade .*)$`).FindStringSubmatch(string(page))
-	if printed == nil {
-		t.Fatal("docs/upgrade.md has no command helm upgrade")
+	printed := regexp.MustCompile(`(?m)^    helm (upgrade .*)$`).FindAllStringSubmatch(string(page), -1)
+	chosen := slices.IndexFunc(printed, func(command []string) bool { return strings.Contains(command[1], "values.yaml") == (file != "") })
+	if chosen < 0 {
+		t.Fatalf("docs/upgrade.md has no command helm upgrade for the values file %q", file)
 	}
-	args := slices.Concat(strings.Fields(strings.ReplaceAll(printed[1], "wamp-system", demo.OperatorNamespace)), flags)
+	command := strings.NewReplacer("wamp-system", demo.OperatorNamespace, "values.yaml", file).Replace(printed[chosen][1])
+	args := slices.Concat(strings.Fields(command), flags)
 	u.Command("helm " + strings.Join(args, " "))
 	_, err = u.Cluster.Helm(ctx, args...)
 	must(t, err)

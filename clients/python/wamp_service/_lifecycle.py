@@ -8,7 +8,7 @@ import threading
 import weakref
 from collections.abc import Coroutine
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import Any, Protocol, TypeVar
 
 from . import _settings
 from ._events import Event, SubscriptionDeclaration
@@ -16,9 +16,6 @@ from ._jobs import Lease
 from ._procedures import Invocation
 from ._run import Declarations, Run
 from ._sync import start_in_thread
-
-if TYPE_CHECKING:
-    from ._service import Service
 
 Result = TypeVar("Result")
 
@@ -28,12 +25,22 @@ _inherited: list[Run] = []
 _forking = threading.Lock()
 
 
+class Owner(Protocol):
+    """What a Lifecycle needs of its Service, whose subclass may override these methods."""
+
+    instance: str
+
+    async def stop(self) -> None: ...
+
+    def from_thread(self, coroutine: Coroutine[Any, Any, Result]) -> Result: ...
+
+
 class Lifecycle:
     """The private part of a Service. It is an object of its own, so that a subclass can use any private name."""
 
     def __init__(
         self,
-        service: "Service",
+        service: Owner,
         settings: _settings.Settings,
         declared: Declarations,
         given_instance: str | None,

@@ -6,13 +6,10 @@ import signal
 import threading
 import time
 from collections.abc import Awaitable, Callable, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
 from ._tasks import cancel, log, wait_any
 from ._threads import lasting_threads
-
-if TYPE_CHECKING:
-    from ._service import Service
 
 Main = Callable[[], Awaitable[Any]]
 # Returns the events that are set when the started services begin to stop.
@@ -22,7 +19,15 @@ Stopping = Callable[[], list[asyncio.Event]]
 _EXIT_PATIENCE = 2.0
 
 
-def run_until_signal(services: Sequence["Service"], stopping: Stopping, main: Main | None) -> None:
+class Startable(Protocol):
+    """What the main program needs of a Service."""
+
+    async def start(self) -> None: ...
+
+    async def stop(self) -> None: ...
+
+
+def run_until_signal(services: Sequence[Startable], stopping: Stopping, main: Main | None) -> None:
     if not log.hasHandlers():
         logging.basicConfig(format="%(asctime)s %(levelname)s %(message)s")
         log.setLevel(logging.INFO)
@@ -47,7 +52,7 @@ def _name_of(thread: threading.Thread) -> str:
     return thread.name
 
 
-async def _run(services: Sequence["Service"], stopping: Stopping, main: Main | None) -> None:
+async def _run(services: Sequence[Startable], stopping: Stopping, main: Main | None) -> None:
     stop = asyncio.Event()
     if threading.current_thread() is threading.main_thread():  # no other thread gets signals
         _handle_signals(stop)

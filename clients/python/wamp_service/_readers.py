@@ -8,7 +8,7 @@ import asyncio
 import inspect
 from collections.abc import AsyncIterator, Callable, Iterator
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
 from ._connection import Connection, OnDown, Serve
 from ._errors import UNAVAILABLE, CallError, SessionLostError
@@ -16,12 +16,10 @@ from ._events import Event, event_of
 from ._jobs import Lease
 from ._json import Message
 from ._progress import Entry
+from ._runtime import Runtime
 from ._session import Session
 from ._tasks import block_on, cancel, log, on_loop, running_loop, wait_any
 from ._topics import Inbox, Topic
-
-if TYPE_CHECKING:
-    from ._run import Run
 
 _UNAVAILABLE_PAUSE = 0.5
 
@@ -135,11 +133,22 @@ class Reader(Inbox):
         self._arrived.set()
 
 
+class Host(Protocol):
+    """What a reading needs of the Run in which it takes place."""
+
+    loop: asyncio.AbstractEventLoop | None
+    runtime: Runtime
+
+    def read(self, reader: Reader) -> None: ...
+
+    def soon(self, function: Callable[[], None]) -> None: ...
+
+
 @dataclass
 class Events:
     """The events of a topic, for `async for`, or for `for` in a synchronous job. Service.events returns it."""
 
-    _run: "Run"
+    _run: Host
     _lease: Lease
     _topic: str
     _match: str

@@ -8,13 +8,10 @@ import selectors
 import sys
 import threading
 from collections.abc import Callable, Coroutine, Iterator, Mapping
-from typing import TYPE_CHECKING, Any, TypeVar, overload
+from typing import Any, Protocol, TypeVar, overload
 
 from ._run import Run
 from ._tasks import running_loop
-
-if TYPE_CHECKING:
-    from ._service import Service
 
 Result = TypeVar("Result")
 
@@ -22,10 +19,18 @@ Result = TypeVar("Result")
 _LINGER = 1.0
 
 
+class Requests(Protocol):
+    """The async methods of a Service for which Sync has a blocking form."""
+
+    async def call(self, uri: str, /, *args: Any, **options: Any) -> Any: ...
+
+    async def publish(self, topic: str, /, *args: Any, **kwargs: Any) -> None: ...
+
+
 class Sync:
     """Blocking forms of call and publish. The first use in a process starts the Service, unless it was started."""
 
-    def __init__(self, service: "Service", block: Callable[[Coroutine[Any, Any, Any]], Any]) -> None:
+    def __init__(self, service: Requests, block: Callable[[Coroutine[Any, Any, Any]], Any]) -> None:
         self._service = service
         self._block = block
 

@@ -134,6 +134,10 @@ export interface CallOptions {
   transactionHash?: string;
   /** Cancels the call, which then rejects with the signal's reason. In a handler, pass invocation.signal on. */
   signal?: AbortSignal;
+  /** A string or integer that chooses the callee of a procedure whose selection is by key. It is WAMP's option rkey. */
+  routingKey?: string | number;
+  /** Reveals the caller's identity to the callee. */
+  discloseMe?: boolean;
 }
 
 export interface PublishOptions {
@@ -146,10 +150,17 @@ export interface PublishOptions {
   eligible?: readonly number[];
   eligibleAuthid?: readonly string[];
   eligibleAuthrole?: readonly string[];
+  /**
+   * Only subscribers with one of these values of each attribute get the event, as in `{ tenant: ['acme'] }`. An empty array
+   * reaches nobody. A name that the realm does not declare selects by what clients claim in HELLO.
+   */
+  eligibleAttributes?: Readonly<Record<string, readonly string[]>>;
   /** Sessions with these ids do not get the event. */
   exclude?: readonly number[];
   excludeAuthid?: readonly string[];
   excludeAuthrole?: readonly string[];
+  /** Subscribers with one of these values of any attribute do not get the event. */
+  excludeAttributes?: Readonly<Record<string, readonly string[]>>;
 }
 
 /** The call that a handler is answering. */

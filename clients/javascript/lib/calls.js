@@ -26,7 +26,7 @@ const { REFUSALS } = require('./session');
  * @property {(uri: string) => LocalSession | undefined} localSession an attempt goes to the routers unless this returns one
  */
 
-const OPTIONS = ['kwargs', 'idempotent', 'timeout', 'transactionHash', 'signal'];
+const OPTIONS = ['kwargs', 'idempotent', 'timeout', 'transactionHash', 'signal', 'routingKey', 'discloseMe'];
 const DEFAULT_TIMEOUT = 10_000;
 const FIRST_BACKOFF = 20;
 const MAX_BACKOFF = 500;
@@ -49,6 +49,8 @@ class Call {
   #idempotent;
   #timeout;
   #transactionHash;
+  #routingKey;
+  #discloseMe;
   #deadline = Infinity;
   /** A call that has delivered a partial result is never repeated: the caller would get that result twice. */
   #progressed = false;
@@ -65,7 +67,7 @@ class Call {
   constructor(uri, args, options, defaultTimeout, losses) {
     checkUri(uri);
     checkOptions(options, OPTIONS);
-    const { idempotent = false, timeout = defaultTimeout, signal } = options;
+    const { idempotent = false, timeout = defaultTimeout, signal, routingKey, discloseMe } = options;
     if (timeout !== null && !isDuration(timeout)) {
       throw new TypeError(`timeout: ${text(timeout)} is not a positive number of milliseconds`);
     }
@@ -73,12 +75,21 @@ class Call {
       throw new TypeError(`transactionHash: ${text(options.transactionHash)} is not a string`);
     }
     if (signal && typeof signal.addEventListener !== 'function') throw new TypeError(`signal: ${text(signal)} is not an AbortSignal`);
+    if (routingKey !== undefined && typeof routingKey !== 'string' && !Number.isSafeInteger(routingKey)) {
+      throw new TypeError(`routingKey: ${text(routingKey)} is not a string or an integer`);
+    }
+    if (discloseMe !== undefined && typeof discloseMe !== 'boolean') {
+      throw new TypeError(`discloseMe: ${text(discloseMe)} is not true or false`);
+    }
+    if (options.kwargs?.rkey !== undefined) losses.inOptions(uri, '"rkey" in kwargs is sent as data; the option is routingKey');
     this.uri = uri;
     this.signal = signal;
     this.#payload = encodeArguments(args, options.kwargs, losses.inValues(uri));
     this.#idempotent = idempotent;
     this.#timeout = timeout ?? Infinity;
     this.#transactionHash = options.transactionHash || randomHash();
+    this.#routingKey = routingKey;
+    this.#discloseMe = discloseMe;
   }
 
   /**
@@ -180,6 +191,8 @@ class Call {
       transaction_hash: this.#transactionHash,
       timeout: remaining < Infinity ? wireTimeout(remaining, abilities.x_timeout_unit) : undefined,
       receive_progress: this.onProgress ? true : undefined,
+      rkey: this.#routingKey,
+      disclose_me: this.#discloseMe,
       _traceparent: trace?._traceparent,
       _tracestate: trace?._tracestate,
     };

@@ -1,5 +1,6 @@
 // Publishes events, and repeats those that no router has published.
 'use strict';
+const { ATTRIBUTE_OPTIONS, toAttributeOptions, warnOfIgnoredAudience } = require('./audiences');
 const { DEFAULT_TIMEOUT } = require('./calls');
 const { checkOptions, checkUri, encodeArguments } = require('./checks');
 const { SessionLostError, notConnected, text } = require('./errors');
@@ -38,7 +39,7 @@ const WAMP_OPTIONS = {
   excludeAuthid: list('exclude_authid', 'string'),
   excludeAuthrole: list('exclude_authrole', 'string'),
 };
-const OPTIONS = ['kwargs', ...Object.keys(WAMP_OPTIONS)];
+const OPTIONS = ['kwargs', ...Object.keys(WAMP_OPTIONS), ...ATTRIBUTE_OPTIONS];
 
 /**
  * Returns a copy of the options for PUBLISH.
@@ -48,12 +49,12 @@ function toWampOptions(options) {
   /** @type {Record<string, unknown>} */
   const converted = {};
   for (const [option, value] of Object.entries(options)) {
-    if (option === 'kwargs' || value === undefined) continue;
+    if (!(option in WAMP_OPTIONS) || value === undefined) continue;
     const { name, expected, accepts } = WAMP_OPTIONS[option];
     if (!accepts(value)) throw new TypeError(`${option}: ${text(value)} is not ${expected}`);
     converted[name] = Array.isArray(value) ? [...value] : value;
   }
-  return converted;
+  return Object.assign(converted, toAttributeOptions(options));
 }
 
 /** One event with its latest attempt. */
@@ -77,6 +78,7 @@ class Publication {
     this.topic = topic;
     this.options = toWampOptions(options);
     this.payload = encodeArguments(args, options.kwargs ?? undefined, losses.inValues(topic));
+    warnOfIgnoredAudience(topic, options, losses);
   }
 
   /** Whether it is certain that the event has reached no subscriber and no history. */

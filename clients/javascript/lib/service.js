@@ -1,5 +1,6 @@
 // The class Service. index.d.ts documents its members.
 'use strict';
+const { refuseMisplacedAudience } = require('./audiences');
 const { Call, DEFAULT_TIMEOUT } = require('./calls');
 const { checkChoice, checkFunction, checkOptions, checkPositiveInteger, checkUri, isDuration } = require('./checks');
 const { describe, streams } = require('./describe');
@@ -214,10 +215,12 @@ class Service {
    * @param {string} uri
    * @param {readonly any[]} args
    * @param {api.CallOptions} options
+   * @param {unknown} [misplaced]
    * @returns {Promise<any>}
    */
-  call(uri, args = [], options = {}) {
+  call(uri, args = [], options = {}, misplaced) {
     try {
+      this.#warnOfFourthArgument('call', uri, misplaced);
       return this.#run.current.call(new Call(uri, args, options, DEFAULT_TIMEOUT, this.#settings.losses));
     } catch (error) {
       return Promise.reject(error);
@@ -228,8 +231,10 @@ class Service {
    * @param {string} uri
    * @param {readonly any[]} args
    * @param {api.CallOptions} options
+   * @param {unknown} [misplaced]
    */
-  stream(uri, args = [], options = {}) {
+  stream(uri, args = [], options = {}, misplaced) {
+    this.#warnOfFourthArgument('stream', uri, misplaced);
     const { losses, maxBacklog } = this.#settings;
     return openStream(() => new Call(uri, args, options, null, losses), (call) => this.#run.current.call(call), maxBacklog);
   }
@@ -238,9 +243,12 @@ class Service {
    * @param {string} topic
    * @param {readonly any[]} args
    * @param {api.PublishOptions} options
+   * @param {unknown} [misplaced]
    */
-  publish(topic, args = [], options = {}) {
+  publish(topic, args = [], options = {}, misplaced) {
     try {
+      refuseMisplacedAudience(misplaced);
+      this.#warnOfFourthArgument('publish', topic, misplaced);
       return this.#run.current.publish(new Publication(topic, args, options, this.#settings.losses));
     } catch (/** @type {any} */ error) {
       const failure = Promise.reject(error);
@@ -281,6 +289,17 @@ class Service {
     const timer = timeout === undefined ? undefined : setTimeout(() => latest.disconnect(), timeout);
     await latest.running;
     clearTimeout(timer);
+  }
+
+  /**
+   * Warns of options in the place where Autobahn has them.
+   * @param {string} method
+   * @param {string} uri
+   * @param {unknown} misplaced
+   */
+  #warnOfFourthArgument(method, uri, misplaced) {
+    if (!misplaced || Object.keys(misplaced).length === 0) return;
+    this.#settings.losses.inOptions(uri, `${method} ignores its fourth argument; pass options in the third`);
   }
 
   #checkNotStarted() {

@@ -6,13 +6,17 @@
 
 // URIs can name devices, so the number of those with a warning needs a bound.
 const MAX_URIS = 1000;
+// So does the number of mistakes, since keywords can come from a program's input.
+const MAX_MISTAKES = 1000;
 const THROTTLE_INTERVAL = 10_000;
 
-/** Decides what becomes of values whose content JSON loses, and warns once for each URI. */
+/** Decides what becomes of values whose content JSON loses, and warns once for each URI. It also warns of lost options. */
 class Losses {
   #logger;
   /** @type {Set<string>} */
   #warned = new Set();
+  /** @type {Set<string>} */
+  #mistakes = new Set();
 
   /** @param {Logger} logger */
   constructor(logger) {
@@ -38,6 +42,17 @@ class Losses {
    */
   inErrors(uri) {
     return (what) => this.#warn(uri, what);
+  }
+
+  /**
+   * Warns of an option that has no effect, once for all URIs.
+   * @param {string} uri
+   * @param {string} mistake
+   */
+  inOptions(uri, mistake) {
+    if (this.#mistakes.has(mistake) || this.#mistakes.size >= MAX_MISTAKES) return;
+    this.#mistakes.add(mistake);
+    this.#logger.warn(`${uri}: ${mistake}`);
   }
 
   /**

@@ -1,7 +1,7 @@
 import asyncio
 from typing import Any
 
-from wamp_service import CallError, Lease, PublishOptions, _publications
+from wamp_service import CallError, Lease, PublishOptions, _options
 
 from .router import (
     ERROR,
@@ -112,7 +112,7 @@ class PublishTest(RouterTest):
             PublishOptions(eligible_authid="ann")
 
     async def test_keyword_with_the_name_of_an_option_is_data_and_warns_once(self) -> None:
-        _publications._warned.clear()
+        _options._warned.clear()
         await self.join()
         for _ in range(2):
             self.assertEqual(await self.published(retain=True), [{"acknowledge": True}, [], {"retain": True}])

@@ -15,6 +15,7 @@ from ._errors import CallError
 from ._events import Event
 from ._jobs import Lease
 from ._middleware import Incoming
+from ._options import CallOptions
 from ._procedures import Invocation
 from ._publications import PublishOptions
 from ._readers import Events
@@ -24,6 +25,7 @@ from ._state import State
 __all__ = [
     "ApplicationError",
     "CallError",
+    "CallOptions",
     "CallResult",
     "Event",
     "Events",

@@ -15,6 +15,7 @@ from ._connection import Connection
 from ._errors import CANCELED, PAYLOAD_SIZE_EXCEEDED, TIMEOUT, CallError, PayloadError, SessionLostError
 from ._json import Message
 from ._local import LocalSession
+from ._options import CallOptions, take_options
 from ._places import waiting_for
 from ._session import REFUSALS, Receiver, Request, Session
 from ._uris import check_uri
@@ -48,6 +49,7 @@ class Call:
             raise ValueError(f"timeout: {timeout!r} is not a positive number of seconds")
         if transaction_hash is not None and not isinstance(transaction_hash, str):
             raise TypeError(f"transaction_hash: {transaction_hash!r} is not a string")
+        args, kwargs, self._options = take_options(CallOptions, uri, args, kwargs)
         try:
             self._payload = _json.payload(args, kwargs)
         except PayloadError as error:
@@ -66,7 +68,7 @@ class Call:
     async def perform(self, connection: Connection, local: Callable[[str], LocalSession | None]) -> Any:
         """Returns the result. An attempt goes to the routers unless local returns a session for its URI."""
         with _traces.sending(self.uri, "CLIENT", connection.address) as trace, waiting_for(self._transaction_hash):
-            options: dict[str, Any] = {"transaction_hash": self._transaction_hash, **trace}
+            options: dict[str, Any] = {"transaction_hash": self._transaction_hash, **self._options, **trace}
             if self.on_progress:
                 options["receive_progress"] = True
             return await self._repeat(connection, local, options)

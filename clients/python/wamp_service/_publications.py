@@ -2,23 +2,27 @@
 
 import asyncio
 import dataclasses
+import re
 import time
 from collections.abc import Mapping, Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from . import _json, _traces
 from ._calls import DEFAULT_TIMEOUT
 from ._connection import Connection
 from ._errors import PayloadError, SessionLostError
 from ._json import Message
+from ._options import Options, take_options, warn_once
 from ._session import Session
-from ._tasks import log, wait_any
+from ._tasks import wait_any
 from ._uris import check_uri
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
-class PublishOptions:
+class PublishOptions(Options):
     """WAMP's options for an event. Pass it to publish beside the arguments, as in `options=PublishOptions(...)`."""
+
+    _request = "publish"
 
     retain: bool | None = None
     """Routers keep the event for later subscribers that ask for retained events."""
@@ -32,43 +36,88 @@ class PublishOptions:
     """These sessions do not get the event."""
     exclude_authid: Sequence[str] | None = None
     exclude_authrole: Sequence[str] | None = None
+    eligible_attributes: Mapping[str, Sequence[str]] | None = None
+    """Only subscribers with one of these values of each attribute get the event, as in `{"tenant": ["acme"]}`.
+
+    An empty list reaches nobody. A name that the realm does not declare selects by what clients claim in HELLO.
+    """
+    exclude_attributes: Mapping[str, Sequence[str]] | None = None
+    """Subscribers with one of these values of any attribute do not get the event."""
+
+    if not TYPE_CHECKING:  # the signature is that of __init__
+
+        def __new__(cls, *_: Any, **given: Any) -> "PublishOptions":
+            _warn_of_none(given)  # __post_init__ cannot tell a given None from the default
+            return super().__new__(cls)
 
     def __post_init__(self) -> None:
         for name, value in _given(self).items():
-            if name in ("retain", "exclude_me"):
+            if name in _FLAGS:
                 if not isinstance(value, bool):
                     raise TypeError(f"{name}: {value!r} is not True or False")
-                continue
-            kind = int if name in ("eligible", "exclude") else str
-            if not isinstance(value, list | tuple) or not all(isinstance(item, kind) for item in value):
-                raise TypeError(f"{name}: {value!r} is not a list of {kind.__name__}")
-            object.__setattr__(self, name, list(value))
+            elif name in _ATTRIBUTE_PREFIXES:
+                object.__setattr__(self, name, _checked_attributes(name, value))
+            else:
+                kind = int if name in ("eligible", "exclude") else str
+                object.__setattr__(self, name, _checked_list(name, value, kind))
+
+    def _to_wamp(self) -> dict[str, Any]:
+        options = {name: value for name, value in _given(self).items() if name not in _ATTRIBUTE_PREFIXES}
+        for field, prefix in _ATTRIBUTE_PREFIXES.items():
+            for name, values in (getattr(self, field) or {}).items():
+                options[prefix + name] = values
+        if self.eligible_attributes and not all(self.eligible_attributes.values()):
+            options["eligible_authid"] = []  # routers ignore an empty list for a name that the realm does not declare
+        return options
+
+    @staticmethod
+    def _field_for(keyword: str) -> str | None:
+        if not keyword.startswith(("retain", "eligible", "exclude")):
+            return None
+        name = re.sub("([A-Z])", r"_\1", keyword).lower()  # JavaScript's spelling
+        if name in _FIELDS:
+            return name
+        return next((field for field, prefix in _ATTRIBUTE_PREFIXES.items() if name.startswith(prefix)), None)
 
 
-_OPTIONS = frozenset(field.name for field in dataclasses.fields(PublishOptions))
-_warned: set[str] = set()  # the keywords with the name of an option that this process has published
+_FIELDS = frozenset(field.name for field in dataclasses.fields(PublishOptions))
+_FLAGS = ("retain", "exclude_me")
+_ATTRIBUTE_PREFIXES = {"eligible_attributes": "eligible_", "exclude_attributes": "exclude_"}
+
+
+def attribute_in(option: str) -> str | None:
+    """Returns the attribute by which an option of PUBLISH selects subscribers, or None."""
+    verb, _, name = option.partition("_")
+    if verb not in ("eligible", "exclude") or name in ("", "authid", "authrole") or option == "exclude_me":
+        return None
+    return name
 
 
 def _given(options: PublishOptions) -> dict[str, Any]:
     return {name: value for name, value in vars(options).items() if value is not None}
 
 
-def _take_options(
-    topic: str, args: Sequence[Any], kwargs: Mapping[str, Any]
-) -> tuple[Sequence[Any], Mapping[str, Any], dict[str, Any]]:
-    """Returns the arguments and the options. Options are known by their type, so that no keyword is reserved."""
-    for name in (kwargs.keys() & _OPTIONS) - _warned:
-        if not isinstance(kwargs[name], PublishOptions):
-            _warned.add(name)
-            log.warning("%s is sent as data of %s; for the option, pass PublishOptions(%s=...)", name, topic, name)
-    found = [value for value in (*args, *kwargs.values()) if isinstance(value, PublishOptions)]
-    if not found:
-        return args, kwargs, {}
-    if len(found) > 1:
-        raise TypeError("publish takes only one PublishOptions")
-    options = found[0]
-    args = [value for value in args if value is not options]
-    return args, {name: value for name, value in kwargs.items() if value is not options}, _given(options)
+def _warn_of_none(given: Mapping[str, Any]) -> None:
+    if given.keys() >= _FIELDS:  # dataclasses.replace passes the defaults too
+        return
+    for name, value in given.items():
+        if value is None and name in _FIELDS and name not in _FLAGS:
+            warn_once(f"{name}=None", f"PublishOptions({name}=None) does not restrict who gets the event")
+
+
+def _checked_list(name: str, value: Any, kind: type) -> list[Any]:
+    if not isinstance(value, list | tuple) or not all(isinstance(item, kind) for item in value):
+        raise TypeError(f"{name}: {value!r} is not a list of {kind.__name__}")
+    return list(value)
+
+
+def _checked_attributes(field: str, value: Any) -> dict[str, list[str]]:
+    if not isinstance(value, Mapping) or not value:
+        raise TypeError(f"{field}: {value!r} is not a dictionary such as {{'tenant': ['acme']}}")
+    for name in value:
+        if not isinstance(name, str) or not attribute_in(_ATTRIBUTE_PREFIXES[field] + name):
+            raise TypeError(f"{field}: {name!r} is not the name of an attribute")
+    return {name: _checked_list(f"{field}[{name!r}]", values, str) for name, values in value.items()}
 
 
 class Publication:
@@ -76,7 +125,7 @@ class Publication:
 
     def __init__(self, topic: str, args: Sequence[Any], kwargs: Mapping[str, Any]) -> None:
         check_uri(topic)
-        args, kwargs, options = _take_options(topic, args, kwargs)
+        args, kwargs, options = take_options(PublishOptions, topic, args, kwargs)
         try:
             self._payload = _json.payload(args, kwargs)
         except PayloadError as error:

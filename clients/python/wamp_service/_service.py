@@ -321,7 +321,7 @@ class Service:
 
         A call that was not executed is repeated until the timeout. With idempotent, so is a call whose callee or router
         was lost. With returns, the result is converted to that type, which needs pydantic. Keyword arguments that have
-        the name of an option go into kwargs.
+        the name of an option go into kwargs. An argument of the type CallOptions has further options.
         """
         convert = take_converter(uri, more)
         call = Call(uri, args, {**(kwargs or {}), **more}, idempotent, timeout, transaction_hash)
@@ -388,7 +388,7 @@ class Service:
         """Publishes an event and waits until a router has accepted it, or raises CallError.
 
         It is repeated only if it has certainly reached nobody. An argument of the type PublishOptions has the options,
-        and all others are data.
+        and all others are data. Unlike call, publish does not unpack a keyword argument named kwargs.
         """
         publication = Publication(topic, args, kwargs)
         run = self._wamp_service.run_for_request()

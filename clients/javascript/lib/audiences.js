@@ -1,0 +1,96 @@
+// The options that select the subscribers of an event by their attributes, and the mistakes that would reach everybody.
+'use strict';
+const { text } = require('./errors');
+
+/** @import { Attributes, Kwargs, PublishOptions } from '..' */
+/** @import { Losses } from './warnings' */
+
+const ATTRIBUTE_OPTIONS = /** @type {const} */ (['eligibleAttributes', 'excludeAttributes']);
+
+/**
+ * Reports whether a name looks like an option that selects subscribers, in WAMP's spelling or the package's.
+ * @param {string} name
+ */
+function selectsSubscribers(name) {
+  return /^(eligible|exclude)($|_|[A-Z])/.test(name) && name !== 'exclude_me' && name !== 'excludeMe';
+}
+
+/**
+ * Returns the attribute by which an option of PUBLISH selects subscribers, or undefined.
+ * @param {string} option
+ */
+function attributeIn(option) {
+  const name = /^(?:eligible|exclude)_(.+)$/.exec(option)?.[1];
+  return name === 'authid' || name === 'authrole' || option === 'exclude_me' ? undefined : name;
+}
+
+/**
+ * Returns the options of PUBLISH for eligibleAttributes and excludeAttributes.
+ * @param {PublishOptions} options
+ */
+function toAttributeOptions(options) {
+  /** @type {Record<string, string[]>} */
+  const converted = {};
+  for (const option of ATTRIBUTE_OPTIONS) {
+    const given = options[option];
+    if (given === undefined) continue;
+    if (typeof given !== 'object' || given === null || Array.isArray(given) || Object.keys(given).length === 0) {
+      throw new TypeError(`${option}: ${text(given)} is not an object such as {tenant: ["acme"]}`);
+    }
+    const prefix = option.replace('Attributes', '_');
+    for (const [name, values] of Object.entries(given)) {
+      if (!attributeIn(prefix + name)) throw new TypeError(`${option}: ${JSON.stringify(name)} is not the name of an attribute`);
+      if (!Array.isArray(values) || [...values].some((value) => typeof value !== 'string')) {
+        throw new TypeError(`${option}.${name}: ${text(values)} is not an array of strings`);
+      }
+      converted[prefix + name] = [...values];
+      // Routers ignore an empty list for a name that the realm does not declare.
+      if (option === 'eligibleAttributes' && values.length === 0) converted.eligible_authid = [];
+    }
+  }
+  return converted;
+}
+
+/**
+ * Reports whether the options of PUBLISH admit a subscriber's attributes.
+ * @param {Kwargs} options
+ * @param {Attributes} attributes
+ */
+function admitsAttributes(options, attributes) {
+  return Object.entries(options).every(([option, values]) => {
+    const name = attributeIn(option);
+    return !name || values.includes(attributes[name]) === option.startsWith('eligible');
+  });
+}
+
+/**
+ * Warns of what looks like an audience and restricts nothing. A correct program can mean it so.
+ * @param {string} topic
+ * @param {PublishOptions} options
+ * @param {Losses} losses
+ */
+function warnOfIgnoredAudience(topic, options, losses) {
+  for (const [name, value] of Object.entries(options)) {
+    if (value === undefined && selectsSubscribers(name)) {
+      losses.inOptions(topic, `the option ${name} is undefined, and does not restrict who gets the event`);
+    }
+  }
+  for (const name of Object.keys(options.kwargs ?? {}).filter(selectsSubscribers)) {
+    losses.inOptions(topic, `${JSON.stringify(name)} in kwargs is sent as data; options such as eligibleAttributes go beside kwargs`);
+  }
+}
+
+/**
+ * Throws if the fourth argument of publish, where Autobahn has its options, would keep the event from any subscriber.
+ * @param {unknown} misplaced
+ */
+function refuseMisplacedAudience(misplaced) {
+  for (const [name, value] of Object.entries(misplaced ?? {})) {
+    const restrictsNothing = value === undefined || value === null || (name.startsWith('exclude') && value.length === 0);
+    if (selectsSubscribers(name) && !restrictsNothing) {
+      throw new TypeError(`${name} is in the fourth argument of publish; pass options such as eligibleAuthid in the third`);
+    }
+  }
+}
+
+module.exports = { ATTRIBUTE_OPTIONS, admitsAttributes, attributeIn, refuseMisplacedAudience, toAttributeOptions, warnOfIgnoredAudience };

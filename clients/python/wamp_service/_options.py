@@ -1,0 +1,104 @@
+"""Finds the options among the arguments of a call or publication.
+
+Options are known by their type, so that no keyword is reserved. A keyword that only looks like an option stays data,
+because an application may mean it so, and causes a warning.
+"""
+
+import dataclasses
+from collections.abc import Mapping, Sequence
+from typing import Any, ClassVar
+
+from autobahn.wamp import types
+
+from ._tasks import log
+
+# Keywords can come from a program's input, so the number of warnings needs a bound.
+_MAX_WARNINGS = 1000
+_warned: set[str] = set()
+
+
+class Options:
+    """The base of CallOptions and PublishOptions."""
+
+    _request: ClassVar[str]  # what takes these options, for errors
+
+    def _to_wamp(self) -> dict[str, Any]:
+        """Returns the options that are set, under their names in WAMP."""
+        raise NotImplementedError
+
+    @staticmethod
+    def _field_for(keyword: str) -> str | None:
+        """Returns the field that a program may have meant with a keyword argument, or None."""
+        raise NotImplementedError
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class CallOptions(Options):
+    """WAMP's options for a call. Pass it to call or stream beside the arguments, as in `options=CallOptions(...)`."""
+
+    _request = "a call"
+
+    routing_key: str | int | None = None
+    """Chooses the callee of a procedure whose selection is by key. It is the option rkey."""
+    disclose_me: bool | None = None
+    """Reveals the caller's identity to the callee."""
+
+    def __post_init__(self) -> None:
+        if not isinstance(self.routing_key, str | int | None):
+            raise TypeError(f"routing_key: {self.routing_key!r} is not a string or an integer")
+        if not isinstance(self.disclose_me, bool | None):
+            raise TypeError(f"disclose_me: {self.disclose_me!r} is not True or False")
+
+    def _to_wamp(self) -> dict[str, Any]:
+        options = {"rkey": self.routing_key, "disclose_me": self.disclose_me}
+        return {name: value for name, value in options.items() if value is not None}
+
+    @staticmethod
+    def _field_for(keyword: str) -> str | None:
+        return _CALL_FIELDS.get(keyword)
+
+
+_CALL_FIELDS = {"rkey": "routing_key", "routing_key": "routing_key", "disclose_me": "disclose_me"}
+# PublishOptions is missing here: a program may pass it to a procedure that publishes.
+_NEVER_DATA = (CallOptions, types.CallOptions, types.PublishOptions)
+
+
+def take_options(
+    kind: type[Options], uri: str, args: Sequence[Any], kwargs: Mapping[str, Any]
+) -> tuple[Sequence[Any], Mapping[str, Any], dict[str, Any]]:
+    """Returns the arguments without the options, and the options under their names in WAMP."""
+    if kwargs:
+        _warn_of_keywords(kind, uri, kwargs)
+    found = [value for value in (*args, *kwargs.values()) if isinstance(value, (kind, _NEVER_DATA))]
+    if not found:
+        return args, kwargs, {}
+    for value in found:
+        if not isinstance(value, kind):
+            library = type(value).__module__.partition(".")[0]
+            given = f"{library}'s {type(value).__name__}"
+            raise TypeError(f"{given} cannot be sent: {kind._request} takes wamp_service.{kind.__name__}")
+    if len(found) > 1:
+        raise TypeError(f"{kind._request} takes only one {kind.__name__}")
+    options = found[0]
+    args = [value for value in args if value is not options]
+    return args, {name: value for name, value in kwargs.items() if value is not options}, options._to_wamp()
+
+
+def _warn_of_keywords(kind: type[Options], uri: str, kwargs: Mapping[str, Any]) -> None:
+    """Warns of the keywords that look like options, also in a dictionary named options or kwargs."""
+    for keywords in kwargs, kwargs.get("options"), kwargs.get("kwargs"):
+        if not isinstance(keywords, dict):
+            continue
+        for name, value in keywords.items():
+            field = kind._field_for(name) if isinstance(name, str) else None
+            if field and not isinstance(value, Options):
+                shown = name if name.isidentifier() else repr(name)
+                advice = f"for the option, pass {kind.__name__}({field}=...)"
+                warn_once(name, f"{shown} is sent as data of {uri}; {advice}")
+
+
+def warn_once(subject: str, text: str) -> None:
+    """Logs a warning, unless this process has logged one about the subject."""
+    if subject not in _warned and len(_warned) < _MAX_WARNINGS:
+        _warned.add(subject)
+        log.warning("%s", text)

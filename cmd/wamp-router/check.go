@@ -26,7 +26,7 @@ and the documents, so run it where the router will run.
 
 Warnings name what is valid but leaves a resource not Ready, leaves a port unprotected, or is
 probably a mistake. With --strict they make the check fail. Documents of other kinds, such as a
-Deployment, are skipped.
+Deployment, are skipped. A List, which kubectl get -o yaml prints, stands for its items.
 
 A value that Kubernetes refuses and a router can serve is a warning. With -f it is an error if a
 router would misread it, such as a fraction in place of a whole number.`,
@@ -62,7 +62,7 @@ router would misread it, such as a fraction in place of a whole number.`,
 					fmt.Fprintf(cmd.OutOrStdout(), "note: realm %s: %s\n", realm.Spec.Realm, narrowed)
 				}
 			}
-			for _, note := range slices.Concat(fetchedKeys, idlePlaceholders(docs), undeclaredNames(docs), hangingCalls(docs), queueNotes(docs), docs.Ignored) {
+			for _, note := range slices.Concat(fetchedKeys, idlePlaceholders(docs), undeclaredNames(docs), hangingCalls(docs), queueNotes(docs), poolNotes(docs), docs.Ignored) {
 				fmt.Fprintln(cmd.OutOrStdout(), "note:", note)
 			}
 			if docs.Refused > 0 {

@@ -74,7 +74,7 @@ func TestCheckTakesDeployedManifests(t *testing.T) {
 		"a Secret that lacks a key": strings.Replace(deployed, "key: web", "key: wbe", 1),
 		"a misspelled Secret":       strings.Replace(deployed, "kind: Secret", "kind: Secrets", 1),
 		"an unknown kind of ours":   deployed + "---\n{apiVersion: wamp-operator.io/v1alpha1, kind: WampTopic}",
-		"a List":                    deployed + "---\n{apiVersion: v1, kind: List, items: []}",
+		"an empty List":             deployed + "---\n{apiVersion: v1, kind: List, items: []}",
 	} {
 		if run(t.Context(), io.Discard, "check", "--strict", "--external-secrets", "-f", file(t, "bad.yaml", content)) == nil {
 			t.Errorf("%s passes", name)

@@ -137,6 +137,9 @@ func (p *parser) document(f file, doc *yaml.Node) {
 		}
 		p.secret(path, doc)
 		return
+	case kindList:
+		p.list(f, doc)
+		return
 	case "":
 		if other := otherRouter(doc); other != "" {
 			problem(doc.Line, "this is a configuration of %s: convert it with wamp-router convert %s", other, path)
@@ -199,11 +202,11 @@ func (p *parser) document(f file, doc *yaml.Node) {
 var servedKinds = []string{v1alpha1.KindWampRealm, v1alpha1.KindWampProcedure, v1alpha1.KindWampService, kindSecret}
 
 // isForeign reports whether a document belongs to Kubernetes or to another project, as a Deployment does. A misspelled
-// kind of ours does not, and neither does a List, which may contain ours.
+// kind of ours does not.
 func isForeign(version, kind string) bool {
 	group, _, _ := strings.Cut(version, "/")
 	similar := func(served string) bool { return editDistance(strings.ToLower(served), strings.ToLower(kind)) <= 2 }
-	return version != "" && group != v1alpha1.GroupVersion.Group && kind != "List" && !slices.ContainsFunc(servedKinds, similar)
+	return version != "" && group != v1alpha1.GroupVersion.Group && !slices.ContainsFunc(servedKinds, similar)
 }
 
 // Quorum returns the number of replicas of which a router must reach more than half, including

@@ -1,0 +1,82 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/grants"
+	"github.com/wamp-operator/wamp-operator/internal/services"
+	"github.com/wamp-operator/wamp-operator/internal/view"
+	"github.com/wamp-operator/wamp-operator/router/config"
+)
+
+// poolNotes returns notes on settings of fairness and of scaling to zero that cannot have their effect. A service gets each
+// note once, however many entries it applies to.
+func poolNotes(docs *config.Documents) (notes []string) {
+	index := services.NewIndex(docs.Services, docs.Procedures, v1alpha1.PartitionAvailable)
+	attributes := map[string]map[string]bool{}
+	for _, realm := range docs.Realms {
+		attributes[realm.Spec.Realm] = grants.DeclaredAttributes(realm)
+	}
+	add := func(resource string, spec *v1alpha1.WampProcedureSpec, service *v1alpha1.WampService) {
+		for _, note := range []string{coldStartNote(spec), fairnessNote(spec, attributes[spec.Realm]), shareNote(spec, service)} {
+			if note != "" {
+				notes = append(notes, resource+": "+note)
+			}
+		}
+	}
+	for _, p := range docs.Procedures {
+		service, spec := index.Lookup(p.Spec.Realm, p.Spec.Match, p.Spec.URI)
+		if service == nil {
+			spec = p.Spec
+		}
+		add("WampProcedure "+p.Name, &spec, service)
+	}
+	for _, service := range docs.Services {
+		for _, entry := range service.Spec.Procedures {
+			_, spec := index.Lookup(service.Spec.Realm, entry.Match, entry.URI)
+			add("WampService "+service.Name, &spec, service)
+		}
+	}
+	slices.Sort(notes)
+	return slices.Compact(notes)
+}
+
+// coldStartNote returns why a call cannot wait for the first callee of a pool, or "". Without scalesToZero, it applies
+// only to a pool without standbys whose hold is longer than the default.
+func coldStartNote(spec *v1alpha1.WampProcedureSpec) string {
+	holds := spec.Hold != nil && spec.Hold.Duration > 0
+	startsCold := view.NeedsNoCallee(spec) || holds && view.Wanted(spec) == 1 && spec.Hold.Duration > v1alpha1.DefaultServiceHold
+	switch {
+	case !startsCold:
+	case !holds:
+		return "with scalesToZero and no hold, calls fail at once while there is no callee: add a hold that is longer than a cold start"
+	case spec.Timeout != nil && spec.Timeout.Duration < spec.Hold.Duration:
+		return fmt.Sprintf("timeout (%v) includes hold (%v), so the call that wakes the pool can fail first: raise timeout, and that of the callers, above hold",
+			spec.Timeout.Duration, spec.Hold.Duration)
+	}
+	return ""
+}
+
+// fairnessNote returns a note if no session can have the attribute of queue.fairness, or "". declared is nil if the realm is not
+// among the documents.
+func fairnessNote(spec *v1alpha1.WampProcedureSpec, declared map[string]bool) string {
+	if spec.Queue == nil || spec.Queue.Fairness == nil || declared == nil {
+		return ""
+	}
+	name := spec.Queue.Fairness.Attribute
+	if name == "" || declared[name] {
+		return ""
+	}
+	return fmt.Sprintf("queue.fairness names the attribute %s, which no log-in of the realm %s declares, so all callers share one flow", name, spec.Realm)
+}
+
+// shareNote returns a note if nothing takes the turns that queue.share is about, or "". service may be nil.
+func shareNote(spec *v1alpha1.WampProcedureSpec, service *v1alpha1.WampService) string {
+	proceduresTakeTurns := service != nil && service.Spec.InstanceConcurrency != nil
+	if spec.Queue == nil || spec.Queue.Share != v1alpha1.ShareTime || spec.Queue.Fairness != nil || proceduresTakeTurns {
+		return ""
+	}
+	return "queue.share has no effect without queue.fairness or instanceConcurrency"
+}

@@ -49,6 +49,8 @@ type Facts struct {
 	// Service is the name of the WampService that an accepted procedure belongs to, and ServiceInvoke its policy.
 	Service       string
 	ServiceInvoke v1alpha1.InvocationPolicy
+	// ServiceScalesToZero is spec.scalesToZero of that WampService.
+	ServiceScalesToZero bool
 
 	// Deprecated: Use Reachability. Find copies it here.
 	Hearing routerstate.Reachability
@@ -113,6 +115,7 @@ func (r *Resolver) Resolve(ctx context.Context, object client.Object, key snapsh
 	facts.Accepted, facts.ResolvedRefs = entry.Accepted, entry.ResolvedRefs
 	facts.Service = entry.Service
 	facts.ServiceInvoke = entry.ServiceInvoke
+	facts.ServiceScalesToZero = entry.ServiceScalesToZero
 	facts.Decided = r.snapshots().Decided(facts.Cluster)
 	view := r.Watcher.View(facts.Cluster)
 	facts.Reachability = view.Reachability

@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/tools/events"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // Reasons of conditions that are bad for a moment in the ordinary course of things.
@@ -88,7 +89,7 @@ func Events(before, after []metav1.Condition) (out []Event) {
 
 // severity is the type of an event about something that turned bad for a reason.
 func severity(reason string) string {
-	if reason == ReasonPending || reason == ReasonRollingOut {
+	if reason == ReasonPending || reason == ReasonRollingOut || reason == view.ScaledToZero {
 		return corev1.EventTypeNormal
 	}
 	return corev1.EventTypeWarning

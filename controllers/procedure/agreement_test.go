@@ -31,7 +31,12 @@ func TestConditionsAgreeWithTheView(t *testing.T) {
 			o.live = service.Procedure
 		})
 		got, _ := serviceStatus(o, &v1alpha1.WampServiceStatus{}, now)
-		scaledToZero := len(c.Roles) == 0 && *c.Service.Spec.Standbys == 0 // it is not Available, and needs no attention
+		spec := &c.Service.Spec
+		isReady := meta.IsStatusConditionTrue(got.Conditions, v1alpha1.ConditionReady)
+		if len(c.Roles) == 0 && (isReady != spec.ScalesToZero || isReady && len(c.Problems) > 0) {
+			t.Errorf("Ready is %t without instances, with scalesToZero: %t", isReady, spec.ScalesToZero)
+		}
+		scaledToZero := len(c.Roles) == 0 && (spec.ScalesToZero || *spec.Standbys == 0) // it is not Available, and needs no attention
 		for _, kind := range []string{v1alpha1.ConditionAvailable, v1alpha1.ConditionRedundant} {
 			condition := meta.FindStatusCondition(got.Conditions, kind)
 			if condition.Status != metav1.ConditionTrue && !scaledToZero && !c.Has(problemsOf[condition.Reason]...) {

@@ -10,6 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // Reasons of conditions.
@@ -85,6 +86,8 @@ func available(o observation) conditions.State {
 		return o.Silent()
 	case len(o.live.Callees) == 0 && o.service != nil && o.lacks(v1alpha1.FeatureServices):
 		return conditions.Unknown(ReasonRoutersOutdated, "Routers before 0.4.0 do not report the instances of a WampService: see the condition Programmed.")
+	case len(o.live.Callees) == 0 && o.needsNoCallee():
+		return conditions.False(view.ScaledToZero, "No callee is registered, which scalesToZero allows."+noCalleeHints(o))
 	case len(o.live.Callees) == 0 && o.service != nil:
 		return conditions.False(ReasonNoCallee, fmt.Sprintf(
 			"No instance has registered a procedure of spec.procedures in the realm %s: start one.", o.procedure.Spec.Realm)+noCalleeHints(o))
@@ -127,6 +130,9 @@ func stalled(accepted, resolved, programmed conditions.State) conditions.State {
 
 // ready returns the first of the conditions that does not hold, or that the procedure is ready.
 func ready(o observation, resolved, programmed, available conditions.State) conditions.State {
+	if available.Reason == view.ScaledToZero {
+		return conditions.FirstNot(conditions.True(available.Reason, available.Message), o.Accepted, resolved, programmed)
+	}
 	message := "The procedure is declared on all routers and has a callee."
 	if o.service != nil {
 		message = "The service is declared on all routers and its procedures have a callee."

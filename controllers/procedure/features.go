@@ -43,6 +43,10 @@ func outdated(o observation) *conditions.State {
 			"duringHandover, so the calls of its instances behave as with Wait"},
 		{v1alpha1.FeaturePools, "0.8.0", len(poolFields) > 0,
 			strings.Join(poolFields, " and ") + ", so that part of the spec does not hold yet"},
+		{v1alpha1.FeatureQueueShare, "0.9.0", sharesTime(spec, o.serviceSpec),
+			"queue.share, so its turns count calls"},
+		{v1alpha1.FeatureScalesToZero, "0.9.0", spec.ScalesToZero,
+			"scalesToZero, so it can report the absence of callees as a problem"},
 	} {
 		if use.used && o.lacks(use.feature) {
 			return new(conditions.False(ReasonRoutersOutdated, fmt.Sprintf(
@@ -55,6 +59,17 @@ func outdated(o observation) *conditions.State {
 // skipsWait reports whether a value of duringHandover differs from the default.
 func skipsWait(policy v1alpha1.HandoverPolicy) bool {
 	return policy != "" && policy != v1alpha1.HandoverWait
+}
+
+// sharesTime reports whether a declaration has queue.share: Time for any procedure. service may be nil.
+func sharesTime(spec *v1alpha1.WampProcedureSpec, service *v1alpha1.WampServiceSpec) bool {
+	queues := []*v1alpha1.CallQueue{spec.Queue}
+	if service != nil {
+		for i := range service.Procedures {
+			queues = append(queues, service.Procedures[i].Queue)
+		}
+	}
+	return slices.ContainsFunc(queues, func(q *v1alpha1.CallQueue) bool { return q != nil && q.Share == v1alpha1.ShareTime })
 }
 
 // usedPoolFields returns the sorted names of the fields of FeaturePools that a declaration sets. service may be nil.

@@ -35,3 +35,24 @@ func TestPoolFieldsBesideAnOlderRouter(t *testing.T) {
 		}
 	}
 }
+
+func TestShareAndScalesToZeroBesideAnOlderRouter(t *testing.T) {
+	for spec, want := range map[string]string{
+		"{queue: {share: Calls}}":                "",
+		"{queue: {share: Time}}":                 "queue.share",
+		"{procedures: [{queue: {share: Time}}]}": "queue.share",
+		"{scalesToZero: true}":                   "scalesToZero",
+	} {
+		service := &v1alpha1.WampService{}
+		if err := yaml.UnmarshalStrict([]byte(spec), &service.Spec); err != nil {
+			t.Fatal(err)
+		}
+		got := outdated(observation{
+			procedure: asProcedure(service), serviceSpec: &service.Spec,
+			missingFeatures: []v1alpha1.RouterFeature{v1alpha1.FeatureQueueShare, v1alpha1.FeatureScalesToZero},
+		})
+		if (got != nil) != (want != "") || got != nil && !strings.HasPrefix(got.Message, "A router ignores "+want+",") {
+			t.Errorf("%s: got %+v, want a condition that names %q", spec, got, want)
+		}
+	}
+}

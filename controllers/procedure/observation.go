@@ -51,6 +51,11 @@ func (o observation) lacks(feature v1alpha1.RouterFeature) bool {
 	return slices.Contains(o.missingFeatures, feature)
 }
 
+// needsNoCallee reports whether the declaration is healthy without callees.
+func (o observation) needsNoCallee() bool {
+	return view.NeedsNoCallee(&o.procedure.Spec) || o.ServiceScalesToZero
+}
+
 // active returns the active callee, or nil.
 func (o observation) active() *v1alpha1.RouterCalleeState {
 	if o.service != nil {

@@ -54,6 +54,14 @@ func TestStatus(t *testing.T) {
 		{"roundrobin", observed(v1alpha1.InvokeRoundRobin, 2, nil), "True Programmed", "True CalleeRegistered", "True StandbysThere", "True Ready", "all", "", ""},
 		{"random", observed(v1alpha1.InvokeRandom, 1, nil), "True Programmed", "True CalleeRegistered", "False StandbyMissing", "True Ready", "all", "Redundant", "1 of 2 callees are registered: start 1 more"},
 		{"nobody", observed(first, 0, nil), "True Programmed", "False NoCallee", "False NoCallee", "False NoCallee", "none", "Available", "start a callee that registers it with invoke: first"},
+		{"scaled to zero", observed(first, 0, func(o *observation) { o.procedure.Spec.ScalesToZero = true }),
+			"True Programmed", "False ScaledToZero", "False ScaledToZero", "True ScaledToZero", "none", "Ready", "scalesToZero allows"},
+		{"its service is scaled to zero", observed(first, 0, func(o *observation) { o.ServiceScalesToZero = true }),
+			"True Programmed", "False ScaledToZero", "False ScaledToZero", "True ScaledToZero", "none", "", ""},
+		{"scaled to zero, on its way to the routers", observed(first, 0, func(o *observation) {
+			o.procedure.Spec.ScalesToZero = true
+			o.Current = 2
+		}), "False Pending", "False ScaledToZero", "False ScaledToZero", "False Pending", "none", "", ""},
 		{"nobody, for a pattern", observed(first, 0, func(o *observation) { o.procedure.Spec.Match = v1alpha1.MatchPrefix }),
 			"True Programmed", "False NoCallee", "False NoCallee", "False NoCallee", "none", "Available", "registers it with match: prefix and invoke: first"},
 		{"on its way to the routers", observed(first, 1, func(o *observation) { o.Current = 2 }),

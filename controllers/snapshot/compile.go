@@ -35,6 +35,8 @@ type Entry struct {
 	// Service is the name of the WampService that an accepted procedure belongs to, and ServiceInvoke its policy.
 	Service       string
 	ServiceInvoke v1alpha1.InvocationPolicy
+	// ServiceScalesToZero is spec.scalesToZero of that WampService.
+	ServiceScalesToZero bool
 
 	// Deprecated: Use DocumentHash.
 	Document string

@@ -77,6 +77,7 @@ func (s *Snapshot) markRefinements() {
 		}
 		entry.Service = service.Name
 		entry.ServiceInvoke = service.Spec.Invoke
+		entry.ServiceScalesToZero = service.Spec.ScalesToZero
 		entry.Accepted.Message += fmt.Sprintf(
 			" The procedure belongs to WampService %s, which sets invoke: %s and failover.", service.Name, service.Spec.Invoke)
 		s.Entries[key] = entry

@@ -47,12 +47,22 @@ func JudgeService(service *v1alpha1.WampService, state *v1alpha1.RouterServiceSt
 	return found
 }
 
+// ScaledToZero is the reason in the conditions of a declaration that has no callee and needs none.
+const ScaledToZero = "ScaledToZero"
+
+// NeedsNoCallee reports whether a declaration is healthy without callees. Conditions and problems both use this rule. The
+// callees of an HTTP service are the routers, which no autoscaler starts.
+func NeedsNoCallee(spec *v1alpha1.WampProcedureSpec) bool {
+	return spec.ScalesToZero && spec.HTTP == nil
+}
+
 // ofCallees judges the callees of a procedure, or the instances of a service.
 func ofCallees(subject Subject, spec *v1alpha1.WampProcedureSpec, roster *Roster) []Problem {
 	wanted := Wanted(spec)
 	if roster.Len() == 0 {
-		if wanted == 1 && spec.Hold != nil && spec.Hold.Duration > 0 {
-			return nil // it may be scaled to zero: the first call waits for a callee
+		// Manifests without scalesToZero rely on standbys: 0 with a hold to raise no alert.
+		if NeedsNoCallee(spec) || wanted == 1 && spec.Hold != nil && spec.Hold.Duration > 0 {
+			return nil
 		}
 		return []Problem{{Reason: NoCallee, Subject: subject, Summary: "no callee", Text: "No callee is registered. Start one, or find out why it does not register."}}
 	}
@@ -78,7 +88,7 @@ func ofCallees(subject Subject, spec *v1alpha1.WampProcedureSpec, roster *Roster
 		problem.Summary = "callees are failing"
 		problem.Text = fmt.Sprintf("%d of %d callees can get calls%s. Check their logs and their nodes.", roster.Healthy(), roster.Len(), why)
 		if len(spec.OutlierDetection.CountedErrors()) > 0 && 2*len(roster.Ejected) > roster.Len() {
-			problem.Text += " Ejections are ignored while more than half of the callees are ejected."
+			problem.Text += " Ejections for listed errors are ignored while more than half of the callees are ejected."
 		}
 	case fit < wanted && spec.Invoke != v1alpha1.InvokeSingle && spec.HTTP == nil:
 		problem.Reason = StandbyMissing

@@ -105,6 +105,7 @@ func TestKEDA(t *testing.T) {
 		s.becomes(t, ctx, "no callee", func(n int) bool { return n == 0 })
 		b.Good("%d calls were answered, %d failed, and no callee runs", calls.answered.Load(), calls.failed.Load())
 	})
+	b.step(t, "The pool of the manual", func(t *testing.T, ctx context.Context) { wakePrintedPool(t, ctx, b) })
 }
 
 func installKEDA(t *testing.T, ctx context.Context, b *bench, version string) {

@@ -137,6 +137,9 @@ func (e *Explanation) served(p *v1alpha1.WampProcedure, c *routers.Cluster) {
 }
 
 func (e *Explanation) callees(p *v1alpha1.WampProcedure, c *routers.Cluster) {
+	if e.scaledToZero(p.Status.Conditions) {
+		return
+	}
 	if len(c.States) == 0 {
 		e.condition("it has a callee", p.Status.Conditions, v1alpha1.ConditionAvailable, p.Generation)
 		return

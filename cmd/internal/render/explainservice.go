@@ -34,6 +34,9 @@ func NewServiceExplanation(service *v1alpha1.WampService, c *routers.Cluster, mi
 	if accepted(declaration) {
 		e.Calls = callSettings(c, service.Spec.Realm, uris)
 	}
+	if e.scaledToZero(conditions) {
+		return e
+	}
 	e.condition("its procedures have a callee", conditions, v1alpha1.ConditionAvailable, service.Generation)
 	if last := &e.Steps[len(e.Steps)-1]; last.Holds == "yes" {
 		status := &service.Status

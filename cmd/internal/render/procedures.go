@@ -148,7 +148,9 @@ func newProcedure(key view.ProcedureKey, live view.Procedure, declared *v1alpha1
 	switch {
 	case p.Callees == 0:
 		p.Policy = policy
-		p.Notes = append(p.Notes, "no callee")
+		if !view.NeedsNoCallee(&declared.Spec) && !isScaledToZero(declared.Status.Conditions) {
+			p.Notes = append(p.Notes, "no callee")
+		}
 	case p.Policy != policy:
 		p.Notes = append(p.Notes, "declared with policy "+string(policy))
 	}
@@ -173,7 +175,8 @@ func (p *Procedure) ejections() string {
 // unmet returns the first of these conditions that is not met, for people; empty when all are.
 func unmet(declared *v1alpha1.WampProcedure, kinds ...string) string {
 	for _, kind := range kinds {
-		if condition := meta.FindStatusCondition(declared.Status.Conditions, kind); condition != nil && condition.Status != metav1.ConditionTrue {
+		condition := meta.FindStatusCondition(declared.Status.Conditions, kind)
+		if condition != nil && condition.Status != metav1.ConditionTrue && condition.Reason != view.ScaledToZero {
 			return "not " + kind + " (" + condition.Reason + ")"
 		}
 	}

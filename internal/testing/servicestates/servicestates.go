@@ -68,6 +68,7 @@ func generate(random *rand.Rand) *Case {
 			Procedures: []v1alpha1.ServiceProcedure{{URI: "orders.", Match: v1alpha1.MatchPrefix}},
 		},
 	}
+	service.Spec.ScalesToZero = random.IntN(4) == 0
 	service.Default()
 	c := &Case{Service: service, Truth: generateState(random, service), States: map[string]*v1alpha1.RouterState{}}
 	for i := range c.Truth.Instances {

@@ -33,7 +33,7 @@ const usage = `usage: wamp-demo COMMAND
   login [-at ROUTER] -method METHOD -authid NAME -secret SECRET REALM   try to join
   logins FILE                  join with the ticket in FILE for each GET /ROUTER on port 8080
   state -token TOKEN           what every router holds
-  work URI                     answer calls until SIGTERM, and then those that have come
+  work [-after DURATION] URI   answer calls until SIGTERM, and then those that have come
 `
 
 // names of the callees, in the order in which they register.
@@ -71,6 +71,7 @@ func command(ctx context.Context, name string, args []string) error {
 		secret  = flags.String("secret", "", "what proves it")
 		token   = flags.String("token", "", "token of the administration port")
 		port    = flags.String("port", "9090", "administration port")
+		after   = flags.Duration("after", 0, "how long work waits before it connects")
 	)
 	_ = flags.Parse(args)
 	uri := flags.Arg(0)
@@ -80,6 +81,7 @@ func command(ctx context.Context, name string, args []string) error {
 	out := json.NewEncoder(os.Stdout)
 	switch name {
 	case "work":
+		time.Sleep(*after)
 		return work(ctx, routers, uri)
 	case "logins":
 		return serveLogins(ctx, routers, flags.Arg(0))

@@ -26,6 +26,9 @@ func (r *Router) join() error {
 	if spec := r.cfg.Configuration.Cluster; spec != nil {
 		c.Cluster, c.Replica = spec.Name, spec.Replica
 		c.Network = &cluster.Network{Gossip: spec.Gossip, Links: spec.Links, Advertise: spec.Advertise, Join: spec.Join}
+		if spec.LinkTimeout != nil {
+			c.Network.LinkTimeout = spec.LinkTimeout.Duration
+		}
 		if r.cfg.PeersFile != "" {
 			peers, err := config.LoadPeers(r.cfg.PeersFile, func(string) {}) // WatchPeers logs them
 			if err != nil {

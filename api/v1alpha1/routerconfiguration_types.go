@@ -108,6 +108,8 @@ type RouterClusterConfiguration struct {
 	Gossip string `json:"gossip,omitempty"`
 	// Links is the address for the TCP links between replicas. Default ":7947".
 	Links string `json:"links,omitempty"`
+	// LinkTimeout is how long this replica waits for a silent one, from DefaultLinkTimeout to MaxLinkTimeout.
+	LinkTimeout *metav1.Duration `json:"linkTimeout,omitempty"`
 	// Advertise is the IP address that the others reach this replica by. Default: the
 	// environment variable POD_IP, then the first address that is not loopback.
 	Advertise string `json:"advertise,omitempty"`

@@ -272,6 +272,14 @@ type WampClusterSpec struct {
 	// +optional
 	// +kubebuilder:default=Available
 	PartitionPolicy PartitionPolicy `json:"partitionPolicy,omitempty"`
+	// linkTimeout is how long routers wait for a silent router before they count it as lost, 800ms to 5s. Defaults to
+	// 800ms. A longer time rides out short network outages, and delays the take-over from a router that is frozen or
+	// cut off; see docs/network.md. A change restarts the routers one at a time. Requires routers of 0.9.0 or later.
+	// +optional
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:MaxLength=32
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('800ms') && duration(self) <= duration('5s')",message="must be a duration between 800ms and 5s, for example 4s"
+	LinkTimeout *metav1.Duration `json:"linkTimeout,omitempty"`
 	// placementRepair applies to partitionPolicy Majority, when the loss of one node or zone would take the majority.
 	// With Auto, the operator then replaces one router as soon as a better node has room for it. With None, it only
 	// sets the condition Redundant to False. Defaults to Auto.

@@ -194,3 +194,18 @@ func TestEventLoopRestartsRoutersUnlessAuto(t *testing.T) {
 		}
 	}
 }
+
+func TestLinkTimeoutRestartsRoutersUnlessDefault(t *testing.T) {
+	for timeout, restarts := range map[time.Duration]bool{v1alpha1.DefaultLinkTimeout: false, 4 * time.Second: true} {
+		cluster := demo()
+		cluster.Spec.LinkTimeout = &metav1.Duration{Duration: timeout}
+		got := RouterConfiguration(cluster).Cluster.LinkTimeout
+		if (got != nil) != restarts || got != nil && got.Duration != timeout {
+			t.Errorf("%s: the configuration has %v", timeout, got)
+		}
+		changed := toJSON(t, StatefulSet(cluster, image, 1)) != toJSON(t, StatefulSet(demo(), image, 1))
+		if changed != restarts {
+			t.Errorf("%s: the pod template has changed: %t", timeout, changed)
+		}
+	}
+}

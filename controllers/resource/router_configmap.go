@@ -53,6 +53,9 @@ func RouterConfiguration(cluster *v1alpha1.WampCluster) *v1alpha1.RouterConfigur
 	if mode := cluster.Spec.EventLoop; mode != v1alpha1.EventLoopAuto { // the default restarts no router
 		config.EventLoop = mode
 	}
+	if timeout := cluster.Spec.LinkTimeout; timeout != nil && timeout.Duration != v1alpha1.DefaultLinkTimeout {
+		config.Cluster.LinkTimeout = timeout
+	}
 	clientOptions(config, cluster)
 	return config
 }

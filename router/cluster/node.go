@@ -78,6 +78,8 @@ type Network struct {
 	// Keys protect gossip and links. Each has 16, 24 or 32 bytes. The first one encrypts, and all
 	// of them decrypt. Without keys nothing is encrypted.
 	Keys [][]byte
+	// LinkTimeout is how long another replica may be silent. Values below member.BreakAfter count as that.
+	LinkTimeout time.Duration
 }
 
 // Node is one replica of the cluster.
@@ -93,6 +95,8 @@ type Node struct {
 	gossip    *membership.Gossip
 	keys      *link.Keyring // nil if gossip and links are not encrypted
 	throttled func() bool   // see Config
+	// linkTimeout is Network.LinkTimeout.
+	linkTimeout time.Duration
 	// address is where others link to this replica.
 	address string
 	ctx     context.Context
@@ -224,6 +228,7 @@ func (n *Node) startNetwork(c *Config) error {
 	if err != nil {
 		return err
 	}
+	n.linkTimeout = c.Network.LinkTimeout
 	n.m.SetNamePrefix(c.Network.Peers.NamePrefix)
 	n.keys, err = link.NewKeyring(c.Network.Keys, c.Cluster)
 	if err != nil {

@@ -32,6 +32,7 @@ func (n *Node) serveLink(l *link.Link) {
 		Silent:    func(silent bool) { n.step(func(m *control.Machine) { m.SetLinkSilent(l.To, silent) }) },
 		Confirmed: func(sent time.Time) { m.LastConfirmed.Store(registry.MonotonicNanos(sent)) },
 		Throttled: n.throttled,
+		Timeout:   n.linkTimeout,
 	})
 	used.events.Close()
 	n.logger.Info("link to router broke", "member", l.To, "error", err)

@@ -160,6 +160,9 @@ func validateRouter(cfg *v1alpha1.RouterConfiguration) error {
 		}
 		address(path.Child("gossip"), c.Gossip)
 		address(path.Child("links"), c.Links)
+		if d := c.LinkTimeout; d != nil && (d.Duration < v1alpha1.DefaultLinkTimeout || d.Duration > v1alpha1.MaxLinkTimeout) {
+			wrong(path.Child("linkTimeout"), d.Duration, "write a duration between 800ms and 5s, for example 4s")
+		}
 		if c.Advertise != "" && net.ParseIP(c.Advertise) == nil {
 			wrong(path.Child("advertise"), c.Advertise, "write an IP address that the other routers can reach")
 		}

@@ -41,6 +41,8 @@ func TestRouterProblems(t *testing.T) {
 		{header + "tls: {certFile: a}\n", "r.yaml:3: tls: \"\" is not valid: both certFile and keyFile"},
 		{header + "drainTimeout: soon\n", "r.yaml:3: drainTimeout: \"soon\" cannot be read"},
 		{header + "drainTimeout: 30\n", "r.yaml:3: drainTimeout: \"30\" cannot be read: write a duration with its unit, for example 30s"},
+		{header + "cluster: {name: c, linkTimeout: 799ms}\n", "r.yaml:3: cluster.linkTimeout: \"799ms\" is not valid: write a duration between 800ms and 5s"},
+		{header + "cluster: {name: c, linkTimeout: 6s}\n", "r.yaml:3: cluster.linkTimeout: \"6s\" is not valid: write a duration between 800ms and 5s"},
 		{header + "drainDelay: -1s\n", "r.yaml:3: drainDelay: \"-1s\" is not valid: write how long to go on serving"},
 		{header + "cluster:\n  advertise: here\n", "r.yaml:4: cluster.advertise: \"here\" is not valid"},
 		{header + "limits: {messageSize: 32Mi}\n", `r.yaml:3: limits.messageSize: "32Mi" is not valid: must be between 1Ki and 16Mi`},

@@ -246,6 +246,7 @@ kind: WampCluster
 metadata: {name: one-family}
 spec:
   drainDelay: 1h
+  linkTimeout: 5s
   service: {type: NodePort, nodePort: 30080, appProtocol: http, externalTrafficPolicy: Cluster, ipFamilyPolicy: SingleStack, ipFamilies: [IPv6]}
 ---
 apiVersion: wamp-operator.io/v1alpha1

@@ -544,6 +544,16 @@ spec: {drainDelay: 61m}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
+metadata: {name: short-link-timeout, annotations: {only: server, says: "spec.linkTimeout|must be a duration between 800ms and 5s"}}
+spec: {linkTimeout: 799ms}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
+metadata: {name: long-link-timeout, annotations: {only: server, says: "spec.linkTimeout|must be a duration between 800ms and 5s"}}
+spec: {linkTimeout: 5001ms}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
 metadata: {name: protocol-in-words, annotations: {only: server, says: "spec.service.appProtocol|must be a name with or without a domain before it"}}
 spec: {service: {appProtocol: web socket}}
 ---

@@ -8,6 +8,7 @@ cluster:
   join:
   - demo-peers
   keyFile: /etc/wamp/gossip/key
+  linkTimeout: 4s
   links: :7947
   name: default/demo
   replica: demo-0

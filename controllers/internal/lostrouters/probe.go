@@ -19,7 +19,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 )
 
-// probeTimeout is how long a router has to answer. By then the other routers have missed it for 0.8 s as well.
+// probeTimeout is how long a router has to answer. By then the other routers have missed it for linkTimeout as well.
 const probeTimeout = 300 * time.Millisecond
 
 // answer is the result of probing one router.

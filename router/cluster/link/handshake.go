@@ -3,7 +3,6 @@ package link
 import (
 	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"net"
 	"time"
@@ -22,8 +21,6 @@ type Dialer interface {
 	// Dial connects to the links address of a replica.
 	Dial(ctx context.Context, address string) (net.Conn, error)
 }
-
-var errSilence = errors.New("no data arrived on the link for " + member.BreakAfter.String())
 
 // Hello is the first frame on each connection of a link. The side that dialed sends it.
 type Hello struct {

@@ -97,6 +97,8 @@ type Handler struct {
 	Confirmed func(sent time.Time)
 	// Throttled reports whether a CPU limit holds this replica back. It may be nil, and must not block.
 	Throttled func() bool
+	// Timeout is how long the other side may be silent. Values below member.BreakAfter count as that.
+	Timeout time.Duration
 }
 
 // Close closes the link. Run returns the reason that is given first.
@@ -217,7 +219,7 @@ func (l *Link) Run(user Handler) error {
 	})
 	wg.Go(func() {
 		defer close(silences)
-		l.Close(l.monitor(user.Throttled, silences))
+		l.Close(l.monitor(&user, silences))
 	})
 	wg.Wait()
 	return l.reason

@@ -1,6 +1,7 @@
 package link
 
 import (
+	"fmt"
 	"sync"
 	"time"
 
@@ -52,7 +53,7 @@ type absence struct {
 
 // exceeded counts a check, and reports whether the other side has been silent for longer than even a slow replica may be.
 // This replica must have run for a part of that time, since a pause of its whole machine also stops its kernel.
-func (a *absence) exceeded(l *Link) bool {
+func (a *absence) exceeded(l *Link, timeout time.Duration) bool {
 	beat := l.peerSent.Load()
 	if beat != a.beat || l.handling.Load() {
 		*a = absence{beat: beat}
@@ -62,13 +63,17 @@ func (a *absence) exceeded(l *Link) bool {
 		return false
 	}
 	state, ok := l.control.tcpState()
-	return ok && state.SinceData > slowPatience+member.BreakAfter
+	return ok && state.SinceData > slowPatience+timeout
 }
 
 // monitor sends heartbeats, and each change of the other side's silence to silences. It returns when the link
 // is closed, the other side is silent for too long, or a write does not end. If this replica itself was paused,
 // starved of CPU or busy, it must not mistake that for silence of the other side.
-func (l *Link) monitor(throttled func() bool, silences chan bool) error {
+func (l *Link) monitor(user *Handler, silences chan bool) error {
+	timeout := max(user.Timeout, member.BreakAfter)
+	// A silent member is replaced in elections that are not exclusive, so that has to wait longer too.
+	silentAfter := SilentAfter + timeout - member.BreakAfter
+	errSilence := fmt.Errorf("no data arrived on the link for %v", timeout)
 	ticker := time.NewTicker(CheckInterval)
 	defer ticker.Stop()
 	var (
@@ -90,13 +95,13 @@ func (l *Link) monitor(throttled func() bool, silences chan bool) error {
 		late := now.Sub(lastCheck) > lateCheck
 		starved := l.starvation.observe(lastCheck, now)
 		lastCheck = now
-		if absent.exceeded(l) && late {
+		if absent.exceeded(l, timeout) && late {
 			return errSilence
 		}
 		if late || l.handling.Load() {
 			l.noteReceived()
 		}
-		slow := throttled != nil && throttled() || starved
+		slow := user.Throttled != nil && user.Throttled() || starved
 		if slow != announced || now.Sub(lastBeat) > HeartbeatInterval-CheckInterval/2 {
 			if err := l.sendBeat(&via, slow); err != nil {
 				return err
@@ -108,9 +113,9 @@ func (l *Link) monitor(throttled func() bool, silences chan bool) error {
 		switch {
 		case control.exceeded(l.control, now), calls.exceeded(l.calls, now):
 			return errStreamStalled
-		case quiet > member.BreakAfter:
+		case quiet > timeout:
 			return errSilence
-		case (quiet > SilentAfter) != silent:
+		case (quiet > silentAfter) != silent:
 			silent = !silent
 			replace(silences, silent)
 		}

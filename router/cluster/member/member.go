@@ -9,7 +9,8 @@ import (
 // id. It is never reused, so a restarted replica is a new member.
 type ID string
 
-// BreakAfter is how long a link may be silent before it is closed and the member is given up.
+// BreakAfter is how long a link may be silent before it is closed and the member is given up, unless
+// linkTimeout is set. The times that keep two holders apart derive from it, and do not grow with that setting.
 const BreakAfter = 800 * time.Millisecond
 
 // Versions is a range of versions of the link protocol.

@@ -25,6 +25,10 @@ type flow struct {
 	unread   int       // bytes sent that were not read
 	unacked  int       // bytes read whose acknowledgement does not get through
 	broken   *reset
+	stopped  bool // the network drops this direction for good
+	aborted  bool // the network has reset both ends
+	// sourcePort and dialedPort are set in the direction from the side that dialed.
+	sourcePort, dialedPort int
 
 	readEnd, writeEnd        bool // closed at that end
 	readDeadline, writeUntil time.Time
@@ -40,8 +44,9 @@ type reset struct {
 }
 
 type segment struct {
-	at    time.Time
-	bytes []byte // none: the end of the stream
+	at      time.Time
+	bytes   []byte // none: the end of the stream
+	dropped bool   // too large for the path
 }
 
 // newFlows makes a connection.
@@ -95,20 +100,25 @@ func (f *flow) reset(by, to *Host) {
 
 // failed tells one end whether it has been told that the connection is broken, or when it will be.
 func (f *flow) failed(end *Host) (bool, time.Time) {
+	if f.aborted {
+		return true, time.Time{}
+	}
 	r := f.broken
-	if r == nil || r.to != end || !f.net.passes(r.by, r.to) {
+	if r == nil || r.to != end || !f.net.passes(r.by, r.to) || f.towards(end).stopped {
 		return false, time.Time{}
 	}
 	return !r.at.After(time.Now()), r.at
 }
 
 func (f *flow) push(b []byte) {
-	at := time.Now().Add(f.net.transit())
+	path := f.net.path(f.from, f.to)
+	at := time.Now().Add(f.net.transit() + path.Delay)
 	if at.Before(f.last) {
 		at = f.last
 	}
+	at = at.Add(path.sendingTime(len(b)))
 	f.last = at
-	f.segments = append(f.segments, segment{at, b})
+	f.segments = append(f.segments, segment{at: at, bytes: b, dropped: path.drops(len(b))})
 	wake(f.readable)
 }
 
@@ -134,7 +144,7 @@ func (f *flow) take(b []byte) (n int, wait time.Duration, err error) {
 		return 0, 0, syscall.ECONNRESET
 	}
 	later(at)
-	if len(f.segments) == 0 || !f.net.passes(f.from, f.to) || later(f.segments[0].at) {
+	if len(f.segments) == 0 || !f.passes() || f.segments[0].dropped || later(f.segments[0].at) {
 		return 0, wait, nil
 	}
 	s := &f.segments[0]
@@ -146,7 +156,7 @@ func (f *flow) take(b []byte) (n int, wait time.Duration, err error) {
 		f.segments = f.segments[1:]
 	}
 	f.unread -= n
-	if !f.net.passes(f.to, f.from) {
+	if !f.back.passes() {
 		f.unacked += n
 	}
 	wake(f.room)
@@ -215,11 +225,14 @@ func (f *flow) put(b []byte) (n int, wait time.Duration, err error) {
 		}
 		return 0, wait, nil
 	}
+	if f.net.path(f.from, f.to).BytesPerSecond > 0 {
+		n = min(n, narrowSegment)
+	}
 	f.push(append([]byte(nil), b[:n]...))
 	f.unread += n
 	f.net.sent[direction{f.from.ip, f.to.ip}] += n
 	// A machine answers for a connection that nobody has there, one that was started again does.
-	if now := f.net.hosts[f.to.ip]; f.broken == nil && (now != f.to && f.net.passes(f.from, now) || f.readEnd && f.net.passes(f.from, f.to)) {
+	if now := f.net.hosts[f.to.ip]; f.broken == nil && (now != f.to && f.net.passes(f.from, now) || f.readEnd && f.passes()) {
 		f.reset(now, f.from)
 	}
 	return n, 0, nil
@@ -249,7 +262,7 @@ func (c *endpoint) PeerClosed() bool {
 	if broken, _ := f.failed(f.to); broken || f.readEnd {
 		return true
 	}
-	return f.writeEnd && !f.last.After(time.Now()) && c.net.passes(f.from, f.to)
+	return f.writeEnd && !f.last.After(time.Now()) && f.passes()
 }
 
 // Close sends the end of the stream behind what was written.
@@ -395,13 +408,15 @@ func (h *Host) tryConnect(address string) (conn net.Conn, after time.Duration, e
 	if to == nil || !n.passes(h, to) || !n.passes(to, h) {
 		return nil, -1, nil
 	}
-	after = n.transit() + n.transit()
+	after = n.transit() + n.transit() + n.path(h, to).Delay + n.path(to, h).Delay
 	l := to.ports[port]
 	if l == nil || to.gone || len(l.conns) == cap(l.conns) {
 		return nil, after, syscall.ECONNREFUSED
 	}
 	h.nextPort++
 	there, back := n.newFlows(h, to)
+	there.sourcePort = h.nextPort
+	there.dialedPort = port
 	here, far := h.address(h.nextPort), l.Addr()
 	there.last = time.Now().Add(after)
 	l.conns <- &endpoint{net: n, in: there, out: back, local: far, remote: here}

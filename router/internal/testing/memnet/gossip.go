@@ -36,7 +36,7 @@ func (t *transport) WriteTo(b []byte, address string) (time.Time, error) {
 	defer n.mu.Unlock()
 	n.packets++
 	to, _ := n.at(address)
-	if to == nil || t.host.gone || t.host.paused || n.Chance(n.loss) {
+	if to == nil || t.host.gone || t.host.paused || n.Chance(n.loss) || n.path(t.host, to).drops(len(b)) {
 		n.lost++
 		return time.Now(), nil
 	}
@@ -49,7 +49,7 @@ func (t *transport) WriteTo(b []byte, address string) (time.Time, error) {
 
 func (t *transport) send(to *Host, b []byte) {
 	n := t.host.net
-	after := n.transit()
+	after := n.transit() + n.path(t.host, to).Delay
 	if n.Chance(n.late) {
 		after += n.upTo(time.Second)
 	}

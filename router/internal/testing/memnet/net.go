@@ -42,6 +42,7 @@ type Net struct {
 	cuts  map[direction]time.Time
 	flows map[*flow]struct{}
 	sent  map[direction]int
+	paths map[direction]Path
 
 	// delay is the shortest time that anything takes; jitter is added, evenly distributed.
 	delay, jitter time.Duration
@@ -76,7 +77,8 @@ func New(seed uint64) *Net {
 	rng := rand.New(rand.NewPCG(seed, 0xb0bb1e))
 	return &Net{
 		rng: rng, hosts: map[string]*Host{}, cuts: map[direction]time.Time{}, flows: map[*flow]struct{}{},
-		sent: map[direction]int{}, delay: 100*time.Microsecond + time.Duration(rng.Int64N(int64(time.Millisecond))), jitter: 500 * time.Microsecond,
+		paths: map[direction]Path{},
+		sent:  map[direction]int{}, delay: 100*time.Microsecond + time.Duration(rng.Int64N(int64(time.Millisecond))), jitter: 500 * time.Microsecond,
 	}
 }
 
@@ -126,6 +128,7 @@ func (n *Net) Split(groups ...[]string) {
 func (n *Net) Heal() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	n.healPaths()
 	for way, since := range n.cuts {
 		delete(n.cuts, way)
 		most := min(time.Since(since), 2*time.Second)

@@ -1,0 +1,104 @@
+package memnet
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// narrowSegment is the largest segment on a narrow path, so that a large write arrives gradually.
+const narrowSegment = 4 << 10
+
+// Path describes the faults of one direction between two hosts. The zero value has none.
+type Path struct {
+	// MTU is the size above which packets are dropped. TCP repeats such a packet unchanged, so its connection delivers
+	// nothing from the first larger write on.
+	MTU int
+	// Delay is added to the time that everything takes.
+	Delay time.Duration
+	// BytesPerSecond limits each connection by itself, as a fair queue does.
+	BytesPerSecond int
+}
+
+func (p Path) drops(size int) bool { return p.MTU > 0 && size > p.MTU }
+
+// sendingTime returns how long some bytes occupy the path.
+func (p Path) sendingTime(size int) time.Duration {
+	if p.BytesPerSecond == 0 {
+		return 0
+	}
+	return time.Duration(size) * time.Second / time.Duration(p.BytesPerSecond)
+}
+
+// SetPath sets the faults of one direction until Heal.
+func (n *Net) SetPath(from, to string, path Path) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.paths[direction{from, to}] = path
+}
+
+func (n *Net) path(from, to *Host) Path { return n.paths[direction{from.ip, to.ip}] }
+
+// healPaths ends the faults of all paths, and delivers what they have dropped.
+func (n *Net) healPaths() {
+	clear(n.paths)
+	for f := range n.flows {
+		for i := range f.segments {
+			f.segments[i].dropped = false
+		}
+		wake(f.readable)
+	}
+}
+
+// Connection is one TCP connection.
+type Connection struct{ outbound *flow }
+
+// Connections returns the open connections that one host has dialed to a port of another, the oldest first.
+func (n *Net) Connections(from, to string, port int) []Connection {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	var open []Connection
+	for f := range n.flows {
+		ended := f.readEnd || f.writeEnd || f.broken != nil || f.from.gone || f.to.gone
+		if !ended && f.from.ip == from && f.to.ip == to && f.dialedPort == port {
+			open = append(open, Connection{f})
+		}
+	}
+	slices.SortFunc(open, func(a, b Connection) int { return cmp.Compare(a.outbound.sourcePort, b.outbound.sourcePort) })
+	return open
+}
+
+// StopOutbound drops everything from the side that dialed, as a firewall does that has forgotten the connection. Heal
+// does not end that.
+func (c Connection) StopOutbound() { c.outbound.stop() }
+
+// StopInbound is StopOutbound for the other direction.
+func (c Connection) StopInbound() { c.outbound.back.stop() }
+
+func (f *flow) stop() {
+	f.net.mu.Lock()
+	defer f.net.mu.Unlock()
+	f.stopped = true
+}
+
+// Reset makes the connection fail at both ends.
+func (c Connection) Reset() {
+	c.outbound.net.mu.Lock()
+	defer c.outbound.net.mu.Unlock()
+	for _, f := range []*flow{c.outbound, c.outbound.back} {
+		f.aborted = true
+		wake(f.readable)
+		wake(f.room)
+	}
+}
+
+// passes reports whether what is sent in this direction now arrives.
+func (f *flow) passes() bool { return !f.stopped && f.net.passes(f.from, f.to) }
+
+// towards returns the direction of the connection that leads to one of its ends.
+func (f *flow) towards(end *Host) *flow {
+	if f.to == end {
+		return f
+	}
+	return f.back
+}

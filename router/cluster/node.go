@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/linkhealth"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/founding"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/barrier"
@@ -97,6 +98,7 @@ type Node struct {
 	throttled func() bool   // see Config
 	// linkTimeout is Network.LinkTimeout.
 	linkTimeout time.Duration
+	linkHealth  linkhealth.Tracker
 	// address is where others link to this replica.
 	address string
 	ctx     context.Context
@@ -252,7 +254,7 @@ func (n *Node) startNetwork(c *Config) error {
 		return err
 	}
 	n.address = net.JoinHostPort(n.gossip.IP(), strconv.Itoa(port))
-	hello := link.Hello{Least: c.speaks.Least, Most: c.speaks.Most, Cluster: c.Cluster, From: n.self.ID, Replica: c.Replica}
+	hello := link.Hello{Least: c.speaks.Least, Most: c.speaks.Most, Cluster: c.Cluster, From: n.self.ID, Replica: c.Replica, Pings: true}
 	n.links = link.NewMesh(hello, ln, n.keys.TLS(), c.Fabric, c.Logger, n.serveLink, n.witnesses)
 	n.wg.Go(n.followGossip)
 	n.wg.Go(func() { n.gossip.JoinNamed(n.ctx) })

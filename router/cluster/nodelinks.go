@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"sync"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
@@ -17,6 +18,7 @@ func (n *Node) serveLink(l *link.Link) {
 	used := &nodeLink{Link: l, table: n.table}
 	used.events = events.NewLink(used)
 	m := n.useLink(used)
+	n.linkHealth.Linked(l.Replica, string(l.To))
 	n.logger.Info("linked to router", "member", l.To, "protocol", l.Version())
 	var f wire.Frame
 	err := l.Run(link.Handler{
@@ -33,7 +35,9 @@ func (n *Node) serveLink(l *link.Link) {
 		Confirmed: func(sent time.Time) { m.LastConfirmed.Store(registry.MonotonicNanos(sent)) },
 		Throttled: n.throttled,
 		Timeout:   n.linkTimeout,
+		Ping:      used.ping,
 	})
+	n.recordEnd(used, err)
 	used.events.Close()
 	n.logger.Info("link to router broke", "member", l.To, "error", err)
 	n.unlink(used)
@@ -62,6 +66,8 @@ type nodeLink struct {
 	*link.Link
 	table  *registry.Table
 	events *events.Link
+	// endRecorded makes the next link to the member wait until the end of this one is recorded.
+	endRecorded sync.Once
 }
 
 // Send implements peer.Link.
@@ -89,6 +95,7 @@ func (n *Node) useLink(l *nodeLink) *registry.Member {
 		old := current.(*nodeLink)
 		old.Close(link.ErrClosed)
 		<-old.Ended // nothing more arrives on it
+		n.recordEnd(old, old.Reason())
 		n.unlink(old)
 	}
 }
@@ -103,6 +110,10 @@ func (n *Node) unlink(l *nodeLink) {
 
 // onFrame passes a frame to the part of the node that it concerns.
 func (n *Node) onFrame(from *registry.Member, l *nodeLink, f *wire.Frame) {
+	if f.IsPing() {
+		n.onPing(l, f)
+		return
+	}
 	if !receiveLinkCheck(from, f) && !n.receiveNote(from, f) && !n.barriers.Receive(from, f) && !n.events.Receive(from, l.events, f) {
 		n.core.ReceiveFrame(from, f)
 	}

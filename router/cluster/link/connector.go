@@ -110,11 +110,25 @@ func (d *connector) open(ctx context.Context, via *Neighbor) (*Link, error) {
 
 // openStream opens one connection of a link.
 func (d *connector) openStream(ctx context.Context, via *Neighbor, h Hello) (*stream, error) {
+	paddings := &d.mesh.paddings
+	s, err := d.connect(ctx, via, paddedHello{Hello: h, Padding: paddings.of(d.id, d.replica)})
+	if err != nil {
+		return nil, err
+	}
+	paddings.set(d.id, d.replica, s.peerPadding)
+	return s, nil
+}
+
+// connect dials the member or the relay, and performs the handshakes.
+func (d *connector) connect(ctx context.Context, via *Neighbor, h paddedHello) (*stream, error) {
 	l := d.mesh
 	if via == nil {
 		return dialStream(ctx, l.dialer, d.addr, l.tls, h)
 	}
-	ask := h
+	ask := paddedHello{Hello: h.Hello, LargePing: errors.Is(d.lastErr, errHandshakeTimeout)}
+	if ask.LargePing {
+		l.sendLargePing(via.ID)
+	}
 	ask.To, ask.Relay = via.ID, d.id
 	s, err := dialStream(ctx, l.dialer, l.address(via.ID), l.tls, ask)
 	if err != nil {
@@ -148,7 +162,7 @@ func (d *connector) restoreDirect(ctx context.Context, l *Link) {
 			return
 		case <-time.After(wait):
 		}
-		err := error(nil)
+		err := d.tryDirectPath(ctx)
 		for !l.Direct() && err == nil {
 			var s *stream
 			if s, err = d.openStream(ctx, nil, h); err == nil {
@@ -164,6 +178,23 @@ func (d *connector) restoreDirect(ctx context.Context, l *Link) {
 		d.lastTry, d.lastErr = time.Now(), err
 		d.mesh.logger.Debug("direct connections to router still fail", "member", d.id, "error", err)
 	}
+}
+
+// tryDirectPath performs a padded handshake that has no effect, if the member's handshakes are padded. The other side
+// begins a move when it sends its welcome, so a welcome that is dropped then would break the link.
+func (d *connector) tryDirectPath(ctx context.Context) error {
+	if d.mesh.paddings.of(d.id, d.replica) == nil {
+		return nil
+	}
+	h := d.mesh.self
+	h.To = d.id
+	h.Link = rand.Uint64()
+	s, err := d.openStream(ctx, nil, h)
+	if err != nil {
+		return err
+	}
+	s.close()
+	return nil
 }
 
 // dialWithin dials for at most DialWait.

@@ -22,7 +22,7 @@ func encryptedStreams(t *testing.T) (dialed, accepted *stream) {
 	mesh := NewMesh(self, ln, keys.TLS(), tcp{}, slog.New(slog.DiscardHandler), func(*Link) {}, nil)
 	t.Cleanup(mesh.Close)
 	h := Hello{Least: leastTested, Most: mostTested, Cluster: "test", From: "a.1", To: "b.1", Link: 1}
-	dialed, err = dialStream(t.Context(), tcp{}, ln.Addr().String(), keys.TLS(), h)
+	dialed, err = dialStream(t.Context(), tcp{}, ln.Addr().String(), keys.TLS(), paddedHello{Hello: h})
 	if err != nil {
 		t.Fatal(err)
 	}

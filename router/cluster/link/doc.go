@@ -18,5 +18,10 @@
 // as fast as for any router. Heartbeats wait for no step of package control, and count as received when they have
 // reached the kernel. A slow router learns from their confirmations how long the others will wait (patience.go).
 //
+// [Handler.Timeout] lengthens both times. Each side applies its own value, since either may break a link at any moment.
+//
+// A link also breaks when only one of its connections delivers (deadconn.go). If large packets are the cause, the next
+// link avoids that path (padding.go).
+//
 // Keys can be replaced while the router runs (keys.go).
 package link

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"sync/atomic"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
@@ -24,6 +25,8 @@ type frameReader struct {
 	buf       []byte
 	r, w      int    // buf[r:w] has arrived and was not returned yet
 	large     []byte // for frames that are larger than buf
+	// reads is incremented when a read begins and when it ends, so it is odd while the reader waits for data.
+	reads atomic.Uint64
 }
 
 // next returns the next frame. It is valid until the next call.
@@ -90,7 +93,9 @@ func (in *frameReader) fill() error {
 
 func (in *frameReader) read(b []byte) (int, error) {
 	in.via.Flush()
+	in.reads.Add(1)
 	n, err := in.conn.Read(b)
+	in.reads.Add(1)
 	if n == 0 {
 		return 0, err
 	}

@@ -3,8 +3,10 @@ package link
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"net"
+	"os"
 	"time"
 
 	"github.com/fxamacker/cbor/v2"
@@ -16,11 +18,16 @@ import (
 // HandshakeWait is how long a handshake may take.
 const HandshakeWait = 3 * time.Second
 
+// maxHandshake is the largest message of a handshake.
+const maxHandshake = 4<<10 + fullPadding
+
 // Dialer opens connections to other replicas.
 type Dialer interface {
 	// Dial connects to the links address of a replica.
 	Dial(ctx context.Context, address string) (net.Conn, error)
 }
+
+var errHandshakeTimeout = errors.New("connected, but the handshake got no answer: the router is frozen, or large packets are dropped")
 
 // Hello is the first frame on each connection of a link. The side that dialed sends it.
 type Hello struct {
@@ -42,6 +49,8 @@ type Hello struct {
 	RelayedBy string `cbor:"10,keyasint,omitempty"`
 	// Move reports that this connection replaces one of the existing link with this number.
 	Move bool `cbor:"11,keyasint,omitempty"`
+	// Pings announces that the sender's Handler has Ping, and that it accepts fullPadding.
+	Pings bool `cbor:"12,keyasint,omitempty"`
 }
 
 // versions returns the protocol versions that the sender supports.
@@ -49,11 +58,22 @@ func (h *Hello) versions() member.Versions {
 	return member.Versions{Least: h.Least, Most: max(h.Least, h.Most)}
 }
 
+// paddedHello is a Hello with the fields that test a path for large packets; see padding.go.
+type paddedHello struct {
+	Hello
+	Padding []byte `cbor:"13,keyasint,omitempty"`
+	// LargePing asks a relay to send a large ping to the member in Relay.
+	LargePing bool `cbor:"14,keyasint,omitempty"`
+}
+
 // welcome is the answer to Hello.
 type welcome struct {
 	Refused string `cbor:"1,keyasint,omitempty"`
 	// Protocol is the version that both sides use from now on.
 	Protocol int `cbor:"2,keyasint,omitempty"`
+	// Pings and Padding are as in the hello.
+	Pings   bool   `cbor:"3,keyasint,omitempty"`
+	Padding []byte `cbor:"4,keyasint,omitempty"`
 }
 
 func writeHandshake(s *stream, v any) error {
@@ -68,7 +88,7 @@ func writeHandshake(s *stream, v any) error {
 
 func readHandshake(s *stream, v any) error {
 	limit := s.in.max
-	s.in.max = 4 << 10
+	s.in.max = maxHandshake
 	defer func() { s.in.max = limit }()
 	b, err := s.in.next()
 	if err != nil {
@@ -78,7 +98,7 @@ func readHandshake(s *stream, v any) error {
 }
 
 // dialStream opens one connection of a link and performs the handshake.
-func dialStream(ctx context.Context, f Dialer, addr string, config *tls.Config, h Hello) (*stream, error) {
+func dialStream(ctx context.Context, f Dialer, addr string, config *tls.Config, h paddedHello) (*stream, error) {
 	conn, err := dialWithin(ctx, f, addr)
 	if err != nil {
 		return nil, err
@@ -87,7 +107,7 @@ func dialStream(ctx context.Context, f Dialer, addr string, config *tls.Config, 
 }
 
 // introduce performs the handshake on a new connection.
-func introduce(ctx context.Context, conn net.Conn, config *tls.Config, h Hello) (*stream, error) {
+func introduce(ctx context.Context, conn net.Conn, config *tls.Config, h paddedHello) (*stream, error) {
 	bare := conn // conn may be replaced before ctx ends
 	defer context.AfterFunc(ctx, func() { _ = bare.SetDeadline(time.Unix(1, 0)) })()
 	if config != nil {
@@ -100,12 +120,15 @@ func introduce(ctx context.Context, conn net.Conn, config *tls.Config, h Hello) 
 	s := newStream(conn, limit)
 	if err := s.introduce(h); err != nil {
 		_ = conn.Close()
+		if errors.Is(err, os.ErrDeadlineExceeded) {
+			return nil, errHandshakeTimeout
+		}
 		return nil, err
 	}
 	return s, nil
 }
 
-func (s *stream) introduce(h Hello) error {
+func (s *stream) introduce(h paddedHello) error {
 	if err := s.conn.SetDeadline(time.Now().Add(HandshakeWait)); err != nil {
 		return err
 	}
@@ -123,5 +146,7 @@ func (s *stream) introduce(h Hello) error {
 		return fmt.Errorf("%s chose version %d of the link protocol, this router speaks %s", h.To, w.Protocol, p)
 	}
 	s.protocol = w.Protocol
+	s.peerPings = w.Pings
+	s.peerPadding = len(w.Padding)
 	return s.conn.SetDeadline(time.Time{})
 }

@@ -52,6 +52,8 @@ func (k *Keyring) TLS() *tls.Config {
 	}
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
+		// Small first records would divide the padding of a handshake into small packets.
+		DynamicRecordSizingDisabled: true,
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 			return k.certificate(), nil
 		},

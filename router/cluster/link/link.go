@@ -13,8 +13,7 @@ import (
 
 const (
 	// HeartbeatInterval is the interval between heartbeats. They are most of the traffic between idle
-	// replicas. In a cluster of nine with a key each replica sends 5.9 kB/s, including gossip and
-	// IP headers. With half the interval it would be more than 10 kB/s.
+	// replicas. With half the interval, each of nine would send more than 10 kB/s.
 	HeartbeatInterval = 200 * time.Millisecond
 	// SilentAfter is how long a link may be silent before new calls avoid it. By then two heartbeats
 	// are missing.
@@ -41,6 +40,8 @@ type Link struct {
 	peerSlow     atomic.Bool   // beat.slow of that heartbeat
 	patience     patience      // what the other side knows of the heartbeats of this side
 	starvation   *starvation   // of this replica; the links of a Mesh share it
+	paddings     *paddings     // shared likewise
+	largePingDue atomic.Bool   // the next heartbeat is followed by a large ping
 	movedStreams atomic.Int32  // number of connections that have been moved to direct ones
 	handling     atomic.Bool   // control messages are being handled, so later data is not read yet
 	Done         chan struct{} // closed when the link is broken
@@ -57,6 +58,7 @@ func FromConns(to member.ID, replica string, control, calls net.Conn) *Link {
 func newLink(to member.ID, replica string, control, calls *stream) *Link {
 	l := &Link{To: to, Replica: replica, control: control, calls: calls, UpSince: time.Now(), Done: make(chan struct{}), Ended: make(chan struct{})}
 	l.starvation = &starvation{}
+	l.paddings = &paddings{}
 	l.noteReceived()
 	control.in.onReceive, calls.in.onReceive = l.noteReceived, l.noteReceived
 	return l
@@ -99,6 +101,9 @@ type Handler struct {
 	Throttled func() bool
 	// Timeout is how long the other side may be silent. Values below member.BreakAfter count as that.
 	Timeout time.Duration
+	// Ping sends a frame that the other side answers. If large is set, both exceed a packet. It must not block. If it is nil,
+	// dead connections are not detected.
+	Ping func(via *backlog.Via, large bool)
 }
 
 // Close closes the link. Run returns the reason that is given first.
@@ -110,6 +115,9 @@ func (l *Link) Close(why error) {
 		close(l.Done)
 	})
 }
+
+// Reason returns why the link was closed. Done must be closed.
+func (l *Link) Reason() error { return l.reason }
 
 // SendFrame appends a frame of about size bytes to the connection for calls. If via is not nil, the
 // write may wait until it is flushed. SendFrame never blocks. It reports false if the link is
@@ -219,7 +227,9 @@ func (l *Link) Run(user Handler) error {
 	})
 	wg.Go(func() {
 		defer close(silences)
-		l.Close(l.monitor(&user, silences))
+		err := l.monitor(&user, silences)
+		l.paddings.noteEnd(l, err) // before the other side can dial again
+		l.Close(err)
 	})
 	wg.Wait()
 	return l.reason

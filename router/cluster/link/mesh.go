@@ -23,7 +23,7 @@ type Neighbor struct {
 
 // Mesh keeps one link to every other member. Of two members the one with the smaller name dials.
 type Mesh struct {
-	self     Hello // Least, Most, Cluster, From, Replica
+	self     Hello // Least, Most, Cluster, From, Replica, Pings
 	listener net.Listener
 	dialer   Dialer
 	tls      *tls.Config
@@ -35,6 +35,7 @@ type Mesh struct {
 	relays    relays
 	// starvation outlasts the links that it breaks, so that their successors announce it at once.
 	starvation starvation
+	paddings   paddings
 
 	ctx       context.Context
 	stop      context.CancelFunc
@@ -137,6 +138,7 @@ func (l *Mesh) run(link *Link) {
 	l.active[link] = struct{}{}
 	l.mu.Unlock()
 	link.starvation = &l.starvation
+	link.paddings = &l.paddings
 	l.serve(link)
 	l.mu.Lock()
 	delete(l.active, link)
@@ -196,10 +198,11 @@ func (l *Mesh) handshake(conn net.Conn) error {
 		conn = tls.Server(socket.BelowTLS(conn), l.tls)
 	}
 	s := newStream(conn, maxControl)
-	var h Hello
-	if err := readHandshake(s, &h); err != nil {
+	var received paddedHello
+	if err := readHandshake(s, &received); err != nil {
 		return fmt.Errorf("reading the handshake: %w", err)
 	}
+	h := received.Hello
 	refuse := func(why string) error {
 		_ = writeHandshake(s, welcome{Refused: why})
 		return fmt.Errorf("router %s: %s", h.From, why)
@@ -208,10 +211,17 @@ func (l *Mesh) handshake(conn net.Conn) error {
 		return refuse(why)
 	}
 	s.protocol, _ = l.self.versions().Common(h.versions())
-	welcome := welcome{Protocol: s.protocol}
-	switch {
-	case h.Relay != "":
+	s.peerPings = h.Pings
+	welcome := welcome{Protocol: s.protocol, Pings: l.self.Pings}
+	if h.Relay != "" {
+		if received.LargePing {
+			l.sendLargePing(h.Relay)
+		}
 		return l.relay(s, &h, welcome, refuse)
+	}
+	l.paddings.set(h.From, h.Replica, len(received.Padding))
+	welcome.Padding = l.paddings.of(h.From, h.Replica)
+	switch {
 	case h.Move:
 		link := l.LinkTo(h.From)
 		if link == nil || link.id != h.Link || link.RelayedBy == "" {

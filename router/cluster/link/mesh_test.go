@@ -48,7 +48,7 @@ func TestLinkRefused(t *testing.T) {
 			defer l.Close()
 			h := Hello{Least: leastTested, Most: mostTested, Cluster: "test", From: "a.1", To: "b.1", Link: 1}
 			test.change(&h)
-			s, err := dialStream(t.Context(), tcp{}, ln.Addr().String(), client.TLS(), h)
+			s, err := dialStream(t.Context(), tcp{}, ln.Addr().String(), client.TLS(), paddedHello{Hello: h})
 			if err == nil {
 				s.close()
 				t.Fatal("it was welcomed")
@@ -73,7 +73,7 @@ func TestLinkIntroducedTwice(t *testing.T) {
 	h := Hello{Least: leastTested, Most: mostTested, Cluster: "test", From: "a.1", To: "b.1", Link: 1}
 	var streams [2]*stream
 	for i := range streams {
-		if streams[i], err = dialStream(t.Context(), tcp{}, ln.Addr().String(), nil, h); err != nil {
+		if streams[i], err = dialStream(t.Context(), tcp{}, ln.Addr().String(), nil, paddedHello{Hello: h}); err != nil {
 			t.Fatal(err)
 		}
 		defer streams[i].close()

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/linkhealth"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
@@ -66,25 +67,27 @@ func (a *absence) exceeded(l *Link, timeout time.Duration) bool {
 	return ok && state.SinceData > slowPatience+timeout
 }
 
-// monitor sends heartbeats, and each change of the other side's silence to silences. It returns when the link
-// is closed, the other side is silent for too long, or a write does not end. If this replica itself was paused,
-// starved of CPU or busy, it must not mistake that for silence of the other side.
+// monitor sends heartbeats and pings, and each change of the other side's silence to silences. It returns when the link
+// is closed, the other side is silent for too long, a connection is dead, or a write does not end. If this replica
+// itself was paused, starved of CPU or busy, it must not mistake that for silence of the other side.
 func (l *Link) monitor(user *Handler, silences chan bool) error {
 	timeout := max(user.Timeout, member.BreakAfter)
 	// A silent member is replaced in elections that are not exclusive, so that has to wait longer too.
 	silentAfter := SilentAfter + timeout - member.BreakAfter
-	errSilence := fmt.Errorf("no data arrived on the link for %v", timeout)
+	errSilence := fmt.Errorf("%w for %v", linkhealth.ErrSilence, timeout)
 	ticker := time.NewTicker(CheckInterval)
 	defer ticker.Stop()
 	var (
 		via            backlog.Via
 		control, calls stall
 		absent         absence
+		dead           deadConnections
 		silent         bool
 		announced      bool // beat.slow of the last heartbeat
 		lastBeat       time.Time
 	)
 	lastCheck := time.Now()
+	lastPing := lastCheck
 	for {
 		select {
 		case <-l.Done:
@@ -108,6 +111,17 @@ func (l *Link) monitor(user *Handler, silences chan bool) error {
 			}
 			announced = slow
 			lastBeat = now
+			large := l.largePingDue.Swap(false)
+			if user.Ping != nil && (large || now.Sub(lastPing) > pingInterval-CheckInterval/2) {
+				user.Ping(&via, large)
+				via.Flush()
+				lastPing = now
+			}
+		}
+		if user.Ping != nil {
+			if err := dead.check(l, timeout, slow || l.peerSlow.Load()); err != nil {
+				return err
+			}
 		}
 		quiet := l.silence(now)
 		switch {

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/linkhealth"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
 )
@@ -34,7 +35,7 @@ const (
 var (
 	// ErrClosed is the error for operations on a closed link.
 	ErrClosed        = errors.New("link is closed")
-	errStreamStalled = errors.New("the other router read nothing for " + writeWait.String())
+	errStreamStalled = fmt.Errorf("%w for %v", linkhealth.ErrStalled, writeWait)
 )
 
 // stream is one connection between two replicas. It transports frames with their length. Senders
@@ -56,8 +57,10 @@ type stream struct {
 	wake          chan struct{}
 	room          chan struct{} // closed when there is room again; nil if no sender waits
 
-	protocol int // the version that was agreed in the handshake
-	move     move
+	protocol    int  // the version that was agreed in the handshake
+	peerPings   bool // the other side has announced pings in the handshake
+	peerPadding int  // the size of the padding in its welcome
+	move        move
 }
 
 func newStream(conn net.Conn, limit uint32) *stream {

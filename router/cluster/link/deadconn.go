@@ -1,0 +1,108 @@
+package link
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/linkhealth"
+	"github.com/wamp-operator/wamp-operator/router/cluster/member"
+)
+
+// A firewall that forgets one connection, or a path that drops large packets, stops one connection of a link while the
+// other one keeps the link alive. The receiver detects that. Heartbeats and pings leave neither connection idle, so a
+// connection is dead if its reader waits in vain for seconds while the other connection delivers. Any byte counts, so a
+// backlog on a narrow path is no evidence. Neither is a reader that is busy, and thereby fills the window. This needs no
+// kernel, and so works through relays and sidecars.
+//
+// A router before 0.9.0 sends no pings, and its answers to ours are late if ours wait behind a backlog. Only the kernel can
+// rule that out, and only on a direct link.
+
+const (
+	// pingInterval is the interval between pings. More of them would take idle replicas above 10 kB/s.
+	pingInterval = 7 * HeartbeatInterval
+	// longestIdle is the longest time without data on a connection that works.
+	longestIdle = pingInterval + HeartbeatInterval
+	// deadAfter is how long a connection may deliver nothing. TCP has then sent a ping at least four times. It grows with the
+	// link's timeout: TCP doubles its pauses, so one connection can resume later than the other by the length of an outage.
+	deadAfter = 4 * time.Second
+)
+
+var (
+	errControlDead = fmt.Errorf("control connection: %w", linkhealth.ErrDeadConnection)
+	errCallsDead   = fmt.Errorf("connection for calls: %w", linkhealth.ErrDeadConnection)
+)
+
+// readWatch follows the reader of one connection. Its durations are sums of CheckInterval, so a pause of this replica does
+// not add to them.
+type readWatch struct {
+	// reads is frameReader.reads at the last check, and idle is how long it has had that value.
+	reads uint64
+	idle  time.Duration
+	// overdue is the part of idle in which the reader waited while the other connection delivered.
+	overdue time.Duration
+	// slow reports that either side was short of CPU during idle.
+	slow bool
+}
+
+func (w *readWatch) observe(s *stream, other *readWatch, slow bool) {
+	reads := s.in.reads.Load()
+	if reads != w.reads {
+		*w = readWatch{reads: reads}
+		return
+	}
+	w.idle += CheckInterval
+	w.slow = w.slow || slow
+	waiting := reads%2 == 1
+	if waiting && other.idle <= longestIdle {
+		w.overdue += CheckInterval
+	}
+}
+
+// exceeded reports whether the connection is dead.
+func (w *readWatch) exceeded(s *stream, limit time.Duration) bool {
+	if w.slow {
+		limit += slowPatience
+	}
+	if w.overdue < limit {
+		return false
+	}
+	// The reader may be waiting for a processor, or for the rest of a TLS record.
+	state, ok := s.tcpState()
+	return !ok || state.SinceData > longestIdle
+}
+
+// deadConnections detects a dead connection of a link. It is used by one goroutine, at each check.
+type deadConnections struct {
+	control, calls readWatch
+	// acked is what the other side's kernel had acknowledged of the connection for calls at the last check.
+	acked uint64
+}
+
+// check returns an error if a connection is dead. slow is whether either side is short of CPU.
+func (d *deadConnections) check(l *Link, timeout time.Duration, slow bool) error {
+	d.control.observe(l.control, &d.calls, slow)
+	d.calls.observe(l.calls, &d.control, slow)
+	if !l.calls.peerPings && !d.answerIsDue(l) {
+		d.calls.overdue = 0
+	}
+	limit := deadAfter + timeout - member.BreakAfter
+	switch {
+	case d.control.exceeded(l.control, limit):
+		return errControlDead
+	case d.calls.exceeded(l.calls, limit):
+		return errCallsDead
+	}
+	return nil
+}
+
+// answerIsDue reports whether pings are known to wait neither for a full window, nor behind a backlog that moves.
+func (d *deadConnections) answerIsDue(l *Link) bool {
+	state, ok := l.calls.tcpState()
+	if !ok || !l.Direct() {
+		return false
+	}
+	backlogMoves := state.Unsent && state.Acked != d.acked
+	d.acked = state.Acked
+	windowFull := !state.WindowOpen || state.Unsent && !state.InFlight
+	return !windowFull && !backlogMoves
+}

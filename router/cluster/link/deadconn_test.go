@@ -1,0 +1,118 @@
+package link
+
+import (
+	"errors"
+	"net"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/linkhealth"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
+)
+
+// stateConn is a connection whose TCP state a test decides.
+type stateConn struct {
+	net.Conn
+	state socket.TCPState
+	// acknowledged makes each state show further acknowledged bytes.
+	acknowledged bool
+}
+
+func (c *stateConn) TCPState() socket.TCPState {
+	if c.acknowledged {
+		c.state.Acked++
+	}
+	return c.state
+}
+
+// pinging adds pings to the handler of a link.
+func pinging(l *Link, handler Handler) Handler {
+	handler.Ping = func(via *backlog.Via, _ bool) {
+		l.SendFrame(via, 1, func(dst []byte) ([]byte, error) { return append(dst, 1), nil })
+	}
+	return handler
+}
+
+// In each case, heartbeats arrive and the reader of the connection for calls gets nothing.
+func TestDeadConnectionIsToldFromASlowOne(t *testing.T) {
+	const never = time.Minute
+	backlogged := socket.TCPState{SinceData: never, WindowOpen: true, InFlight: true, Unsent: true}
+	idle := socket.TCPState{SinceData: never, WindowOpen: true}
+	for name, test := range map[string]struct {
+		oldPeer, relayed, throttled bool
+		kernel                      *stateConn
+		timeout, want               time.Duration
+	}{
+		"no kernel":                 {want: deadAfter},
+		"behind a sidecar":          {kernel: &stateConn{state: idle, acknowledged: true}, want: deadAfter},
+		"relayed":                   {relayed: true, want: deadAfter},
+		"throttled peer":            {throttled: true, want: deadAfter + slowPatience},
+		"longer timeout":            {timeout: 5 * time.Second, want: 8200 * time.Millisecond},
+		"data waits in the kernel":  {kernel: &stateConn{}, want: never},
+		"old peer, pings dropped":   {oldPeer: true, kernel: &stateConn{state: backlogged}, want: deadAfter},
+		"old peer, answers dropped": {oldPeer: true, kernel: &stateConn{state: idle, acknowledged: true}, want: deadAfter},
+		"old peer, narrow path":     {oldPeer: true, kernel: &stateConn{state: backlogged, acknowledged: true}, want: never},
+		"old peer, full window":     {oldPeer: true, kernel: &stateConn{state: socket.TCPState{SinceData: never}}, want: never},
+		"old peer, relayed":         {oldPeer: true, relayed: true, kernel: &stateConn{state: idle}, want: never},
+		"old peer, no kernel":       {oldPeer: true, want: never},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				peer, observer := linkPair(func(c net.Conn) net.Conn { return c })
+				observer.calls.peerPings = !test.oldPeer
+				if test.relayed {
+					observer.RelayedBy = "c"
+				}
+				if test.kernel != nil {
+					test.kernel.Conn = observer.calls.conn
+					observer.calls.conn = test.kernel
+				}
+				sending := quiet(func(time.Time) {})
+				sending.Throttled = func() bool { return test.throttled }
+				observing := pinging(observer, quiet(func(time.Time) {}))
+				observing.Timeout = test.timeout
+				var running sync.WaitGroup
+				running.Go(func() { _ = peer.Run(sending) })
+				defer running.Wait()
+				defer time.AfterFunc(never, func() { observer.Close(ErrClosed) }).Stop()
+
+				err := observer.Run(observing)
+				lasted := time.Since(observer.UpSince)
+				dead := errors.Is(err, linkhealth.ErrDeadConnection)
+				if (lasted-test.want).Abs() > 2*CheckInterval || dead == (test.want == never) {
+					t.Errorf("the link ended after %v with %q, want %v", lasted, err, test.want)
+				}
+			})
+		})
+	}
+}
+
+func TestBusyReaderBreaksNoLink(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		peer, busy := linkPair(func(c net.Conn) net.Conn { return c })
+		peer.calls.peerPings = true
+		busy.calls.peerPings = true
+		var handled atomic.Int64
+		handler := pinging(busy, quiet(func(time.Time) {}))
+		handler.Frame = func([]byte, *backlog.Via) error {
+			if handled.Add(1) == 1 {
+				time.Sleep(writeWait - time.Second)
+			}
+			return nil
+		}
+		var running sync.WaitGroup
+		running.Go(func() { _ = peer.Run(pinging(peer, quiet(func(time.Time) {}))) })
+		running.Go(func() { _ = busy.Run(handler) })
+		defer running.Wait()
+		defer busy.Close(ErrClosed)
+
+		time.Sleep(2 * writeWait)
+		if busy.isClosed() || handled.Load() < 2 {
+			t.Errorf("link closed: %t, frames handled: %d", busy.isClosed(), handled.Load())
+		}
+	})
+}

@@ -1,0 +1,86 @@
+package link
+
+import (
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/linkhealth"
+	"github.com/wamp-operator/wamp-operator/router/cluster/member"
+)
+
+// A path that drops large packets lets a small handshake pass, so each new link would die with its first large message.
+// Therefore two members pad their handshakes once a link between them may have died that way. The direct handshake then
+// times out, and the link is relayed until the path works. Only the receiving side notices the fault, so a member also
+// pads when it has received padding. Others do not pad, since a cluster that sends nothing large works on such a path.
+//
+// The fault may be on all paths of one member. No relay helps then, and its remaining links, which carry only small
+// messages, would keep its callees active where some callers cannot reach them. So when a relay is asked because a
+// handshake has timed out, both of its links get a large ping. Those that drop it break, which makes an ordinary split.
+
+const (
+	// fullPadding exceeds a jumbo frame, and fits into TCP's initial window.
+	fullPadding = 10 << 10
+	// shortPadding fits into the 4 KiB that routers before 0.9.0 accept.
+	shortPadding = 3 << 10
+	// listsWithin is the age of a link up to which a silence may come from the exchange of the lists, which are large. An
+	// idle link falls silent before its control connection counts as dead.
+	listsWithin = 10 * time.Second
+)
+
+// paddings has the members whose handshakes are padded. The zero value is empty.
+type paddings struct {
+	mu        sync.Mutex
+	byReplica map[string]padding
+}
+
+// padding applies to one run of a replica. The next one may be on another node, or of another release.
+type padding struct {
+	member member.ID
+	size   int
+}
+
+// noteEnd handles the error with which this side gives up a link.
+func (p *paddings) noteEnd(l *Link, err error) {
+	silentEarly := errors.Is(err, linkhealth.ErrSilence) && time.Since(l.UpSince) < listsWithin
+	if !silentEarly && !errors.Is(err, linkhealth.ErrDeadConnection) {
+		return
+	}
+	size := shortPadding
+	if l.calls.peerPings {
+		size = fullPadding
+	}
+	p.set(l.To, l.Replica, size)
+}
+
+// set pads the handshakes with a member from now on. It ignores the size 0.
+func (p *paddings) set(id member.ID, replica string, size int) {
+	if size == 0 {
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.byReplica == nil {
+		p.byReplica = map[string]padding{}
+	}
+	p.byReplica[replica] = padding{member: id, size: min(size, fullPadding)}
+}
+
+// of returns the padding for a handshake with a member, or nil.
+func (p *paddings) of(id member.ID, replica string) []byte {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	known := p.byReplica[replica]
+	if known.member != id {
+		return nil
+	}
+	return make([]byte, known.size)
+}
+
+// sendLargePing sends a large ping with the next heartbeat to a member, if it is linked.
+func (l *Mesh) sendLargePing(id member.ID) {
+	link := l.LinkTo(id)
+	if link != nil {
+		link.largePingDue.Store(true)
+	}
+}

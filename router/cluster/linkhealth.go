@@ -1,0 +1,40 @@
+package cluster
+
+import (
+	"errors"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/linkhealth"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/link"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+)
+
+// LinkHealth returns the breaks and delays of the links to each other replica.
+func (n *Node) LinkHealth() []linkhealth.Peer { return n.linkHealth.Peers() }
+
+// ping implements link.Handler.Ping.
+func (l *nodeLink) ping(via *backlog.Via, large bool) {
+	peer.SendOn(l, via, wire.Ping{Sent: time.Since(l.UpSince), Large: large})
+}
+
+// onPing answers a ping, or records the round trip of an answer.
+func (n *Node) onPing(l *nodeLink, f *wire.Frame) {
+	ping := f.Ping()
+	if ping.Answer {
+		n.linkHealth.Answered(l.Replica, time.Since(l.UpSince)-ping.Sent)
+		return
+	}
+	ping.Answer = true
+	peer.SendOn(l, f.Via, ping)
+}
+
+// recordEnd records why a link has ended, once.
+func (n *Node) recordEnd(l *nodeLink, err error) {
+	reason := linkhealth.ReasonOf(err)
+	if errors.Is(err, link.ErrClosed) { // the other side has replaced the link
+		reason = linkhealth.Reset
+	}
+	l.endRecorded.Do(func() { n.linkHealth.Broke(l.Replica, string(l.To), reason) })
+}

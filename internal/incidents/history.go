@@ -187,12 +187,13 @@ func (l *Log) Add(c Change) {
 	}
 }
 
-// Extend sets Until of the recorded problem with the same time, subject and reason.
+// Extend sets Until and Detail of the recorded problem with the same time, subject and reason.
 func (l *Log) Extend(problem Change) {
 	for i := range slices.Backward(l.problems) {
 		known := &l.problems[i]
 		if known.At.Equal(problem.At) && known.Subject == problem.Subject && known.ID == problem.ID {
 			known.Until = problem.Until
+			known.Detail = problem.Detail
 			l.version++
 			return
 		}

@@ -199,7 +199,7 @@ func (c *CallCounts) causes() string {
 	add(c.GivenUp, "were given up by their callers")
 	add(c.Errors-c.ApplicationErrors, "got an error from the callee"+c.errorURI())
 	add(c.Refused, "were refused by a router")
-	add(c.Lost, "ended with the callee or its router")
+	add(c.Lost, "ended with the callee or its router or a broken link")
 	return strings.Join(causes, ", ")
 }
 

@@ -125,6 +125,8 @@ type Problems struct {
 	Overloads []Overload `json:"overloads,omitempty"`
 	// Readings are those of the jobs that read events.
 	Readings []Reading `json:"readings,omitempty"`
+	// Links are the links between routers that have recently broken, or are slow.
+	Links []LinkTrouble `json:"links,omitempty"`
 }
 
 // NewProblems sorts problems and returns the most severe ones.
@@ -155,6 +157,7 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 	var overloads []Overload
 	var answering []string
 	var readings []Reading
+	var links []LinkTrouble
 	for _, answer := range answers {
 		answering = append(answering, answer.Answering...)
 		readings = append(readings, answer.Readings...)
@@ -162,6 +165,7 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 	for _, router := range slices.Sorted(maps.Keys(answers)) {
 		omitted = max(omitted, answers[router].Omitted)
 		overloads = append(overloads, answers[router].Overloads...)
+		links = append(links, answers[router].Links...)
 		for _, p := range answers[router].Problems {
 			id := identity{p.Reason, p.Subject, p.Router}
 			at, seen := position[id]
@@ -181,6 +185,7 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 	list.Omitted += omitted
 	list.Overloads = MergeOverloads(overloads)
 	list.Readings = MergeReadings(readings)
+	list.Links = MergeLinks(links)
 	return list
 }
 

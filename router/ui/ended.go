@@ -34,7 +34,7 @@ func (p *peer) readEnded(ctx context.Context) {
 	h.each(func(page *page) { page.cluster = true })
 }
 
-// notices returns the overloads, and the recent errors that need no attention.
+// notices returns the troubles of links, the overloads, and the recent errors that need no attention.
 func (h *hub) notices() []problemView {
 	answers := map[string]*view.EndedCalls{}
 	for name, p := range h.peers {
@@ -43,7 +43,8 @@ func (h *hub) notices() []problemView {
 		}
 	}
 	out := []problemView{}
-	for _, notice := range slices.Concat(view.OverloadNotices(h.reported.Overloads), view.ReadingNotices(h.reported.Readings, time.Now())) {
+	ofLinks := view.LinkNotices(h.reported.Links, time.Now())
+	for _, notice := range slices.Concat(ofLinks, view.OverloadNotices(h.reported.Overloads), view.ReadingNotices(h.reported.Readings, time.Now())) {
 		card := shown(&notice)
 		card.Severity = noticed
 		out = append(out, card)

@@ -75,6 +75,8 @@ const rollout = `load 1m
   wamp_router_ready{namespace="apps", wamp_cluster="demo", pod="demo-2"} 1x9 0x1 1x48
   wamp_router_ready{namespace="apps", wamp_cluster="demo", pod="demo-1"} 1x11 0x1 1x46
   wamp_router_ready{namespace="apps", wamp_cluster="demo", pod="demo-0"} 1x13 0x1 1x44
+  wamp_router_link_breaks_total{namespace="apps", wamp_cluster="demo", pod="demo-0", peer="demo-1"} 0x29 1x30
+  wamp_router_link_last_break_info{namespace="apps", wamp_cluster="demo", pod="demo-0", peer="demo-1", reason="Reset"} _x30 1x30
   wamp_router_cluster_members{namespace="apps", wamp_cluster="demo", pod="demo-2"} 3x9 1x0 3x49
   wamp_router_cluster_members{namespace="apps", wamp_cluster="demo", pod="demo-1"} 3x9 2x0 3x1 1x0 3x46
   wamp_router_cluster_members{namespace="apps", wamp_cluster="demo", pod="demo-0"} 3x9 2x0 3x1 2x0 3x0 1x0 3x44
@@ -112,6 +114,8 @@ var faults = map[string]string{
 	"WampRouterNotReady":           `wamp_router_ready{` + where + `, pod="demo-0"} 0x60` + "\n  " + `wamp_router_ready{` + where + `, pod="demo-1"} 1x60`,
 	"WampClusterSplit": `wamp_router_ready{` + where + `, pod="demo-0"} 1x60` + "\n  " + `wamp_router_ready{` + where + `, pod="demo-1"} 1x60` + "\n  " +
 		`wamp_router_cluster_members{` + where + `, pod="demo-0"} 1x60` + "\n  " + `wamp_router_cluster_members{` + where + `, pod="demo-1"} 2x60`,
+	"WampLinkBreaks": `wamp_router_link_breaks_total{` + where + `, pod="demo-0", peer="demo-1"} 0+1x60` + "\n  " +
+		`wamp_router_link_last_break_info{` + where + `, pod="demo-0", peer="demo-1", reason="Reset"} 1x60`,
 	"WampListsDiffer":          `wamp_router_callees{` + where + `, pod="demo-0", realm="r"} 5x60` + "\n  " + `wamp_router_callees{` + where + `, pod="demo-1", realm="r"} 4x60`,
 	"WampDocumentsDiffer":      `wamp_router_documents_info{` + where + `, pod="demo-0", hash="a"} 1x60` + "\n  " + `wamp_router_documents_info{` + where + `, pod="demo-1", hash="b"} 1x60`,
 	"WampDocumentsRefused":     `wamp_router_documents_last_reload_ok{` + where + `, pod="demo-0"} 0x60`,

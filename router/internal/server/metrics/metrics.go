@@ -83,7 +83,7 @@ func (r *Collector) Describe(out chan<- *prometheus.Desc) {
 		descReady, descSessions, descConnections, descCalls, descMessages, descBytes, descDropped, descRefused, descPauses,
 		descRegistrations, descCallees, descUnreachable, descTopics, descMembers, descDocuments, descReloadOK,
 		descBuild, descCertEnds, descCertOK, descLoopStalls, descOmitted,
-	}, slices.Concat(descMemory, descRPC, descPubSub, descProcedures, descProblems, descJobs, descTraffic, descOutgoing)...) {
+	}, slices.Concat(descLinks, descMemory, descRPC, descPubSub, descProcedures, descProblems, descJobs, descTraffic, descOutgoing)...) {
 		out <- d
 	}
 }
@@ -121,6 +121,7 @@ func (r *Collector) Collect(metrics chan<- prometheus.Metric) {
 	out.counter(descUnreachable, r.Realms.Unreachable())
 	out.counter(descPauses, stats.Pauses.Load())
 	out.counter(descLoopStalls, stats.LoopStalls.Load())
+	r.collectLinks(out)
 	r.collectMemory(out)
 	// If there are too many series, the last ones are omitted.
 	counts := r.perRealm()

@@ -73,6 +73,7 @@ func (f *ProblemFinder) ofAuthenticators(docs *config.Documents) []view.Problem 
 func (f *ProblemFinder) Problems() *view.Problems {
 	out := view.NewProblems(f.Find())
 	out.Overloads = f.Overloads()
+	out.Links = f.reporter.linkTroubles()
 	docs := f.documents()
 	if docs == nil {
 		return out

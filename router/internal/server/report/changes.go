@@ -23,6 +23,8 @@ const maxAlike = 10
 // memberState is another router as the last comparison found it.
 type memberState struct {
 	*registry.Member
+	// found is the time of the first comparison that found it.
+	found time.Time
 	// stopped reports that RouterStopped was recorded.
 	stopped bool
 	// takesNotes reports that a note has come from it.
@@ -66,7 +68,7 @@ func (r *Recorder) compareMembers(at time.Time) []incidents.Change {
 			known.Member = m
 			continue
 		}
-		r.members[m.ID] = &memberState{Member: m}
+		r.members[m.ID] = &memberState{Member: m, found: time.Now()}
 		add(incidents.RouterJoined, r.members[m.ID])
 	}
 	return changes

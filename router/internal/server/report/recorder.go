@@ -51,6 +51,7 @@ type Recorder struct {
 	reporter *Reporter
 	finder   *ProblemFinder
 	members  map[cluster.MemberID]*memberState
+	links    map[string]linkState // by replica
 	subjects map[view.Subject]*subjectState
 	// routerLeft is when a router was last lost or began to stop, and routerLeaving when one was last found lost or
 	// stopping. That includes this router.
@@ -249,6 +250,7 @@ func (r *Recorder) compare() {
 		r.add(change)
 	}
 	r.mu.Unlock()
+	r.compareLinks()
 	if len(r.departures) > 0 {
 		r.recordDepartures(r.departures)
 		r.broadcast(&note{Departures: r.departures})

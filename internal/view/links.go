@@ -1,0 +1,124 @@
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/linkhealth"
+)
+
+// The reasons of the notices about links.
+const (
+	LinkBreaks Reason = "LinkBreaks"
+	LinkSlow   Reason = "LinkSlow"
+)
+
+// sameBreak is how far apart the times may be at which the two routers of a link record one break.
+const sameBreak = 6 * time.Second
+
+// LinkTrouble describes a link that has recently broken, or is slow.
+type LinkTrouble struct {
+	// Routers are the two ends, sorted.
+	Routers [2]string         `json:"routers"`
+	Breaks  linkhealth.Breaks `json:"breaks,omitzero"`
+	// SlowSince is zero unless the link is slow.
+	SlowSince time.Time `json:"slowSince,omitzero"`
+}
+
+// LinkEnds returns the value of LinkTrouble.Routers.
+func LinkEnds(a, b string) [2]string { return [2]string{min(a, b), max(a, b)} }
+
+// MergeLinks returns one entry for each pair of routers, those with the most breaks first.
+func MergeLinks(parts []LinkTrouble) []LinkTrouble {
+	var all []LinkTrouble
+	position := map[[2]string]int{}
+	for _, part := range parts {
+		at, seen := position[part.Routers]
+		if !seen {
+			position[part.Routers] = len(all)
+			all = append(all, part)
+			continue
+		}
+		all[at].Breaks = mergeBreaks(all[at].Breaks, part.Breaks)
+		all[at].SlowSince = cmp.Or(all[at].SlowSince, part.SlowSince)
+	}
+	slices.SortFunc(all, func(a, b LinkTrouble) int {
+		return cmp.Or(cmp.Compare(b.Breaks.Count, a.Breaks.Count), slices.Compare(a.Routers[:], b.Routers[:]))
+	})
+	return all
+}
+
+// mergeBreaks combines what the two ends have recorded of the same breaks. If one gave up the link, the other saw a reset.
+func mergeBreaks(earlier, later linkhealth.Breaks) linkhealth.Breaks {
+	if earlier.Last.After(later.Last) {
+		earlier, later = later, earlier
+	}
+	if earlier.Count > later.Count {
+		later.Count = earlier.Count
+		later.First = earlier.First
+	}
+	if later.Reason == linkhealth.Reset && later.Last.Sub(earlier.Last) <= sameBreak {
+		later.Reason = earlier.Reason
+	}
+	return later
+}
+
+// LinkNotices returns the notices for the result of MergeLinks.
+func LinkNotices(links []LinkTrouble, now time.Time) []Problem {
+	var broken, slow []Problem
+	for _, l := range links {
+		name := fmt.Sprintf("The link between %s and %s", l.Routers[0], l.Routers[1])
+		if l.Breaks.Count > 0 && now.Sub(l.Breaks.Last) <= linkhealth.RecentFor {
+			cause, advice := explainBreak(l.Breaks.Reason)
+			broken = append(broken, Problem{
+				Reason:  LinkBreaks,
+				Summary: name + " broke " + count(l.Breaks.Count, "time"),
+				Text:    "The last time, " + cause + ". Each break cancels the open calls between the two routers. " + advice,
+				Since:   l.Breaks.First,
+				Last:    l.Breaks.Last,
+			})
+		}
+		if !l.SlowSince.IsZero() {
+			slow = append(slow, Problem{
+				Reason:  LinkSlow,
+				Summary: name + " is slow",
+				Text: fmt.Sprintf("A round trip takes more than %v, which delays calls and events. "+
+					"Check the delay and the bandwidth of the network, and the CPU of both routers.", linkhealth.SlowRoundTrip),
+				Since: l.SlowSince,
+			})
+		}
+	}
+	return slices.Concat(firstLinkNotices(broken), firstLinkNotices(slow))
+}
+
+// firstLinkNotices limits the notices of one reason, since the fault of one node affects all of its links.
+func firstLinkNotices(all []Problem) []Problem {
+	const most = 6
+	if len(all) <= most {
+		return all
+	}
+	all[most-1].Text += " Not shown: " + count(uint64(len(all)-most), "similar notice") + "."
+	return all[:most]
+}
+
+// DescribeBreaks returns a clause about the breaks of a link, for an incident.
+func DescribeBreaks(routers [2]string, breaks uint64, last linkhealth.Reason) string {
+	cause, _ := explainBreak(last)
+	return fmt.Sprintf("the link between %s and %s broke %s (last: %s)", routers[0], routers[1], count(breaks, "time"), cause)
+}
+
+func explainBreak(reason linkhealth.Reason) (cause, advice string) {
+	switch reason {
+	case linkhealth.Silence:
+		return "no data arrived within linkTimeout", "Look for network outages and paused routers, or raise linkTimeout."
+	case linkhealth.DeadConnection:
+		return "one of its two connections delivered no data", "Check the MTU and the stateful firewalls between them."
+	case linkhealth.Stalled:
+		return "a write did not finish", "Check the bandwidth between them, and their CPU."
+	case linkhealth.Reset:
+		return "a connection was reset or closed", "Check the firewalls and proxies between them."
+	}
+	return "an error occurred", `Both log it as "link to router broke".`
+}

@@ -1,0 +1,83 @@
+package report
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/incidents"
+	"github.com/wamp-operator/wamp-operator/internal/linkhealth"
+	"github.com/wamp-operator/wamp-operator/internal/view"
+)
+
+// breaksApart is the time without a break after which the next one begins a new entry in the history.
+const breaksApart = time.Minute
+
+// linkTroubles returns the links of this router that have recently broken, or are slow.
+func (r *Reporter) linkTroubles() []view.LinkTrouble {
+	var found []view.LinkTrouble
+	for _, peer := range r.realms.Node.LinkHealth() {
+		trouble := view.LinkTrouble{Routers: view.LinkEnds(r.realms.Replica, peer.Replica), SlowSince: peer.SlowSince}
+		if time.Since(peer.Latest.Last) <= linkhealth.RecentFor {
+			trouble.Breaks = peer.Latest
+		}
+		if trouble.Breaks.Count > 0 || !trouble.SlowSince.IsZero() {
+			found = append(found, trouble)
+		}
+	}
+	return found
+}
+
+// linkState is the link to another router as the last comparison found it.
+type linkState struct {
+	total uint64
+	// entry is the link's latest entry in the history, and breaks is the number that it states.
+	entry  incidents.Change
+	breaks uint64
+}
+
+// compareLinks records the breaks since the last comparison. It is called after compareMembers.
+func (r *Recorder) compareLinks() {
+	present := map[string]linkState{}
+	for _, peer := range r.reporter.realms.Node.LinkHealth() {
+		state := r.links[peer.Replica]
+		// The loss of a router already states that its links broke, but not that the network has stopped one connection.
+		if peer.Total > state.total && (peer.Latest.Reason == linkhealth.DeadConnection || r.isMemberSince(peer.Replica, peer.Latest.Last)) {
+			r.recordBreaks(&state, &peer)
+		}
+		state.total = peer.Total
+		present[peer.Replica] = state
+	}
+	r.links = present
+}
+
+// isMemberSince reports whether no loss of a router was recorded after a time.
+func (r *Recorder) isMemberSince(replica string, since time.Time) bool {
+	for _, m := range r.members {
+		if m.Replica == replica && !m.found.After(since) {
+			return true
+		}
+	}
+	return false
+}
+
+// recordBreaks adds the new breaks of a link to its entry, or begins one. The entry is a problem without a subject, whose
+// text readers of earlier releases show too.
+func (r *Recorder) recordBreaks(state *linkState, peer *linkhealth.Peer) {
+	ends := view.LinkEnds(r.reporter.realms.Replica, peer.Replica)
+	begins := peer.Latest.Last.Sub(state.entry.Until) > breaksApart
+	if begins {
+		id := fmt.Sprintf("%s %s %s", view.LinkBreaks, ends[0], ends[1])
+		state.entry = incidents.Change{At: peer.Latest.Last, Kind: incidents.ProblemFound, ID: id}
+		state.breaks = 0
+	}
+	state.breaks += peer.Total - state.total
+	state.entry.Until = peer.Latest.Last
+	state.entry.Detail = view.DescribeBreaks(ends, state.breaks, peer.Latest.Reason)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if begins {
+		r.add(state.entry)
+		return
+	}
+	r.log.Extend(state.entry)
+}

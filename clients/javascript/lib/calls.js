@@ -1,7 +1,7 @@
 // Makes calls, and repeats them where that is safe.
 'use strict';
 const { checkOptions, checkUri, encodeArguments, isDuration } = require('./checks');
-const { CANCELED, CallError, PAYLOAD_SIZE_EXCEEDED, SessionLostError, TIMEOUT, notConnected, text } = require('./errors');
+const { CANCELED, CallError, NO_AVAILABLE_CALLEE, PAYLOAD_SIZE_EXCEEDED, SessionLostError, TIMEOUT, notConnected, text } = require('./errors');
 const { Flag, waitAny } = require('./flag');
 const { CALL } = require('./messages');
 const { platform } = require('./node/index');
@@ -30,6 +30,9 @@ const OPTIONS = ['kwargs', 'idempotent', 'timeout', 'transactionHash', 'signal',
 const DEFAULT_TIMEOUT = 10_000;
 const FIRST_BACKOFF = 20;
 const MAX_BACKOFF = 500;
+// The pauses are longer after no callee was available, since each attempt may visit them all.
+const FIRST_DECLINED_BACKOFF = 100;
+const MAX_DECLINED_BACKOFF = 1000;
 // A repeat with less time than this would turn a refusal into a timeout, which says less.
 const MIN_ATTEMPT = 100;
 // The router's timeout error tells whether the call was executed, so the package's own timer is later: by a quarter of the
@@ -52,6 +55,8 @@ class Call {
   #routingKey;
   #discloseMe;
   #deadline = Infinity;
+  #backoff = FIRST_BACKOFF;
+  #declinedBackoff = FIRST_DECLINED_BACKOFF;
   /** A call that has delivered a partial result is never repeated: the caller would get that result twice. */
   #progressed = false;
   /** The attempt that is under way. @type {{session: Session | LocalSession, request: Request} | undefined} */
@@ -93,7 +98,8 @@ class Call {
   }
 
   /**
-   * Returns the result. Without a timeout, repeats end DEFAULT_TIMEOUT after the first failure.
+   * Returns the result. Without a timeout, repeats end DEFAULT_TIMEOUT after the first failure. The wait in a session that
+   * hands the call back does not count.
    * @param {Caller} caller
    * @param {TraceOptions | undefined} trace
    */
@@ -106,13 +112,18 @@ class Call {
     let repeatUntil = this.#deadline;
     /** @type {CallError | undefined} */
     let failure;
+    /** The session that has handed the call back. @type {unknown} */
+    let ending;
+    const ticket = connection.line.nextTicket();
     requests.add();
     try {
-      for (let backoff = FIRST_BACKOFF; ; backoff = Math.min(2 * backoff, MAX_BACKOFF)) {
+      for (;;) {
         const patience = repeatUntil < Infinity ? repeatUntil - performance.now() : DEFAULT_TIMEOUT;
-        const session = caller.localSession(this.uri) ?? connection.usable ?? (await connection.wait(patience, this.canceled));
+        const atOnce = caller.localSession(this.uri) ?? (ending ? undefined : connection.atOnce);
+        const session = atOnce ?? (await connection.wait(patience, this.canceled, ticket, ending));
         if (this.canceled.isSet) throw this.reason;
         if (!session) throw failure ?? notConnected(connection.failure, connection.refusal);
+        const sent = failure ? performance.now() : 0;
         try {
           return toValue(await this.#attempt(session, deadlines, trace));
         } catch (error) {
@@ -120,14 +131,15 @@ class Call {
           const repeat = this.#mayRepeat(error, session.abilities.x_marks_refusals === true);
           if (failure && !failure.notExecuted) error.notExecuted = false; // an earlier attempt may have been executed
           failure = error;
+          ending = this.#open?.request.handedBack || this.#open?.request.unsent ? session : undefined;
           if (repeatUntil === Infinity) repeatUntil = performance.now() + DEFAULT_TIMEOUT;
+          else if (ending && this.#deadline === Infinity) repeatUntil += performance.now() - sent;
           if (!repeat || performance.now() + MIN_ATTEMPT >= repeatUntil) throw error;
         } finally {
           this.#open = undefined;
           deadlines.delete(this);
         }
-        const pause = (backoff * (1 + Math.random())) / 2;
-        await waitAny([this.canceled], Math.min(pause, repeatUntil - performance.now() - MIN_ATTEMPT));
+        if (!ending) await waitAny([this.canceled], Math.min(this.#nextPause(failure), repeatUntil - performance.now() - MIN_ATTEMPT));
       }
     } finally {
       requests.done();
@@ -166,6 +178,21 @@ class Call {
   /** @param {boolean} behind */
   setBehind(behind) {
     this.#open?.session.setBehind(this.#open.request, behind);
+  }
+
+  /**
+   * Returns the milliseconds between a failed attempt and the next one.
+   * @param {CallError} failure
+   */
+  #nextPause(failure) {
+    if (failure.error === NO_AVAILABLE_CALLEE) {
+      const pause = this.#declinedBackoff * (1 - Math.random() / 5);
+      this.#declinedBackoff = Math.min(4 * this.#declinedBackoff, MAX_DECLINED_BACKOFF);
+      return pause;
+    }
+    const pause = this.#backoff * (1 - Math.random() / 2);
+    this.#backoff = Math.min(2 * this.#backoff, MAX_BACKOFF);
+    return pause;
   }
 
   /**

@@ -4,10 +4,12 @@
 // a session with open calls to move. That is a reconnect in which the old session stays open for the answers to its calls.
 // The successor joins first. The router answers prepare_move when the old session has no lease and only Overlap invocations, and
 // move when its calls and events have reached their receivers. New requests wait for that answer, and so keep their order.
+// The router hands back the calls that still wait for a callee. Their older tickets put them before the new requests.
 'use strict';
 const { text } = require('./errors');
 const { Flag, waitAny } = require('./flag');
 const { fields } = require('./json');
+const { Line } = require('./line');
 const { CALL } = require('./messages');
 const { platform } = require('./node/index');
 const { MAX_BACKOFF, Route } = require('./route');
@@ -26,6 +28,7 @@ const OUTAGE = /^wamp\.(close\.|error\.(authentication_failed|unavailable|system
 
 class Connection {
   failure = 'no router has answered yet';
+  line = new Line();
 
   #settings;
   #serve;
@@ -37,7 +40,6 @@ class Connection {
   #session;
   /** All that have not ended: also one that is joining, a successor, and those that have moved. @type {Set<Session>} */
   #sessions = new Set();
-  #joined = new Flag();
   #finishing = new Flag();
   #leaving = new Flag();
   /** The last failure of each address since the last session. @type {Map<string, string>} */
@@ -72,6 +74,11 @@ class Connection {
     return session?.moving || session?.inDoubt ? undefined : session;
   }
 
+  /** The usable session, unless a new request would overtake one that waits. */
+  get atOnce() {
+    return this.line.empty ? this.usable : undefined;
+  }
+
   /** The URI with which a router refuses the log-in. It stays while another address is merely unreachable. */
   get refusal() {
     return [...this.#refusals.values()].at(-1);
@@ -92,30 +99,27 @@ class Connection {
    * Returns the usable session, or undefined if there is none within the timeout.
    * @param {number} timeout
    * @param {Flag} canceled ends the wait
+   * @param {number} ticket requests get their session in the order of these
+   * @param {unknown} [ending] a session that has handed the request back
    */
-  async wait(timeout, canceled = new Flag()) {
-    const deadline = performance.now() + timeout;
-    if (!this.usable) {
-      await this.#waitUntil(deadline, [this.#finishing, this.#leaving, canceled]);
-      await this.#waitUntil(Math.min(deadline, performance.now() + FINISHING_TIMEOUT), [this.#leaving, canceled]);
-    }
-    return this.usable;
+  async wait(timeout, canceled = new Flag(), ticket = this.line.nextTicket(), ending) {
+    const suitable = () => (this.usable === ending ? undefined : this.usable);
+    const woken = this.line.enter(ticket);
+    let deadline = performance.now() + timeout;
+    if (suitable()) woken.set(); // it waits only for the requests that were woken before
+    do {
+      if (this.#finishing.isSet) deadline = Math.min(deadline, performance.now() + FINISHING_TIMEOUT);
+      await waitAny([woken, this.#leaving, canceled], deadline - performance.now());
+      woken.clear();
+    } while (!suitable() && performance.now() < deadline && !this.#leaving.isSet && !canceled.isSet);
+    this.line.leave(ticket);
+    return suitable();
   }
 
   /** Limits each wait for a session, so that a service without a router stops soon. */
   shortenWaits() {
     this.#finishing.set();
-  }
-
-  /**
-   * @param {number} deadline
-   * @param {Flag[]} interrupts
-   */
-  async #waitUntil(deadline, interrupts) {
-    while (!this.usable && performance.now() < deadline && !interrupts.some((flag) => flag.isSet)) {
-      this.#joined.clear();
-      await waitAny([this.#joined, ...interrupts], deadline - performance.now());
-    }
+    this.line.wake();
   }
 
   /** Connects and reconnects until leave is called. */
@@ -171,7 +175,7 @@ class Connection {
       return undefined;
     }
     const silence = this.#settings.silenceTimeout ?? platform.silenceTimeout(session.abilities);
-    session.watch(silence + connecting, () => this.#joined.set()); // longer on a slow line
+    session.watch(silence + connecting, () => this.line.wake()); // longer on a slow line
     void renewToken(session);
     return session;
   }
@@ -224,7 +228,7 @@ class Connection {
     this.#logged.clear();
     this.#refusals.clear();
     this.#session = session;
-    this.#joined.set();
+    this.line.wake();
     const moving = this.#move(session);
     await this.#serve(session).catch((error) => session.end(text(error)));
     await waitAny([session.retired]);
@@ -259,7 +263,7 @@ class Connection {
     } catch {
       // The session stays current until it ends, and the successor then takes its place.
       session.moving = false;
-      this.#joined.set();
+      this.line.wake();
     }
     return successor;
   }

@@ -6,6 +6,8 @@ const { describe } = require('./node/values');
 
 const CANCELED = 'wamp.error.canceled';
 const TIMEOUT = 'wamp.error.timeout';
+const UNAVAILABLE = 'wamp.error.unavailable';
+const NO_AVAILABLE_CALLEE = 'wamp.error.no_available_callee';
 const INVALID_ARGUMENT = 'wamp.error.invalid_argument';
 const INVALID_PAYLOAD = 'wamp.error.invalid_payload';
 const PAYLOAD_SIZE_EXCEEDED = 'wamp.error.payload_size_exceeded';
@@ -106,6 +108,6 @@ function trace(error) {
 }
 
 module.exports = {
-  CANCELED, INVALID_ARGUMENT, INVALID_PAYLOAD, PAYLOAD_SIZE_EXCEEDED, TIMEOUT,
+  CANCELED, INVALID_ARGUMENT, INVALID_PAYLOAD, NO_AVAILABLE_CALLEE, PAYLOAD_SIZE_EXCEEDED, TIMEOUT, UNAVAILABLE,
   ApplicationError, CallError, NoTokenError, PayloadError, SessionLostError, notConnected, text, trace,
 };

@@ -138,7 +138,7 @@ class Publisher {
    */
   async #send(publication, deadline) {
     if (publication.session) await waitAny([publication.session.ended], deadline - performance.now()); // it may still be closing
-    const session = this.#connection.usable ?? (await this.#connection.wait(deadline - performance.now()));
+    const session = this.#connection.atOnce ?? (await this.#connection.wait(deadline - performance.now()));
     if (!session || performance.now() >= deadline) {
       if (publication.unsent) throw notConnected(this.#connection.failure, this.#connection.refusal);
       return;

@@ -3,7 +3,7 @@
 // The package writes and reads its messages itself. Autobahn hides details such as _term, cannot cancel a call or
 // interrupt a handler, and does not build for a browser without shims.
 'use strict';
-const { CallError, NoTokenError, PayloadError, SessionLostError, TIMEOUT, text } = require('./errors');
+const { CallError, NO_AVAILABLE_CALLEE, NoTokenError, PayloadError, SessionLostError, TIMEOUT, UNAVAILABLE, text } = require('./errors');
 const { Flag } = require('./flag');
 const { decode, encode } = require('./json');
 const messages = require('./messages');
@@ -16,7 +16,7 @@ const { Watch } = require('./watch');
 /** @typedef {(message: any[], data: string) => void} Receiver Gets a message, decoded and as it was sent. */
 
 const { CALL, CANCEL, ERROR, PUBLISH, RESULT } = messages;
-const REFUSALS = ['wamp.error.no_such_procedure', 'wamp.error.no_available_callee', 'wamp.error.unavailable'];
+const REFUSALS = ['wamp.error.no_such_procedure', NO_AVAILABLE_CALLEE, UNAVAILABLE];
 // No subscription has this id, so a router answers its UNSUBSCRIBE with an error and does nothing else.
 const NO_SUBSCRIPTION = 2 ** 53;
 // A stopping router sends this event with the id NO_SUBSCRIPTION.
@@ -24,7 +24,7 @@ const STOP_NOTICE = 'wamp.session.on_stop';
 
 // These include the features of Autobahn, which a program can use through service.session.
 const ROLES = {
-  caller: { features: { caller_identification: true, call_canceling: true, progressive_call_results: true } },
+  caller: { features: { caller_identification: true, call_canceling: true, progressive_call_results: true, x_ordered_repeats: true } },
   callee: {
     features: {
       caller_identification: true,
@@ -53,6 +53,8 @@ class Request {
   });
   /** The session has ended, and the router has certainly not executed the request. */
   unsent = false;
+  /** The router has refused the call because the session moves or ends. */
+  handedBack = false;
   /** The details of the router's ERROR. @type {Kwargs | undefined} */
   errorDetails;
 
@@ -407,7 +409,10 @@ class Session {
     if (this.#behind.size > 0) this.setBehind(request, false);
     if (type === ERROR) {
       request.errorDetails = message[3];
-      request.reject(new CallError(message[4], message[5], message[6], this.#isRefusal(message[4], message[6])));
+      const refused = this.#isRefusal(message[4], message[6]);
+      // Routers before 0.9.0 do not send the detail.
+      request.handedBack = refused && message[4] === UNAVAILABLE && (this.moving || message[3].x_handed_back === true);
+      request.reject(new CallError(message[4], message[5], message[6], refused));
     } else {
       request.resolve(message);
     }

@@ -12,7 +12,15 @@ from autobahn.wamp.types import CallResult
 
 from . import _json, _traces
 from ._connection import Connection
-from ._errors import CANCELED, PAYLOAD_SIZE_EXCEEDED, TIMEOUT, CallError, PayloadError, SessionLostError
+from ._errors import (
+    CANCELED,
+    NO_AVAILABLE_CALLEE,
+    PAYLOAD_SIZE_EXCEEDED,
+    TIMEOUT,
+    CallError,
+    PayloadError,
+    SessionLostError,
+)
 from ._json import Message
 from ._local import LocalSession
 from ._options import CallOptions, take_options
@@ -25,6 +33,9 @@ DEFAULT_TIMEOUT = 10.0
 FINAL_REFUSAL = "final_refusal"
 _FIRST_BACKOFF = 0.02
 _MAX_BACKOFF = 0.5
+# The pauses are longer after no callee was available, since each attempt may visit them all.
+_FIRST_DECLINED_BACKOFF = 0.1
+_MAX_DECLINED_BACKOFF = 1.0
 # A repeat with less time than this would turn a refusal into a timeout, which says less.
 _MIN_ATTEMPT = 0.1
 # The router's timeout error tells whether the call was executed, so the package's own timer is later: by a quarter of
@@ -64,6 +75,9 @@ class Call:
         self._deadline: float | None = None
         self._timer: asyncio.TimerHandle | None = None  # ends the open attempt
         self._open: tuple[Session | LocalSession, Request] | None = None  # the attempt that is under way
+        self._ending: Session | None = None  # the session that has handed the last attempt back
+        self._backoff = _FIRST_BACKOFF
+        self._declined_backoff = _FIRST_DECLINED_BACKOFF
 
     async def perform(self, connection: Connection, local: Callable[[str], LocalSession | None]) -> Any:
         """Returns the result. An attempt goes to the routers unless local returns a session for its URI."""
@@ -88,16 +102,21 @@ class Call:
     async def _repeat(
         self, connection: Connection, local: Callable[[str], LocalSession | None], options: dict[str, Any]
     ) -> Any:
-        """Without a timeout, repeats end DEFAULT_TIMEOUT after the first failure."""
+        """Without a timeout, repeats end DEFAULT_TIMEOUT after the first failure.
+
+        The wait in a session that hands the call back does not count.
+        """
         self._deadline = None if self._timeout is None else time.monotonic() + self._timeout
         repeat_until = self._deadline
-        backoff = _FIRST_BACKOFF
+        ticket = next(connection.tickets)
         failure = None
         while True:
             patience = repeat_until - time.monotonic() if repeat_until else DEFAULT_TIMEOUT
-            session = local(self.uri) or connection.at_once() or await connection.wait(patience)
+            at_once = local(self.uri) or (None if self._ending else connection.at_once())
+            session = at_once or await connection.wait(patience, ticket, self._ending)
             if not session:
                 raise failure or connection.not_connected()
+            sent = time.monotonic()
             try:
                 return await self._attempt(session, options)
             except CallError as error:
@@ -105,12 +124,23 @@ class Call:
                 if failure and not failure.not_executed:  # an earlier attempt may have been executed
                     error.not_executed = False
                 failure = error
+                if repeat_until and self._ending and self._deadline is None:
+                    repeat_until += time.monotonic() - sent
                 repeat_until = repeat_until or time.monotonic() + DEFAULT_TIMEOUT
                 if not repeat or time.monotonic() + _MIN_ATTEMPT >= repeat_until:
                     raise
-            pause = random.uniform(backoff / 2, backoff)
-            await asyncio.sleep(min(pause, repeat_until - time.monotonic() - _MIN_ATTEMPT))
-            backoff = min(2 * backoff, _MAX_BACKOFF)
+            if not self._ending:
+                await asyncio.sleep(min(self._next_pause(failure), repeat_until - time.monotonic() - _MIN_ATTEMPT))
+
+    def _next_pause(self, failure: CallError) -> float:
+        """Returns the seconds between a failed attempt and the next one."""
+        if failure.error == NO_AVAILABLE_CALLEE:
+            pause = self._declined_backoff * random.uniform(0.8, 1)
+            self._declined_backoff = min(4 * self._declined_backoff, _MAX_DECLINED_BACKOFF)
+        else:
+            pause = self._backoff * random.uniform(0.5, 1)
+            self._backoff = min(2 * self._backoff, _MAX_BACKOFF)
+        return pause
 
     def _may_repeat(self, error: CallError, abilities: Mapping[str, Any]) -> bool:
         if self._progressed or error.error in (PAYLOAD_SIZE_EXCEEDED, TIMEOUT):
@@ -121,6 +151,7 @@ class Call:
         return self._idempotent and (isinstance(error, SessionLostError) or error.error == CANCELED or perhaps_refused)
 
     async def _attempt(self, session: Session | LocalSession, options: dict[str, Any]) -> Any:
+        self._ending = None
         if self._deadline is not None:
             options["timeout"], patience = self._timeouts(self._deadline - time.monotonic(), session.abilities)
             self._timer = asyncio.get_running_loop().call_later(patience, self._time_out)
@@ -129,6 +160,10 @@ class Call:
             self._open = (session, request)
             try:
                 return value_of(await request.answer)
+            except CallError as error:
+                if isinstance(session, Session) and session.has_handed_back(request, error):
+                    self._ending = session
+                raise
             except asyncio.CancelledError:
                 session.cancel(request)
                 raise

@@ -3,10 +3,12 @@
 One session is current: it gets all new requests, and has the registrations, subscriptions and leases. A router that
 stops announces that to a session with open calls. The connection then moves: it opens a successor at another router,
 and makes it current when the old router agrees. The old session stays open for the answers to its calls.
+Its router hands back those that still wait for a callee, and their older tickets put them before new requests.
 """
 
 import asyncio
 import contextlib
+import itertools
 import random
 import time
 from collections.abc import Callable, Coroutine
@@ -54,9 +56,9 @@ class Connection:
         self._round: list[str] = []  # the addresses that this round has yet to try
         self._session: Session | None = None  # the latest current one
         self._successor: Session | None = None  # open, and not yet current
-        self._holding = False  # new requests wait, because the current session has sent its last one
         self._watched: dict[Session, asyncio.Task[None]] = {}  # all open sessions
-        self._waiting: dict[object, asyncio.Future[None]] = {}  # the requests in wait, oldest first
+        self._waiting: dict[int, asyncio.Future[None]] = {}  # the requests in wait, by ticket
+        self.tickets = itertools.count(1)  # a request keeps its ticket for its repeats
         self._finishing = False
         self._leaving = False
         self._logged: dict[str, str] = {}  # the last failure of each address since the last session
@@ -87,21 +89,24 @@ class Connection:
 
     def at_once(self) -> Session | None:
         """Returns the session for a new request, or None if the request has to wait."""
-        return None if self._waiting or self._holding else self.session
+        return None if self._waiting else self._usable()
 
-    async def wait(self, timeout: float) -> Session | None:
-        """Returns the session for a new request, or None if there is none within the timeout. It keeps their order."""
+    async def wait(self, timeout: float, ticket: int | None = None, ending: Session | None = None) -> Session | None:
+        """Returns the session for a request, or None if there is none within the timeout.
+
+        Requests get it in the order of their tickets. ending is a session that has handed the request back.
+        """
         session = self.at_once()
-        if session:
+        if session and session is not ending:
             return session
         deadline = time.monotonic() + timeout
-        ticket = object()
+        ticket = ticket or next(self.tickets)
         try:
             while True:
                 if self._finishing:
                     deadline = min(deadline, time.monotonic() + _FINISHING_TIMEOUT)
-                await self._sleep(ticket, deadline)
-                session = self._usable()
+                await self._sleep(ticket, deadline, ending)
+                session = self._usable(ending)
                 if session or time.monotonic() >= deadline:
                     return session
         finally:
@@ -149,8 +154,9 @@ class Connection:
                 session.leave()
         await asyncio.gather(*(wait_any(session.ended, timeout=_LEAVE_TIMEOUT) for session in sessions))
 
-    def _usable(self) -> Session | None:
-        return None if self._holding else self.session
+    def _usable(self, ending: Session | None = None) -> Session | None:
+        session = self.session
+        return session if session and not session.moving and session is not ending else None
 
     def _open_successor(self) -> Session | None:
         return self._successor if self._successor and not self._successor.ended.is_set() else None
@@ -158,20 +164,20 @@ class Connection:
     def _refusal(self) -> str | None:
         return next(iter(self._refusals.values()), None)
 
-    async def _sleep(self, ticket: object, deadline: float) -> None:
+    async def _sleep(self, ticket: int, deadline: float, ending: Session | None) -> None:
         """Returns after _wake or at the deadline, and not before the requests that were woken earlier."""
         loop = asyncio.get_running_loop()
         woken = loop.create_future()
-        self._waiting[ticket] = woken  # a ticket keeps its place
+        self._waiting[ticket] = woken
         timer = loop.call_later(deadline - time.monotonic(), _resolve, woken)
         try:
-            await (asyncio.sleep(0) if self._usable() else woken)
+            await (asyncio.sleep(0) if self._usable(ending) else woken)
         finally:
             timer.cancel()
 
     def _wake(self) -> None:
-        for woken in self._waiting.values():
-            _resolve(woken)
+        for ticket in sorted(self._waiting):
+            _resolve(self._waiting[ticket])
 
     def _begin_round(self, lost: str) -> None:
         self._connect_timeout = self._first_timeout
@@ -268,14 +274,12 @@ class Connection:
         self._successor = await self._connect(old)
         try:
             await old.ask("wamp.session.prepare_move")
-            self._holding = True
+            old.moving = True
             self._failure = f"{old.address}: the router is stopping"
             await old.ask("wamp.session.move")
             old.retire()
         except CallError:
-            pass  # the successor is kept for the end of the old session
-        finally:
-            self._holding = False
+            old.moving = False  # the successor is kept for the end of the old session
             self._wake()
 
     async def _watch(self, session: Session) -> None:

@@ -46,6 +46,7 @@ def _roles() -> dict[str, Any]:
     """Returns the roles for HELLO. Autobahn announces each attribute of a role as a feature."""
     roles: dict[str, Any] = copy.deepcopy(DEFAULT_CLIENT_ROLES)
     roles["callee"].x_overlapping_moves = True
+    roles["caller"].x_ordered_repeats = True
     return roles
 
 
@@ -79,6 +80,7 @@ class Session(ApplicationSession):
         self.connected = asyncio.Event()
         self.joined = asyncio.Event()
         self.router_stops = asyncio.Event()  # the router has asked the session to move
+        self.moving = False  # the last step of the move has begun
         self.retired = asyncio.Event()  # the session has moved or ended, and takes no more requests
         self.ended = asyncio.Event()
         self.refusal: str | None = None  # the URI with which the router has refused the log-in
@@ -92,6 +94,12 @@ class Session(ApplicationSession):
 
     def dealer_has(self, feature: str) -> bool:
         return self.abilities["roles"].get("dealer", {}).get("features", {}).get(feature) is True
+
+    def has_handed_back(self, request: Request, error: CallError) -> bool:
+        """Reports whether a call was not executed because the session moves or ends."""
+        marked = (request.error_details or {}).get("x_handed_back") is True  # by routers from 0.9.0 on
+        refused = error.error == UNAVAILABLE and (marked or self.moving)
+        return error.not_executed and (refused or isinstance(error, SessionLostError))
 
     def autobahn_has(self, subscription: int) -> bool:
         """Reports whether the program has made a subscription through Autobahn too."""

@@ -8,16 +8,24 @@
 //  3. The client opens the successor, a session at another router, with [SucceedsKey]. It does not use that session yet,
 //     and other clients do not see it if it has the same authid.
 //  4. It calls [PrepareProcedure] in the old session, and goes on working there. The result comes when the session has no
-//     lease, no invocation (but see [OverlapFeature]), and no call that waits for a callee, unless spec.queue ends
-//     that wait before the router stops. The session has no registration from then on.
+//     lease, no invocation (but see [OverlapFeature]), and no call that waits for a callee (but see below). The session
+//     has no registration from then on.
 //  5. It holds its new requests, and calls [Procedure] in the old session. The result comes when the earlier calls and events
 //     have reached the routers of their receivers. For all other clients the session has ended then.
 //  6. It uses the successor like any new session. The router ends the old one when its last call is answered,
 //     or at drainTimeout.
 //
 // So only one session at a time has the client's registrations, subscriptions and testaments, and no request overtakes
-// an earlier one. To that end, step 5 refuses the calls that still wait under spec.queue after a second, as not executed.
-// The router may send GOODBYE at any step.
+// an earlier one. The router may send GOODBYE at any step.
+//
+// # Calls that wait
+//
+// With [RepeatFeature], waiting calls do not delay step 4. Step 5 hands back those that have reached no callee: each gets
+// wamp.error.unavailable with [HandedBackKey] before the result. The client repeats them in the successor, in the order in
+// which it made them and before any new call. They keep their age in the queue: see package ages.
+//
+// Without the feature, only a call whose wait spec.queue ends before the router stops does not delay step 4. Step 5 waits
+// a second for such calls, and then refuses them as not executed.
 package move
 
 const (
@@ -26,6 +34,11 @@ const (
 	// OverlapFeature is the feature of a callee that can move while invocations with duringHandover: Overlap are open.
 	// Clients that were written for 0.7.0 rely on a moved session having none, and may close it before they have answered.
 	OverlapFeature = "x_overlapping_moves"
+	// RepeatFeature is the feature of a caller that repeats the calls that are handed back, in order and before new ones.
+	RepeatFeature = "x_ordered_repeats"
+	// HandedBackKey is the entry of ERROR.Details for a call that is refused because its session moves or ends. Its value
+	// is true. Only callers with RepeatFeature get it, and it counts only together with the mark of package refusals.
+	HandedBackKey = "x_handed_back"
 	// SucceedsKey is the entry of HELLO.Details.authextra with the id of the session that has got the notice.
 	SucceedsKey = "succeeds"
 	// NoticeSubscription is the subscription id of the notice: the largest id.

@@ -1,0 +1,74 @@
+// The order of the calls that a stopping router hands back, and the pauses between other attempts.
+'use strict';
+const assert = require('node:assert/strict');
+const { test } = require('node:test');
+const { CALL, ERROR, EVENT, GOODBYE, RESULT, setUp } = require('./router');
+
+const timeout = 600_000;
+const REFUSED = { refused_by_router: true };
+
+/** Opens 20 calls. Each has its number as the argument. */
+async function begin(t) {
+  const world = await setUp(t);
+  const old = await world.join();
+  assert.equal(old.hello.roles.caller.features.x_ordered_repeats, true);
+  const calls = [];
+  const controllers = [];
+  function call() {
+    controllers.push(new AbortController());
+    calls.push(world.service.call('com.p', [calls.length], { timeout, signal: controllers.at(-1).signal }));
+  }
+  while (calls.length < 20) call();
+  const requests = [];
+  while (requests.length < calls.length) requests.push((await old.expect(CALL))[1]);
+  async function answerInOrder(next, first) {
+    for (let n = first; n < calls.length; n++) assert.deepEqual(await next.answer('com.p'), [n]);
+    await Promise.all(calls.slice(first));
+  }
+  return { ...world, old, calls, controllers, call, requests, answerInOrder };
+}
+
+test('a move repeats calls in order, before new ones and without the canceled ones', async (t) => {
+  const { welcome, old, calls, controllers, call, requests, answerInOrder } = await begin(t);
+  old.send(EVENT, 2 ** 53, 1, { topic: 'wamp.session.on_stop' });
+  const next = await welcome();
+  await old.answer('wamp.session.prepare_move');
+  const move = await old.expect(CALL, 'wamp.session.move');
+  call();
+  for (const request of requests.slice(2).reverse()) old.send(ERROR, CALL, request, {}, 'wamp.error.unavailable', [], REFUSED);
+  old.send(RESULT, requests[0], {});
+  await calls[0];
+  controllers[2].abort();
+  await assert.rejects(calls[2], { name: 'AbortError' });
+  old.sendTogether([RESULT, requests[1], {}], [RESULT, move[1], {}]);
+  await calls[1];
+  while (calls.length < 100) { // one new call in each microtask, before, during and after the change
+    call();
+    await Promise.resolve();
+  }
+  await answerInOrder(next, 3);
+});
+
+test('GOODBYE repeats calls in order and before new ones', async (t) => {
+  const { welcome, old, call, requests, answerInOrder } = await begin(t);
+  for (const request of requests.slice(10)) old.send(ERROR, CALL, request, { x_handed_back: true }, 'wamp.error.unavailable', [], REFUSED);
+  old.send(GOODBYE, {}, 'wamp.close.drained');
+  const next = await welcome();
+  call();
+  await answerInOrder(next, 0);
+});
+
+test('the pauses are longer while all callees decline', async (t) => {
+  const { service, join } = await setUp(t);
+  const peer = await join();
+  const result = service.call('com.p', [], { timeout });
+  let [, request] = await peer.expect(CALL);
+  for (const least of [75, 300]) {
+    const refused = performance.now();
+    peer.send(ERROR, CALL, request, {}, 'wamp.error.no_available_callee', [], REFUSED);
+    [, request] = await peer.expect(CALL);
+    assert.ok(performance.now() - refused >= least);
+  }
+  peer.send(RESULT, request, {});
+  await result;
+});

@@ -5,8 +5,8 @@ const { platform } = require('./node/index');
 
 /** @typedef {{start(): void, stop(): Promise<void>}} Startable */
 
-/** For each Service, the flag that is set when its latest run begins to stop. @type {WeakMap<Startable, Flag>} */
-const stoppingFlags = new WeakMap();
+/** The latest run of each Service. @type {WeakMap<Startable, {stopping: Flag, logger: import('..').Logger}>} */
+const latestRuns = new WeakMap();
 
 /**
  * @param {Startable[]} services
@@ -15,7 +15,10 @@ const stoppingFlags = new WeakMap();
 async function run(services, main) {
   if (!Array.isArray(services)) throw new TypeError('run takes an array of services');
   const signaled = new Flag();
-  const onStopped = platform.onSignal(() => signaled.set());
+  const onStopped = platform.onSignal((signal) => {
+    latestRuns.get(services[0])?.logger.info(`stopping: received ${signal}`);
+    signaled.set();
+  });
   let program;
   let returned = new Flag();
   try {
@@ -24,7 +27,7 @@ async function run(services, main) {
       program = Promise.resolve().then(main);
       returned = settled(program);
     }
-    await waitAny([signaled, returned, ...services.flatMap((service) => stoppingFlags.get(service) ?? [])]);
+    await waitAny([signaled, returned, ...services.flatMap((service) => latestRuns.get(service)?.stopping ?? [])]);
   } finally {
     await Promise.all(services.map((service) => service.stop()));
     onStopped();
@@ -32,4 +35,4 @@ async function run(services, main) {
   if (returned.isSet) await program;
 }
 
-module.exports = { run, stoppingFlags };
+module.exports = { latestRuns, run };

@@ -61,7 +61,7 @@ export interface Platform {
   /** Resolves after the event loop has had a turn. */
   nextTurn(): Promise<void>;
   /** Calls a function at SIGTERM or Ctrl-C. The function that it returns is called when the services have stopped. */
-  onSignal(signaled: () => void): () => void;
+  onSignal(signaled: (signal: string) => void): () => void;
   Result: typeof Result;
   /** Reports whether a thrown value is an error of the library below the package, with a URI and arguments. */
   isLibraryError(error: unknown): boolean;

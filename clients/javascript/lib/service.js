@@ -6,7 +6,7 @@ const { checkChoice, checkFunction, checkOptions, checkPositiveInteger, checkUri
 const { describe, streams } = require('./describe');
 const { PayloadError, text } = require('./errors');
 const { waitAny } = require('./flag');
-const { run, stoppingFlags } = require('./main');
+const { latestRuns, run } = require('./main');
 const { platform } = require('./node/index');
 const { Publication } = require('./publications');
 const { readEvents } = require('./reader');
@@ -270,7 +270,7 @@ class Service {
     const previous = this.#run;
     if (previous.active && !previous.stopping.isSet) throw new Error('the Service is already started');
     if (previous.stopping.isSet) this.#run = this.#newRun();
-    stoppingFlags.set(this, this.#run.stopping);
+    latestRuns.set(this, this.#run);
     this.#run.start(previous.active ? previous : undefined);
   }
 

@@ -4,6 +4,7 @@ const { once } = require('node:events');
 const { test } = require('node:test');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { ApplicationError } = require('..');
+const { platform } = require('../lib/node/index');
 const {
   CALL, EVENT, GOODBYE, INVOCATION, RESULT, SUBSCRIBE, SUBSCRIBED, UNREGISTER, UNREGISTERED, YIELD, setUp, until,
 } = require('./router');
@@ -121,4 +122,14 @@ test('a service starts again, and resumes behind the last event that it has hand
   peer = await welcome();
   assert.equal((await peer.expect(SUBSCRIBE))[2]._position, 'a');
   assert.equal(service.stopping, false);
+});
+
+test('run logs the signal at which it stops', async (t) => {
+  const { service, log } = await setUp(t);
+  const onSignal = t.mock.method(platform, 'onSignal', () => () => {});
+  const running = service.run();
+  const [signaled] = onSignal.mock.calls[0].arguments;
+  signaled('SIGTERM');
+  await running;
+  assert.ok(log.includes('stopping: received SIGTERM'));
 });

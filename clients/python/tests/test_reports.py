@@ -71,6 +71,7 @@ class ReportsTest(RouterTest):
         )
         assert program.stderr and program.stdin
         try:
+            self.assertIn(b"stopping: main has ended", await soon(program.stderr.readline()))
             self.assertRegex(await soon(program.stderr.readline()), rb"alive: Thread-\d+ \(Timer of refresh\); ")
         finally:
             program.stdin.close()

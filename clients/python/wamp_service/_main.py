@@ -2,6 +2,7 @@
 
 import asyncio
 import logging
+import os
 import signal
 import threading
 import time
@@ -64,6 +65,10 @@ async def _run(services: Sequence[Startable], stopping: Stopping, main: Main | N
             program = asyncio.ensure_future(main())
             program.add_done_callback(lambda _: stop.set())
         await wait_any(stop, *stopping())
+        if program and program.done():
+            log.info("stopping: main has ended")
+        elif not stop.is_set():
+            log.info("stopping: the program has called stop")
     finally:
         await asyncio.gather(*(service.stop() for service in services))
     if program:
@@ -76,13 +81,19 @@ def _handle_signals(stop: asyncio.Event) -> None:
     loop = asyncio.get_running_loop()
     signals = (signal.SIGINT, signal.SIGTERM)
 
-    def on_signal(*_: object) -> None:
+    def on_signal(received: int, *_: object) -> None:
         for number in signals:
             signal.signal(number, signal.SIG_DFL)
+        loop.call_soon_threadsafe(log.info, "stopping: received %s", signal.Signals(received).name)
         loop.call_soon_threadsafe(stop.set)
 
+    original = signal.getsignal(signal.SIGTERM)
     for number in signals:
         try:
-            loop.add_signal_handler(number, on_signal)
+            loop.add_signal_handler(number, on_signal, number)
         except NotImplementedError:  # Windows
             signal.signal(number, on_signal)
+    if hasattr(os, "fork"):
+        from ._children import shield_children
+
+        shield_children(original)

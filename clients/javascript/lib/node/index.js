@@ -29,10 +29,11 @@ const platform = {
   onSignal(signaled) {
     let received = false;
     const unlisten = () => SIGNALS.forEach((signal) => process.off(signal, listener));
-    function listener() {
+    /** @param {string} signal */
+    function listener(signal) {
       unlisten(); // a second signal ends the process
       received = true;
-      signaled();
+      signaled(signal);
     }
     SIGNALS.forEach((signal) => process.on(signal, listener));
     return () => {

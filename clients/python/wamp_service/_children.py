@@ -1,0 +1,154 @@
+"""Decides what signals mean to the processes that a running service forks.
+
+Ctrl-C and systemd signal all processes of a service. Its children have to survive that, because open calls wait for
+them. But Process.terminate, on which Pool and ProcessPoolExecutor rely, has to end a child, and sends SIGTERM too. A
+handler cannot learn who has sent a signal. So terminate first sets a flag in memory that it shares with the child, and
+the child's handler, a _Shield, ignores SIGTERM until that flag is set.
+
+A handler runs only between two bytecodes, whereas SIGTERM's default action also ends a process in native code. So
+terminate kills a child whose shield has not reacted. A child that has installed its own handler is never killed.
+
+This module can be imported only where processes can fork.
+"""
+
+import _signal  # type: ignore[import-not-found]
+import dataclasses
+import mmap
+import os
+import signal
+import threading
+from multiprocessing import connection, context, popen_fork
+from multiprocessing.process import BaseProcess
+from typing import Any
+
+# The seconds for which terminate waits before it kills a child.
+_PATIENCE = 0.1
+# The indexes of a shield's flags.
+_TERMINATED = 0  # set by the parent
+_REPLACED = 1  # set by the child while it has another handler for SIGTERM
+
+
+@dataclasses.dataclass
+class _Handlers:
+    """The handlers of SIGTERM."""
+
+    original: Any = signal.SIG_DFL  # from before run
+    of_loop: Any = None  # installed by the event loop of run, and None before the first run
+
+
+class _Fork(threading.local):
+    """The fork that a thread is making."""
+
+    shield: "_Shield | None" = None  # None unless multiprocessing forks
+    mask: set[int] | None = None  # the thread's signal mask, if it has to be restored
+
+
+_handlers = _Handlers()
+_fork = _Fork()
+
+
+class _Shield:
+    """The handler of SIGTERM in one child. The parent creates it."""
+
+    def __init__(self) -> None:
+        self.flags = mmap.mmap(-1, 2)
+        self._child = 0  # the process that may use the flags. Its own forks inherit them too
+
+    def install(self) -> None:
+        """Makes the shield the handler of this process, and tracks whether the process replaces it."""
+        self._child = os.getpid()
+        signal.signal(signal.SIGTERM, self)
+        set_handler = _signal.signal  # what signal.signal calls, however a program has imported that
+
+        def set_and_track(number: int, handler: Any) -> Any:
+            previous = set_handler(number, handler)
+            if number == signal.SIGTERM and os.getpid() == self._child:
+                self.flags[_REPLACED] = handler is not self
+            return previous
+
+        _signal.signal = set_and_track
+
+    def __call__(self, *_: object) -> None:
+        # A handler that has replaced the shield may call it as its predecessor.
+        if os.getpid() == self._child and self.flags[_TERMINATED] and not self.flags[_REPLACED]:
+            signal.signal(signal.SIGTERM, _handlers.original)
+            signal.raise_signal(signal.SIGTERM)
+
+
+class _ShieldedPopen(popen_fork.Popen):
+    """The parent's side of a child that has a shield."""
+
+    def __init__(self, process: BaseProcess) -> None:
+        self._shield = _Shield()
+        self._killed = False  # terminate has sent SIGKILL in place of SIGTERM
+        _fork.shield = self._shield
+        try:
+            super().__init__(process)
+        finally:
+            _fork.shield = None
+
+    def terminate(self) -> None:
+        self._shield.flags[_TERMINATED] = True
+        super().terminate()
+        if not self._must_end():
+            return
+        ended = connection.wait([self.sentinel], _PATIENCE)  # unlike wait, this leaves the child for join to reap
+        if not ended and self._must_end():
+            self._killed = True
+            self.kill()
+
+    def poll(self, flag: int = os.WNOHANG) -> int | None:
+        code = super().poll(flag)
+        return -signal.SIGTERM if self._killed and code == -signal.SIGKILL else code
+
+    def _must_end(self) -> bool:
+        """Reports whether SIGTERM would end the child if it had no shield."""
+        return self.returncode is None and not self._shield.flags[_REPLACED] and _handlers.original == signal.SIG_DFL
+
+
+def shield_children(original: Any) -> None:
+    """Applies to all forks while the present handler of SIGTERM is installed. original is the handler before it."""
+    if _handlers.of_loop is None:
+        _hook_into_forks()
+    _handlers.original = signal.SIG_DFL if original is None or _is_ours(original) else original
+    _handlers.of_loop = signal.getsignal(signal.SIGTERM)
+
+
+def _hook_into_forks() -> None:
+    process_class: Any = context.ForkProcess
+    start_plain = process_class._Popen
+
+    def start(process: BaseProcess) -> Any:
+        return _ShieldedPopen(process) if _child_would_ignore_sigterm() else start_plain(process)
+
+    process_class._Popen = staticmethod(start)
+    os.register_at_fork(before=_block_signals, after_in_parent=_unblock_signals, after_in_child=_detach_child)
+
+
+def _child_would_ignore_sigterm() -> bool:
+    return _is_ours(signal.getsignal(signal.SIGTERM))
+
+
+def _is_ours(handler: object) -> bool:
+    return handler is _handlers.of_loop or isinstance(handler, _Shield)
+
+
+def _block_signals() -> None:
+    """Delays a new child's signals until it is detached. They would be lost, or reach the parent."""
+    if _child_would_ignore_sigterm():
+        _fork.mask = signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT, signal.SIGTERM})
+
+
+def _unblock_signals() -> None:
+    if _fork.mask is not None:
+        signal.pthread_sigmask(signal.SIG_SETMASK, _fork.mask)
+        _fork.mask = None
+
+
+def _detach_child() -> None:
+    if _handlers.of_loop in map(signal.getsignal, (signal.SIGINT, signal.SIGTERM)):
+        signal.set_wakeup_fd(-1)  # before Python 3.12, the child's signals would go to the parent's event loop
+    if _fork.shield:
+        _fork.shield.install()
+        _fork.shield = None
+    _unblock_signals()

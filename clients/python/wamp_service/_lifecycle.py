@@ -16,6 +16,7 @@ from ._jobs import Lease
 from ._procedures import Invocation
 from ._run import Declarations, Run
 from ._sync import start_in_thread
+from ._sync_streams import close_abandoned_streams
 
 Result = TypeVar("Result")
 
@@ -146,6 +147,7 @@ class Lifecycle:
 
 @atexit.register
 def _stop_threads() -> None:
+    close_abandoned_streams()
     for lifecycle in list(_lifecycles):
         lifecycle.notice_fork()
         if lifecycle.in_thread and lifecycle.run.active:

@@ -14,7 +14,7 @@ import collections
 import contextlib
 import contextvars
 import time
-from collections.abc import Iterator
+from collections.abc import AsyncIterator, Iterator
 from contextlib import AbstractContextManager
 
 from ._tasks import log
@@ -87,6 +87,46 @@ class Turn:
         for queue in self._queues:
             del queue.turns[self]
         self._queues = []
+
+
+class StreamLender(Turn):
+    """Lends a reader's place to the callee of its stream, but only while the reader waits for an item.
+
+    The reader's own turn cannot do that: the reader runs between two items, and a generator has a turn for each step.
+    """
+
+    def __init__(self, reader: Turn) -> None:
+        super().__init__(reader.places, reader.owner)
+        self.source = reader.source  # a turn without a source lends nothing
+        self.loan.free = 0
+
+    @classmethod
+    def for_reader(cls) -> "StreamLender | None":
+        """Returns a lender for the thread that waits for the asking code, or None if that thread has no place."""
+        turns = _waiting.get()
+        return cls(turns[-1]) if turns else None
+
+    @contextlib.asynccontextmanager
+    async def lending(self) -> AsyncIterator[None]:
+        """Encloses the wait for one item. Unless the stream fails, it ends when the reader has its place back."""
+        turns = _waiting.get()
+        _waiting.set((*turns, self))
+        self.loan.release()
+        with _record(f"stream {id(self)}", turns):
+            yield
+            await self._take_back()
+
+    def admit(self, source: _Queue) -> None:
+        self._dequeue()
+        self.admitted.set()
+
+    async def _take_back(self) -> None:
+        if self.loan.free:
+            self.loan.free = 0
+            return
+        self.admitted.clear()
+        self.enqueue([self.loan])
+        await self.admitted.wait()
 
 
 class Places:

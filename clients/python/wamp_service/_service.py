@@ -147,7 +147,7 @@ class Service:
         )
         self._wamp_service = Lifecycle(self, settings, declared, instance, autostart)
         self.sync = Sync(self, self._wamp_service.block)
-        """Blocking forms of call and publish."""
+        """Blocking forms of call, stream and publish."""
 
     def procedure(
         self, uri: str, *, match: Match = "exact", invoke: Policy | None = None, concurrency: int | None = None

@@ -7,10 +7,11 @@ import os
 import selectors
 import sys
 import threading
-from collections.abc import Callable, Coroutine, Iterator, Mapping
+from collections.abc import AsyncGenerator, Callable, Generator, Iterator, Mapping
 from typing import Any, Protocol, TypeVar, overload
 
 from ._run import Run
+from ._sync_streams import Block, read_blocking
 from ._tasks import running_loop
 
 Result = TypeVar("Result")
@@ -24,13 +25,18 @@ class Requests(Protocol):
 
     async def call(self, uri: str, /, *args: Any, **options: Any) -> Any: ...
 
+    def stream(self, uri: str, /, *args: Any, **options: Any) -> AsyncGenerator[Any, None]: ...
+
     async def publish(self, topic: str, /, *args: Any, **kwargs: Any) -> None: ...
 
 
 class Sync:
-    """Blocking forms of call and publish. The first use in a process starts the Service, unless it was started."""
+    """Blocking forms of call, stream and publish.
 
-    def __init__(self, service: Requests, block: Callable[[Coroutine[Any, Any, Any]], Any]) -> None:
+    The first use in a process starts the Service, unless it was started.
+    """
+
+    def __init__(self, service: Requests, block: Block) -> None:
         self._service = service
         self._block = block
 
@@ -65,6 +71,38 @@ class Sync:
     def call(self, uri: str, /, *args: Any, **options: Any) -> Any:
         """Like Service.call."""
         return self._block(self._service.call(uri, *args, **options))
+
+    @overload
+    def stream(
+        self,
+        uri: str,
+        /,
+        *args: Any,
+        returns: type[Result],
+        idempotent: bool = ...,
+        timeout: float | None = ...,
+        transaction_hash: str | None = ...,
+        kwargs: Mapping[str, Any] | None = ...,
+        **more: Any,
+    ) -> Generator[Result, None, None]: ...
+
+    @overload
+    def stream(
+        self,
+        uri: str,
+        /,
+        *args: Any,
+        returns: Any = ...,
+        idempotent: bool = ...,
+        timeout: float | None = ...,
+        transaction_hash: str | None = ...,
+        kwargs: Mapping[str, Any] | None = ...,
+        **more: Any,
+    ) -> Generator[Any, None, None]: ...
+
+    def stream(self, uri: str, /, *args: Any, **options: Any) -> Generator[Any, None, None]:
+        """Like Service.stream. The call begins with the iteration, and closing the generator cancels it."""
+        return read_blocking(self._service.stream(uri, *args, **options), self._block)
 
     def publish(self, topic: str, /, *args: Any, **kwargs: Any) -> None:
         """Like Service.publish."""

@@ -36,6 +36,11 @@ class _Thread(threading.Thread):
             del work  # an idle thread keeps no arguments alive
 
 
+def in_handler_thread() -> bool:
+    """Reports whether the asking code is a synchronous handler or job."""
+    return isinstance(threading.current_thread(), _Thread)
+
+
 def lasting_threads() -> list[threading.Thread]:
     """Returns the threads for which Python waits at exit."""
     others = [thread for thread in threading.enumerate() if thread is not threading.main_thread()]

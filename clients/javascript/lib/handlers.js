@@ -26,6 +26,10 @@ class Handlers {
   #onAnswered;
   /** By match and URI. @type {Map<string, Topic>} */
   #topics = new Map();
+  /** Those of #topics that may need a request. All others are open in the session #checkedIn. @type {Set<Topic>} */
+  #unchecked = new Set();
+  /** @type {Session | undefined} */
+  #checkedIn;
   /** @type {Map<SubscriptionDeclaration, {topic: Topic, subscription: Subscription}>} */
   #subscriptions = new Map();
   /** True from begin to close. */
@@ -71,6 +75,7 @@ class Handlers {
     const subscription = new Subscription(declaration, this.#run);
     this.#subscriptions.set(declaration, { topic, subscription });
     topic.add(subscription);
+    this.#unchecked.add(topic);
     this.#run.ready.clear();
     this.#changed.set();
     // Sent at once, it precedes the program's next call. serve logs a refusal, and tries again.
@@ -91,7 +96,12 @@ class Handlers {
     const known = this.#topics.get(key);
     if (known) return known;
     const topic = new Topic(uri, match, () => {
-      if (topic.idle) this.#topics.delete(key);
+      if (topic.idle) {
+        this.#topics.delete(key);
+        this.#unchecked.delete(topic);
+      } else {
+        this.#unchecked.add(topic);
+      }
       this.#changed.set();
     });
     this.#topics.set(key, topic);
@@ -135,15 +145,16 @@ class Handlers {
     /** @type {Refusals} */
     const refusals = new WeakMap();
     while (!stopping.isSet && !session.retired.isSet) {
+      const missing = this.#missing(session); // it reads session.revoked
       session.revoked.clear();
       this.#changed.clear();
-      const missing = [...this.#topics.values(), ...this.procedures.values()].filter((handler) => !handler.isOpen(session));
       await Promise.all(missing.map((handler) => this.#open(handler, session, refusals)));
       if (jobs) this.#offer(jobs, session, refusals);
       this.#noteAnswered(session);
       if (missing.every((handler) => handler.isOpen(session)) && !this.#changed.isSet) {
         const counts = `procedures: ${this.procedures.size}, topics: ${this.#topics.size}`;
         if (missing.length > 0 && !announced) logger.info(`ready (${counts})`);
+        this.#unchecked.clear();
         ready.set();
         await waitAny([session.revoked, session.retired, this.#changed]);
         announced = !session.revoked.isSet && !session.retired.isSet;
@@ -156,6 +167,19 @@ class Handlers {
       backoff = Math.min(2 * backoff, MAX_BACKOFF);
     }
     if (session.retired.isSet) ready.clear();
+  }
+
+  /**
+   * Returns the topics and procedures that need a request. It visits only the topics that have changed, unless the session
+   * is new or the router has revoked something.
+   * @param {Session} session
+   */
+  #missing(session) {
+    const candidates = session !== this.#checkedIn || session.revoked.isSet ? this.#topics : this.#unchecked;
+    const topics = [...candidates.values()].filter((topic) => !topic.isOpen(session));
+    this.#checkedIn = session;
+    this.#unchecked = new Set(topics);
+    return [...topics, ...[...this.procedures.values()].filter((procedure) => !procedure.isOpen(session))];
   }
 
   /** @param {Session} session */

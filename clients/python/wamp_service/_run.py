@@ -243,9 +243,9 @@ class Run:
         announced = False
         try:
             while not self.stopping.is_set():
+                missing = self._missing(session)  # it reads session.revoked
                 session.revoked.clear()
                 self._changed.clear()
-                missing = self._missing(session)
                 refusals = {handler: refusals[handler] for handler in missing if handler in refusals}
                 await asyncio.gather(*(_open(handler, session, refusals) for handler in missing))
                 if session.retired.is_set():
@@ -258,7 +258,7 @@ class Run:
                     stepping.add_done_callback(self.steps.discard)
                 if not self._missing(session):
                     if missing and not announced:
-                        topics = len(self.subscriptions.topics(session))
+                        topics = self.subscriptions.topic_count
                         log.info("ready (procedures: %d, topics: %d)", len(self._procedures), topics)
                     announced = True
                     self.ready.set()
@@ -306,8 +306,8 @@ class Run:
             self._jobs.offer(None)
 
     def _missing(self, session: Session) -> list[Procedure | Topic]:
-        handlers: list[Procedure | Topic] = [*self.subscriptions.topics(session), *self._procedures.values()]
-        return [handler for handler in handlers if not handler.is_open(session)]
+        procedures = [procedure for procedure in self._procedures.values() if not procedure.is_open(session)]
+        return [*self.subscriptions.missing(session), *procedures]
 
 
 async def _open(handler: Procedure | Topic, session: Session, refusals: dict[Procedure | Topic, str]) -> None:

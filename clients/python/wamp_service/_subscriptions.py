@@ -14,6 +14,9 @@ class Subscriptions:
     def __init__(self, on_change: Callable[[], None]) -> None:
         self._on_change = on_change
         self._topics: dict[tuple[str, str], Topic] = {}  # by URI and match
+        # Those of _topics that may need a request. All others are open in the session _checked_in.
+        self._unchecked: dict[tuple[str, str], Topic] = {}
+        self._checked_in: Session | None = None
         self._handlers: dict[SubscriptionDeclaration, EventHandler] = {}
         self._closed = False
 
@@ -22,13 +25,17 @@ class Subscriptions:
         """Whether a handler has events to process."""
         return any(handler.delivering for handler in self._handlers.values())
 
+    @property
+    def topic_count(self) -> int:
+        return len(self._topics)
+
     def add(self, handler: EventHandler) -> None:
         declaration = handler.declaration
         if self._closed or declaration.ended:
             return
         key = (declaration.uri, declaration.match)
         if key not in self._topics:
-            self._topics[key] = Topic(*key, self._on_change)
+            self._topics[key] = Topic(*key, lambda: self._note_change(key))
         self._handlers[declaration] = handler
         self._topics[key].add(handler, declaration.position)
 
@@ -38,12 +45,22 @@ class Subscriptions:
             handler.queue.clear()
             handler.topic.remove(handler)
 
-    def topics(self, session: Session) -> list[Topic]:
-        """Returns the topics that have handlers or a subscription in the session, and forgets the others."""
-        self._topics = {
-            key: topic for key, topic in self._topics.items() if topic.inboxes or not topic.is_open(session)
-        }
-        return list(self._topics.values())
+    def missing(self, session: Session) -> list[Topic]:
+        """Returns the topics that need a request in the session, and forgets those that have ended.
+
+        It visits only the topics that have changed, unless the session is new or the router has revoked something.
+        """
+        if session is not self._checked_in or session.revoked.is_set():
+            self._checked_in = session
+            self._unchecked = dict(self._topics)
+        missing = {}
+        for key, topic in self._unchecked.items():
+            if not topic.is_open(session):
+                missing[key] = topic
+            elif not topic.inboxes:
+                del self._topics[key]
+        self._unchecked = missing
+        return list(missing.values())
 
     def close(self) -> None:
         """Drops the events whose handlers have not begun, and records where the next start resumes."""
@@ -62,3 +79,8 @@ class Subscriptions:
                 count = len(handler.queue) + handler.dropped
                 log.warning("dropped %d events of %s: the service is stopping", count, handler.uri)
             self.remove(declaration)
+
+    def _note_change(self, key: tuple[str, str]) -> None:
+        if key in self._topics:
+            self._unchecked[key] = self._topics[key]
+        self._on_change()

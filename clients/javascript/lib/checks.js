@@ -1,10 +1,8 @@
 // Checks of arguments, so that a mistake is reported where it is made.
 'use strict';
 const { PayloadError, text } = require('./errors');
+const { MAX_DELAY } = require('./flag');
 const { payload } = require('./json');
-
-// The longest delay of a timer.
-const MAX_MILLISECONDS = 2 ** 31 - 1;
 
 /**
  * @param {unknown} uri
@@ -74,7 +72,7 @@ function encodeArguments(args, kwargs, onLoss) {
 
 /** @param {unknown} milliseconds */
 function isDuration(milliseconds) {
-  return typeof milliseconds === 'number' && milliseconds > 0 && milliseconds <= MAX_MILLISECONDS;
+  return typeof milliseconds === 'number' && milliseconds > 0 && milliseconds <= MAX_DELAY;
 }
 
 module.exports = { checkChoice, checkFunction, checkOptions, checkPositiveInteger, checkUri, encodeArguments, isDuration, isUri };

@@ -1,7 +1,6 @@
 // One timer for the deadlines of all open calls. A timer for each would be a large part of a small call's cost.
 'use strict';
-
-const MAX_DELAY = 2 ** 31 - 1;
+const { MAX_DELAY } = require('./flag');
 
 class Deadlines {
   /** By performance.now. @type {Map<{expire(): void}, number>} */

@@ -1,6 +1,9 @@
 // A condition that tasks can wait for.
 'use strict';
 
+// The longest delay of a timer, about 24.8 days. With a longer one, a timer fires at once.
+const MAX_DELAY = 2 ** 31 - 1;
+
 /** Unlike a promise in Promise.race, a Flag keeps nothing of a wait that has ended. */
 class Flag {
   isSet = false;
@@ -27,7 +30,13 @@ class Flag {
 function waitAny(flags, milliseconds = Infinity) {
   if (flags.some((flag) => flag.isSet)) return Promise.resolve();
   return new Promise((resolve) => {
-    const timer = milliseconds < 2 ** 31 ? setTimeout(wake, Math.max(0, Math.ceil(milliseconds))) : undefined;
+    /** @type {ReturnType<typeof setTimeout> | undefined} */
+    let timer;
+    if (milliseconds < Infinity) arm(Math.max(0, Math.ceil(milliseconds)));
+    /** @param {number} left */
+    function arm(left) {
+      timer = left > MAX_DELAY ? setTimeout(() => arm(left - MAX_DELAY), MAX_DELAY) : setTimeout(wake, left);
+    }
     function wake() {
       clearTimeout(timer);
       for (const flag of flags) flag.waiters?.delete(wake);
@@ -75,4 +84,4 @@ class Counter {
   }
 }
 
-module.exports = { Counter, Flag, settled, waitAny };
+module.exports = { Counter, Flag, MAX_DELAY, settled, waitAny };

@@ -9,7 +9,6 @@ const { CALL } = require('./messages');
 
 const MIN_PAUSE = 100;
 const MIN_RETRY_PAUSE = 1000;
-const MAX_PAUSE = 2 ** 31 - 1;
 // The router cannot decide now, so the same token may pass later.
 const UNDECIDED = 'wamp.error.authentication_failed';
 
@@ -29,7 +28,7 @@ async function renewToken(session) {
   let denied;
   let logged;
   for (;;) {
-    await waitAny([session.retired], Math.min(Math.max(pause, MIN_PAUSE), MAX_PAUSE));
+    await waitAny([session.retired], Math.max(pause, MIN_PAUSE));
     if (session.retired.isSet || left() <= 0) return;
     // A source may give the same token until shortly before its expiry, as the kubelet does.
     pause = Math.max(MIN_RETRY_PAUSE, left() / 10);

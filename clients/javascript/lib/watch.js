@@ -6,6 +6,7 @@
 // A page also sleeps, with its tab or its computer, and wakes with a connection that looks open and may be dead. A call
 // on it would end as perhaps executed. So after a sleep the session is in doubt, and calls wait for the router's answer.
 'use strict';
+const { MAX_DELAY } = require('./flag');
 
 /** @import { Socket } from './platform' */
 
@@ -63,7 +64,7 @@ class Watch {
     clearTimeout(this.#doubt);
     const doubt = setTimeout(() => {
       if (this.#socket.activity === activity) this.#watched.onSilence();
-    }, this.#timeout);
+    }, Math.min(this.#timeout, MAX_DELAY));
     this.#doubt = doubt;
     const confirm = () => {
       if (this.#doubt !== doubt) return; // the page has slept again

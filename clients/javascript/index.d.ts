@@ -235,7 +235,7 @@ export interface Incoming {
  */
 export type Hook = (incoming: Incoming, next: () => Promise<void>) => unknown;
 
-/** A generator function streams its items as partial results. */
+/** A generator streams its items as partial results. So does any async iterable without toJSON, unless the option returns is set. */
 export type Handler<Args extends any[] = any, Keywords = Kwargs, Answer = unknown, Context = Invocation> =
   (args: Args, kwargs: Keywords, invocation: Context) => Answer;
 export type EventHandler<Args extends any[] = any, Keywords = Kwargs, Context = Event> =
@@ -257,7 +257,7 @@ type Request<Signature> = [] extends ArgsOf<Signature>
   : [args: Readonly<ArgsOf<Signature>>, options?: CallOptions];
 type AnswerOf<Value> =
   unknown extends Value ? unknown
-  : [Value] extends [AsyncIterable<infer Item>] ? AsyncGenerator<Item> | Generator<Item>
+  : [Value] extends [AsyncIterable<infer Item>] ? AsyncIterable<Item> | Generator<Item> | PromiseLike<AsyncIterable<Item>>
   : Value | PromiseLike<Value>;
 type ResultOf<Value> = Value extends AsyncIterable<infer Item> ? Received<Item>[] : Received<Value>;
 type ItemOf<Value> = Value extends AsyncIterable<infer Item> ? Received<Item> : Received<Value>;

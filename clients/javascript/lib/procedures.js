@@ -4,6 +4,7 @@ const { toAttributes } = require('./attributes');
 const { isUri } = require('./checks');
 const { ApplicationError, CANCELED, CallError, PayloadError, text, trace } = require('./errors');
 const { waitAny } = require('./flag');
+const { isStream, itemsOf } = require('./iterables');
 const { fields, payload } = require('./json');
 const { ERROR, REGISTER, UNREGISTER, YIELD } = require('./messages');
 const { runHooks, sender } = require('./middleware');
@@ -172,7 +173,7 @@ class Procedure {
     /** @type {any} */
     let result = this.#handler(args, kwargs, invocation);
     if (typeof result?.then === 'function') result = await result;
-    if (isGenerator(result)) result = await stream(session, request, result, invocation, this.#onLoss);
+    if (isStream(result, Boolean(schemas.returns))) result = await stream(session, request, result, invocation, this.#onLoss);
     else if (schemas.returns) result = await validateResult(schemas.returns, result);
     const rest = `,{}${toPayload(result, this.#onLoss)}`;
     if (this.#hooks.length === 0) session.send(YIELD, request, rest);
@@ -263,7 +264,7 @@ function errorUri(error, invocation) {
  */
 async function stream(session, request, items, { details, signal }, onLoss) {
   const collected = [];
-  for await (const item of items) {
+  for await (const item of itemsOf(items, signal)) {
     signal.throwIfAborted();
     if (details.receive_progress) session.send(YIELD, request, `,{"progress":true}${toPayload(item, onLoss)}`);
     else collected.push(item);
@@ -273,12 +274,6 @@ async function stream(session, request, items, { details, signal }, onLoss) {
     signal.throwIfAborted();
   }
   return details.receive_progress ? new platform.Result() : collected;
-}
-
-/** @param {any} value */
-function isGenerator(value) {
-  const tag = value?.[Symbol.toStringTag];
-  return tag === 'Generator' || tag === 'AsyncGenerator';
 }
 
 /**

@@ -1,0 +1,78 @@
+'use strict';
+const assert = require('node:assert/strict');
+const { EventEmitter, on, once } = require('node:events');
+const { Readable } = require('node:stream');
+const { test } = require('node:test');
+const { ApplicationError, Service } = require('..');
+const { TestClient } = require('../testing');
+const { until } = require('./router');
+
+function serve(t, handler, options) {
+  const service = new Service({ logger: { info() {}, warn() {}, error() {} } });
+  service.procedure('com.p', handler, options);
+  const client = new TestClient(service);
+  t.after(() => client.close());
+  return client;
+}
+
+/** Each kind of async iterable, made from a generator function. */
+const SOURCES = {
+  'a ReadableStream': (generate) => ReadableStream.from(generate()),
+  'a stream of Node.js': (generate) => Readable.from(generate()),
+  "a library's own iterable": (generate) => ({ controller: new AbortController(), [Symbol.asyncIterator]: generate }),
+};
+
+async function* twoItems() {
+  yield 'a';
+  yield 'b';
+}
+
+for (const [kind, create] of Object.entries(SOURCES)) {
+  test(`${kind} is streamed, and a plain call gets all its items`, async (t) => {
+    const client = serve(t, async () => create(twoItems));
+    assert.deepEqual(await Readable.from(client.stream('com.p')).toArray(), ['a', 'b']);
+    assert.deepEqual(await client.call('com.p', [], { timeout: null }), ['a', 'b']);
+  });
+
+  test(`the error of ${kind} fails the call`, async (t) => {
+    const client = serve(t, () => create(async function* () {
+      yield 'a';
+      throw new ApplicationError('com.broken');
+    }));
+    await assert.rejects(client.call('com.p', [], { timeout: null }), { error: 'com.broken' });
+  });
+}
+
+/** Sources that never have an item, and report their release. */
+const SILENT_SOURCES = {
+  ReadableStream: (released) => new ReadableStream({ cancel: released }),
+  Readable: (released) => new Readable({ read() {} }).on('close', released),
+  'events.on': (released) => on(new EventEmitter().on('removeListener', released), 'item'),
+};
+
+for (const [kind, create] of Object.entries(SILENT_SOURCES)) {
+  for (const moment of ['before', 'after']) {
+    test(`a silent ${kind} is released if the call is canceled ${moment} the handler returns it`, async (t) => {
+      const handler = t.mock.fn(async (...[, , { signal }]) => {
+        if (moment === 'before') await once(signal, 'abort');
+        return create(released);
+      });
+      const released = t.mock.fn();
+      const caller = new AbortController();
+      const first = serve(t, handler).stream('com.p', [], { signal: caller.signal }).next();
+      await until(() => handler.mock.callCount() > 0);
+      await new Promise(setImmediate);
+      caller.abort();
+      await assert.rejects(first, { name: 'AbortError' });
+      await until(() => released.mock.callCount() > 0);
+    });
+  }
+}
+
+test('an async iterable is one value if it has toJSON, is an array, or has a schema', async (t) => {
+  const page = { data: [1], [Symbol.asyncIterator]: twoItems };
+  const returns = { '~standard': { validate: ({ data }) => ({ value: data }) } };
+  for (const [result, options] of [[{ ...page, toJSON: () => [1] }], [Object.assign([1], page)], [page, { returns }]]) {
+    assert.deepEqual(await serve(t, () => result, options).call('com.p', [], { timeout: null }), [1]);
+  }
+});

@@ -389,12 +389,12 @@ export class Service<out Api = any> {
    * It works before and after start, and ready waits for it. The result has the type any, so that mocks and overrides may
    * return nothing.
    */
-  subscribe<Args extends any[] = any>(
+  subscribe<Args extends any[] = any, Keywords = Kwargs>(
     topic: string,
-    handler: EventHandler<Args, Kwargs, Required<Event>> & Function,
+    handler: EventHandler<Args, Keywords, Required<Event>> & Function,
     options?: SubscribeOptions,
   ): any;
-  // An overload, so that an override need not have the parameter Keywords.
+  // An overload, so that an override need not have the parameter Keywords. Unless both are alike, a fake's parameters get no types.
   subscribe<Args extends any[] = any, Keywords = Kwargs>(
     topic: string,
     handler: EventHandler<Args, Keywords, Required<Event>> & Function,

@@ -116,3 +116,22 @@ export function logOut(stored: string | null) {
   void page.stop({ timeout: 'now' });
   return page.stop({ timeout: 0 });
 }
+
+export function fakesOfSubscribeInferTheirParameters(service: Service) {
+  const fake: Pick<Service, 'subscribe'> = { subscribe: (topic, handler) => [topic.length, handler.name] };
+  const prefixed: Service['subscribe'] = (topic, handler, options) => service.subscribe(`com.${topic}`, handler, options);
+  const plain = service.subscribe.bind(service);
+  service.subscribe = (topic, handler) => plain(topic, handler);
+  return [fake, prefixed];
+}
+
+export async function streamsAndTenants(typed: Service<Api>, numbers: AsyncIterable<number>, words: AsyncIterable<string>) {
+  typed.procedure('com.typed.count', () => numbers);
+  typed.procedure('com.typed.count', async () => numbers);
+  // @ts-expect-error: the items are numbers
+  typed.procedure('com.typed.count', () => words);
+  await typed.call('com.typed.version', [], { routingKey: 'acme', discloseMe: true });
+  await typed.publish('com.orders', [], { eligibleAttributes: { tenant: ['acme'] } });
+  // @ts-expect-error: the values are strings
+  await typed.publish('com.orders', [], { excludeAttributes: { tenant: [42] } });
+}

@@ -69,14 +69,21 @@ func TestFlask(t *testing.T) {
 	}
 	defer gunicorn.stop()
 
-	get := func() (worker int) {
-		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, listening.FindStringSubmatch(gunicorn.log())[1], nil)
+	fetch := func(path string) []byte {
+		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, listening.FindStringSubmatch(gunicorn.log())[1]+path, nil)
 		must(t, err)
 		response, err := (&http.Client{Timeout: patience}).Do(request)
 		must(t, err)
 		defer func() { _ = response.Body.Close() }()
 		body, err := io.ReadAll(response.Body)
 		must(t, err)
+		return body
+	}
+	if body := fetch("/count"); string(body) != "1\n2\n3\n" {
+		t.Errorf("the stream is %q", body)
+	}
+	get := func() (worker int) {
+		body := fetch("/")
 		var got struct {
 			PID  int
 			Args []string

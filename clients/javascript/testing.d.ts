@@ -1,5 +1,5 @@
 /** Tests the handlers and jobs of a Service in the process, without a router. */
-import type { CallOptions, Handler, Kwargs, Lease, Service } from './index.js';
+import type { CallOptions, Handler, Kwargs, Lease, PublishOptions, Service } from './index.js';
 
 /** A disclosed caller or publisher. */
 export interface Identity {
@@ -14,7 +14,7 @@ export interface TestCallOptions extends CallOptions {
   term?: number;
 }
 
-export interface DeliverOptions {
+export interface DeliverOptions extends Pick<PublishOptions, 'eligibleAttributes' | 'excludeAttributes'> {
   kwargs?: Kwargs;
   publisher?: Identity;
 }
@@ -45,6 +45,8 @@ export interface TestClientOptions {
    * excludeMe: false its handlers. The steps of onSession run before the first call, stream, deliver or settle.
    */
   realistic?: boolean;
+  /** Those of the Service's own log-in. It gets an event only if eligibleAttributes and excludeAttributes admit them. */
+  serviceAttributes?: Record<string, string>;
 }
 
 /** Takes the place of the routers. Values are encoded and checked as for a real call. */

@@ -20,6 +20,7 @@ var scenarios = []struct {
 	{"ExpiredToken", expiredToken, false},
 	{"RenewedToken", renewedToken, false},
 	{"Attributes", attributes, false},
+	{"Tenants", tenants, false},
 	{"Resume", resume, false},
 	{"ReadingJob", readingJob, false},
 	{"ReadingBacklog", readingBacklog, false},

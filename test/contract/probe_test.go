@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -31,13 +33,14 @@ func runGoProbes(w *world, mode string, names []string) (answers []string) {
 		synctest.Test(w.t, func(t *testing.T) {
 			c := clienttest.New(t, newGoProbe().Service)
 			c.SetRealistic(mode == "realistic")
+			c.SetServiceAttributes(map[string]string{"tenant": "acme"})
 			c.StartJobs()
 			ask(t.Context(), c.CallContext)
 		})
 		return answers
 	}
 	p := newGoProbe(func(cfg *client.Config) {
-		*cfg = client.Config{Addresses: []string{w.address(0)}, Realm: "realm1", SilenceTimeout: patience}
+		*cfg = w.configOf("acme")
 	})
 	ctx, stop := context.WithCancel(w.t.Context())
 	defer stop()
@@ -74,6 +77,7 @@ func newGoProbe(configure ...func(*client.Config)) *goProbe {
 		"passed_on":              func(ctx context.Context) (any, error) { return p.Client().Call(ctx, "com.missing") },
 		"job_reads_own_event":    p.jobReadsOwnEvent,
 		"handler_gets_own_event": p.handlerGetsOwnEvent,
+		"events_of_acme":         p.eventsOfAcme,
 	} {
 		p.Procedure("com.billing."+name, func(ctx context.Context, _ *client.Invocation) (any, error) { return scenario(ctx) })
 	}
@@ -176,4 +180,17 @@ func (p *goProbe) handlerGetsOwnEvent(ctx context.Context) (any, error) {
 		return "always", err
 	}
 	return "if asked", err
+}
+
+func (p *goProbe) eventsOfAcme(ctx context.Context) (any, error) {
+	names := []string{"eligible acme", "eligible globex", "exclude acme", "exclude globex"}
+	for _, name := range names {
+		verb, tenant, _ := strings.Cut(name, " ")
+		options := client.Options{"exclude_me": false, verb + "_tenant": []string{tenant}}
+		if err := p.Publish(ctx, "com.own", name, options); err != nil {
+			return nil, err
+		}
+	}
+	p.await(ctx, "exclude globex")
+	return strings.Join(slices.DeleteFunc(names, func(name string) bool { return !p.hasSeen(name) }), ", "), nil
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // probes are the scenarios in which a test client has to agree with a router. Each is a procedure of programs/probe.py,
-// programs/probe.js and goProbe, whose answer describes what it has observed.
+// programs/probe.js and goProbe, whose answer describes what it has observed. The service belongs to the tenant acme.
 var probes = []struct {
 	name, want string
 	// byDefault has the answers that differ without the option realistic, by language. Users' tests rely on them.
@@ -24,6 +24,7 @@ var probes = []struct {
 	{name: "session", want: "true", byDefault: map[string]string{"javascript": "false"}, except: "go"},
 	{name: "job_reads_own_event", want: "true", byDefault: map[string]string{"javascript": "false"}},
 	{name: "handler_gets_own_event", want: "if asked", byDefault: map[string]string{"javascript": "never"}},
+	{name: "events_of_acme", want: "eligible acme, exclude globex", byDefault: map[string]string{"javascript": "none"}},
 }
 
 func TestTestClients(t *testing.T) {
@@ -59,7 +60,7 @@ func runProbes(t *testing.T, l language, mode string, names []string) []string {
 	t.Helper()
 	w := newWorld(t)
 	if mode == "router" {
-		w.start(setup{})
+		w.start(withTenants)
 	}
 	if l.name == "go" {
 		return runGoProbes(w, mode, names)
@@ -67,7 +68,7 @@ func runProbes(t *testing.T, l language, mode string, names []string) []string {
 	command, env := l.prepare(t)
 	last := len(command) - 1
 	command[last] = strings.Replace(command[last], "program.", "probe.", 1)
-	probe := startProcess(t, "probe", slices.Concat(command, []string{mode}, names), append(env, w.settings("probe")...)...)
+	probe := startProcess(t, "probe", slices.Concat(command, []string{mode}, names), slices.Concat(env, w.settings("probe"), w.logInAs("acme"))...)
 	if code := probe.exitCode(); code != 0 {
 		t.Errorf("the probe has exited with %d", code)
 	}

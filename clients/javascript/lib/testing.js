@@ -1,5 +1,6 @@
 // The test client. testing.d.ts documents its members.
 'use strict';
+const { ATTRIBUTE_OPTIONS, admitsAttributes, attributeIn, toAttributeOptions } = require('./audiences');
 const { Call, DEFAULT_TIMEOUT } = require('./calls');
 const { checkFunction, checkOptions, checkUri, encodeArguments } = require('./checks');
 const { CallError } = require('./errors');
@@ -49,13 +50,14 @@ class TestRun extends Run {
   /**
    * @param {Settings} settings
    * @param {Declarations} declared
-   * @param {boolean} realistic
+   * @param {api.TestClientOptions} options
    */
-  constructor(settings, declared, realistic) {
+  constructor(settings, declared, { realistic = false, serviceAttributes = {} }) {
     super(settings, declared, () => {});
     this.settings = settings;
     this.declared = declared;
     this.realistic = realistic;
+    this.serviceAttributes = serviceAttributes;
     this.active = true;
     const Kind = realistic ? LimitedProcedure : Procedure;
     this.#procedures = [...declared.procedures.values()].map((declaration) => new Kind(declaration, this));
@@ -99,8 +101,8 @@ class TestRun extends Run {
     } catch (/** @type {any} */ error) {
       throw error.forCaller();
     }
-    const addressed = Object.keys(options).some((name) => name !== 'retain' && name !== 'exclude_me');
-    if (!this.realistic || addressed) return;
+    const addressed = Object.keys(options).some((name) => name !== 'retain' && name !== 'exclude_me' && !attributeIn(name));
+    if (!this.realistic || addressed || !admitsAttributes(options, this.serviceAttributes)) return;
     const event = this.store(topic, {}, payload);
     if (options.exclude_me !== false) return;
     this.#ownEvents = this.#ownEvents.then(() => this.passToHandlers(event)).catch((error) => this.failures.push(error));
@@ -183,10 +185,9 @@ class TestClient {
    * @param {api.TestClientOptions} options
    */
   constructor(service, options = {}) {
-    checkOptions(options, ['realistic']);
-    const { realistic = false } = options;
+    checkOptions(options, ['realistic', 'serviceAttributes']);
     if (!(service instanceof Service)) throw new TypeError('TestClient takes a Service');
-    const { replacement, restore } = replaceRun(service, (settings, declared) => new TestRun(settings, declared, realistic));
+    const { replacement, restore } = replaceRun(service, (settings, declared) => new TestRun(settings, declared, options));
     this.#run = replacement;
     this.#restore = restore;
     this.published = this.#run.published;
@@ -244,10 +245,11 @@ class TestClient {
    */
   async deliver(topic, args = [], options = {}) {
     checkUri(topic);
-    checkOptions(options, ['kwargs', 'publisher']);
+    checkOptions(options, ['kwargs', 'publisher', ...ATTRIBUTE_OPTIONS]);
     const run = this.#run;
     const payload = encodeArguments(args, options.kwargs, run.losses.inValues(topic));
     if (run.realistic) await run.runSteps();
+    if (!admitsAttributes(toAttributeOptions(options), run.serviceAttributes)) return String(run.history.length);
     const event = run.store(topic, disclose('publisher', options.publisher), payload);
     await Promise.all([run.passToHandlers(event), ...run.readers.values()]);
     return event.position;

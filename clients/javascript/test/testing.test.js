@@ -104,3 +104,16 @@ test('a realistic client runs steps with their stand-ins, and reports the errors
   assert.equal(client.published.length, 1);
   await client.close();
 });
+
+test('an event for another tenant does not reach the service', async (t) => {
+  const got = [];
+  const service = new Service();
+  service.subscribe('com.t', ([name]) => got.push(name));
+  const client = new TestClient(service, { serviceAttributes: { tenant: 'acme' } });
+  t.after(() => client.close());
+  for (const tenant of ['acme', 'globex']) {
+    await client.deliver('com.t', [`for ${tenant}`], { eligibleAttributes: { tenant: [tenant] } });
+    await client.deliver('com.t', [`except ${tenant}`], { excludeAttributes: { tenant: [tenant] } });
+  }
+  assert.deepEqual(got, ['for acme', 'except globex']);
+});

@@ -71,6 +71,18 @@ class TestClientTest(unittest.IsolatedAsyncioTestCase):
             with self.assertLogs("wamp_service"), self.assertRaises(ZeroDivisionError):
                 await client.deliver("com.a.t", 0)
 
+    async def test_retained_event_for_another_tenant_does_not_reach_the_service(self) -> None:
+        got: list[str] = []
+        async with TestClient(self.service, service_attributes={"tenant": "acme"}) as client:
+            for tenant in "acme", "globex":
+                options = PublishOptions(retain=True, eligible_attributes={"tenant": [tenant]})
+                await client.deliver("com.t", tenant, options)
+            self.service.subscribe("com.t", retained=True)(got.append)
+            await client.deliver("com.t", "all")
+            await self.service.publish("com.t", options)
+        self.assertEqual(got, ["acme", "all"])
+        self.assertEqual(client.published[0].options, {"retain": True, "eligible_tenant": ["globex"]})
+
     async def test_synchronous_job_reads_events_in_its_lease(self) -> None:
         got: list[object] = []
 

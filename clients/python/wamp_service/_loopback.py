@@ -10,6 +10,7 @@ from ._calls import FINAL_REFUSAL
 from ._connection import Connection, OnDown, Serve
 from ._errors import CANCELED, INVALID_ARGUMENT
 from ._json import Message
+from ._publications import attribute_in
 from ._session import Session
 from ._settings import Settings
 from ._transport import Protocol
@@ -38,8 +39,8 @@ class _Stored:
 
     @property
     def addressed(self) -> bool:
-        """Whether the event is for certain subscribers, which keeps it out of the history."""
-        return bool(self.event.options.keys() - {"retain", "exclude_me"})
+        """Whether the event selects sessions, authids or roles, which keeps it out of the history."""
+        return any(not attribute_in(option) for option in self.event.options.keys() - {"retain", "exclude_me"})
 
 
 @dataclass
@@ -55,7 +56,8 @@ class _Limit:
 class Router:
     """Its client is the session of the test. All other sessions belong to the service under test."""
 
-    def __init__(self, realistic: bool) -> None:
+    def __init__(self, realistic: bool, service_attributes: dict[str, str]) -> None:
+        self._service_attributes = service_attributes
         self._realistic = realistic
         self._limits: dict[int, _Limit] = {}  # by registration
         self.client: Session | None = None
@@ -192,13 +194,24 @@ class Router:
         event = Published(msg[3], *_json.arguments(msg, 4), options)
         if publisher is not self.client:
             self.published.append(event)
-        stored = _Stored(publisher, event, self._disclosed(publisher, "publisher"))
+        if self._admits_service(options):  # only the service subscribes
+            self._distribute(_Stored(publisher, event, self._disclosed(publisher, "publisher")))
+        self._send(publisher, _json.PUBLISHED, msg[1], next(self._ids))
+
+    def _admits_service(self, options: dict[str, Any]) -> bool:
+        """Reports whether the options eligible_NAME and exclude_NAME admit the service's attributes."""
+        for option, values in options.items():
+            name = attribute_in(option)
+            if name and (self._service_attributes.get(name) in values) != option.startswith("eligible"):
+                return False
+        return True
+
+    def _distribute(self, stored: _Stored) -> None:
         self._history.append(stored)
         position = {} if stored.addressed else {"_position": str(len(self._history))}
         for (session, key), subscription in self._subscriptions.items():
-            if _matches(key, event.topic):
+            if _matches(key, stored.event.topic):
                 self._send_event(session, subscription, stored, position)
-        self._send(publisher, _json.PUBLISHED, msg[1], next(self._ids))
 
     def _send_event(self, session: Session, subscription: int, stored: _Stored, details: dict[str, Any]) -> None:
         event = stored.event

@@ -25,15 +25,18 @@ class TestClient:
     """Starts a Service for an `async with` block, and plays its callers, publishers and routers.
 
     Values are encoded and validated as they are with a router. Jobs run only inside `lease`. With `realistic`, calls
-    beyond the `concurrency` of their procedure wait.
+    beyond the `concurrency` of their procedure wait. `service_attributes` are those of the service's own log-in: it
+    gets an event only if `eligible_attributes` and `exclude_attributes` admit them.
     """
 
     __test__ = False  # pytest would collect it by its name
 
-    def __init__(self, service: Service, *, term: int = 1, realistic: bool = False) -> None:
+    def __init__(
+        self, service: Service, *, term: int = 1, realistic: bool = False, service_attributes: Mapping[str, str] = {}
+    ) -> None:
         self._service = service
         self._lifecycle = service._wamp_service
-        self._router = Router(realistic)
+        self._router = Router(realistic, dict(service_attributes))
         self._router.term = term
         self._client = Service("ws://test-client", authmethod="anonymous")
         self._stand_ins: list[ProcedureDeclaration] = []  # those that wait for the start

@@ -4,13 +4,14 @@
 //	c.StandIn("com.example.rate", func(context.Context, *client.Invocation) (any, error) { return 3, nil })
 //	result, err := c.Call("com.example.price", "lamp")
 //
-// Values are encoded and decoded as they are with a router. Permissions, the audience of events and retained events are not
-// imitated.
+// Values are encoded and decoded as they are with a router. Permissions and retained events are not imitated, nor is an
+// audience of sessions, authids or roles.
 package clienttest
 
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"sync"
 	"testing"
@@ -88,6 +89,15 @@ func (c *Client) SetCaller(who client.Identity) {
 	c.router.mu.Lock()
 	defer c.router.mu.Unlock()
 	c.router.caller = who
+}
+
+// SetServiceAttributes sets the attributes of the service's own log-in. A following event reaches the service only if options
+// such as eligible_tenant and exclude_tenant admit them. By default those options are ignored.
+func (c *Client) SetServiceAttributes(attributes map[string]string) {
+	c.router.mu.Lock()
+	defer c.router.mu.Unlock()
+	c.router.serviceAttributes = map[string]string{}
+	maps.Copy(c.router.serviceAttributes, attributes)
 }
 
 // SetTerm sets the term of the following calls and leases. The default is 1.

@@ -47,9 +47,12 @@ func (r *router) publish(from *peer, m *wamp.Message) {
 		return
 	}
 	e := event{topic: m.URI, details: r.details(from, m, "publisher"), payload: m.Payload}
-	r.history = append(r.history, e)
 	recorded := e
 	recorded.details, _ = m.Dict.Decode()
+	admitted := r.admitsService(recorded.details)
+	if admitted { // only the service reads the history
+		r.history = append(r.history, e)
+	}
 	excludeMe, given := m.Dict.Bool("exclude_me")
 	for _, b := range r.subscriptions {
 		switch {
@@ -57,7 +60,7 @@ func (r *router) publish(from *peer, m *wamp.Message) {
 		case b.peer == from && !b.follows && (excludeMe || !given):
 		case b.peer.isTest:
 			r.deliver(b, recorded, 0)
-		default:
+		case admitted:
 			r.deliver(b, e, len(r.history))
 		}
 	}

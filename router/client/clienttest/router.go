@@ -24,6 +24,8 @@ type router struct {
 	caller    client.Identity
 	term      uint64
 	realistic bool
+	// serviceAttributes is nil until the test sets them. Until then, they do not select events.
+	serviceAttributes map[string]string
 
 	registrations, subscriptions []*binding
 	// calls are the open ones, by the id of their invocation.

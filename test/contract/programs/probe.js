@@ -66,6 +66,15 @@ const scenarios = {
     if (!await sees('asked')) return 'never';
     return seen.has('unasked') ? 'always' : 'if asked';
   },
+  async events_of_acme() {
+    const events = ['eligible acme', 'eligible globex', 'exclude acme', 'exclude globex'];
+    for (const name of events) {
+      const [verb, tenant] = name.split(' ');
+      await service.publish('com.own', [name], { excludeMe: false, [`${verb}Attributes`]: { tenant: [tenant] } });
+    }
+    await sees('exclude globex');
+    return events.filter((name) => seen.has(name)).join(', ') || 'none';
+  },
 };
 
 for (const [name, handler] of Object.entries(scenarios)) service.procedure(`com.billing.${name}`, handler);
@@ -85,7 +94,8 @@ service.procedure('com.limited', async ([name]) => {
 }, { concurrency: 2 });
 
 async function main() {
-  const client = mode === 'router' ? undefined : new TestClient(service, { realistic: mode === 'realistic' });
+  const options = { realistic: mode === 'realistic', serviceAttributes: { tenant: 'acme' } };
+  const client = mode === 'router' ? undefined : new TestClient(service, options);
   if (client) client.startJobs();
   else service.start();
   await service.ready();

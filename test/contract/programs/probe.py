@@ -124,9 +124,22 @@ async def handler_gets_own_event() -> str:
     return "always" if "unasked" in seen else "if asked"
 
 
+@scenario
+async def events_of_acme() -> str:
+    names = ["eligible acme", "eligible globex", "exclude acme", "exclude globex"]
+    for name in names:
+        verb, tenant = name.split()
+        audience: dict[str, Any] = {f"{verb}_attributes": {"tenant": [tenant]}}
+        await service.publish("com.own", name, options=PublishOptions(exclude_me=False, **audience))
+    await sees("exclude globex")
+    return ", ".join(name for name in names if name in seen)
+
+
 async def main(mode: str, *names: str) -> None:
     async with contextlib.AsyncExitStack() as stack:
-        caller: Any = service if mode == "router" else TestClient(service, realistic=mode == "realistic")
+        caller: Any = service
+        if mode != "router":
+            caller = TestClient(service, realistic=mode == "realistic", service_attributes={"tenant": "acme"})
         await stack.enter_async_context(caller)
         if mode != "router":
             await stack.enter_async_context(caller.lease())

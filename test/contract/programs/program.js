@@ -71,6 +71,9 @@ function addProcedures(service) {
   service.procedure('com.billing.count', async function* ([n]) {
     for (let i = 1; i <= n; i++) yield i;
   });
+  service.procedure('com.billing.announce', async ([name, verb, tenants]) => {
+    await service.publish('com.orders', [name], { [`${verb}Attributes`]: { tenant: tenants } });
+  });
   service.procedure('com.billing.echo', (args, kwargs) => ({ args, kwargs }));
   service.procedure('com.billing.whoami', (...[, , { details, attributes }]) => ({ authid: details.caller_authid, attributes }));
 }

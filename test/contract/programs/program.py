@@ -10,7 +10,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 from pathlib import Path
 from typing import Any
 
-from wamp_service import ApplicationError, CallError, Lease, Service, run
+from wamp_service import ApplicationError, CallError, Lease, PublishOptions, Service, run
 
 printing = threading.Lock()
 
@@ -84,6 +84,11 @@ def add_procedures(service: Service) -> None:
     @service.procedure("com.billing.whoami")
     async def whoami() -> dict[str, Any]:
         return {"authid": service.invocation.authid, "attributes": service.invocation.attributes}
+
+    @service.procedure("com.billing.announce")
+    async def announce(name: str, verb: str, tenants: list[str]) -> None:
+        audience: dict[str, Any] = {f"{verb}_attributes": {"tenant": tenants}}
+        await service.publish("com.orders", name, options=PublishOptions(**audience))
 
     @service.procedure("com.billing.echo")
     async def echo(*args: Any, **kwargs: Any) -> dict[str, Any]:

@@ -38,6 +38,14 @@ func billing() *client.Service {
 	service.Procedure("com.billing.fail", client.Func(fail))
 	service.Procedure("com.billing.block", timed(service, func(_ context.Context, d time.Duration) { time.Sleep(d) }))
 	service.Procedure("com.billing.count", client.Func(count))
+	service.Procedure("com.billing.announce", func(ctx context.Context, call *client.Invocation) (any, error) {
+		var name, verb string
+		var tenants any
+		if err := call.Decode(&name, &verb, &tenants); err != nil {
+			return nil, err
+		}
+		return nil, service.Publish(ctx, "com.orders", name, client.Options{verb + "_tenant": tenants})
+	})
 	service.Procedure("com.billing.echo", echo)
 	service.Procedure("com.billing.whoami", func(_ context.Context, call *client.Invocation) (any, error) {
 		return map[string]any{"authid": call.Caller().AuthID, "attributes": call.Caller().Attributes}, nil

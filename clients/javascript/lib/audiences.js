@@ -29,7 +29,7 @@ function attributeIn(option) {
  * @param {PublishOptions} options
  */
 function toAttributeOptions(options) {
-  /** @type {Record<string, string[]>} */
+  /** @type {Record<string, unknown>} */
   const converted = {};
   for (const option of ATTRIBUTE_OPTIONS) {
     const given = options[option];

@@ -37,10 +37,10 @@ HELM_FLAGS ?=
 DEPLOY_KUBECONFIG = $(or $(KUBECONFIG:~/%=$(HOME)/%),$(HOME)/.kube/config)
 
 .PHONY: deploy
-deploy: kube-tool ## Install this checkout into kubectl's current cluster: kind, k3d, minikube, or any with IMAGE_REGISTRY= (NAMESPACE=, HELM_FLAGS=)
+deploy: kube-tool ## Install this checkout into kubectl's current cluster: kind, k3d, minikube, or any with IMAGE_REGISTRY= (NAMESPACE=, HELM_FLAGS=, EXTRA_IMAGES=)
 	@cd $(TEST_SRC) && go build -o '$(CURDIR)/bin/deploy' ./cmd/deploy
 	@KUBECONFIG='$(DEPLOY_KUBECONFIG)' bin/deploy -repo . -kube $(KUBE) -images $(IMAGE_DIR)/deploy -image-registry '$(IMAGE_REGISTRY)' \
-		-kubeconfig '$(filter-out $(KUBE_KUBECONFIG),$(DEPLOY_KUBECONFIG))' -namespace '$(NAMESPACE)' -- $(HELM_FLAGS)
+		-kubeconfig '$(filter-out $(KUBE_KUBECONFIG),$(DEPLOY_KUBECONFIG))' -namespace '$(NAMESPACE)' -extra-images '$(EXTRA_IMAGES)' -- $(HELM_FLAGS)
 
 # Some steps alone, also those of e2e-long: make e2e E2E_RUN='TestOneDealer/(Set_up|Traffic|Scale)'
 E2E_RUN ?=

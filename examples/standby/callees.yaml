@@ -1,5 +1,6 @@
 # Two callees that answer with the name of their pod. The command wamp stands in for your own program.
-# Its image is built by: make images EXTRA_IMAGES=wamp=./cmd/wamp
+# Its image comes from: make deploy EXTRA_IMAGES=wamp=./cmd/wamp
+# With IMAGE_REGISTRY, write that registry in place of ghcr.io/wamp-operator below.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: greeter}

@@ -10,7 +10,7 @@ import (
 )
 
 // deploy runs Deploy with scripts in place of all programs, and returns their command lines.
-func deploy(t *testing.T, current, architectures, program string) (string, error) {
+func deploy(t *testing.T, current, architectures, program string, extra ...string) (string, error) {
 	t.Helper()
 	dir := t.TempDir()
 	log := filepath.Join(dir, "log")
@@ -24,7 +24,7 @@ func deploy(t *testing.T, current, architectures, program string) (string, error
 		}
 	}
 	t.Setenv("PATH", dir)
-	d := &Demo{Screen: NewScreen(io.Discard), Cluster: &Cluster{Kubeconfig: "somewhere", Repo: "../.."}, Images: &Images{Dir: dir}}
+	d := &Demo{Screen: NewScreen(io.Discard), Cluster: &Cluster{Kubeconfig: "somewhere", Repo: "../.."}, Images: &Images{Dir: dir, Extra: extra}}
 	failed := d.Deploy(t.Context(), "operators", "--set", "replicas=2")
 	commands, err := os.ReadFile(log)
 	if err != nil {
@@ -87,5 +87,20 @@ func TestDeployWarnsOfDeletedValues(t *testing.T) {
 		if got := keepsDeletedValues(strings.Fields(flags)); got != want {
 			t.Errorf("%s warns: %t, want %t", flags, got, want)
 		}
+	}
+}
+
+// The README's callees need their image under the name that their manifest has.
+func TestDeployProvidesExtraImages(t *testing.T) {
+	const extra = "wamp=./cmd/wamp"
+	commands, err := deploy(t, "kind-lab", "arm64", "one", extra)
+	want := regexp.MustCompile(`-tag dev -arch arm64 ` + extra + `\n(?:.*\n)*kind load .*router.tar \S+/wamp.tar\nhelm upgrade`)
+	if err != nil || !want.MatchString(commands) {
+		t.Errorf("error %v after:\n%s", err, commands)
+	}
+	images := Images{Extra: []string{extra}, deployed: true, tag: "1.2.3"}
+	manifest, err := os.ReadFile("../../examples/standby/callees.yaml")
+	if err != nil || !strings.Contains(string(manifest), "image: "+images.ref("wamp")+"\n") {
+		t.Errorf("callees.yaml does not use %s: %v", images.ref("wamp"), err)
 	}
 }

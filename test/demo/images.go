@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
+	"strings"
 )
 
 // Images are the three images of the demonstration: operator, routers, and the WAMP application.
@@ -19,6 +21,8 @@ type Images struct {
 	Repository string
 	// Dir is where the archives are written.
 	Dir string
+	// Extra are further images that Deploy provides with the tag dev, each as NAME=SOURCE.
+	Extra []string
 
 	// deployed images lack the application, and have their digest in their tag: nodes do not pull a tag again.
 	deployed bool
@@ -35,6 +39,16 @@ var imageSources = []string{"wamp-operator=./cmd/wamp-operator", "wamp-router=./
 var imageNames = []string{"wamp-operator", "wamp-router", "wamp-demo"}
 
 func (i *Images) names() []string {
+	names := slices.Clone(i.ownNames())
+	for _, extra := range i.Extra {
+		name, _, _ := strings.Cut(extra, "=")
+		names = append(names, name)
+	}
+	return names
+}
+
+// ownNames returns the names without those of Extra.
+func (i *Images) ownNames() []string {
 	if i.deployed {
 		return imageNames[:2]
 	}
@@ -54,7 +68,13 @@ func (i *Images) Router() string { return i.ref("wamp-router") }
 // Demo is the image of the WAMP application.
 func (i *Images) Demo() string { return i.ref("wamp-demo") }
 
-func (i *Images) ref(name string) string     { return i.repository() + "/" + name + ":" + i.tag }
+func (i *Images) ref(name string) string {
+	if !slices.Contains(i.ownNames(), name) {
+		return i.repository() + "/" + name + ":dev"
+	}
+	return i.repository() + "/" + name + ":" + i.tag
+}
+
 func (i *Images) archive(name string) string { return filepath.Join(i.Dir, name+".tar") }
 
 // values are what helm has to be told: nothing for images with the names that the chart expects.
@@ -91,20 +111,33 @@ func (i *Images) Build(ctx context.Context, c *Cluster, progress io.Writer) erro
 	if err := i.build(ctx, c, progress, i.tag+",dev"); err != nil || !i.deployed {
 		return err
 	}
+	if len(i.Extra) > 0 {
+		if err := i.write(ctx, c, progress, "dev", i.Extra); err != nil {
+			return err
+		}
+	}
 	i.tag += "-dev." + i.digest
 	return i.build(ctx, c, progress, i.tag)
 }
 
-// build writes the archives, and sets their digest. The programs report i.tag as their version.
-func (i *Images) build(ctx context.Context, c *Cluster, progress io.Writer, tags string) error {
+// write writes an archive for each source. The programs report i.tag as their version.
+func (i *Images) write(ctx context.Context, c *Cluster, progress io.Writer, tags string, sources []string) error {
 	args := []string{"run", "./hack/images", "-out", i.Dir, "-repo", i.repository(), "-version", "v" + i.tag, "-tag", tags, "-arch", cmp.Or(i.arch, runtime.GOARCH)}
-	build := c.Command(ctx, "go", append(args, imageSources[:len(i.names())]...)...)
+	build := c.Command(ctx, "go", append(args, sources...)...)
 	build.Stdout, build.Stderr = io.Discard, progress
 	if err := build.Run(); err != nil {
 		return fmt.Errorf("building images: %w", err)
 	}
+	return nil
+}
+
+// build writes the archives of ownNames, and sets their digest.
+func (i *Images) build(ctx context.Context, c *Cluster, progress io.Writer, tags string) error {
+	if err := i.write(ctx, c, progress, tags, imageSources[:len(i.ownNames())]); err != nil {
+		return err
+	}
 	sum := sha256.New()
-	for _, name := range i.names() {
+	for _, name := range i.ownNames() {
 		f, err := os.Open(i.archive(name))
 		if err != nil {
 			return err

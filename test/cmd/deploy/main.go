@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 
 	"github.com/wamp-operator/wamp-operator/test/demo"
@@ -24,7 +25,9 @@ func main() {
 	flag.StringVar(&images.Dir, "images", "", "directory for image archives (required)")
 	flag.StringVar(&images.Repository, "image-registry", "", "prefix of the image names, to which the images are pushed")
 	namespace := flag.String("namespace", "wamp-system", "namespace of the operator")
+	extra := flag.String("extra-images", "", "further images, each as NAME=SOURCE, separated by spaces")
 	flag.Parse()
+	images.Extra = strings.Fields(*extra)
 	if cluster.Tool == "" || images.Dir == "" {
 		flag.Usage()
 		os.Exit(2)

@@ -26,6 +26,8 @@ that the routers of the WampClusters in the namespace report.`,
 			v := &render.Versions{Client: versionString()}
 			if !onlyClient {
 				if err := p.versions(cmd, v, everywhere); err != nil {
+					// Standard output stays empty, so that no script takes a part of the report for the whole.
+					cmd.PrintErrln("kubectl-wamp", v.Client)
 					return err
 				}
 			}

@@ -1,0 +1,89 @@
+package chart
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	"sigs.k8s.io/yaml"
+)
+
+const renamingKustomization = `
+namePrefix: lab-
+configurations: [references.yaml]
+resources: [resources.yaml]
+secretGenerator: [{name: target}]
+configMapGenerator: [{name: target}]
+`
+
+const referencedObjects = `
+{apiVersion: v1, kind: ServiceAccount, metadata: {name: target}}
+---
+{apiVersion: cert-manager.io/v1, kind: Issuer, metadata: {name: target}}
+`
+
+// referencePath matches the path of a field that names another object.
+var referencePath = regexp.MustCompile(`(Ref/name|Secrets/name|/serviceAccount/name|/secretName|/configMapName)$`)
+
+// withAllReferences returns a value of a schema in which each reference names "target", or nil if the schema has no reference.
+func withAllReferences(path string, schema *apiextensionsv1.JSONSchemaProps) any {
+	if referencePath.MatchString(path) {
+		return "target"
+	}
+	if schema.Items != nil {
+		if item := withAllReferences(path, schema.Items.Schema); item != nil {
+			return []any{item}
+		}
+	}
+	fields := map[string]any{}
+	for name, property := range schema.Properties {
+		if value := withAllReferences(path+"/"+name, &property); value != nil {
+			fields[name] = value
+		}
+	}
+	if len(fields) == 0 {
+		return nil
+	}
+	return fields
+}
+
+// With config/kustomize/references.yaml, each reference that the CRDs have follows its renamed object.
+func TestKustomizeUpdatesAllReferences(t *testing.T) {
+	serve(t) // says how to have kubectl when it is not there
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	files, err := filepath.Glob("../../config/crd/wamp-operator.io_*.yaml")
+	check(err)
+	resources := []string{referencedObjects}
+	for _, file := range files {
+		content, err := os.ReadFile(file)
+		check(err)
+		var crd apiextensionsv1.CustomResourceDefinition
+		check(yaml.Unmarshal(content, &crd))
+		spec := crd.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties["spec"]
+		resource, err := yaml.Marshal(map[string]any{
+			"apiVersion": "wamp-operator.io/v1alpha1",
+			"kind":       crd.Spec.Names.Kind,
+			"metadata":   map[string]string{"name": "target"},
+			"spec":       withAllReferences("spec", &spec),
+		})
+		check(err)
+		resources = append(resources, string(resource))
+	}
+	dir := t.TempDir()
+	check(os.CopyFS(dir, os.DirFS("../../config/kustomize")))
+	check(os.WriteFile(filepath.Join(dir, "kustomization.yaml"), []byte(renamingKustomization), 0o600))
+	check(os.WriteFile(filepath.Join(dir, "resources.yaml"), []byte(strings.Join(resources, "---\n")), 0o600))
+	out, err := exec.CommandContext(t.Context(), filepath.Join(os.Getenv("KUBEBUILDER_ASSETS"), "kubectl"), "kustomize", dir).CombinedOutput()
+	if err != nil || strings.Contains(string(out), ": target") || !strings.Contains(string(out), "secretName: lab-target-") {
+		t.Errorf("not all references are updated (%v):\n%s", err, out)
+	}
+}

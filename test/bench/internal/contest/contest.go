@@ -148,6 +148,9 @@ func (cfg Config) round(ctx context.Context, w Work, e Entry, s *set, profile st
 		Callers: w.Callers, InFlight: w.InFlight, Callees: w.Callees, Size: w.Size, Records: w.Records, Events: w.Events,
 		Warmup: cfg.Warmup, Duration: cfg.Duration, Servers: s.pids,
 	}
+	if e.Server == NATS {
+		spec.Callees = w.activeCallees(cfg.Policy)
+	}
 	if e.Replicas > 2 {
 		spec.Spread = addresses
 	}
@@ -171,7 +174,13 @@ func (cfg Config) round(ctx context.Context, w Work, e Entry, s *set, profile st
 		}
 	}
 	report := &load.Report{}
-	return report, generate(ctx, spec, report, "generate")
+	if err := generate(ctx, spec, report, "generate"); err != nil {
+		return nil, err
+	}
+	if want := w.activeCallees(cfg.Policy); !w.Events && e.Server != Relay && report.ActiveCallees != want {
+		fmt.Fprintf(cfg.Out, "%v, %v: %d callees got calls instead of %d, so this round is not comparable\n", w, e, report.ActiveCallees, want)
+	}
+	return report, nil
 }
 
 // generate runs a load generator, a process of its own, and reads its report.

@@ -25,7 +25,7 @@ type fleetFigure struct {
 var fleetFigures = []fleetFigure{
 	{"CPU to connect", "µs", func(r *load.FleetReport) float64 { return micros(r.Connect) }, 1.5},
 	{"memory", "KiB", func(r *load.FleetReport) float64 { return float64(r.Memory) / 1024 }, 0.45},
-	{"CPU after a lost server", "µs", func(r *load.FleetReport) float64 { return micros(r.Lost) }, 1.5},
+	{"CPU after a lost server", "µs", func(r *load.FleetReport) float64 { return micros(r.Lost) }, 1.3},
 }
 
 // medians returns a figure of a server, and the median of its ratios to nats-server, which is 0 if that took no part.

@@ -47,6 +47,15 @@ func (w Work) String() string {
 // secure reports whether clients connect with TLS.
 func (w Work) secure() bool { return w.Only.Protocol == wire.SecureWeb }
 
+// activeCallees returns how many callees get calls under a policy. A queue group has no standby, so nats-server gets only these.
+// With more, it would spread the calls, and could join fewer of them in one write.
+func (w Work) activeCallees(policy string) int {
+	if !w.Events && (policy == "first" || policy == "last") {
+		return 1
+	}
+	return w.Callees
+}
+
 func calls(callers, inFlight, callees, size int) Work {
 	return Work{Callers: callers, InFlight: inFlight, Callees: callees, Payload: wire.Payload{Size: size}}
 }

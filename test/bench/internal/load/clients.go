@@ -10,10 +10,15 @@ import (
 
 // callee answers every call with its own arguments.
 func (g *generator) callee(codec wire.Codec) loop.Handler {
+	counted := false
 	return func(c *loop.Conn, b []byte) (int, error) {
 		return each(codec, b, func(m *wire.Message) error {
 			switch m.Kind {
 			case wire.Invocation:
+				if g.measuring && !counted {
+					counted = true
+					g.activeCallees++
+				}
 				c.Out = codec.Answer(c.Out, m)
 				c.Flush()
 			case wire.Ping:

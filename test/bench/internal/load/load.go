@@ -47,6 +47,8 @@ type Report struct {
 	ServerWrites  uint64 // system calls
 	GeneratorCPU  time.Duration
 	GeneratorBusy float64 // the part of the time for which the generator's thread ran
+	// ActiveCallees is the number of callees that got a call.
+	ActiveCallees int
 }
 
 // drain is how long an answer may be late at the end; then the call counts as dropped.
@@ -64,6 +66,7 @@ type generator struct {
 	// measuring and sending are the phases; a call that is answered while measuring counts.
 	measuring, sending bool
 	calls              uint64
+	activeCallees      int
 	errors             map[string]uint64
 	latency            loadgen.Histogram
 }
@@ -107,6 +110,7 @@ func Run(spec Spec) (*Report, error) {
 		ServerCPU: process.CPU(spec.Servers...) - before, GeneratorCPU: process.Own() - own,
 		P50: g.latency.Quantile(0.5), P99: g.latency.Quantile(0.99), P999: g.latency.Quantile(0.999),
 	}
+	r.ActiveCallees = g.activeCallees
 	r.ServerWrites = process.Writes(spec.Servers...) - writes
 	r.GeneratorBusy = r.GeneratorCPU.Seconds() / r.Seconds
 	return r, g.end()

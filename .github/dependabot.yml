@@ -4,12 +4,8 @@ updates:
 - package-ecosystem: gomod
   directories: [/, /test] # the module in test requires the main one, so they change together
   schedule: {interval: weekly}
-  groups:
-    kubernetes:
-      patterns: [k8s.io/*, sigs.k8s.io/*]
-    others:
-      patterns: ["*"]
-      exclude-patterns: [k8s.io/*, sigs.k8s.io/*]
+  # Each version is a minimum for users of the Go client. So only security updates, which this limit exempts, are proposed.
+  open-pull-requests-limit: 0
 - package-ecosystem: gomod
   directory: /hack/tools
   schedule: {interval: monthly}

@@ -13,6 +13,7 @@
 //	routes.txt         the HTTP routes of a router's ports, with the status that a plain request gets
 //	goapi.txt          the exported Go API of api/v1alpha1 and the packages below it, with JSON names
 //	packages.apidiff.gz every importable package, for apidiff (see the package goapi)
+//	go.mod.txt         a copy of go.mod, whose versions are minimums for users of the Go client
 //	incompatible.txt   changes to those packages that a later release has made permanent
 //
 // testdata/runs has a file for each release with command lines, their standard output and their exit

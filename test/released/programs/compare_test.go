@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"flag"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"go.uber.org/goleak"
@@ -55,8 +56,14 @@ type scenario struct {
 	wrongOutcome string
 }
 
+// releasesWithRemedies have programs that conflict with those of a later release. The list never grows.
+var releasesWithRemedies = []string{"0.6.0", "0.7.0"}
+
 // compare plays a scenario with this source, and with its release as the control.
 func compare(t *testing.T, s scenario) {
+	if s.remedy+s.remedyDocuments != "" && !slices.Contains(releasesWithRemedies, s.release) {
+		t.Fatalf("a program of %s needs a remedy, so the change has to be opt-in", s.release)
+	}
 	if *bin == "" {
 		t.Skip("make test-programs runs this test")
 	}

@@ -123,8 +123,12 @@ func writeRelease(t *testing.T, release string) {
 			t.Fatal(err)
 		}
 	}
+	copies := map[string]string{"go.mod.txt": "go.mod"}
 	for file, document := range documents {
-		content, err := os.ReadFile(filepath.Join(root, document.path))
+		copies[file] = document.path
+	}
+	for file, path := range copies {
+		content, err := os.ReadFile(filepath.Join(root, path))
 		if err == nil {
 			err = os.WriteFile(filepath.Join(release, file), content, 0o644)
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/internal/inspect"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/ui"
 )
 
@@ -95,6 +96,8 @@ type pageSource struct {
 	declared []ui.Declaration
 	getters  map[string]getter // by the name of the pod
 }
+
+var _ view.CommandSource = (*pageSource)(nil)
 
 // getter connects to one router. It is kept, with its connections, as long as the pod and the token are the same.
 type getter struct {

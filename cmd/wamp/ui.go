@@ -12,6 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/ui"
 )
 
@@ -56,6 +57,8 @@ type pageSource struct {
 	attached time.Time
 	served   ui.Cluster // the name and the declarations, as they were then
 }
+
+var _ view.CommandSource = (*pageSource)(nil)
 
 // Look implements ui.Source.
 func (s *pageSource) Look(ctx context.Context) (*ui.Cluster, error) {

@@ -3,6 +3,7 @@ package broker
 import (
 	"context"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/fanout"
 )
 
@@ -12,6 +13,8 @@ type backpressure struct {
 	slow   *subscription // a subscriber whose connection is full, if any
 	keptUp bool          // there is a subscriber whose connection is not
 }
+
+var _ contract.SlowSubscriber = backpressure{}
 
 // OthersKeepUp reports whether a wait for the slow subscriber delays others on this replica.
 func (b backpressure) OthersKeepUp() bool { return b.keptUp }

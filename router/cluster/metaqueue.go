@@ -20,12 +20,6 @@ const (
 	maxActivationDelay = 50 * time.Millisecond
 )
 
-// metaFilter is a Host that gets only the meta events that it wants. Host is released, so it cannot get this method.
-type metaFilter interface {
-	// WantsMeta must not block, nor call the node.
-	WantsMeta(realm string, kind control.MetaKind) bool
-}
-
 // metaQueue passes meta events to one goroutine, without blocking the senders.
 type metaQueue struct {
 	wake chan struct{} // contains a token if events may be waiting

@@ -29,6 +29,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/fabric"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/nodehost"
 )
 
 // tickInterval is the interval between ticks of the machine.
@@ -144,13 +145,13 @@ func Start(c Config) (*Node, error) {
 	d.node = n
 	n.host = c.Host
 	n.answers = new(backlog.Via)
-	if observer, ok := c.Host.(peerObserver); ok {
+	if observer, ok := c.Host.(nodehost.PeerObserver); ok {
 		observer.ObservePeers(n.livePeers)
 	}
-	if observer, ok := c.Host.(reunionObserver); ok {
+	if observer, ok := c.Host.(nodehost.ReunionObserver); ok {
 		n.m.OnReunion = observer.Reunited
 	}
-	if filter, ok := c.Host.(metaFilter); ok {
+	if filter, ok := c.Host.(nodehost.MetaFilter); ok {
 		n.m.WantsEvent = filter.WantsMeta
 	}
 	n.logger = c.Logger

@@ -4,13 +4,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/nodehost"
 )
-
-// noteReceiver is a Host that receives what others pass to SendNote. Host is released, so it cannot get this method.
-type noteReceiver interface {
-	// ReceiveNote must not block. The content is valid only during the call.
-	ReceiveNote(from *registry.Member, content string)
-}
 
 // SendNote sends a part of this router's history to another one, and reports whether a link has taken it.
 func (n *Node) SendNote(to *registry.Member, content string) bool {
@@ -22,7 +17,7 @@ func (n *Node) receiveNote(from *registry.Member, f *wire.Frame) bool {
 	if f.Kind != wire.KindNote {
 		return false
 	}
-	receiver, ok := n.host.(noteReceiver)
+	receiver, ok := n.host.(nodehost.NoteReceiver)
 	if ok {
 		receiver.ReceiveNote(from, f.Note().Content)
 	}

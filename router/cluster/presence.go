@@ -6,17 +6,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/barrier"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/events"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 )
 
 // Package barrier explains how the calls and events of a session stay between its on_join and its on_leave. This file
 // has the methods that a session uses for that, and connects the barriers with the queues of the node.
-
-// reunionObserver is a Host that corrects the presence of its sessions. Host is released, so it cannot get this method.
-type reunionObserver interface {
-	// Reunited must not block.
-	Reunited(contract.Reunion)
-}
 
 // SubscribedElsewhere reports whether a topic has a subscriber on another replica.
 func (r *Realm) SubscribedElsewhere(topic string) bool {

@@ -10,6 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/slowmeta"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -28,6 +29,11 @@ type failoverRealm interface {
 }
 
 var _ failoverRealm = (*cluster.Realm)(nil)
+
+var _ interface {
+	slowmeta.Procedures
+	slowmeta.CancelableProcedures
+} = (*Meta)(nil)
 
 func calleeDetails(n registry.CalleeName) map[string]any {
 	return map[string]any{"session": uint64(n.Session), "instance": n.Instance, "name": n.String()}

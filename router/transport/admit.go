@@ -10,6 +10,8 @@ import (
 	"net/netip"
 	"sync/atomic"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
 )
 
 // pendingConn is a connection from its acceptance to the end of its handshake, or to its end when
@@ -199,7 +201,7 @@ func (s *Server) sendRefusal(a *pendingConn, why error) {
 	default:
 		return
 	}
-	if half, ok := nc.(interface{ CloseWrite() error }); ok && half.CloseWrite() == nil {
+	if half, ok := nc.(socket.HalfCloser); ok && half.CloseWrite() == nil {
 		drain(nc)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
 )
 
 const (
@@ -156,7 +157,7 @@ func (p *conn) end(err error) {
 	if p.loop != nil {
 		nc = &p.loop.stream
 	}
-	if half, ok := nc.(interface{ CloseWrite() error }); ok && err == nil && half.CloseWrite() == nil {
+	if half, ok := nc.(socket.HalfCloser); ok && err == nil && half.CloseWrite() == nil {
 		drain(nc)
 	}
 	_ = nc.Close()

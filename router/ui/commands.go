@@ -9,15 +9,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// commandSource is a Source that knows how its user reaches the cluster from a shell.
-type commandSource interface {
-	// CommandLine returns the words that begin a command, or nil if the user has no such command.
-	//
-	// For calls, events, rebalance, switchover and top they select the cluster. For drain, undrain and explain, a resource and
-	// its namespace follow. For describe, the name of a router follows.
-	CommandLine(verb string) []string
-}
-
 // command is one that a page shows for copying. The page never runs it.
 type command struct {
 	Purpose string `json:"purpose"`
@@ -26,7 +17,7 @@ type command struct {
 
 // command returns a list with one command, or nil if the user has no such command or could not paste it safely.
 func (h *hub) command(purpose, verb string, arguments ...string) []command {
-	source, known := h.source.(commandSource)
+	source, known := h.source.(view.CommandSource)
 	if !known {
 		return nil
 	}

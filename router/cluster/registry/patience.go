@@ -1,6 +1,10 @@
 package registry
 
-import "time"
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+)
 
 // After a pause, an owner must make sure that it was not replaced. That takes a round trip within one run of its process,
 // which routers that take turns on a processor never complete. But a router that is short of CPU announces that, and the
@@ -10,11 +14,6 @@ import "time"
 // Links can still break for other reasons during the pause. That is a split, in which each side has its own rotation unless
 // the partition policy is Majority. A grant would outlast the split. So grants, and all decisions with Majority, wait for the
 // round trip.
-
-// patientLink is a Link that knows until when its member waits for this replica. Link is released, and gains no method.
-type patientLink interface {
-	PatientUntil() time.Time
-}
 
 // PeersArePatient reports whether this replica has links, and no member that it is linked to can have given it up for its
 // silence. It is false in Majority mode. It takes no lock.
@@ -29,7 +28,7 @@ func (t *Table) PeersArePatient(now time.Time) bool {
 		if current == nil || !m.Connected.Load() {
 			return true
 		}
-		l, ok := (*current).(patientLink)
+		l, ok := (*current).(contract.PatientLink)
 		patient = ok && now.Before(l.PatientUntil())
 		return patient
 	})

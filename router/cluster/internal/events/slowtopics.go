@@ -10,6 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/fanout"
 )
 
@@ -144,7 +145,7 @@ type reportedTopic struct {
 // reportSlow reports to the publisher's router that a subscriber here is slow, and again when it
 // is not any more.
 func (r *Router) reportSlow(from *registry.Member, k topicKey, room Waiter) {
-	others, ok := room.(interface{ OthersKeepUp() bool })
+	others, ok := room.(contract.SlowSubscriber)
 	before := r.reportedTopics.report(reportedTopic{k, from}, reportOf(ok && others.OthersKeepUp()))
 	if before != noneSlow {
 		return // a goroutine waits for the end already

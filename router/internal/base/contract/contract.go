@@ -5,7 +5,11 @@
 // implementation of the released interfaces, the cluster uses the adapters in calls/adapters.go. A new method is
 // added here and to its adapter, and needs no type assertion of its own.
 //
-// No method blocks or calls the cluster.
+// None of those methods blocks or calls the cluster.
+//
+// The package also names optional interfaces that other layers find by type assertion. Each implementation has a
+// declaration `var _`, since a changed signature would otherwise compile and turn the feature off. Packages nodehost and
+// slowmeta have the interfaces that need types of higher layers.
 package contract
 
 import (

@@ -29,9 +29,14 @@ type Conn interface {
 	Drop(why string)
 }
 
+// Source is a connection that can be watched.
+type Source interface {
+	Liveness() Conn
+}
+
 // Of returns the Conn of a connection of package transport, and nil for any other.
 func Of(conn any) Conn {
-	if c, ok := conn.(interface{ Liveness() Conn }); ok {
+	if c, ok := conn.(Source); ok {
 		return c.Liveness()
 	}
 	return nil

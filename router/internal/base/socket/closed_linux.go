@@ -12,7 +12,7 @@ import (
 func PeerClosed(conn net.Conn) bool {
 	c, ok := conn.(syscall.Conn)
 	if !ok {
-		inMemory, ok := conn.(interface{ PeerClosed() bool })
+		inMemory, ok := conn.(CloseDetector)
 		return ok && inMemory.PeerClosed()
 	}
 	raw, err := c.SyscallConn()

@@ -37,7 +37,7 @@ type TCPState struct {
 // control calls f with the descriptor of conn, if it has one and is open.
 func control(conn net.Conn, f func(fd uintptr)) {
 	switch c := conn.(type) {
-	case interface{ Control(func(fd uintptr)) }:
+	case Controller:
 		c.Control(f)
 	case syscall.Conn:
 		if raw, err := c.SyscallConn(); err == nil {

@@ -5,6 +5,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/admin"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/nodehost"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -12,6 +13,13 @@ import (
 func (r *Set) Host() cluster.Host { return host{r} }
 
 type host struct{ *Set }
+
+var _ interface {
+	nodehost.MetaFilter
+	nodehost.NoteReceiver
+	nodehost.PeerObserver
+	nodehost.ReunionObserver
+} = host{}
 
 // in calls f for a realm that was served on this replica at some time.
 func (h host) in(name string, f func(*Realm)) {

@@ -1,0 +1,17 @@
+package socket
+
+// Controller is a net.Conn that has a descriptor, but is no syscall.Conn.
+type Controller interface {
+	// Control calls f with the descriptor, unless the connection is closed.
+	Control(f func(fd uintptr))
+}
+
+// CloseDetector is a net.Conn that knows by itself what [PeerClosed] reports.
+type CloseDetector interface {
+	PeerClosed() bool
+}
+
+// HalfCloser is a net.Conn whose writing half can be closed alone.
+type HalfCloser interface {
+	CloseWrite() error
+}

@@ -52,7 +52,7 @@
 //
 // # Adding a property of a call
 //
-// The dealer reads the options of a CALL into a [Call] (dealer/options.go). The rest is in record.go: newRecord
+// The dealer reads the options of a CALL into a [Call] (dealer/caller_options.go). The rest is in record.go: newRecord
 // copies what must survive a wait or a refusal, and newWaitState passes on what decides the order of waiting calls
 // (compare and Class in waiting/call.go). A property that restricts the callees also concerns choose.go. A property
 // needs a field in package wire only if another router must know it. An idempotent call that was lost gets a new

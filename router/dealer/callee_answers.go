@@ -1,0 +1,120 @@
+package dealer
+
+import (
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// endInvocation removes an invocation, and writes queued calls that waited for it. Called with mu
+// held.
+func (cl *calleeSide) endInvocation(id wamp.ID) invocation {
+	inv, ok := cl.invocations.Take(id)
+	if ok {
+		cl.beginGap(&inv)
+		inv.registration.addOpen(-1)
+		cl.dealer.finished(inv.registration)
+		cl.releaseAbandoned(&inv)
+		if inv.overdue {
+			inv.registration.addOverdue(-1)
+		}
+		cl.ends(inv.registration)
+		if len(inv.registration.queue) > 0 {
+			cl.dispatch(inv.registration)
+		}
+	}
+	return inv
+}
+
+// Yield handles YIELD. A YIELD without an open invocation is ignored: the call may have ended while
+// it was in transit (WAMP basic profile, "YIELD").
+func (cl *calleeSide) Yield(m *wamp.Message) {
+	cl.answer = cluster.Answer{Via: cl.session.Via(), Payload: m.Payload}
+	if hasEntries(m.Dict) && !cl.yieldOptions(m.Dict) {
+		return
+	}
+	if cl.answer.Progress {
+		cl.progress(m.Request)
+		return
+	}
+	cl.mu.Lock()
+	inv := cl.endInvocation(m.Request)
+	cl.answer.Served = inv.answered(cl.answer.Via, false)
+	if inv.isSlow(cl.answer.Served) {
+		cl.recordDelivery(&inv, "")
+	}
+	inv.span.End("")
+	cl.recordAnswer(&inv, "")
+	cl.unlock(cl.answer.Via)
+	if inv.caller != nil {
+		inv.caller.Answer(&cl.answer)
+		inv.copy.release()
+	}
+}
+
+// yieldOptions reads YIELD.Options into cl.answer. It returns false when the session was aborted.
+func (cl *calleeSide) yieldOptions(options wamp.Dict) bool {
+	passthru := false
+	transparent := false
+	for key, value := range options.All() {
+		switch key {
+		case "progress":
+			cl.answer.Progress, _ = value.Bool()
+		case "ppt_scheme":
+			passthru = isScheme(value)
+		case "enc_algo":
+			transparent = !value.IsNull()
+		}
+	}
+	if !passthru && !transparent {
+		return true
+	}
+	if passthru && !cl.session.Has(calleePPT) {
+		cl.session.Abort("YIELD with ppt_scheme: " + unannouncedPPT("callee"))
+		return false
+	}
+	w := wamp.StartDict(cl.session.Format(), cl.dict[:0])
+	copyPassthru(&w, options)
+	cl.answer.Details = w.Dict()
+	cl.dict = cl.answer.Details.Raw
+	return true
+}
+
+// Error handles ERROR of an INVOCATION.
+func (cl *calleeSide) Error(m *wamp.Message) {
+	if hasEntries(m.Dict) && !cl.session.Has(calleePPT) && isPassthru(m.Dict) {
+		cl.session.Abort("ERROR with ppt_scheme: " + unannouncedPPT("callee"))
+		return
+	}
+	uri, payload := refusals.PassedOn(m.URI, m.Payload)
+	cl.mu.Lock()
+	inv := cl.endInvocation(m.Request)
+	served := inv.answered(cl.session.Via(), true)
+	if inv.span != nil {
+		inv.span.End(strings.Clone(m.URI))
+	}
+	cl.recordAnswer(&inv, inv.ownError(m))
+	cl.recordDelivery(&inv, uri)
+	back := uri == wamp.ErrUnavailable && inv.copy != nil && inv.copy.reroute && inv.caller.Open() && !flaw.Is(flaw.NoReroute)
+	if back {
+		cl.detach(&inv.copy.delivery)
+	}
+	cl.unlock(cl.session.Via())
+	switch {
+	case inv.caller == nil:
+	case back:
+		cl.reroute(inv.copy)
+		return
+	default:
+		cl.answer = cluster.Answer{Via: cl.session.Via(), Error: uri, Details: m.Dict, Payload: payload}
+		if err := cl.session.CheckURI(m.URI, wamp.Exact); err != nil {
+			cl.answer = *failure(wamp.ErrInvalidURI, "the callee answered with an invalid error URI: "+err.Error())
+		}
+		cl.answer.Served = served
+		inv.caller.Answer(&cl.answer)
+	}
+	inv.copy.release()
+}

@@ -1,0 +1,302 @@
+package dealer
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// A registration may have a concurrency limit: the number of invocations that may be open at a time
+// (REGISTER.Options.concurrency or the declared limit, whichever is lower). Calls beyond it wait
+// at their callers' replicas.
+//
+// The queue here has calls that were accepted and cannot be written yet: before REGISTERED, or while an
+// earlier call is in transit.
+const (
+	maxQueued      = 1000     // calls that wait for one registration
+	maxQueuedBytes = 16 << 20 // and what they may take up
+	maxPieces      = 1000     // pieces of one progressive call that wait
+)
+
+// queuedCall is a queued call with the further pieces of it that have arrived.
+type queuedCall struct {
+	delivery cluster.Delivery // a copy, with the payload in the callee's serialization
+	pieces   []piece
+	memory   reservation
+	// role is the caller's role, and rules are those that allowed the call; see forbidden.
+	role  string
+	rules *auth.Realm
+	// early is set while an earlier call of the same caller has not arrived, see cluster.Delivery.
+	early bool
+	since time.Time // when it was queued; zero without traces
+}
+
+func (w *queuedCall) size() int {
+	n := len(w.delivery.Details.Raw) + w.delivery.Payload.Size()
+	for _, more := range w.pieces {
+		n += more.payload.Size()
+	}
+	return n
+}
+
+// SetConcurrency sets the declared concurrency limits by registration id. When it reports a change,
+// call ApplyDeclared for every session of the realm.
+func (d *Dealer) SetConcurrency(declared map[wamp.ID]int) (changed bool) {
+	before := d.concurrency.Load()
+	if before != nil && maps.Equal(*before, declared) || before == nil && len(declared) == 0 {
+		return false
+	}
+	d.concurrency.Store(&declared)
+	return true
+}
+
+// concurrencyLimit returns the limit of a registration whose callee requested asked; 0 is no limit.
+func (d *Dealer) concurrencyLimit(id wamp.ID, asked int) int {
+	declared := d.concurrency.Load()
+	if declared == nil {
+		return asked
+	}
+	most := (*declared)[id]
+	if most == 0 || asked > 0 && asked < most {
+		return asked
+	}
+	return most
+}
+
+// ApplyDeclared applies what is declared to the registrations of the session. Open invocations
+// continue when a limit is lowered. Queued calls are written when it is raised.
+func (cl *calleeSide) ApplyDeclared() {
+	cl.mu.Lock()
+	for _, reg := range cl.registrations {
+		cl.applyDeclaration(reg)
+		cl.dispatch(reg)
+		cl.ends(reg)
+	}
+	cl.unlock(nil)
+}
+
+// applyDeclaration applies what is declared to one registration. Called with mu held.
+func (cl *calleeSide) applyDeclaration(reg *registration) {
+	reg.declaredAs = cl.dealer.declaredID(reg)
+	reg.limit = cl.dealer.concurrencyLimit(reg.declaredAs, reg.asked)
+	reg.setPool(cl, cl.dealer.realm.Pool(reg.match, reg.uri))
+	reg.measure(cl.dealer, reg.declaredAs)
+	reg.entry = cl.entryCounts(reg.declaredAs)
+}
+
+// busy reports whether the concurrency limit is reached.
+func (r *registration) busy() bool { return r.limit > 0 && r.open >= r.limit }
+
+// enqueue queues a call. Called with mu held.
+func (cl *calleeSide) enqueue(reg *registration, d *cluster.Delivery, payload wamp.Payload) error {
+	size := payload.Size() + len(d.Details.Raw)
+	if len(reg.queue) >= maxQueued || len(reg.queue) > 0 && reg.queuedBytes+size > maxQueuedBytes {
+		return cluster.ErrBusy
+	}
+	call := *d
+	call.Must = call.Must || !reg.confirmed || d.Early // the wait is short
+	took, err := cl.reserve(&call, size)
+	if err != nil {
+		return err
+	}
+	call.Payload = payload
+	call.Must = true
+	w := &queuedCall{delivery: cloneDelivery(&call), memory: took, role: string(d.Role), rules: cl.session.Access.Load(), early: d.Early}
+	role := d.Caller.Role()
+	if role != nil {
+		w.role = string(role)
+	}
+	if cl.dealer.tracer != nil {
+		w.since = time.Now()
+	}
+	reg.queue = append(reg.queue, w)
+	cl.count(reg, 1, w.size())
+	return nil
+}
+
+// count updates the totals when calls enter or leave a queue. Called with mu held.
+func (cl *calleeSide) count(reg *registration, calls, bytes int) {
+	reg.queuedBytes += bytes
+	reg.instance.add(calls)
+	cl.queuedCalls += int32(calls)
+	cl.dealer.counts.queued.Add(int64(calls))
+	if (calls < 0 || bytes < 0) && cl.room != nil {
+		close(cl.room)
+		cl.room = nil
+	}
+}
+
+// dispatch writes queued calls as far as the concurrency limit allows. unlock answers those that could
+// not be written. Called with mu held.
+func (cl *calleeSide) dispatch(reg *registration) {
+	for reg.confirmed && !reg.busy() && cl.session.Open() { // Leave returns the calls of a session that has ended
+		w := reg.next()
+		if w == nil {
+			break
+		}
+		cl.count(reg, -1, -w.size())
+		if !w.delivery.Caller.Open() {
+			w.memory.release()
+			continue
+		}
+		err := cl.forbidden(w)
+		if !w.since.IsZero() {
+			_, parent := traceOf(w.delivery.Details)
+			cl.dealer.tracerFor(w.delivery.Details).Queued(parent, cl.dealer.name, calledURI(reg, &w.delivery), w.since)
+		}
+		if err == nil {
+			err = cl.invoke(reg, &w.delivery, w.delivery.Payload)
+		}
+		for _, more := range w.pieces {
+			if err == nil {
+				id, inv := cl.findInvocation(w.delivery.Caller)
+				err = cl.invokeNext(id, inv, more.payload, more.flags)
+			}
+		}
+		if err != nil {
+			after := cl.deferred()
+			after.unwritten = append(after.unwritten, failedDelivery{w, err})
+			continue
+		}
+		w.memory.release()
+	}
+}
+
+// next removes and returns the first queued call that may be written, or returns nil.
+func (r *registration) next() *queuedCall {
+	at := 0
+	for at < len(r.queue) && r.queue[at].early {
+		at++
+	}
+	if at == len(r.queue) {
+		return nil
+	}
+	w := r.queue[at]
+	if at == 0 {
+		r.queue[0] = nil
+		r.queue = r.queue[1:]
+	} else {
+		r.queue = slices.Delete(r.queue, at, at+1)
+	}
+	return w
+}
+
+// Release implements cluster.Callee.
+func (cl *calleeSide) Release(registration wamp.ID, caller cluster.Caller) {
+	cl.mu.Lock()
+	reg := cl.registrations[registration]
+	if reg != nil {
+		for at, w := range reg.queue {
+			if w.early && cluster.SameCall(w.delivery.Caller, caller) {
+				w.early = false
+				if !reg.confirmed || reg.busy() { // the calls that it has waited for may be queued behind it
+					reg.queue = append(slices.Delete(reg.queue, at, at+1), w)
+				}
+				cl.dispatch(reg)
+				break
+			}
+		}
+	}
+	failed := cl.after.take().unwritten // dispatch ends nothing
+	cl.mu.Unlock()
+	if len(failed) > 0 {
+		go cl.refuseDeliveries(failed) // the cluster holds locks that a returned call needs
+	}
+}
+
+// takeQueue empties the queue of a registration that ends, and returns its calls. Called with mu
+// held.
+func (cl *calleeSide) takeQueue(reg *registration) []*queuedCall {
+	queue := reg.queue
+	reg.queue = nil
+	cl.count(reg, -len(queue), -reg.queuedBytes)
+	return queue
+}
+
+// dequeue removes a canceled call from its queue. It returns nil when the call is not queued.
+// Called with mu held.
+func (cl *calleeSide) dequeue(caller cluster.Caller) *queuedCall {
+	reg, at := cl.findQueued(caller)
+	if reg == nil {
+		return nil
+	}
+	w := reg.queue[at]
+	reg.queue = append(reg.queue[:at:at], reg.queue[at+1:]...)
+	cl.count(reg, -1, -w.size())
+	return w
+}
+
+// findQueued returns the registration and the index at which a call is queued, or nil. Called with
+// mu held.
+func (cl *calleeSide) findQueued(caller cluster.Caller) (*registration, int) {
+	if cl.queuedCalls == 0 {
+		return nil, 0
+	}
+	for _, reg := range cl.registrations {
+		for i, w := range reg.queue {
+			if cluster.SameCall(w.delivery.Caller, caller) {
+				return reg, i
+			}
+		}
+	}
+	return nil, 0
+}
+
+// waitQueue waits while a queue of the session is full.
+func (cl *calleeSide) waitQueue(ctx context.Context) error {
+	cl.mu.Lock()
+	full := false
+	for _, reg := range cl.registrations {
+		full = full || len(reg.queue) >= maxQueued || reg.queuedBytes >= maxQueuedBytes
+	}
+	if !full {
+		cl.mu.Unlock()
+		return nil
+	}
+	if cl.room == nil {
+		cl.room = make(chan struct{})
+	}
+	room := cl.room
+	cl.mu.Unlock()
+	look := time.NewTimer(queuePoll)
+	defer look.Stop()
+	select {
+	case <-room:
+	case <-look.C:
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	return nil
+}
+
+// Load implements cluster.Callee.
+func (cl *calleeSide) Load(registration wamp.ID) (open, limit int) {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	reg := cl.registrations[registration]
+	if reg != nil {
+		return reg.open + len(reg.queue), reg.limit
+	}
+	return 0, 0
+}
+
+// queuePoll is how long a call waits for room in a queue before it checks again.
+const queuePoll = 100 * time.Millisecond
+
+// cloneDelivery copies a delivery, so that it can be used after Deliver has returned.
+func cloneDelivery(d *cluster.Delivery) cluster.Delivery {
+	c := *d
+	c.Via = nil
+	c.Role = nil
+	c.URI = strings.Clone(d.URI)
+	c.Details = d.Details.Clone()
+	c.Payload = d.Payload.Clone()
+	c.Tried = slices.Clone(d.Tried)
+	return c
+}

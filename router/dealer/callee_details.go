@@ -1,0 +1,54 @@
+package dealer
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// invocationDetails adds to the details of a call what depends on the callee.
+func (cl *calleeSide) invocationDetails(d *cluster.Delivery, reg *registration) wamp.Dict {
+	progress := d.Flags&cluster.ReceiveProgress != 0 && cl.session.Has(calleeProgress)
+	timeout := d.Timeout > 0 && reg.forwardTimeout
+	hidden := d.Flags&cluster.Disclosed == 0 && (!reg.discloseCaller || reg.anonymous) && namesCaller(d.Details)
+	if d.URI == "" && d.Flags&cluster.Progress == 0 && !progress && !timeout && !hidden {
+		return d.Details
+	}
+	w := wamp.StartDict(cl.session.Format(), nil)
+	if d.URI != "" {
+		w.Str("procedure", d.URI)
+	}
+	if progress {
+		w.Bool("receive_progress", true)
+	}
+	if d.Flags&cluster.Progress != 0 {
+		w.Bool("progress", true)
+	}
+	switch {
+	case timeout && cl.session.Crossbar():
+		w.Uint("timeout", (uint64(d.Timeout)+999)/1000)
+	case timeout:
+		w.Uint("timeout", uint64(d.Timeout))
+	}
+	for key, value := range d.Details.All() {
+		if !hidden || !isCaller(key) {
+			w.Value(key, value)
+		}
+	}
+	return w.Dict()
+}
+
+// isCaller reports whether key is one of the details that writeCaller writes.
+func isCaller(key string) bool {
+	return key == "caller" || key == "caller_authid" || key == "caller_authrole" || key == contract.CallerAttributes
+}
+
+// namesCaller reports whether details identify the caller. When one callee of a procedure requests
+// that, they do for all callees, and the replicas of the others remove it.
+func namesCaller(details wamp.Dict) bool {
+	if !hasEntries(details) {
+		return false
+	}
+	_, told := details.Get("caller")
+	return told
+}

@@ -1,0 +1,144 @@
+package dealer
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/callsettings"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/longcalls"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+var (
+	_ contract.QuiescingCallee = (*Client)(nil)
+	_ contract.WorkingCallee   = (*Client)(nil)
+	_ contract.ServiceCallee   = (*Client)(nil)
+	_ contract.Pingable        = (*Client)(nil)
+)
+
+// Unfinished implements contract.WorkingCallee.
+func (cl *calleeSide) Unfinished(registration wamp.ID, ended time.Time) (work contract.Work) {
+	return cl.unfinished(func(id wamp.ID, _ wamp.Match, _ string) bool { return id == registration }, ended)
+}
+
+// UnfinishedOf implements contract.ServiceCallee.
+func (cl *calleeSide) UnfinishedOf(selects func(match wamp.Match, uri string) bool, ended time.Time) contract.Work {
+	return cl.unfinished(func(_ wamp.ID, match wamp.Match, uri string) bool { return selects(match, uri) }, ended)
+}
+
+func (cl *calleeSide) unfinished(selects func(wamp.ID, wamp.Match, string) bool, ended time.Time) (work contract.Work) {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	calling := cl.whole.callsOpen.Load() > 0
+	now := backlog.Now()
+	var long []longcalls.Call
+	var ending, overlapping []wamp.ID
+	hasShort := false
+	overlapsLong := false
+	for id, inv := range cl.invocations.All() {
+		reg := inv.registration
+		a, abandoned := inv.caller.(abandonedCaller)
+		if abandoned && !a.since.After(ended) || !selects(reg.id, reg.match, reg.uri) {
+			continue
+		}
+		age := time.Duration(now - inv.since)
+		switch cl.policyOf(&inv) {
+		case callsettings.End:
+			ending = append(ending, id)
+			continue
+		case callsettings.Overlap:
+			overlapping = append(overlapping, id)
+			overlapsLong = overlapsLong || age >= longcalls.RunOutAge
+			continue
+		}
+		work.Add(contract.Work{Oldest: id, Newest: id, Calling: calling && !inv.nested && !inv.callback, HasTerm: inv.hasTerm})
+		if age < longcalls.RunOutAge && !reg.history.Summary().Slow() {
+			hasShort = true
+			continue
+		}
+		long = append(long, inv.longCall(id, age))
+	}
+	work.Long = long
+	work.HasShort = hasShort
+	work.Ending = ending
+	work.Overlapping = overlapping
+	work.OverlapsLong = overlapsLong
+	work.Gap = cl.describeGap()
+	if calling && cl.invocations.Len() > 0 {
+		work.Awaited, work.Waiting = cl.awaitedOf(selects)
+	}
+	return work
+}
+
+// awaitedOf returns the fields Awaited and Waiting of contract.Work. Called with mu held.
+func (cl *calleeSide) awaitedOf(selects func(wamp.ID, wamp.Match, string) bool) (awaited bool, waiting []string) {
+	open := map[*call]string{}
+	for _, c := range cl.whole.calls.All() {
+		if c.Open() && c.figures != nil && selects(0, c.figures.Match, c.figures.URI) {
+			open[c] = c.uri
+		}
+	}
+	if len(open) == 0 {
+		return false, nil
+	}
+	for _, inv := range cl.invocations.All() {
+		own, _ := inv.caller.(*call)
+		delete(open, own)
+	}
+	return true, slices.Collect(maps.Values(open))
+}
+
+// declaredID returns the id under which the limits and figures of a registration are declared. That of a procedure
+// which a pattern of a service selects is the id of the pattern.
+func (d *Dealer) declaredID(reg *registration) wamp.ID {
+	id, covered := d.realm.CoveredBy(reg.match, reg.uri)
+	if covered {
+		return id
+	}
+	return reg.id
+}
+
+// admitFinishing admits a call that a callee may need in order to finish. Called with mu held.
+func (cl *calleeSide) admitFinishing(d *cluster.Delivery, inv *invocation) (term uint64, ok bool) {
+	term, inv.nested = cl.admitNested(d)
+	if !inv.nested {
+		term, inv.callback = d.AdmittedAsCallback()
+	}
+	return term, inv.nested || inv.callback
+}
+
+// termDetail is the key of the term in INVOCATION.Details.
+const termDetail = "_term"
+
+// admitNested admits the session's own call during a handover, since an invocation that it has to finish may
+// need the result. Calls that were admitted so admit no others, or the handover might never end. Called with mu
+// held.
+func (cl *calleeSide) admitNested(d *cluster.Delivery) (term uint64, ok bool) {
+	c, local := d.Caller.(*call)
+	if !local || c.client.connection != cl.connection {
+		return 0, false
+	}
+	for _, inv := range cl.invocations.All() {
+		_, finishing := d.Finishing(inv.registration.id, cl.session.ID)
+		if finishing && !inv.nested && cl.policyOf(&inv) == callsettings.Wait {
+			return d.Finishing(d.Registration, cl.session.ID)
+		}
+	}
+	return 0, false
+}
+
+// withTerm adds the term to the details of an INVOCATION. It replaces a custom option of that name.
+func (cl *calleeSide) withTerm(details wamp.Dict, term uint64) wamp.Dict {
+	w := wamp.StartDict(cl.session.Format(), nil)
+	w.Uint(termDetail, term)
+	for key, value := range details.All() {
+		if key != termDetail {
+			w.Value(key, value)
+		}
+	}
+	return w.Dict()
+}

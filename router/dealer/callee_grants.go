@@ -1,0 +1,55 @@
+package dealer
+
+import (
+	"fmt"
+
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Recheck applies the current rules to a registration of the session. It revokes a registration
+// that is no longer allowed, and hides callers from a callee that may no longer know them. It may
+// be called from any goroutine.
+func (cl *calleeSide) Recheck(registration wamp.ID, match wamp.Match, uri string) {
+	cl.mu.Lock()
+	reg := cl.registrations[registration]
+	if reg == nil {
+		cl.mu.Unlock()
+		return
+	}
+	d := access.Decide(cl.session.Role(), access.Request{Action: auth.Register, Match: match, URI: uri}, reg.answer.Load())
+	reg.anonymous = !d.Allows(auth.Disclose)
+	cl.mu.Unlock()
+	if d.Refuses(auth.Register) {
+		cl.dealer.realm.NoteRevoked(cl.session.ID, match, uri)
+		cl.Revoke(registration, wamp.ErrNotAuthorized)
+	}
+}
+
+// RecheckGrant is Recheck for one of Grants.
+func (cl *calleeSide) RecheckGrant(r access.Request) {
+	cl.Recheck(cl.dealer.realm.ProcedureID(r.Match, r.URI), r.Match, r.URI)
+}
+
+// Grants returns the registrations of the session. It may be called from any goroutine.
+func (cl *calleeSide) Grants() []access.Grant {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	grants := make([]access.Grant, 0, len(cl.registrations))
+	for _, reg := range cl.registrations {
+		grants = append(grants, access.Grant{Request: access.Request{Action: auth.Register, Match: reg.match, URI: reg.uri}, Answer: &reg.answer})
+	}
+	return grants
+}
+
+// forbidden returns why a queued call is no longer allowed, or nil.
+func (cl *calleeSide) forbidden(w *queuedCall) error {
+	rules := cl.session.Access.Load()
+	procedure := w.delivery.Procedure()
+	if rules == w.rules || w.role == "" || access.CallOfRoleContinues(w.rules.Role(w.role), rules.Role(w.role), procedure) {
+		return nil
+	}
+	return &cluster.Error{URI: wamp.ErrNotAuthorized, Message: fmt.Sprintf("the role %q may no longer call %s", w.role, procedure)}
+}

@@ -1,0 +1,71 @@
+package dealer
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/ring"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Quiesce stops new invocations and REGISTERs before the session is closed. Open invocations and
+// queued calls continue.
+func (cl *calleeSide) Quiesce() {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	cl.quiescing = true
+}
+
+// Quiescing reports whether the session accepts no further registration. It may be called from any goroutine.
+func (cl *calleeSide) Quiescing() bool {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	return cl.quiescing
+}
+
+// GoodbyeSent answers the open invocations after the router has sent GOODBYE, since the client's
+// answers are no longer read. Queued calls are returned to the cluster. It may be called from any
+// goroutine; Leave follows.
+func (cl *calleeSide) GoodbyeSent() {
+	cl.mu.Lock()
+	cl.quiescing = true
+	lost, back := cl.abandon()
+	cl.mu.Unlock()
+	cl.answerLost(lost, nil, "")
+	cl.returnCalls(back)
+}
+
+// abandon removes all invocations and queued calls. Called with mu held.
+func (cl *calleeSide) abandon() (lost []cluster.Caller, back []*queuedCall) {
+	for _, inv := range cl.invocations.Ascending() { // a fixed order keeps simulations reproducible
+		lost = append(lost, inv.caller)
+		if inv.caller.Open() {
+			inv.countForEntry(inv.age(), true)
+			cl.recordDelivery(&inv, wamp.ErrCanceled)
+		}
+		inv.registration.addOpen(-1)
+		cl.dealer.finished(inv.registration)
+		cl.releaseAbandoned(&inv)
+		inv.span.End(wamp.ErrCanceled)
+		inv.copy.release()
+	}
+	for _, id := range slices.Sorted(maps.Keys(cl.registrations)) {
+		back = append(back, cl.takeQueue(cl.registrations[id])...)
+	}
+	cl.invocations = ring.Ring[wamp.ID, invocation]{}
+	return lost, back
+}
+
+// answerLost answers the callers of open invocations. suspect is the one whose call may have ended the
+// session, or nil.
+func (cl *calleeSide) answerLost(lost []cluster.Caller, suspect cluster.Caller, why suspicion) {
+	for _, caller := range lost {
+		answer := failure(wamp.ErrCanceled, cl.withEndCause("the callee's session ended before it answered"))
+		answer.Lost = true
+		if suspect != nil && caller == suspect {
+			answer.Details = why.details()
+		}
+		caller.Answer(answer)
+	}
+}

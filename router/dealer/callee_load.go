@@ -1,0 +1,43 @@
+package dealer
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/internal/base/departure"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Workloads returns what the registrations of the session work on. It may be called from any goroutine.
+func (cl *calleeSide) Workloads() map[wamp.ID]departure.Workload {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	all := make(map[wamp.ID]departure.Workload, len(cl.registrations))
+	for id, reg := range cl.registrations {
+		all[id] = departure.Workload{Limit: reg.capacity(), Ended: reg.invoked - uint32(reg.open), Latest: reg.latest}
+	}
+	for id, inv := range cl.invocations.All() {
+		w := all[inv.registration.id]
+		w.Open = append(w.Open, id)
+		if inv.streamed {
+			w.Streams++
+		}
+		all[inv.registration.id] = w
+	}
+	return all
+}
+
+// finished counts the end of an invocation.
+func (d *Dealer) finished(reg *registration) {
+	if reg.removed {
+		d.finishing.add(reg.id, -1)
+	}
+}
+
+// Calls returns how many calls of a registration this callee works on, and how many are queued for it.
+func (cl *calleeSide) Calls(registration wamp.ID) (running, queued int) {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	reg := cl.registrations[registration]
+	if reg != nil {
+		return reg.open, len(reg.queue)
+	}
+	return 0, 0
+}

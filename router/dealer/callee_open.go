@@ -1,0 +1,45 @@
+package dealer
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// CallRef identifies a call at its callee: by caller and request at the caller's own replica, and by replica
+// and number at another one.
+type CallRef struct {
+	Caller, Request wamp.ID
+	Replica         string
+	Number          uint64
+}
+
+// EachDelivery calls f for the calls that the session works on as a callee, and for those that are queued for
+// it. f must not block.
+func (cl *calleeSide) EachDelivery(f func(call CallRef, procedure string, running bool)) {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	for _, inv := range cl.invocations.All() {
+		f(refOf(inv.caller), inv.registration.uri, true)
+	}
+	if cl.queuedCalls == 0 {
+		return
+	}
+	for _, reg := range cl.registrations {
+		for _, queued := range reg.queue {
+			f(refOf(queued.delivery.Caller), reg.uri, false)
+		}
+	}
+}
+
+// refOf returns the zero value for a call of the router itself, and for one whose caller has given up.
+func refOf(caller cluster.Caller) CallRef {
+	switch c := caller.(type) {
+	case *call:
+		return CallRef{Caller: c.client.session.ID, Request: c.request}
+	case contract.RemoteCaller:
+		replica, number := c.Origin()
+		return CallRef{Replica: replica, Number: number}
+	}
+	return CallRef{}
+}

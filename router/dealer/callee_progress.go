@@ -1,0 +1,107 @@
+package dealer
+
+import (
+	"fmt"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// progress forwards a progressive YIELD (WAMP advanced profile, "Progressive Call Results"). One
+// that the caller did not request is ignored, since the final one follows. A caller that does not
+// read its results slows its callee down.
+func (cl *calleeSide) progress(id wamp.ID) {
+	cl.mu.Lock()
+	inv := cl.invocations.Get(id)
+	if inv == nil || !inv.progress {
+		cl.mu.Unlock()
+		return
+	}
+	cl.noteRequests(!inv.pinned)
+	inv.pinned = true
+	inv.streamed = true
+	cl.recordAnswer(inv, "")
+	if inv.copy != nil {
+		inv.copy.reroute = false // the caller has received a part of the result
+	}
+	caller := inv.caller
+	ahead := int(inv.ahead)
+	cl.mu.Unlock()
+	caller.Answer(&cl.answer)
+	cl.pace(id, caller, ahead, cl.answer.Payload.Size()+1)
+}
+
+// Continue implements cluster.Callee.
+func (cl *calleeSide) Continue(d *cluster.Delivery) error {
+	_, err := cl.deliverPiece(d)
+	return err
+}
+
+// deliverPiece writes a further INVOCATION of a progressive call, or queues it behind the first
+// one. It returns found as false when the call is not at this callee.
+func (cl *calleeSide) deliverPiece(d *cluster.Delivery) (found bool, err error) {
+	if !cl.session.Open() {
+		return true, nil // the call ends with the session
+	}
+	if cl.session.Full() {
+		return true, cluster.ErrBusy
+	}
+	payload, err := cl.session.Convert(d.Payload)
+	cl.mu.Lock()
+	reg, at := cl.findQueued(d.Caller)
+	if reg != nil {
+		if err != nil { // the callee would not get all of it
+			w := cl.dequeue(d.Caller)
+			cl.mu.Unlock()
+			w.memory.release()
+			cl.refuseDelivery(w.delivery.Caller, fmt.Errorf("a further piece: %w", err))
+			return true, nil
+		}
+		defer cl.mu.Unlock()
+		w := reg.queue[at]
+		if len(w.pieces) >= maxPieces || reg.queuedBytes+payload.Size() > maxQueuedBytes {
+			return true, cluster.ErrBusy
+		}
+		more, err := cl.reserve(d, payload.Size())
+		if err != nil {
+			return true, err
+		}
+		w.memory.bytes += more.bytes
+		w.pieces = append(w.pieces, piece{payload.Clone(), d.Flags})
+		cl.count(reg, 0, payload.Size())
+		return true, nil
+	}
+	id, inv := cl.findInvocation(d.Caller)
+	if inv == nil || inv.copy == nil {
+		cl.mu.Unlock()
+		return inv != nil, nil // one that was interrupted gets no more
+	}
+	caller := inv.caller
+	if err == nil {
+		err = cl.invokeNext(id, inv, payload, d.Flags)
+	}
+	if err != nil && isRefusal(err) { // the callee will not get the rest
+		sendInterrupt(cl.session, id, "killnowait", wamp.ErrCanceled)
+		inv.dropCopy()
+		inv.span.End(wamp.ErrCanceled)
+		cl.endInvocation(id)
+	}
+	cl.unlock(nil)
+	if err != nil && isRefusal(err) {
+		cl.refuseDelivery(caller, fmt.Errorf("a further piece: %w", err))
+	}
+	return true, nil
+}
+
+// invokeNext writes a piece under the id of its invocation, with the details of the first piece
+// except for progress. Called with mu held.
+func (cl *calleeSide) invokeNext(id wamp.ID, inv *invocation, payload wamp.Payload, flags cluster.CallFlags) error {
+	if inv == nil || inv.copy == nil {
+		return nil
+	}
+	d := inv.copy.delivery
+	d.Flags = d.Flags&^cluster.Progress | flags&cluster.Progress
+	return send(cl.session, nil, wamp.Message{
+		Type: wamp.Invocation, Request: id, ID: inv.registration.given, Dict: cl.invocationDetails(&d, inv.copy.registration), Payload: payload,
+	})
+}

@@ -1,0 +1,46 @@
+package dealer
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/view"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/calllog"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/clientlog"
+)
+
+// isSlow reports whether an invocation that the callee has had for a time is slow.
+func (i *invocation) isSlow(ran time.Duration) bool {
+	switch {
+	case i.registration == nil:
+		return false
+	case i.registration.served == nil:
+		return ran > view.SlowAfter
+	}
+	return ran > i.registration.served.figures.slowAfter()
+}
+
+// recordDelivery records that this callee had a call which ended with an error, or late. Called with mu held.
+func (cl *calleeSide) recordDelivery(inv *invocation, errorURI string) {
+	ref := refOf(inv.caller)
+	if ref == (CallRef{}) {
+		return
+	}
+	cl.dealer.ended.AddDelivery(calllog.Delivery{
+		Ref:   calllog.Ref{Router: ref.Replica, Session: uint64(ref.Caller), Number: cmp.Or(ref.Number, uint64(ref.Request))},
+		Realm: cl.dealer.name, Procedure: inv.registration.uri, Error: errorURI, Instance: cl.name(), Ran: inv.age(),
+	})
+	if reg := inv.registration; reg.served != nil && inv.since != 0 && view.IsRejection(errorURI) {
+		cl.dealer.ended.AddRejection(calllog.Callee{
+			Realm: cl.dealer.name, Procedure: calllog.Pattern{Match: reg.match, URI: reg.uri},
+			Session: uint64(cl.session.ID), Instance: cl.name(), Calls: &reg.served.Times,
+		}, errorURI, reg.served.recent.Calls())
+	}
+}
+
+// logInvocationTimeout logs that this callee has not answered a call in time. Called with mu held.
+func (cl *calleeSide) logInvocationTimeout(inv *invocation) {
+	identity := &cl.session.Identity
+	cl.dealer.logTimeout("call timed out at its callee", inv.registration.uri, "ran", inv.age().Round(time.Millisecond),
+		"instance", clientlog.Truncate(identity.Instance), "authid", clientlog.Truncate(identity.AuthID), "session", uint64(cl.session.ID))
+}

@@ -1,0 +1,112 @@
+package dealer
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const (
+	// forceWait bounds how long a REGISTER waits for the removal of other callees. Their replica
+	// may have failed, which the cluster detects sooner.
+	forceWait = 3 * time.Second
+	// forceRemoveEvery is how often the removal is requested again: a callee whose REGISTERED is in
+	// transit cannot be removed yet.
+	forceRemoveEvery = 100 * time.Millisecond
+	forcePoll        = 2 * time.Millisecond
+	// forceRetry is the time between two attempts to register.
+	forceRetry = 10 * time.Millisecond
+
+	// removeCallee is the procedure that removes one callee. A permission to call it includes the
+	// option force_reregister.
+	removeCallee = "wamp.registration.remove_callee"
+)
+
+// forceRegister registers a procedure and removes its earlier callees, as Crossbar.io does for
+// REGISTER.Options.force_reregister; the WAMP specification does not have it. A service that lost
+// its connection can register again before the router has noticed the loss. Where the procedure can
+// be shared, the new callee is registered before the others are removed. The connection of the new
+// callee is not read meanwhile.
+func (cl *calleeSide) forceRegister(id, request wamp.ID, reg *cluster.Registration, options *registerOptions) {
+	cl.session.Via().BeforeWait()
+	ctx, cancel := context.WithTimeout(cl.session.Context(), forceWait)
+	defer cancel()
+	for {
+		answer := make(chan error, 1)
+		cl.dealer.realm.Register(*reg, func(_ wamp.ID, err error) { answer <- err })
+		var err error
+		select {
+		case err = <-answer:
+		case <-cl.session.Context().Done():
+			return
+		}
+		_, own := cl.olderCallees(id)
+		if own && refusedWith(err, wamp.ErrProcedureAlreadyExists) {
+			err = nil // the session itself is the callee
+		}
+		if err != nil && (own || !cl.blockedByCallees(reg, err)) {
+			cl.finishRegister(nil, id, request, reg, options, err)
+			return
+		}
+		cl.removeOthers(ctx, id, err == nil)
+		if err == nil || ctx.Err() != nil {
+			cl.finishRegister(nil, id, request, reg, options, err)
+			return
+		}
+		sleep(ctx, forceRetry) // the owner's list may change slightly later than this replica's
+	}
+}
+
+// blockedByCallees reports whether a REGISTER was refused because of existing callees, and not
+// because of the declaration.
+func (cl *calleeSide) blockedByCallees(reg *cluster.Registration, err error) bool {
+	if refusedWith(err, wamp.ErrInvocationPolicyMismatch) {
+		declared, ok := cl.dealer.realm.Declared(reg.Match, reg.URI)
+		return !ok || declared == reg.Invoke
+	}
+	return refusedWith(err, wamp.ErrProcedureAlreadyExists)
+}
+
+func refusedWith(err error, uri string) bool {
+	var refusal *cluster.Error
+	return errors.As(err, &refusal) && refusal.URI == uri
+}
+
+// removeOthers removes the callees that registered before the session, or all of them when the
+// session could not register. It returns when calls from this replica no longer go to them.
+func (cl *calleeSide) removeOthers(ctx context.Context, id wamp.ID, registered bool) {
+	reason := wamp.ErrProcedureAlreadyExists
+	if cl.session.Crossbar() {
+		reason = "wamp.error.unregistered"
+	}
+	var told time.Time
+	for ctx.Err() == nil {
+		others, own := cl.olderCallees(id)
+		if len(others) == 0 || registered && !own {
+			return
+		}
+		if cl.dealer.meta != nil && time.Since(told) >= forceRemoveEvery {
+			told = time.Now()
+			for _, callee := range others {
+				cl.dealer.meta.RemoveCallee(id, callee, reason)
+			}
+		}
+		sleep(ctx, forcePoll)
+	}
+}
+
+// olderCallees returns the callees that registered before the session, and whether the session is a
+// callee. When two sessions force their registration at once, the later one stays.
+func (cl *calleeSide) olderCallees(id wamp.ID) (others []wamp.ID, own bool) {
+	info, _ := cl.dealer.realm.Registration(id)
+	for _, c := range info.Callees { // in the order of their places
+		if c.Session == cl.session.ID {
+			return others, true
+		}
+		others = append(others, c.Session)
+	}
+	return others, false
+}

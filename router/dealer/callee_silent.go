@@ -1,0 +1,122 @@
+package dealer
+
+import (
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/liveness"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// The methods here are for a callee that has gone silent. They may be called from any goroutine.
+
+// SilenceLimits returns the strictest limits that are declared for the registrations of the session.
+func (cl *calleeSide) SilenceLimits(declared map[wamp.ID]liveness.Limits) (limits liveness.Limits) {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	add := func(id wamp.ID) {
+		reg := cl.registrations[id]
+		if reg != nil && reg.confirmed {
+			limits = limits.Min(declared[reg.declaredAs])
+		}
+	}
+	figures := cl.dealer.figures.Load()
+	covered := figures != nil && len(figures.covering) > 0
+	if !covered && len(declared) < len(cl.registrations) { // either can be very large
+		for id := range declared {
+			add(id)
+		}
+		return limits
+	}
+	for id := range cl.registrations {
+		add(id)
+	}
+	return limits
+}
+
+// GiveUpCalls reports open invocations as lost, so that their callers send them to another callee. It does
+// so for the registrations that canResend selects. Calls that would fail instead stay open, since the callee
+// may still answer. A late answer to the others is dropped.
+func (cl *calleeSide) GiveUpCalls(canResend func(registration wamp.ID) bool) {
+	var lost []cluster.Caller
+	cl.mu.Lock()
+	var ids []wamp.ID // the ring must not change while it is iterated
+	for id, inv := range cl.invocations.All() {
+		if inv.resendable(canResend) {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	for _, id := range ids {
+		inv := cl.invocations.Get(id)
+		c := trackerOf(inv.caller)
+		if c != nil {
+			c.leftCallee(cl)
+		}
+		lost = append(lost, inv.caller)
+		cl.abandonInvocation(id, inv, wamp.ErrCanceled)
+	}
+	cl.unlock(nil)
+	for _, caller := range lost {
+		answer := failure(wamp.ErrCanceled, "the callee became unreachable before it answered")
+		answer.Lost = true
+		caller.Answer(answer)
+	}
+}
+
+// CanGiveUpCalls reports whether GiveUpCalls would find a call.
+func (cl *calleeSide) CanGiveUpCalls(canResend func(registration wamp.ID) bool) bool {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	for _, inv := range cl.invocations.All() {
+		if inv.resendable(canResend) {
+			return true
+		}
+	}
+	return false
+}
+
+func (i *invocation) resendable(canResend func(registration wamp.ID) bool) bool {
+	return !i.pinned && i.caller.Open() && canResend(i.registration.id)
+}
+
+// WhenResponsive calls f when the callee has answered a ping, or at once if it cannot be pinged.
+func (cl *calleeSide) WhenResponsive(f func()) {
+	conn := cl.session.Liveness()
+	if conn != nil {
+		conn.Watch().WhenResponsive(f)
+		return
+	}
+	f()
+}
+
+// Probe implements contract.Pingable.
+func (cl *calleeSide) Probe(answered func()) bool {
+	conn := cl.session.Liveness()
+	if conn == nil || conn.Watch() == nil || !conn.CanPing() {
+		return false
+	}
+	cl.WhenResponsive(func() { go answered() })
+	return true
+}
+
+// Drop implements contract.Pingable.
+func (cl *calleeSide) Drop(why string) {
+	conn := cl.session.Liveness()
+	if conn != nil {
+		conn.Drop(why)
+		return
+	}
+	go cl.session.Expire(why)
+}
+
+var _ contract.Doubtable = (*Client)(nil)
+
+// SetLivenessDoubt sets what follows if the session leaves its current ping unanswered. It implements contract.Doubtable.
+func (cl *calleeSide) SetLivenessDoubt(d liveness.Doubt) {
+	conn := cl.session.Liveness()
+	if conn != nil {
+		conn.Watch().SetDoubt(d)
+	}
+}

@@ -1,0 +1,55 @@
+package dealer
+
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/longcalls"
+	"github.com/wamp-operator/wamp-operator/router/session"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+var _ contract.StreamingCallee = (*Client)(nil)
+
+// EndStreams implements contract.StreamingCallee. It may be called from any goroutine.
+func (cl *calleeSide) EndStreams(invocations []wamp.ID, reason string) {
+	var callers []cluster.Caller
+	var ages []time.Duration
+	cl.mu.Lock()
+	for _, id := range invocations {
+		inv := cl.invocations.Get(id)
+		if inv == nil || !inv.caller.Open() {
+			continue
+		}
+		callers = append(callers, inv.caller)
+		ages = append(ages, inv.age())
+		if !cl.session.Has(session.CalleeCanceling) {
+			cl.abandonInvocation(id, inv, wamp.ErrCanceled)
+			continue
+		}
+		cl.killInvocation(id, inv, wamp.ErrCanceled)
+	}
+	cl.unlock(nil)
+	for i, caller := range callers {
+		answer := failure(wamp.ErrCanceled, reason)
+		if reason == contract.EndedByPolicy {
+			answer.Payload.Kwargs = endedByPolicy
+			answer.Served = max(ages[i], 1) // with 0, routers before 0.7.0 would count the call as lost
+		}
+		caller.Answer(answer)
+	}
+}
+
+const givenUpReason = "the stream was ended because streams of this procedure outlasted failover.finishWithin in a planned handover: open it again"
+
+// GiveUpStream implements contract.SlowCallee. It may be called from any goroutine.
+func (cl *calleeSide) GiveUpStream(call longcalls.Call, after time.Duration) {
+	cl.NoteDelay(call)
+	end := func() { cl.EndStreams([]wamp.ID{call.ID}, givenUpReason) }
+	if after <= 0 {
+		end()
+		return
+	}
+	time.AfterFunc(after, end)
+}

@@ -1,0 +1,40 @@
+package dealer
+
+import (
+	"math/bits"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// sizeClass returns the binary logarithm of a size, which fits into the padding of an invocation.
+func sizeClass(bytes int) uint8 { return uint8(bits.Len(uint(bytes))) }
+
+// findSuspect returns the open invocation that may have ended the session, or nil. Called with mu held.
+func (cl *calleeSide) findSuspect() (cluster.Caller, suspicion) {
+	var oldest, largest invocation
+	var oldestID wamp.ID
+	for id, inv := range cl.invocations.All() {
+		if oldestID == 0 || id < oldestID {
+			oldestID = id
+			oldest = inv
+		}
+		if inv.size > largest.size && inv.deliveredWithin(sizeWindow) {
+			largest = inv
+		}
+	}
+	switch {
+	case largest.size >= sizeClass(largeCall):
+		return largest.caller, suspectSize
+	case oldest.deliveredWithin(crashWindow):
+		return oldest.caller, suspectCrash
+	}
+	return nil, ""
+}
+
+// deliveredWithin reports false for a procedure that is not declared. Its calls are never sent again.
+func (i *invocation) deliveredWithin(d time.Duration) bool {
+	return i.since != 0 && i.registration.served != nil && time.Duration(backlog.Now()-i.since) <= d
+}

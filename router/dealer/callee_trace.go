@@ -1,0 +1,25 @@
+package dealer
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// traceInvocation begins the span of an invocation, and returns its details with the context.
+func (cl *calleeSide) traceInvocation(inv *invocation, d *cluster.Delivery, details wamp.Dict) wamp.Dict {
+	key, parent := traceOf(details)
+	inv.span = cl.dealer.tracerFor(details).Invocation(parent, cl.dealer.name, calledURI(inv.registration, d))
+	if inv.span == nil {
+		return details
+	}
+	inv.span.SetServer(cl.session.Info().Peer)
+	return withTrace(cl.session.Format(), details, key, inv.span.Context())
+}
+
+// calledURI returns a copy of the procedure that was called.
+func calledURI(reg *registration, d *cluster.Delivery) string {
+	return strings.Clone(cmp.Or(d.URI, reg.uri))
+}

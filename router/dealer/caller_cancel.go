@@ -1,0 +1,66 @@
+package dealer
+
+import (
+	"fmt"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Cancel handles CANCEL (WAMP advanced profile, "Call Canceling"). A CANCEL of a call that has
+// ended is ignored.
+func (cl *callerSide) Cancel(m *wamp.Message) {
+	mode, err := cancelMode(m.Dict)
+	if err != nil {
+		cl.session.Refuse(wamp.Cancel, m.Request, wamp.ErrInvalidArgument, err.Error())
+		return
+	}
+	found := cl.findCall(m.Request)
+	if found == nil || !(*found).Open() {
+		return
+	}
+	c := *found
+	if c.killed.Swap(true) && mode == cluster.Kill {
+		return // its callee was interrupted, and answers the call
+	}
+	cl.dealer.counts.canceled.Add(1)
+	i := cluster.Interruption{Caller: c, Mode: mode, Reason: wamp.ErrCanceled}
+	if mode == cluster.Kill {
+		if c.interrupt(cl.dealer.realm, &i) {
+			return // the callee answers the call
+		}
+		i.Mode = cluster.KillNoWait // not delivered yet, so it ends here
+	}
+	c.Answer(failure(wamp.ErrCanceled, "the call was canceled by its caller"))
+	c.interrupt(cl.dealer.realm, &i)
+}
+
+// Sent implements cluster.Caller. A killed call that is sent again was not accepted by the callee
+// that the cancellation went to, so it ends here.
+func (c *call) Sent(number uint64) {
+	if c.extras != nil {
+		c.extras.sent.Store(int64(backlog.Now()))
+	}
+	c.callTracker.Sent(number)
+	if c.killed.Load() {
+		c.Answer(failure(wamp.ErrCanceled, "the call was canceled before it was delivered"))
+	}
+}
+
+func cancelMode(options wamp.Dict) (cluster.CancelMode, error) {
+	value, ok := options.Get("mode")
+	if !ok || value.IsNull() {
+		return cluster.KillNoWait, nil
+	}
+	mode, _ := value.Str()
+	switch mode {
+	case "killnowait":
+		return cluster.KillNoWait, nil
+	case "kill":
+		return cluster.Kill, nil
+	case "skip":
+		return cluster.Skip, nil
+	}
+	return 0, fmt.Errorf("unknown CANCEL mode: use skip, kill or killnowait")
+}

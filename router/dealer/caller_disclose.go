@@ -1,0 +1,109 @@
+package dealer
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/session"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// identity caches the INVOCATION.Details that are the same for all calls of a session: its trust
+// level, and the caller's identity where it is always disclosed.
+type identity struct {
+	rules   *auth.Realm
+	trust   uint64
+	trusted bool
+	plain   wamp.Dict
+	named   wamp.Dict // empty until it is needed
+}
+
+// discloseAsDeclared sets the INVOCATION.Details of a call without options.
+func (cl *callerSide) discloseAsDeclared(may auth.Action) {
+	rules := cl.session.Access.Load()
+	if rules != cl.identity.rules {
+		cl.identity = identity{rules: rules}
+		cl.identity.trust, cl.identity.trusted = cl.session.TrustLevel()
+		if cl.identity.trusted {
+			w := wamp.StartDict(cl.session.Format(), nil)
+			w.Uint("trustlevel", cl.identity.trust)
+			cl.identity.plain = w.Dict()
+		}
+	}
+	if may&auth.NameCaller == 0 {
+		cl.call.Details = cl.identity.plain
+		return
+	}
+	if len(cl.identity.named.Raw) == 0 {
+		w := wamp.StartDict(cl.session.Format(), nil)
+		cl.writeIdentity(&w, true)
+		cl.identity.named = w.Dict()
+	}
+	cl.call.Flags |= cluster.Disclosed
+	cl.call.Details = cl.identity.named
+}
+
+// writeIdentity writes the caller's identity, if it is disclosed, and its trust level.
+func (cl *callerSide) writeIdentity(w *wamp.DictWriter, disclose bool) {
+	if disclose {
+		writeCaller(w, cl.session)
+	}
+	if cl.identity.trusted {
+		w.Uint("trustlevel", cl.identity.trust)
+	}
+}
+
+// callDetails returns the INVOCATION.Details of a call with options. They are valid until the next
+// call.
+func (cl *callerSide) callDetails(options wamp.Dict, disclose, passthru bool) wamp.Dict {
+	w := wamp.StartDict(cl.session.Format(), cl.dict[:0])
+	cl.writeIdentity(&w, disclose)
+	for key, value := range options.All() {
+		if passthru && isPassthruAttribute(key) || isCustom(key) || key == transactionHash && isTransactionHash(value) {
+			w.Value(key, value)
+		}
+	}
+	d := w.Dict()
+	cl.dict = d.Raw
+	return d
+}
+
+// describe implements cluster.Call.Describe. The cluster calls it when a callee wants to know the
+// caller or enforces timeouts itself, or when the procedure is idempotent.
+func describe(c *cluster.Call, flags cluster.RegistrationFlags) (wamp.Dict, cluster.Waiter) {
+	if flags&cluster.Idempotent != 0 {
+		room := copyForResend(c)
+		if room != nil {
+			return c.Details, room
+		}
+	}
+	caller, ok := c.Caller.(*call)
+	if !ok {
+		return c.Details, nil
+	}
+	if flags&cluster.ForwardTimeout != 0 && caller.extras != nil && c.Lost == 0 {
+		caller.extras.extendForCallee()
+	}
+	if flags&cluster.DiscloseCaller == 0 {
+		return c.Details, nil
+	}
+	_, told := c.Details.Get("caller")
+	if told {
+		return c.Details, nil
+	}
+	s := caller.client.session
+	w := wamp.StartDict(s.Format(), nil)
+	writeCaller(&w, s)
+	for key, value := range c.Details.All() {
+		w.Value(key, value)
+	}
+	return w.Dict(), nil
+}
+
+// writeCaller names the caller (WAMP advanced profile, "Caller Identification").
+func writeCaller(w *wamp.DictWriter, s *session.Session) {
+	w.Uint("caller", uint64(s.ID))
+	w.Str("caller_authid", s.Identity.AuthID)
+	w.Str("caller_authrole", s.Identity.Role.Name)
+	s.Identity.Attributes.AddTo(w, contract.CallerAttributes)
+}

@@ -1,0 +1,97 @@
+package dealer
+
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// figuresOf returns the figures of the declared procedure that gets a call of the URI, or nil. Most
+// clients call the same procedure again, so the last one is remembered.
+func (cl *callerSide) figuresOf(uri string) *Figures {
+	all := cl.dealer.figures.Load()
+	switch {
+	case all == nil:
+		return nil
+	case cl.measured == all && cl.measuredLast.URI == uri:
+		return cl.measuredLast
+	}
+	best := all.exact[uri]
+	switch {
+	case best != nil && !all.shared[best]:
+		cl.measured = all
+		cl.measuredLast = best
+		return best
+	case best == nil && all.patterns != nil:
+		best, _ = all.patterns.Best(uri)
+	}
+	if best == nil {
+		return nil
+	}
+	id := cl.dealer.realm.Serving(uri)
+	if id != 0 {
+		if all.byID[id] == nil && all.covering[best] {
+			return best
+		}
+		return all.byID[id] // nil if the procedure that gets the call is not declared
+	}
+	return best
+}
+
+// outcomeOf returns how a call ended with an answer. killed reports that the caller canceled the
+// call.
+func outcomeOf(a *cluster.Answer, killed bool) Outcome {
+	switch a.Error {
+	case "":
+		return OK
+	case wamp.ErrTimeout:
+		return TimedOut
+	case wamp.ErrUnavailable, wamp.ErrNoAvailableCallee:
+		return Unavailable
+	case wamp.ErrCanceled:
+		switch {
+		case killed, isEndedByPolicy(a):
+			return Canceled
+		case a.Served == 0:
+			return Lost
+		}
+	case wamp.ErrNoSuchProcedure:
+		if a.Served == 0 {
+			return NoCallee
+		}
+	case wamp.ErrPayloadSizeExceeded, wamp.ErrInvalidArgument, wamp.ErrFeatureNotSupported, wamp.ErrNotAuthorized, wamp.ErrInvalidURI:
+		if a.Served == 0 {
+			return Refused
+		}
+	}
+	return Failed
+}
+
+// measure counts a call that has ended.
+func (c *call) measure(via *backlog.Via, how Outcome, served time.Duration) {
+	c.measureError(via, how, "", served)
+}
+
+// measureError is measure with the error URI that the caller got.
+func (c *call) measureError(via *backlog.Via, how Outcome, errorURI string, served time.Duration) {
+	if c.extras != nil && c.extras.span != nil {
+		word := ""
+		if how != OK {
+			word = how.String()
+		}
+		c.extras.span.EndWithURI(word, errorURI)
+	}
+	if c.since == 0 {
+		return
+	}
+	took := time.Duration(via.Now() - c.since)
+	if c.figures != nil {
+		c.figures.count(via, how, took, served)
+	}
+	endedByPolicy := how == Canceled && errorURI != "" && !c.killed.Load()
+	if !endedByPolicy && (how != OK || took > c.figures.slowAfter()) {
+		c.record(how, errorURI, took, served)
+	}
+}

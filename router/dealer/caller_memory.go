@@ -1,0 +1,157 @@
+package dealer
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// shortage is the state of a session whose calls have found no memory. It belongs to the reading goroutine.
+type shortage struct {
+	// lacked is when waitMemory last refused a call. Those right behind it do not wait again.
+	lacked backlog.Moment
+	// scarceFrom is what the calls took when the router's memory for calls ran out, or any less since
+	// then. scarceAt is when a call last found it so. See mayUseSpare.
+	scarceFrom int64
+	scarceAt   backlog.Moment
+}
+
+// ensureShortage returns the shortage of the session, and creates it at the first use.
+func (cl *callerSide) ensureShortage() *shortage {
+	if cl.shortage == nil {
+		cl.shortage = &shortage{}
+	}
+	return cl.shortage
+}
+
+// Memory implements cluster.Caller.
+func (c *call) Memory() *budget.Budget { return c.client.memory }
+
+// Ready reports whether the next call may be passed to Call. After false, the session is woken when that
+// may have changed. For a session that asks, the call that exceeds limits.callMemory is kept instead of
+// blocking the reader, and the next ones wait in the session for as long as it takes.
+func (cl *callerSide) Ready() bool {
+	cl.asksReady = true
+	used := cl.memory.Used()
+	cl.overdrawn = used > cl.dealer.memoryLimit || cl.overdrawn && used > cl.memory.Limit()
+	if !cl.overdrawn || cl.whole.hasInvocations() {
+		return true
+	}
+	if !cl.awaitsMemory.Swap(true) {
+		go func() {
+			ctx, cancel := context.WithTimeout(cl.session.Context(), memoryPoll) // it may get an invocation
+			defer cancel()
+			room := cl.memory.Take(0)
+			if room != nil {
+				_ = room.WaitRoom(ctx)
+			}
+			cl.awaitsMemory.Store(false)
+			cl.session.Wake()
+		}()
+	}
+	return false
+}
+
+// admitMemory waits while the calls of the session take too much memory. It returns false when the
+// call is to be refused.
+func (cl *callerSide) admitMemory() bool {
+	if !cl.skipMemoryWait && !cl.whole.hasInvocations() {
+		cl.session.Via().BeforeWait()
+		ctx, cancel := context.WithTimeout(cl.session.Context(), callEndWait)
+		defer cancel()
+		for cl.memory.Used() > cl.dealer.memoryLimit && ctx.Err() == nil {
+			sleep(ctx, memoryPoll/10)
+		}
+		cl.skipMemoryWait = ctx.Err() != nil
+	}
+	return !cl.memoryExhausted()
+}
+
+// memoryExhausted reports whether the calls of the session take so much memory that further ones
+// are refused.
+func (cl *callerSide) memoryExhausted() bool {
+	return cl.memory.Used() > refusalFactor*max(cl.memory.Limit(), largestMessage)
+}
+
+// waitMemory waits until there may be memory for a copy of cl.call. It returns false when the call
+// was refused. The connection of a session with open invocations is read on, since its answers may
+// free the memory.
+func (cl *callerSide) waitMemory(ctx context.Context, c *call, room *budget.Room) bool {
+	awaited := cl.whole.hasInvocations()
+	if room.Of(cl.memory) && !cl.memoryExhausted() && (awaited || cl.asksReady && !cl.session.Continues()) {
+		// It may exceed its own limit, and not that of the router.
+		size := copyHead + cl.call.Payload.Size()
+		room = cl.dealer.limits.Calls.Take(size)
+		if room == nil {
+			cl.dealer.limits.Calls.Give(size)
+			cl.call.Must = true
+			cl.overdrawn = true
+			return true
+		}
+	}
+	if !room.Of(cl.memory) && !room.OfFlow() && cl.mayUseSpare(copyHead+cl.call.Payload.Size()) {
+		cl.call.Must = true
+		return true
+	}
+	if !awaited {
+		look, cancel := context.WithTimeout(ctx, memoryPoll)
+		defer cancel()
+		if room.WaitRoom(look) != nil && cl.session.PeerClosed() {
+			// Reading its connection to the end ends its other calls, and frees their memory.
+			c.Answer(failure(wamp.ErrCanceled, "the client closed its connection while the call waited for memory"))
+			return false
+		}
+		return true
+	}
+	s := cl.ensureShortage()
+	if !room.Of(cl.memory) && (s.lacked == 0 || time.Duration(backlog.Now()-s.lacked) > callEndWait) {
+		short, cancel := context.WithTimeout(ctx, awaitedWait)
+		defer cancel()
+		if room.WaitRoom(short) == nil {
+			return true
+		}
+	}
+	s.lacked = backlog.Now()
+	cl.dealer.counts.refusedMemory.Add(1)
+	cl.failWaiting(c, cl.noMemoryText(room)+": "+awaitAnswers)
+	return false
+}
+
+// mayUseSpare reports whether a call is kept although the router's memory for calls is used up. Each
+// session gets spareBytes, or one call, from the rest of the router's memory. So only sessions that go on
+// calling are slowed down, and the others are still read.
+func (cl *callerSide) mayUseSpare(size int) bool {
+	s := cl.ensureShortage()
+	used := cl.memory.Used()
+	now := backlog.Now()
+	if s.scarceAt == 0 || time.Duration(now-s.scarceAt) > calleeWait || used < s.scarceFrom {
+		s.scarceFrom = used
+	}
+	s.scarceAt = now
+	return cl.asksReady && (used == s.scarceFrom || used+int64(size) <= s.scarceFrom+spareBytes) && cl.memory.Spare(size)
+}
+
+const awaitAnswers = "wait for answers before calling again"
+
+// noMemoryText returns which budget had no memory for a call.
+func (cl *callerSide) noMemoryText(room *budget.Room) string {
+	if room.OfFlow() {
+		return "the waiting calls of this caller's flow (queue.fairness) have used up their share of the memory"
+	}
+	if room.OfCap() {
+		return "the memory of this realm (realmLimits of the WampCluster) is used up"
+	}
+	if !room.Of(cl.memory) {
+		return "the router's memory for clients (limits.memory) is used up"
+	}
+	return cl.memoryText()
+}
+
+func (cl *callerSide) memoryText() string {
+	return fmt.Sprintf("waiting and repeatable calls of this session take %d bytes; limits.callMemory is %d",
+		cl.memory.Used(), cl.memory.Limit())
+}

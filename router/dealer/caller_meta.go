@@ -1,0 +1,102 @@
+package dealer
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/slowmeta"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+func isMeta(uri string) bool { return strings.HasPrefix(uri, "wamp.") }
+
+// callMeta answers a call of a wamp. procedure.
+func (cl *callerSide) callMeta(m *wamp.Message) {
+	if cl.dealer.meta == nil {
+		cl.refuseCall(m.Request, wamp.ErrNoSuchProcedure, fmt.Sprintf("the router has no procedure %q", m.URI))
+		return
+	}
+	if m.URI != contract.LeaseProcedure || cl.leaseRequests.Load() > 0 { // a session's only request for a lease is just queued
+		cl.session.Via().BeforeWait() // a procedure may take a while
+	}
+	c := &call{client: cl, request: m.Request}
+	if contract.IsLeaseProcedure(m.URI) {
+		c.uri = cl.called
+	}
+	if cl.startMeta(c, m) {
+		return
+	}
+	cl.callsOpen.Add(1)
+	if c.dropAfterGoodbye() {
+		return
+	}
+	slow, ok := cl.dealer.meta.(slowmeta.Procedures)
+	if !ok || !slow.Start(cl.session, m.URI, m.Payload, c.answerMeta) {
+		c.answerMeta(cl.dealer.meta.Call(cl.session, m.URI, m.Dict, m.Payload))
+	}
+}
+
+// startMeta begins a call that is answered later, and reports false for all others. CANCEL and the end of the session
+// give a switchover up. A request for a lease or a leave does not count as an open call, since a drain or a
+// handover would wait for that request for ever.
+func (cl *callerSide) startMeta(c *call, m *wamp.Message) bool {
+	meta, ok := cl.dealer.meta.(slowmeta.CancelableProcedures)
+	if !ok {
+		return false
+	}
+	if m.URI == contract.LeaseProcedure || m.URI == contract.LeaveProcedure {
+		cl.leaseRequests.Add(1)
+		_, started := meta.StartCancelable(cl.session, m.URI, m.Payload, c.answerLease)
+		if !started {
+			cl.leaseRequests.Add(-1)
+		}
+		return started
+	}
+	c.extras = &callExtras{}
+	cl.callsOpen.Add(1)
+	if c.dropAfterGoodbye() {
+		return true
+	}
+	cancel, started := meta.StartCancelable(cl.session, m.URI, m.Payload, c.answerMeta)
+	if !started {
+		cl.callsOpen.Add(-1)
+	} else if cancel != nil {
+		c.extras.setWake(func() { go cancel() })
+		cl.mu.Lock()
+		cl.calls.Put(c.request, c)
+		cl.mu.Unlock()
+	}
+	return started
+}
+
+// answerLease answers a request for a lease. The answer to a session's only request is written at once, so that renewals
+// do not wake a goroutine for each connection. The writer gathers the answers of a session that has many.
+func (c *call) answerLease(result wamp.Payload, err error) {
+	others := c.client.leaseRequests.Add(-1)
+	if !c.client.session.Open() { // Autobahn|Python takes a RESULT after GOODBYE for a protocol error
+		return
+	}
+	answer := metaAnswer(result, err)
+	if others == 0 {
+		answer.Via = new(backlog.Via)
+		defer answer.Via.Flush()
+	}
+	c.finish(answer)
+}
+
+func (c *call) answerMeta(result wamp.Payload, err error) { c.Answer(metaAnswer(result, err)) }
+
+func metaAnswer(result wamp.Payload, err error) *cluster.Answer {
+	if err != nil {
+		var refusal *cluster.Error
+		if !errors.As(err, &refusal) {
+			refusal = &cluster.Error{URI: wamp.ErrUnavailable, Message: err.Error()}
+		}
+		return failure(refusal.URI, refusal.Message)
+	}
+	return &cluster.Answer{Payload: result}
+}

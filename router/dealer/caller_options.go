@@ -1,0 +1,116 @@
+package dealer
+
+import (
+	"math"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/clientlog"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// callOptions reads CALL.Options into cl.call. It returns false when the call was refused.
+func (cl *callerSide) callOptions(m *wamp.Message, may auth.Action) bool {
+	var disclose, passthru, transparent, custom bool
+	var timeout uint64
+	var attribute string // of payload passthru mode
+	for key, value := range m.Dict.All() {
+		var err error
+		switch key {
+		case "receive_progress":
+			err = cl.flag(key, value, cluster.ReceiveProgress)
+		case "progress":
+			err = cl.flag(key, value, cluster.Progress)
+		case "disclose_me":
+			disclose, err = boolOption(key, value)
+		case "timeout":
+			timeout, err = uintOption(key, value)
+		case "ppt_scheme":
+			passthru, err = schemeOption(value)
+		case "ppt_serializer", "ppt_cipher", "ppt_keyid":
+			attribute = key
+		case "enc_algo":
+			transparent = !value.IsNull()
+		case transactionHash:
+			custom = true
+		case "rkey":
+			cl.call.Key = cluster.KeyHash(value)
+		case "runon", "runmode", "eligible", "eligible_authid", "eligible_authrole", "exclude", "exclude_authid", "exclude_authrole":
+			if !value.IsNull() {
+				cl.logIgnoredOption(key, m.URI)
+			}
+		default: // options that begin with _ reach the callee; a case for one of them must set custom to keep that
+			custom = custom || isCustom(key)
+		}
+		if err != nil {
+			cl.refuseCall(m.Request, wamp.ErrInvalidArgument, err.Error())
+			return false
+		}
+	}
+	if attribute != "" && !passthru {
+		cl.refuseCall(m.Request, wamp.ErrInvalidArgument, "option "+attribute+" requires the option ppt_scheme")
+		return false
+	}
+	if timeout > 0 && cl.session.Crossbar() {
+		timeout = min(timeout, math.MaxUint32) * 1000 // it is in seconds there
+	}
+	if disclose && may&(auth.Disclose|auth.NameCaller) == 0 && cl.session.Crossbar() {
+		disclose = false
+	}
+	if disclose && may&(auth.Disclose|auth.NameCaller) == 0 {
+		cl.refuseCall(m.Request, wamp.ErrOptionDisallowedDiscloseMe, notDisclosed(cl.session.Identity.Role.Name, "disclose_me", m.URI))
+		return false
+	}
+	if passthru && !cl.session.Has(callerPPT) {
+		cl.session.Abort("CALL with ppt_scheme: " + unannouncedPPT("caller"))
+		return false
+	}
+	if disclose {
+		cl.call.Flags |= cluster.Disclosed
+	}
+	disclose = cl.call.Flags&cluster.Disclosed != 0
+	if disclose || passthru || transparent || custom {
+		cl.call.Details = cl.callDetails(m.Dict, disclose, passthru || transparent)
+	}
+	cl.call.Timeout = uint32(min(timeout, math.MaxUint32))
+	return true
+}
+
+const (
+	// transactionHash is the option, and the detail, by which a callee recognizes a repeated call.
+	transactionHash = "transaction_hash"
+	// maxTransactionHash is the largest size, in bytes, of a transaction_hash that is passed on to the callee.
+	maxTransactionHash = 256
+)
+
+// isTransactionHash reports whether a value is passed on to the callee. Any other is dropped, because Autobahn|Python ends
+// its session when it gets a value that is not a string.
+func isTransactionHash(value wamp.Value) bool {
+	hash, ok := value.Str()
+	return ok && len(hash) <= maxTransactionHash
+}
+
+func (cl *callerSide) flag(key string, value wamp.Value, flag cluster.CallFlags) error {
+	on, err := boolOption(key, value)
+	if on {
+		cl.call.Flags |= flag
+	}
+	return err
+}
+
+// logIgnoredOption logs, once for each realm and option, a CALL that asks for certain callees or for all of them.
+func (cl *callerSide) logIgnoredOption(option, procedure string) {
+	l := &cl.dealer.log
+	_, known := l.ignored.Load(option)
+	if known || l.logger == nil {
+		return
+	}
+	option = strings.Clone(option)
+	_, logged := l.ignored.LoadOrStore(option, true)
+	if logged {
+		return
+	}
+	l.logger.Warn("ignoring an unsupported option of CALL: the invocation policy chooses one callee",
+		"realm", cl.dealer.name, "option", option, "procedure", strings.Clone(clientlog.Truncate(procedure)), "session", uint64(cl.session.ID))
+}

@@ -1,0 +1,63 @@
+package dealer
+
+import (
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Permissions may be revoked while a call waits or is in progress. A delivered call that needs
+// nothing more from its caller is still answered. A queued call ends when its turn comes, and a
+// progressive call ends with its next piece or result.
+
+// Role implements cluster.Caller.
+func (c *call) Role() []byte { return *c.client.role }
+
+// Refusal implements cluster.Caller.
+func (c *call) Refusal(procedure string) *cluster.Error {
+	s := c.client.session
+	if access.CallContinues(s.RoleIn(c.rules), s.Role(), procedure) && !c.revoked() {
+		return nil
+	}
+	return &cluster.Error{URI: wamp.ErrNotAuthorized, Message: s.Denied(auth.Call, procedure)}
+}
+
+// stream is what the permission check of progressive calls needs.
+type stream struct {
+	uri   string      // of the procedure; empty for other calls
+	rules *auth.Realm // that allowed the call last
+}
+
+func (cl *callerSide) newStream(uri string) stream {
+	return stream{strings.Clone(uri), cl.session.Access.Load()}
+}
+
+// recheck returns why a progressive call is no longer allowed, or nil. Called with extras.mu held.
+func (c *call) recheck() *cluster.Error {
+	rules := c.client.session.Access.Load()
+	if c.extras.stream.uri == "" || rules == c.extras.stream.rules {
+		return nil
+	}
+	c.extras.stream.rules = rules
+	return c.Refusal(c.extras.stream.uri)
+}
+
+// endIfForbidden ends a call whose caller may not send further pieces. It returns false when the
+// caller may.
+func (c *call) endIfForbidden() bool {
+	if c.extras == nil {
+		return false
+	}
+	c.extras.mu.Lock()
+	refusal := c.recheck()
+	c.extras.mu.Unlock()
+	if refusal == nil {
+		return false
+	}
+	c.Answer(failure(refusal.URI, refusal.Message))
+	c.interrupt(c.client.dealer.realm, &cluster.Interruption{Caller: c, Mode: cluster.KillNoWait, Reason: wamp.ErrCanceled})
+	return true
+}

@@ -1,0 +1,143 @@
+package dealer
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/session"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// progress sends a progressive result. Called with extras.mu held.
+func (c *call) progress(a *cluster.Answer) {
+	if !c.Open() || !c.extras.progress {
+		return
+	}
+	refusal := c.recheck()
+	if refusal != nil {
+		c.abort(func() { c.client.session.Refuse(wamp.Call, c.request, refusal.URI, refusal.Message) })
+		return
+	}
+	c.dropCopy() // the caller has received a part of the result
+	c.extras.streamed.Store(true)
+	if c.extras.timer != nil {
+		c.extras.timer.Reset(c.extras.timeout)
+	}
+	details := progressDetails(c.client.session, a.Details)
+	err := c.send(a.Via, wamp.Message{Type: wamp.Result, Request: c.request, Dict: details}, a.Payload)
+	if err != nil && (errors.Is(err, errPassthru) || isRefusal(err)) {
+		c.abort(func() { c.refuseAnswer(err) })
+	}
+}
+
+// abort ends a call whose progressive result cannot be sent to the caller; tell sends the reason.
+// Called with extras.mu held.
+func (c *call) abort(tell func()) {
+	if !c.end() {
+		return
+	}
+	c.extras.stop()
+	c.client.failures.Add(1)
+	c.measure(nil, Refused, 0)
+	tell()
+	c.client.callEnded()
+	// In its own goroutine, since the answer came from the callee or through the cluster.
+	go c.interrupt(c.client.dealer.realm, &cluster.Interruption{Caller: c, Mode: cluster.KillNoWait, Reason: wamp.ErrCanceled})
+}
+
+// inProgress is {progress: true} in each serialization.
+var inProgress = func() (dicts [wamp.CBOR + 1]wamp.Dict) {
+	for _, f := range wamp.Formats {
+		dicts[f] = wamp.MustDict(f, map[string]any{"progress": true})
+	}
+	return dicts
+}()
+
+// progressDetails returns the RESULT.Details of a progressive result.
+func progressDetails(s *session.Session, details wamp.Dict) wamp.Dict {
+	if !hasEntries(details) {
+		return inProgress[s.Format()]
+	}
+	w := wamp.StartDict(s.Format(), nil)
+	w.Bool("progress", true)
+	for key, value := range details.All() {
+		w.Value(key, value)
+	}
+	return w.Dict()
+}
+
+// statePoll is how long a piece waits before it checks again where its call is.
+const statePoll = 5 * time.Millisecond
+
+// continueCall handles a further CALL of a progressive call (WAMP advanced profile, "Progressive
+// Call Invocations"). It is sent to the callee of the first one, and dropped when the call has
+// ended.
+func (cl *callerSide) continueCall(m *wamp.Message) {
+	found := cl.findCall(m.Request)
+	if found == nil || !(*found).Open() {
+		return
+	}
+	c := *found
+	if c.killed.Load() {
+		return // its callee was interrupted
+	}
+	if c.extras == nil || !c.extras.pieces {
+		return // a piece of another call, which was refused because its id was that of this one
+	}
+	if err := cl.session.URIFits(m.URI); err != nil {
+		c.Answer(failure(wamp.ErrInvalidURI, err.Error()))
+		c.interrupt(cl.dealer.realm, &cluster.Interruption{Caller: c, Mode: cluster.KillNoWait, Reason: wamp.ErrCanceled})
+		return
+	}
+	if c.endIfForbidden() {
+		return
+	}
+	cl.call = cluster.Call{Via: cl.session.Via(), URI: m.URI, Caller: c, Payload: m.Payload}
+	on, _ := m.Dict.Bool("progress")
+	if on {
+		cl.call.Flags = cluster.Progress
+	}
+	waiter := c.sendPiece(&cl.call)
+	if waiter != nil {
+		cl.wait(c, waiter, c.sendPiece)
+		if !c.Open() { // the callee will not get the rest
+			c.interrupt(cl.dealer.realm, &cluster.Interruption{Caller: c, Mode: cluster.KillNoWait, Reason: wamp.ErrCanceled})
+		}
+	}
+}
+
+// forward sends a piece to the callee, or returns what to wait for.
+func (c *call) forward(piece *cluster.Call) cluster.Waiter {
+	cl := c.callee.Load()
+	if cl != nil {
+		found, err := cl.deliverPiece(&cluster.Delivery{Caller: c, Payload: piece.Payload, Flags: piece.Flags, Must: piece.Must})
+		lacks, memory := errors.AsType[cluster.NoRoom](err)
+		switch {
+		case memory:
+			return lacks.Waiter
+		case errors.Is(err, cluster.ErrBusy):
+			return cl
+		case found:
+			return nil
+		}
+	}
+	number := c.sentNumber.Load()
+	if number != 0 {
+		return c.client.dealer.realm.Continue(number, piece)
+	}
+	if c.Open() {
+		return stateWait{} // it is in transit
+	}
+	return nil
+}
+
+// stateWait waits until the location of a call may be known.
+type stateWait struct{}
+
+// WaitRoom implements cluster.Waiter.
+func (stateWait) WaitRoom(ctx context.Context) error {
+	sleep(ctx, statePoll)
+	return ctx.Err()
+}

@@ -1,0 +1,170 @@
+package dealer
+
+import (
+	"encoding/hex"
+	"errors"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/view"
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/calllog"
+	"github.com/wamp-operator/wamp-operator/router/transport"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// noteCalled keeps the URI of the CALL that is being handled, which otherwise belongs to its frame. Most clients call
+// the same procedure again, which needs no copy.
+func (cl *callerSide) noteCalled(uri string) {
+	if cl.called != uri {
+		cl.called = strings.Clone(uri[:min(len(uri), calllog.MaxText)])
+	}
+}
+
+// keepTraceID keeps the trace id in the details of a call, if they have a valid one.
+func (c *call) keepTraceID(details wamp.Dict) {
+	_, parent := traceOf(details)
+	_, rest, _ := strings.Cut(parent, "-")
+	id, _, _ := strings.Cut(rest, "-")
+	var decoded [16]byte
+	if len(id) != hex.EncodedLen(len(decoded)) {
+		return
+	}
+	_, err := hex.Decode(decoded[:], []byte(id))
+	if err != nil {
+		return
+	}
+	if c.extras == nil {
+		c.extras = &callExtras{}
+	}
+	c.extras.traceID = decoded
+}
+
+// record records a call that has ended without a result, or late. errorURI is the one that its caller got, if any.
+func (c *call) record(how Outcome, errorURI string, took, served time.Duration) {
+	cause, listed := c.causeOf(how, errorURI, took)
+	if !listed || c.uri == "" {
+		return
+	}
+	ended := calllog.Call{Cause: cause, URI: c.uri, Error: errorURI, Number: c.sentNumber.Load(), Took: took, Ran: served}
+	ended.Ref.Number = uint64(c.request)
+	if c.extras != nil && c.extras.traceID != [16]byte{} {
+		ended.TraceID = hex.EncodeToString(c.extras.traceID[:])
+	}
+	c.client.addEnded(&ended, c.figures)
+}
+
+// causeOf returns why a call is listed. A stream that has begun is neither slow nor given up.
+func (c *call) causeOf(how Outcome, errorURI string, took time.Duration) (cause calllog.Cause, listed bool) {
+	streamed := c.extras != nil && (c.extras.streamed.Load() || c.extras.pieces)
+	if (how == TimedOut || how == Canceled) && c.waitedForUnknownURI() {
+		return calllog.UnknownURI, true
+	}
+	switch how {
+	case OK:
+		return calllog.Slow, !streamed
+	case Canceled:
+		if c.isCutOff() {
+			return calllog.Lost, true
+		}
+		return calllog.GivenUp, !streamed && took >= view.GivenUpAfter
+	case TimedOut:
+		return calllog.TimedOut, true
+	case Lost:
+		return calllog.Lost, true
+	case Refused:
+		return calllog.Refused, true
+	case Unavailable:
+		return calllog.NoCallee, true
+	case NoCallee:
+		if c.isPromised() {
+			return calllog.NoCallee, true
+		}
+		return calllog.UnknownURI, true
+	}
+	if errorURI == wamp.ErrRuntime {
+		return calllog.RuntimeError, true
+	}
+	return calllog.ApplicationError, true
+}
+
+// isCutOff reports whether a canceled call has ended because its router stops, and not by the will of its caller.
+func (c *call) isCutOff() bool {
+	return c.client.session.DrainTimedOut.Load() && !c.killed.Load()
+}
+
+// waitedForUnknownURI reports whether the call was held because a service's pattern covers its URI, although the service
+// has no such procedure. Its caller may give up before the hold ends.
+func (c *call) waitedForUnknownURI() bool {
+	return c.figures != nil && !c.isPromised() && c.client.dealer.realm.Serving(c.uri) == 0
+}
+
+// isPromised reports whether the caller could expect a callee.
+func (c *call) isPromised() bool {
+	d := c.client.dealer
+	switch {
+	case c.figures == nil:
+		return false
+	case c.figures.Match == wamp.Exact || d.ended == nil:
+		return true
+	}
+	return d.ended.Past.Promises(d.name, calllog.Pattern{Match: c.figures.Match, URI: c.figures.URI}, c.uri)
+}
+
+// countAnswer adds a call to one of its session's totals, unless it is about a lease. Packages make those by themselves.
+func (c *call) countAnswer(total *atomic.Uint64) {
+	if c.since != 0 || c.uri == "" {
+		total.Add(1)
+	}
+}
+
+// refusalURI returns the error that refuseAnswer sends.
+func refusalURI(err error) string {
+	switch {
+	case errors.Is(err, errPassthru):
+		return wamp.ErrFeatureNotSupported
+	case errors.Is(err, transport.ErrTooLarge):
+		return wamp.ErrPayloadSizeExceeded
+	}
+	return wamp.ErrInvalidArgument
+}
+
+// denyCall answers a CALL that the last decision did not allow, and counts it.
+func (cl *callerSide) denyCall(m *wamp.Message) {
+	s := cl.session
+	errorURI, text := s.Denial(auth.Call, m.URI)
+	cl.failures.Add(1)
+	s.Refuse(wamp.Call, m.Request, errorURI, text)
+
+	ended := calllog.Call{Cause: calllog.Denied, URI: m.URI, Error: errorURI, Role: string(*cl.role), Detail: text}
+	ended.AuthID = s.Identity.ProvenAuthID()
+	ended.Attributes = s.Identity.Attributes
+	log := cl.dealer.ended
+	if log != nil && s.LastAnswer() == nil && log.Past.CouldCall(cl.dealer.name, ended.Role, ended.AuthID, ended.Attributes, m.URI) {
+		ended.Cause = calllog.PermissionRemoved
+	}
+	figures := cl.figuresOf(m.URI)
+	if figures != nil {
+		figures.count(s.Via(), Refused, 0, 0)
+	}
+	cl.addEnded(&ended, figures)
+}
+
+// recordRefusal records that the CALL that is being handled was not begun. Its caller has made a mistake or reached a
+// limit, so the figures of the procedure do not count it.
+func (cl *callerSide) recordRefusal(errorURI, text string) {
+	cl.addEnded(&calllog.Call{Cause: calllog.Refused, URI: cl.called, Error: errorURI, Detail: text}, nil)
+}
+
+// addEnded completes and records a call of this session. figures may be nil.
+func (cl *callerSide) addEnded(ended *calllog.Call, figures *Figures) {
+	ended.Realm = cl.dealer.name
+	ended.Caller = cl.name()
+	ended.Ref.Session = uint64(cl.session.ID)
+	if figures != nil {
+		figures.causes[ended.Cause].Add(1)
+		ended.Declared = &calllog.Pattern{Match: figures.Match, URI: figures.URI}
+	}
+	cl.dealer.ended.Add(ended)
+}

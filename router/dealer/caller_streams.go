@@ -1,0 +1,48 @@
+package dealer
+
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/callsettings"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/longcalls"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// readsEndingStream reports whether a call of the session is a stream whose duringHandover is End. A young one is left out,
+// since it may be about to finish. Called with mu held.
+func (cl *callerSide) readsEndingStream(c *call) bool {
+	if !c.Open() || c.figures == nil || c.extras == nil || !c.extras.progress {
+		return false
+	}
+	young := time.Duration(backlog.Now()-c.since) < longcalls.QuickCall
+	return !young && cl.dealer.realm.DuringHandover(c.extras.stream.uri, c.figures.Match, c.figures.URI) == callsettings.End
+}
+
+// endingStreams returns the calls of the session that EndOwnStreams would end.
+func (cl *callerSide) endingStreams() (streams []*call) {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	for _, c := range cl.calls.Ascending() {
+		if cl.readsEndingStream(c) {
+			streams = append(streams, c)
+		}
+	}
+	return streams
+}
+
+// EndingStreams returns how many calls of the session EndOwnStreams would end.
+func (cl *callerSide) EndingStreams() int { return len(cl.endingStreams()) }
+
+// EndOwnStreams ends the streams that the session reads and whose duringHandover is End. It may be called from any goroutine.
+func (cl *callerSide) EndOwnStreams() {
+	for _, c := range cl.endingStreams() {
+		answer := failure(wamp.ErrCanceled, callerLeavesReason)
+		answer.Payload.Kwargs = endedByPolicy
+		c.Answer(answer)
+		c.interrupt(cl.dealer.realm, &cluster.Interruption{Caller: c, Mode: cluster.KillNoWait, Reason: wamp.ErrCanceled})
+	}
+}
+
+const callerLeavesReason = "the stream was ended because the router ends the session of its caller, and its duringHandover is End: open it again"

@@ -11,19 +11,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// dropAfterGoodbye ends a call without an answer, and reports true, if the router has sent GOODBYE meanwhile. The call
-// must be counted in callsOpen before: then either the sender of GOODBYE sees it, or it is never begun.
-func (c *call) dropAfterGoodbye() bool {
-	if c.client.session.Open() {
-		return false
-	}
-	if c.endSilently() {
-		c.measure(nil, Canceled, 0)
-		c.client.callEnded()
-	}
-	return true
-}
-
 // call is one CALL of a client. It receives the answers.
 type call struct {
 	callTracker
@@ -150,4 +137,17 @@ func (c *call) endSilently() bool {
 		c.extras.stop()
 	}
 	return c.end()
+}
+
+// dropAfterGoodbye ends a call without an answer, and reports true, if the router has sent GOODBYE meanwhile. The call
+// must be counted in callsOpen before: then either the sender of GOODBYE sees it, or it is never begun.
+func (c *call) dropAfterGoodbye() bool {
+	if c.client.session.Open() {
+		return false
+	}
+	if c.endSilently() {
+		c.measure(nil, Canceled, 0)
+		c.client.callEnded()
+	}
+	return true
 }

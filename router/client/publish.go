@@ -16,6 +16,7 @@ func (c *Client) Publish(ctx context.Context, topic string, args ...any) (err er
 	if what.call != nil {
 		return errMisplacedOptions
 	}
+	warnOfDroppedAudience(topic, args, what.options)
 	if what.publish != nil {
 		what.options = merged(what.publish.options(), what.options)
 	}

@@ -4,8 +4,10 @@ import (
 	"maps"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/linkhealth"
 	"github.com/wamp-operator/wamp-operator/internal/testing/servicestates"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
@@ -39,6 +41,17 @@ func TestBacklogOfAJobIsANotice(t *testing.T) {
 	h.mergeProblems()
 	const want = "The job has yet to handle 30 events of com.placed."
 	if got := h.notices(); len(got) != 1 || got[0].Text != want || got[0].Severity != noticed {
+		t.Errorf("the notices are %+v", got)
+	}
+}
+
+func TestBreaksOfALinkAreANotice(t *testing.T) {
+	h := newHub(nowhere{})
+	trouble := view.LinkTrouble{Routers: view.LinkEnds("b", "a"), Breaks: linkhealth.Breaks{Count: 6, Last: time.Now()}}
+	h.peers["a"] = &peer{hub: h, connected: true, reported: &view.Problems{Links: []view.LinkTrouble{trouble}}}
+	h.mergeProblems()
+	const want = "The link between a and b broke 6 times"
+	if got := h.notices(); len(got) != 1 || got[0].Title != want || got[0].Severity != noticed {
 		t.Errorf("the notices are %+v", got)
 	}
 }

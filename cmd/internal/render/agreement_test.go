@@ -6,6 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/linkhealth"
 	"github.com/wamp-operator/wamp-operator/internal/testing/servicestates"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
@@ -19,9 +20,10 @@ func TestCommandsAgreeWithTheView(t *testing.T) {
 			cluster.Addresses[name] = name + ":9090"
 			cluster.Problems[name] = view.NewProblems(c.Problems)
 			cluster.Problems[name].Readings = []view.Reading{{Topic: "com.placed", Backlog: 900, HistoryShare: 0.9, LastGap: now}}
+			cluster.Problems[name].Links = []view.LinkTrouble{{Breaks: linkhealth.Breaks{Count: 6, Last: now}}}
 		}
 		status := NewStatus(cluster, now)
-		if len(status.Notices) != 2 { // a backlog and a possible gap, which need no attention
+		if len(status.Notices) != 3 { // broken links, a backlog and a possible gap, which need no attention
 			t.Errorf("the notices are %+v", status.Notices)
 		}
 		if row := status.Services[0]; row.Instances != len(c.Roles) || row.Active != c.ActiveName() {

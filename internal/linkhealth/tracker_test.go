@@ -1,0 +1,38 @@
+package linkhealth
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestSeriesEndAndRoutersAreForgotten(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var tracker Tracker
+		tracker.Linked("a", "a.1")
+		for _, pause := range []time.Duration{0, RecentFor + time.Second, RecentFor} {
+			time.Sleep(pause)
+			tracker.Broke("a", "a.1", Reset)
+			tracker.Linked("a", "a.1")
+		}
+		tracker.Broke("a", "a.1", Silence)
+		if got := tracker.Peers()[0]; got.Total != 3 || got.Latest.Count != 2 || got.Latest.Reason != Reset {
+			t.Errorf("got %+v", got)
+		}
+		time.Sleep(keptFor + time.Second)
+		if got := tracker.Peers(); len(got) > 0 {
+			t.Errorf("still known: %+v", got)
+		}
+	})
+}
+
+// With a long linkTimeout, the link to a lost process can outlast the start of its successor.
+func TestEndOfAnEarlierProcessIsIgnored(t *testing.T) {
+	var tracker Tracker
+	tracker.Linked("a", "a.1")
+	tracker.Linked("a", "a.2")
+	tracker.Broke("a", "a.1", DeadConnection)
+	if got := tracker.Peers()[0]; got.Total != 0 {
+		t.Errorf("got %+v", got)
+	}
+}

@@ -323,8 +323,8 @@ spec:
                       rule: self >= 1 && self <= 1000
                   errors:
                     description: |-
-                      errors lists the application's errors that mean a broken callee, and count as failures too. If there are any,
-                      ejections are ignored while more than half of the callees are ejected. It needs invoke random or roundrobin.
+                      errors lists the application's errors that mean a broken callee, and count as failures too. Ejections for these
+                      errors are ignored while more than half of the callees are ejected. It needs invoke random or roundrobin.
                     items:
                       maxLength: 255
                       pattern: ^[^\s.#]+([.][^\s.#]+)*$
@@ -439,8 +439,8 @@ spec:
                             rule: self >= 1 && self <= 1000
                         errors:
                           description: |-
-                            errors lists the application's errors that mean a broken callee, and count as failures too. If there are any,
-                            ejections are ignored while more than half of the callees are ejected. It needs invoke random or roundrobin.
+                            errors lists the application's errors that mean a broken callee, and count as failures too. Ejections for these
+                            errors are ignored while more than half of the callees are ejected. It needs invoke random or roundrobin.
                           items:
                             maxLength: 255
                             pattern: ^[^\s.#]+([.][^\s.#]+)*$
@@ -497,6 +497,15 @@ spec:
                             message: attribute must be set when by is Attribute, and
                               only then
                             rule: has(self.attribute) == (self.by == 'Attribute')
+                        share:
+                          description: |-
+                            share is what turns divide evenly, among the flows of fairness and among the procedures of instanceConcurrency.
+                            With Calls, each gets the same number of calls. With Time, each occupies the callees for the same time, so slow
+                            calls do not crowd out quick ones. If unset, Calls applies.
+                          enum:
+                          - Calls
+                          - Time
+                          type: string
                         timeout:
                           description: |-
                             timeout is how long a call may wait for a busy callee. After that, the call fails with wamp.error.timeout and
@@ -591,6 +600,15 @@ spec:
                       message: attribute must be set when by is Attribute, and only
                         then
                       rule: has(self.attribute) == (self.by == 'Attribute')
+                  share:
+                    description: |-
+                      share is what turns divide evenly, among the flows of fairness and among the procedures of instanceConcurrency.
+                      With Calls, each gets the same number of calls. With Time, each occupies the callees for the same time, so slow
+                      calls do not crowd out quick ones. If unset, Calls applies.
+                    enum:
+                    - Calls
+                    - Time
+                    type: string
                   timeout:
                     description: |-
                       timeout is how long a call may wait for a busy callee. After that, the call fails with wamp.error.timeout and
@@ -633,6 +651,12 @@ spec:
                 - Cluster
                 - Replica
                 type: string
+              scalesToZero:
+                description: |-
+                  scalesToZero declares that no instance is needed, for example because an autoscaler starts one on demand. Without
+                  instances, the WampService and its WampProcedures are then Ready, and neither wamp status nor an alert reports
+                  their absence. While there are instances, standbys applies. It does not affect routing: set hold to let calls wait.
+                type: boolean
               selection:
                 description: selection chooses the callee of a call for the policies
                   random and roundrobin. If unset, invoke alone decides.

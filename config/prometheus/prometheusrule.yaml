@@ -170,6 +170,17 @@ spec:
         summary: The routers of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} do not all see each other.
         description: The network between the routers is split. Each side serves on its own, with its own callees. With partitionPolicy Majority the smaller side refuses registrations.
         runbook: Run kubectl wamp status to see which routers cannot reach each other. NetworkPolicies have to allow port 7946 (TCP and UDP) and 7947 (TCP) between the routers. A router that lacks the current gossip key also causes this alert. The sides join within seconds of the network working again.
+    - alert: WampLinkBreaks
+      expr: |-
+        (round(increase(wamp_router_link_breaks_total[15m])) >= 3)
+          * ignoring (reason) group_left (reason) wamp_router_link_last_break_info
+      for: 1m
+      labels:
+        severity: warning
+      annotations:
+        summary: The link between {{ $labels.pod }} and {{ $labels.peer }} in {{ $labels.namespace }} keeps breaking.
+        description: It broke {{ $value }} times in 15 minutes, the last time with the reason {{ $labels.reason }}. Each break cancels the open calls between the two routers.
+        runbook: kubectl wamp status explains the reason. For Reset and DeadConnection, check the firewalls and the MTU between the two nodes. For Silence, look for network outages and paused routers, or raise spec.linkTimeout of the WampCluster.
     - alert: WampListsDiffer
       expr: |-
         max by (namespace, wamp_cluster, realm) (wamp_router_callees)
@@ -305,7 +316,7 @@ spec:
       annotations:
         summary: The procedure or service {{ $labels.procedure }}{{ $labels.wamp_service }} in {{ $labels.realm }} of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} is not served ({{ $labels.reason }}).
         description: No callee is registered, all callees are unreachable, ejected or drained, or the active instance of a service lacks procedures.
-        runbook: kubectl wamp status and kubectl wamp callees show the details. If you scale the callees to zero on purpose, silence this alert by declaring a hold and setting standbys to 0.
+        runbook: kubectl wamp status and kubectl wamp callees show the details. If you scale the callees to zero on purpose, silence this alert by setting scalesToZero.
     - alert: WampProcedureAtRisk
       expr: max by (namespace, wamp_cluster, realm, wamp_service, procedure, match, reason) (wamp_router_problem{reason=~"StandbyMissing|CalleesFailing|PolicyDiffers|GuaranteeLimited"})
       for: 15m

@@ -162,6 +162,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: fairness
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.QueueFairness
+    - name: share
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.QueueShare
     - name: timeout
       type:
         namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
@@ -859,6 +862,8 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: by
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.FlowSource
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.QueueShare
+  scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.RealmLimit
   map:
     fields:
@@ -1226,6 +1231,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: limits
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.Limits
+    - name: linkTimeout
+      type:
+        namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Duration
     - name: listener
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.Listener
@@ -1399,6 +1407,9 @@ var schemaYAML = typed.YAMLObject(`types:
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.RotationScope
       default: Cluster
+    - name: scalesToZero
+      type:
+        scalar: boolean
     - name: selection
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.CalleeSelection
@@ -1660,6 +1671,9 @@ var schemaYAML = typed.YAMLObject(`types:
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.RotationScope
       default: Cluster
+    - name: scalesToZero
+      type:
+        scalar: boolean
     - name: selection
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.CalleeSelection

@@ -517,6 +517,17 @@ spec:
                 - message: messageBurst requires messagesPerSecond
                   rule: '!has(self.messageBurst) || self.messageBurst == 0 || (has(self.messagesPerSecond)
                     && self.messagesPerSecond > 0)'
+              linkTimeout:
+                description: |-
+                  linkTimeout is how long routers wait for a silent router before they count it as lost, 800ms to 5s. Defaults to
+                  800ms. A longer time rides out short network outages, and delays the take-over from a router that is frozen or
+                  cut off; see docs/network.md. A change restarts the routers one at a time. Requires routers of 0.9.0 or later.
+                maxLength: 32
+                type: string
+                x-kubernetes-validations:
+                - message: must be a duration between 800ms and 5s, for example 4s
+                  rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self)
+                    >= duration('800ms') && duration(self) <= duration('5s')
               listener:
                 default:
                   port: 8080

@@ -3,6 +3,7 @@
 package v1alpha1
 
 import (
+	apiv1alpha1 "github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	v1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -18,6 +19,10 @@ type CallQueueApplyConfiguration struct {
 	Timeout *v1.Duration `json:"timeout,omitempty"`
 	// fairness lets the waiting calls of different callers take turns. If unset, the oldest call goes first.
 	Fairness *QueueFairnessApplyConfiguration `json:"fairness,omitempty"`
+	// share is what turns divide evenly, among the flows of fairness and among the procedures of instanceConcurrency.
+	// With Calls, each gets the same number of calls. With Time, each occupies the callees for the same time, so slow
+	// calls do not crowd out quick ones. If unset, Calls applies.
+	Share *apiv1alpha1.QueueShare `json:"share,omitempty"`
 }
 
 // CallQueueApplyConfiguration constructs a declarative configuration of the CallQueue type for use with
@@ -39,5 +44,13 @@ func (b *CallQueueApplyConfiguration) WithTimeout(value v1.Duration) *CallQueueA
 // If called multiple times, the Fairness field is set to the value of the last call.
 func (b *CallQueueApplyConfiguration) WithFairness(value *QueueFairnessApplyConfiguration) *CallQueueApplyConfiguration {
 	b.Fairness = value
+	return b
+}
+
+// WithShare sets the Share field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Share field is set to the value of the last call.
+func (b *CallQueueApplyConfiguration) WithShare(value apiv1alpha1.QueueShare) *CallQueueApplyConfiguration {
+	b.Share = &value
 	return b
 }

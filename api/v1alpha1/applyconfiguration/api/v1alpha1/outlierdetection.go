@@ -23,8 +23,8 @@ type OutlierDetectionApplyConfiguration struct {
 	// maxEjectionTime is the maximum duration of an ejection. If it is less than baseEjectionTime, baseEjectionTime is
 	// used. A duration from 1s to 24h.
 	MaxEjectionTime *v1.Duration `json:"maxEjectionTime,omitempty"`
-	// errors lists the application's errors that mean a broken callee, and count as failures too. If there are any,
-	// ejections are ignored while more than half of the callees are ejected. It needs invoke random or roundrobin.
+	// errors lists the application's errors that mean a broken callee, and count as failures too. Ejections for these
+	// errors are ignored while more than half of the callees are ejected. It needs invoke random or roundrobin.
 	Errors *apiv1alpha1.ErrorURIs `json:"errors,omitempty"`
 }
 

@@ -4,8 +4,8 @@ package v1alpha1
 
 import (
 	apiv1alpha1 "github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	v1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	corev1 "k8s.io/api/core/v1"
+	v1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // WampClusterSpecApplyConfiguration represents a declarative configuration of the WampClusterSpec type for use
@@ -21,6 +21,10 @@ type WampClusterSpecApplyConfiguration struct {
 	// and roundrobin calls with wamp.error.unavailable. Change this field only while all routers reach each other.
 	// With Majority, the operator adds or removes one router at a time, and a new router counts when it has joined.
 	PartitionPolicy *apiv1alpha1.PartitionPolicy `json:"partitionPolicy,omitempty"`
+	// linkTimeout is how long routers wait for a silent router before they count it as lost, 800ms to 5s. Defaults to
+	// 800ms. A longer time rides out short network outages, and delays the take-over from a router that is frozen or
+	// cut off; see docs/network.md. A change restarts the routers one at a time. Requires routers of 0.9.0 or later.
+	LinkTimeout *v1.Duration `json:"linkTimeout,omitempty"`
 	// placementRepair applies to partitionPolicy Majority, when the loss of one node or zone would take the majority.
 	// With Auto, the operator then replaces one router as soon as a better node has room for it. With None, it only
 	// sets the condition Redundant to False. Defaults to Auto.
@@ -28,10 +32,10 @@ type WampClusterSpecApplyConfiguration struct {
 	// image is the router image. Defaults to the image configured in the operator.
 	Image *string `json:"image,omitempty"`
 	// imagePullPolicy is the pull policy of the router image.
-	ImagePullPolicy *v1.PullPolicy `json:"imagePullPolicy,omitempty"`
+	ImagePullPolicy *corev1.PullPolicy `json:"imagePullPolicy,omitempty"`
 	// imagePullSecrets references the Secrets used to pull the router image. Defaults to the Secrets configured in
 	// the operator.
-	ImagePullSecrets []v1.LocalObjectReference `json:"imagePullSecrets,omitempty"`
+	ImagePullSecrets []corev1.LocalObjectReference `json:"imagePullSecrets,omitempty"`
 	// listener configures the client port.
 	Listener *ListenerApplyConfiguration `json:"listener,omitempty"`
 	// limits restricts the resources that clients may use on each router. A change restarts the routers, one at a
@@ -43,11 +47,11 @@ type WampClusterSpecApplyConfiguration struct {
 	// allowedNamespaces selects the namespaces whose realms and procedures may attach to this cluster.
 	AllowedNamespaces *AllowedNamespacesApplyConfiguration `json:"allowedNamespaces,omitempty"`
 	// drainTimeout is how long a terminating router waits for calls in flight, 0s to 1h.
-	DrainTimeout *metav1.Duration `json:"drainTimeout,omitempty"`
+	DrainTimeout *v1.Duration `json:"drainTimeout,omitempty"`
 	// drainDelay is how long a terminating router keeps accepting and serving clients before drainTimeout begins, 0s
 	// to 1h. Defaults to 0s. Set it to the time that an external load balancer needs to deregister a pod; see
 	// docs/network.md.
-	DrainDelay *metav1.Duration `json:"drainDelay,omitempty"`
+	DrainDelay *v1.Duration `json:"drainDelay,omitempty"`
 	// eventLoop controls whether routers read clients in an event loop, which uses less CPU and memory than a
 	// goroutine for each. Defaults to Auto, which enables it unless a CPU limit or GOMAXPROCS gives the router more
 	// than 4 processors. A change restarts the routers one at a time.
@@ -97,6 +101,14 @@ func (b *WampClusterSpecApplyConfiguration) WithPartitionPolicy(value apiv1alpha
 	return b
 }
 
+// WithLinkTimeout sets the LinkTimeout field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the LinkTimeout field is set to the value of the last call.
+func (b *WampClusterSpecApplyConfiguration) WithLinkTimeout(value v1.Duration) *WampClusterSpecApplyConfiguration {
+	b.LinkTimeout = &value
+	return b
+}
+
 // WithPlacementRepair sets the PlacementRepair field in the declarative configuration to the given value
 // and returns the receiver, so that objects can be built by chaining "With" function invocations.
 // If called multiple times, the PlacementRepair field is set to the value of the last call.
@@ -116,7 +128,7 @@ func (b *WampClusterSpecApplyConfiguration) WithImage(value string) *WampCluster
 // WithImagePullPolicy sets the ImagePullPolicy field in the declarative configuration to the given value
 // and returns the receiver, so that objects can be built by chaining "With" function invocations.
 // If called multiple times, the ImagePullPolicy field is set to the value of the last call.
-func (b *WampClusterSpecApplyConfiguration) WithImagePullPolicy(value v1.PullPolicy) *WampClusterSpecApplyConfiguration {
+func (b *WampClusterSpecApplyConfiguration) WithImagePullPolicy(value corev1.PullPolicy) *WampClusterSpecApplyConfiguration {
 	b.ImagePullPolicy = &value
 	return b
 }
@@ -124,7 +136,7 @@ func (b *WampClusterSpecApplyConfiguration) WithImagePullPolicy(value v1.PullPol
 // WithImagePullSecrets adds the given value to the ImagePullSecrets field in the declarative configuration
 // and returns the receiver, so that objects can be build by chaining "With" function invocations.
 // If called multiple times, values provided by each call will be appended to the ImagePullSecrets field.
-func (b *WampClusterSpecApplyConfiguration) WithImagePullSecrets(values ...v1.LocalObjectReference) *WampClusterSpecApplyConfiguration {
+func (b *WampClusterSpecApplyConfiguration) WithImagePullSecrets(values ...corev1.LocalObjectReference) *WampClusterSpecApplyConfiguration {
 	for i := range values {
 		b.ImagePullSecrets = append(b.ImagePullSecrets, values[i])
 	}
@@ -171,7 +183,7 @@ func (b *WampClusterSpecApplyConfiguration) WithAllowedNamespaces(value *Allowed
 // WithDrainTimeout sets the DrainTimeout field in the declarative configuration to the given value
 // and returns the receiver, so that objects can be built by chaining "With" function invocations.
 // If called multiple times, the DrainTimeout field is set to the value of the last call.
-func (b *WampClusterSpecApplyConfiguration) WithDrainTimeout(value metav1.Duration) *WampClusterSpecApplyConfiguration {
+func (b *WampClusterSpecApplyConfiguration) WithDrainTimeout(value v1.Duration) *WampClusterSpecApplyConfiguration {
 	b.DrainTimeout = &value
 	return b
 }
@@ -179,7 +191,7 @@ func (b *WampClusterSpecApplyConfiguration) WithDrainTimeout(value metav1.Durati
 // WithDrainDelay sets the DrainDelay field in the declarative configuration to the given value
 // and returns the receiver, so that objects can be built by chaining "With" function invocations.
 // If called multiple times, the DrainDelay field is set to the value of the last call.
-func (b *WampClusterSpecApplyConfiguration) WithDrainDelay(value metav1.Duration) *WampClusterSpecApplyConfiguration {
+func (b *WampClusterSpecApplyConfiguration) WithDrainDelay(value v1.Duration) *WampClusterSpecApplyConfiguration {
 	b.DrainDelay = &value
 	return b
 }

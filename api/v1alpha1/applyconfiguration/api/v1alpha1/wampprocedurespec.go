@@ -75,6 +75,10 @@ type WampProcedureSpecApplyConfiguration struct {
 	// standbys is the number of additional callees required for the Redundant condition, from 0 to 1000. It does not
 	// affect routing. Ignored for invoke: single, where Redundant is True with the reason SingleCallee.
 	Standbys *int32 `json:"standbys,omitempty"`
+	// scalesToZero declares that no callee is needed, for example because an autoscaler starts one on demand. Without
+	// callees, the WampProcedure is then Ready, and neither wamp status nor an alert reports their absence. While there
+	// are callees, standbys applies. It does not affect routing: set hold to let calls wait. Ignored with http.
+	ScalesToZero *bool `json:"scalesToZero,omitempty"`
 	// http makes an HTTP service answer the calls. Every router registers as a callee for it, so invoke must be random
 	// or roundrobin. Unless selection is set, the caller's router sends the request. The WampProcedure must be in the
 	// namespace of its WampRealm.
@@ -244,6 +248,14 @@ func (b *WampProcedureSpecApplyConfiguration) WithReroute(value bool) *WampProce
 // If called multiple times, the Standbys field is set to the value of the last call.
 func (b *WampProcedureSpecApplyConfiguration) WithStandbys(value int32) *WampProcedureSpecApplyConfiguration {
 	b.Standbys = &value
+	return b
+}
+
+// WithScalesToZero sets the ScalesToZero field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the ScalesToZero field is set to the value of the last call.
+func (b *WampProcedureSpecApplyConfiguration) WithScalesToZero(value bool) *WampProcedureSpecApplyConfiguration {
+	b.ScalesToZero = &value
 	return b
 }
 

@@ -73,6 +73,10 @@ type WampServiceSpecApplyConfiguration struct {
 	// standbys is the number of additional instances required for the Redundant condition, from 0 to 1000. It does
 	// not affect routing. Ignored for invoke: single.
 	Standbys *int32 `json:"standbys,omitempty"`
+	// scalesToZero declares that no instance is needed, for example because an autoscaler starts one on demand. Without
+	// instances, the WampService and its WampProcedures are then Ready, and neither wamp status nor an alert reports
+	// their absence. While there are instances, standbys applies. It does not affect routing: set hold to let calls wait.
+	ScalesToZero *bool `json:"scalesToZero,omitempty"`
 }
 
 // WampServiceSpecApplyConfiguration constructs a declarative configuration of the WampServiceSpec type for use with
@@ -243,5 +247,13 @@ func (b *WampServiceSpecApplyConfiguration) WithReroute(value bool) *WampService
 // If called multiple times, the Standbys field is set to the value of the last call.
 func (b *WampServiceSpecApplyConfiguration) WithStandbys(value int32) *WampServiceSpecApplyConfiguration {
 	b.Standbys = &value
+	return b
+}
+
+// WithScalesToZero sets the ScalesToZero field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the ScalesToZero field is set to the value of the last call.
+func (b *WampServiceSpecApplyConfiguration) WithScalesToZero(value bool) *WampServiceSpecApplyConfiguration {
+	b.ScalesToZero = &value
 	return b
 }

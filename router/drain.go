@@ -56,6 +56,7 @@ func (r *Router) Drain(ctx context.Context) {
 	case <-ctx.Done():
 	}
 	r.realms.Refusing.Store(true)
+	r.http.RefuseStreamedCalls()
 	if deadline, ok := ctx.Deadline(); ok {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithDeadline(ctx, deadline.Add(-goodbyeWait))

@@ -118,7 +118,7 @@ func (q *request) refuseClient(r *session.Refusal) {
 // requests in its form.
 func (q *request) fail(a *answer) {
 	status := http.StatusOK
-	if q.uri != "" || q.stream != nil {
+	if q.uri != "" || q.stream != nil || q.results != nil {
 		status = statusOf(a.error)
 		if a.error == wamp.ErrTimeout && refusals.IsMarked(a.payload) { // spec.queue has refused it, so it can be repeated
 			status = http.StatusServiceUnavailable
@@ -134,18 +134,27 @@ func (q *request) retryAfter(d time.Duration) {
 	q.w.Header().Set("Retry-After", strconv.Itoa(int((d+time.Second-1)/time.Second)))
 }
 
-// resultParts returns a result. As from Crossbar.io it has no args when there are only kwargs, and null as its
-// argument when there is nothing.
-func resultParts(p wamp.Payload) [][]byte {
+// The fixed parts of a result. They are never modified.
+var (
+	openArgs    = []byte(`{"args":`)
+	openKwargs  = []byte(`{"kwargs":`)
+	thenKwargs  = []byte(`,"kwargs":`)
+	closeResult = []byte("}")
+	nullResult  = []byte(`{"args":[null]}`)
+)
+
+// resultParts returns a result, without allocating; unused parts are empty. As from Crossbar.io it has no args when there
+// are only kwargs, and null as its argument when there is nothing.
+func resultParts(p wamp.Payload) [5][]byte {
 	switch args, kwargs := !empty(p.Args), !empty(p.Kwargs); {
 	case args && kwargs:
-		return [][]byte{[]byte(`{"args":`), p.Args, []byte(`,"kwargs":`), p.Kwargs, []byte("}")}
+		return [5][]byte{openArgs, p.Args, thenKwargs, p.Kwargs, closeResult}
 	case args:
-		return [][]byte{[]byte(`{"args":`), p.Args, []byte("}")}
+		return [5][]byte{openArgs, p.Args, closeResult}
 	case kwargs:
-		return [][]byte{[]byte(`{"kwargs":`), p.Kwargs, []byte("}")}
+		return [5][]byte{openKwargs, p.Kwargs, closeResult}
 	}
-	return [][]byte{[]byte(`{"args":[null]}`)}
+	return [5][]byte{nullResult}
 }
 
 func errorParts(uri string, p wamp.Payload) [][]byte {

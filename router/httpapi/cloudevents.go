@@ -177,5 +177,6 @@ func (q *request) replyWithEvent(result wamp.Payload) {
 	h.Set("Ce-Id", rand.Text())
 	h.Set("Ce-Source", q.r.URL.EscapedPath())
 	h.Set("Ce-Type", url.PathEscape(q.uri)+".result")
-	q.answer(http.StatusOK, resultParts(result)...)
+	parts := resultParts(result)
+	q.answer(http.StatusOK, parts[:]...)
 }

@@ -9,5 +9,5 @@
 //
 // [Server.Handler] finds the realm and, in the table operations, what the path asks for. request.go authenticates the
 // request with [Credentials.Check] and passes a CALL or PUBLISH on. The dealer writes the RESULT to the exchange
-// (exchange.go), and answer.go writes the response.
+// (exchange.go), and answer.go writes the response. streamedcall.go sends progressive results as server-sent events.
 package httpapi

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -19,7 +20,8 @@ import (
 
 const (
 	// aliveEvery is how often a stream without events carries a comment, so that proxies keep it.
-	aliveEvery = 15 * time.Second
+	aliveEvery   = 15 * time.Second
+	aliveComment = ":\n\n"
 	// minRetry is the shortest time until browsers connect again. Up to the same time is added, so that the
 	// clients of a router that stops do not all come at once.
 	minRetry = 500 * time.Millisecond
@@ -143,7 +145,7 @@ func (q *request) sendEvents(s *subscription) {
 			return
 		case <-alive.C:
 			q.subscriber.SendPosition(s.match, s.topic)
-			if !q.write([]byte(":\n\n")) {
+			if !q.write([]byte(aliveComment)) {
 				return
 			}
 		case <-q.stream.ready:
@@ -206,10 +208,19 @@ func appendData(b []byte, topic string, details wamp.Dict, payload wamp.Payload)
 	}
 	start := len(b)
 	b = append(b, w.Dict().Raw...)
-	for i := start; i < len(b); i++ {
-		if b[i] == '\n' || b[i] == '\r' { // white space between values: strings have none
-			b[i] = ' '
+	blankLineBreaks(b[start:])
+	return append(b, endOfEvent...)
+}
+
+// blankLineBreaks puts a JSON text on one line, so that it cannot end its event or begin another. Its line breaks are white
+// space between values: strings have none.
+func blankLineBreaks(text []byte) {
+	if bytes.IndexByte(text, '\n') < 0 && bytes.IndexByte(text, '\r') < 0 {
+		return // the usual case, which these searches find much faster than the loop
+	}
+	for i, c := range text {
+		if c == '\n' || c == '\r' {
+			text[i] = ' '
 		}
 	}
-	return append(b, "\n\n"...)
 }

@@ -12,6 +12,7 @@ type input struct {
 	uri     string
 	options wamp.Dict
 	payload wamp.Payload
+	fields  wamp.Dict // the body, if it is a JSON object
 }
 
 const bodyForm = `{"args": […], "kwargs": {…}, "options": {…}}, each of which may be absent`
@@ -46,6 +47,7 @@ func (q *request) parse(body []byte) (*input, error) {
 		}
 		return nil, fmt.Errorf(`the body is %s: write a JSON object with the field "%s"`, value.Kind(), q.operation.field)
 	}
+	in.fields = dict
 	for key, field := range dict.All() {
 		if q.lenient() && ignoredByCrossbar(key, field) {
 			continue

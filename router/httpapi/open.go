@@ -12,6 +12,9 @@ import (
 // errRevoked is why a request ends whose sender has lost its access.
 var errRevoked = errors.New("the realm no longer admits the sender of this request")
 
+// errStopped is why a call ends that has outlasted the drain.
+var errStopped = errors.New("the router stopped before the callee answered")
+
 // admitted holds the requests of a realm from their authentication to their end.
 type admitted struct{ requests atomic.Pointer[sync.Map] } // a pointer keeps Realm comparable
 

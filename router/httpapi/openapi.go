@@ -40,10 +40,17 @@ var components = object{
 			"args": list, "kwargs": object{"type": "object"}, "options": object{"type": "object"},
 		}},
 	}})},
+	"parameters": object{"Stream": object{
+		"name": streamParameter, "in": "query", "description": "Sends progressive results as server-sent events.", "schema": object{"type": "boolean"},
+	}},
 	"responses": object{
-		"Result": content("The result.", object{"type": "object", "properties": object{
-			"args": list, "kwargs": object{"type": "object"},
-		}}),
+		"Result": object{"description": "The result.", "content": object{
+			"application/json": object{"schema": object{"type": "object", "properties": object{
+				"args": list, "kwargs": object{"type": "object"},
+			}}},
+			"text/event-stream": object{"schema": object{"type": "string", "description": "With stream=true: an event of the type " +
+				"progress for each progressive result, and then one of the type result or error. Their data is a result or an error in JSON."}},
+		}},
 		"Error": content("The error of the callee or of the router.", object{"type": "object", "required": []any{"error", "args", "kwargs"}, "properties": object{
 			"error": object{"type": "string", "description": "URI"}, "args": list, "kwargs": object{"type": "object"},
 		}}),
@@ -60,11 +67,11 @@ func (q *request) openAPI(*input) {
 				continue
 			}
 			post := object{
-				"operationId": p.URI, "requestBody": reference("requestBodies/Arguments"),
+				"operationId": p.URI, "requestBody": reference("requestBodies/Arguments"), "parameters": []any{reference("parameters/Stream")},
 				"responses": object{"200": reference("responses/Result"), "default": reference("responses/Error")},
 			}
 			if p.Timeout > 0 {
-				post["description"] = "Ends after " + p.Timeout.String() + "."
+				post["description"] = "Ends after " + p.Timeout.String() + ". With stream=true, each progressive result restarts that time."
 			}
 			paths["/call/"+url.PathEscape(p.URI)] = object{"post": post}
 		}

@@ -23,6 +23,8 @@ const (
 type output struct {
 	w http.ResponseWriter
 	r *transport.Request
+	// torn is set while only a part of a text is written. Only the request's goroutine uses it.
+	torn bool
 
 	mu    sync.Mutex
 	since time.Time // when the current write began; zero between writes
@@ -35,8 +37,15 @@ func (o *output) write(ctx context.Context, text []byte) bool {
 		if !o.watch(ctx, func() error { _, err := o.w.Write(chunk); return err }) {
 			return false
 		}
+		o.torn = true
 	}
+	o.torn = false
 	return true
+}
+
+// breakConnection fails all further writes, so that the response lacks its end and the client sees an error.
+func (o *output) breakConnection() {
+	_ = http.NewResponseController(o.w).SetWriteDeadline(time.Now().Add(-time.Second))
 }
 
 func (o *output) flush(ctx context.Context) bool {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/broker"
+	"github.com/wamp-operator/wamp-operator/router/dealer"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -29,6 +30,7 @@ type request struct {
 	exchange   *exchange
 	stream     *stream        // nil unless the request is for events
 	subscriber *broker.Client // likewise
+	results    *resultStream  // nil unless the request is a streamed call
 	session    *session.Session
 	// lasting is set for a stream or a batch, which ends where a session would: when it is killed or its token expires.
 	lasting bool
@@ -83,7 +85,12 @@ func (q *request) serve() {
 		q.refuse(http.StatusBadRequest, wamp.ErrInvalidArgument, why)
 		return
 	}
-	q.open()
+	streamed, err := q.asksForStream()
+	if err != nil {
+		q.refuse(http.StatusBadRequest, wamp.ErrInvalidArgument, err.Error())
+		return
+	}
+	q.open(streamed)
 	defer q.close()
 	in := q.read(credentials)
 	if in == nil {
@@ -96,15 +103,19 @@ func (q *request) serve() {
 }
 
 // open creates the session of the request.
-func (q *request) open() {
+func (q *request) open(streamed bool) {
 	q.ctx, q.cancel = context.WithCancelCause(q.r.Context())
 	q.unread = account{of: &q.server.unread, stalled: q.output.stalled, drop: q.end}
 	q.exchange = &exchange{info: q.r.Info(), unread: &q.unread, answers: make(chan *answer, 1)}
-	q.lasting = q.operation.stream || q.operation.action == auth.Publish && q.eventMode() == batchMode
+	q.lasting = streamed || q.operation.stream || q.operation.action == auth.Publish && q.eventMode() == batchMode
 	var conn session.Conn = q.exchange
 	if q.operation.stream {
 		q.stream = newStream(q.exchange, q.uri, &q.server.cfg, q.end)
 		conn = q.stream
+	}
+	if streamed {
+		q.results = newResultStream(q.exchange, &q.server.cfg, q.end)
+		conn = q.results
 	}
 	q.session = session.NewRequest(q.ctx, q.server.cfg.Sessions, conn)
 	q.session.Announce(session.SubscriberRevocation)
@@ -145,6 +156,8 @@ func (q *request) read(c *Credentials) *input {
 	default:
 		if q.operation.field == "" {
 			q.releaseBody()
+		} else {
+			q.logMisplacedOptions(in)
 		}
 		return in
 	}
@@ -205,7 +218,7 @@ func (q *request) wait() *answer {
 		}
 		return nil
 	case <-q.server.stop:
-		q.refuse(http.StatusServiceUnavailable, wamp.ErrCanceled, "the router stopped before the callee answered")
+		q.refuse(http.StatusServiceUnavailable, wamp.ErrCanceled, errStopped.Error())
 		return nil
 	}
 }
@@ -228,9 +241,20 @@ func withTrace(options wamp.Dict, h http.Header) wamp.Dict {
 	return w.Dict()
 }
 
-func (q *request) call(in *input) {
-	q.realm.open.Add(1)
-	defer q.realm.open.Add(-1)
+// withTrue returns the options with one of them set to true.
+func withTrue(options wamp.Dict, name string) wamp.Dict {
+	w := wamp.StartDict(wamp.JSON, nil)
+	for key, value := range options.All() {
+		if key != name {
+			w.Value(key, value)
+		}
+	}
+	w.Bool(name, true)
+	return w.Dict()
+}
+
+// startCall passes the call to the dealer, and releases the body.
+func (q *request) startCall(in *input) *dealer.Client {
 	caller := q.realm.Dealer.Join(q.session)
 	m := &wamp.Message{Type: wamp.Call, Request: 1, URI: in.uri, Dict: withTrace(in.options, q.r.Header), Payload: in.payload}
 	q.session.Handling(m)
@@ -240,6 +264,21 @@ func (q *request) call(in *input) {
 	q.session.Handling(m)
 	caller.Forget()
 	q.releaseBody()
+	return caller
+}
+
+func (q *request) call(in *input) {
+	q.realm.open.Add(1)
+	defer q.realm.open.Add(-1)
+	if q.results != nil {
+		if q.streamCall(in) {
+			q.server.results.Add(1)
+		} else {
+			q.server.failures.Add(1)
+		}
+		return
+	}
+	caller := q.startCall(in)
 	a := q.wait()
 	if a == nil {
 		caller.Leave() // interrupts the callee
@@ -256,7 +295,8 @@ func (q *request) call(in *input) {
 		q.replyWithEvent(a.payload)
 		return
 	}
-	q.answer(http.StatusOK, resultParts(a.payload)...)
+	parts := resultParts(a.payload)
+	q.answer(http.StatusOK, parts[:]...)
 }
 
 func (q *request) publish(in *input) {
@@ -278,14 +318,8 @@ func (q *request) publish(in *input) {
 
 // publishOne returns the acknowledgement of a publication, or nil when it has answered with an error.
 func (q *request) publishOne(in *input) *answer {
-	w := wamp.StartDict(wamp.JSON, nil)
-	for key, value := range in.options.All() {
-		if key != "acknowledge" {
-			w.Value(key, value)
-		}
-	}
-	w.Bool("acknowledge", true)
-	m := &wamp.Message{Type: wamp.Publish, Request: 1, URI: in.uri, Dict: withTrace(w.Dict(), q.r.Header), Payload: in.payload}
+	options := withTrue(in.options, "acknowledge")
+	m := &wamp.Message{Type: wamp.Publish, Request: 1, URI: in.uri, Dict: withTrace(options, q.r.Header), Payload: in.payload}
 	q.session.Handling(m)
 	q.realm.Broker.Join(q.session).Publish(m)
 	switch a := q.wait(); {

@@ -28,6 +28,7 @@ type Realm struct {
 	procedures  atomic.Pointer[[]Procedure]
 	open        atomic.Int64
 	admitted    admitted
+	misplaced   misplacedOptions
 	uploads     uploads
 	uploadsOnce sync.Once
 }
@@ -67,17 +68,22 @@ type Server struct {
 	uploads   uploads
 	unread    unread
 	open      atomic.Int64
-	// leave is closed when streams end, since their clients connect again, and stop when all open
+	// leave is closed when event streams end, since their clients connect again, and stop when all open
 	// requests must end.
 	leave, stop chan struct{}
 	once        sync.Once
+	// refusing ends when no further streamed call may begin.
+	refusing      context.Context
+	beginRefusing context.CancelFunc
 
 	results, failures atomic.Uint64
 }
 
 // New returns a Server.
 func New(cfg Config) *Server {
+	refusing, beginRefusing := context.WithCancel(context.Background())
 	return &Server{
+		refusing: refusing, beginRefusing: beginRefusing,
 		cfg: cfg, rateLimit: newRateLimit(cfg.Rate, cfg.Burst), leave: make(chan struct{}), stop: make(chan struct{}),
 		uploads: newUploads(cfg.Memory.Limit()), unread: unread{memory: cfg.Memory, large: map[*account]struct{}{}},
 	}
@@ -92,9 +98,10 @@ const (
 	stopWait = time.Second
 )
 
-// Drain ends streams and waits until no request is open. When ctx ends, the remaining ones are answered
+// Drain ends event streams and waits until no request is open. When ctx ends, the remaining ones are answered
 // with an error. It is called once.
 func (s *Server) Drain(ctx context.Context) {
+	s.RefuseStreamedCalls()
 	s.once.Do(func() { close(s.leave) })
 	if s.awaitNone(ctx) {
 		return

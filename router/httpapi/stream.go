@@ -50,6 +50,11 @@ func (s *stream) Send(m *wamp.Message) error {
 	if s.ended {
 		return transport.ErrClosed
 	}
+	return s.push(text)
+}
+
+// push adds text to what waits, or ends the request if that would be too much. Called with mu held.
+func (s *stream) push(text []byte) error {
 	if s.bytes > 0 && s.bytes+len(text) > s.hard || !s.unread.take(cap(text)) {
 		s.endRequest(transport.ErrOverflow)
 		s.end()
@@ -144,6 +149,11 @@ func (s *stream) take() (events [][]byte, ok bool) {
 // drop forgets what waits. Called with mu held.
 func (s *stream) drop() {
 	s.waiting, s.bytes = nil, 0
+	s.signalRoom()
+}
+
+// signalRoom ends the calls of WaitRoom. Called with mu held.
+func (s *stream) signalRoom() {
 	if s.room != nil {
 		close(s.room)
 		s.room = nil

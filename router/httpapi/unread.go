@@ -60,6 +60,14 @@ func (u *unread) fits(n int) bool {
 	return limit == 0 || len(u.large) == 0 || after <= limit/8 || after <= limit/8*3 && u.memory.Used()+int64(n) <= limit
 }
 
+// scarce reports whether more waits than is sure to fit, or half of the router's memory is in use.
+func (u *unread) scarce() bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	limit := u.memory.Limit()
+	return limit > 0 && (u.bytes > limit/8 || u.memory.Used() > limit/2)
+}
+
 // makeRoom drops clients that do not read or that hold twice as much as the taker would, the largest
 // first. It reports whether n bytes fit then.
 func (u *unread) makeRoom(taker *account, n int) bool {

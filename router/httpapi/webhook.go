@@ -156,7 +156,8 @@ func (q *request) webhook(body []byte) (*input, error) {
 	if _, deep := wamp.ParseValue(wamp.JSON, payload.Args); deep != nil {
 		return nil, fmt.Errorf("the payload of the webhook cannot be an argument: %w", deep)
 	}
-	return &input{uri: q.uri, payload: payload}, err
+	fields, _ := value.Dict()
+	return &input{uri: q.uri, payload: payload, fields: fields}, err
 }
 
 // webhookKeywords returns the keyword arguments of a webhook: its headers without credentials.

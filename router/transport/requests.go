@@ -55,6 +55,7 @@ func allowOrigin(h http.Header, r *http.Request) {
 	if origin := r.Header.Get("Origin"); origin != "" {
 		h.Set("Access-Control-Allow-Origin", origin)
 		h.Set("Access-Control-Allow-Credentials", "true")
+		h.Set("Access-Control-Expose-Headers", "Retry-After, WWW-Authenticate")
 		h.Add("Vary", "Origin")
 	}
 }

@@ -1,0 +1,103 @@
+package httpapi
+
+import (
+	"cmp"
+	"log/slog"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/clientlog"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// An option that selects receivers works only in the field options of the body. Anywhere else it is dropped or sent as
+// data, and the event reaches everybody. A correct program may mean it so, therefore it is logged and not refused.
+
+// The log lines for misplaced options.
+const (
+	inQuery   = "ignoring a query parameter of an HTTP request: an option selects receivers only in the field options of the body"
+	inBody    = "ignoring a field of an HTTP request: an option selects receivers only in the field options of the body"
+	inKwargs  = "sending a keyword argument of an HTTP request as data: an option selects receivers only in the field options of the body"
+	inWebhook = "sending an option of an HTTP request as data: the body of a webhook selects no receivers"
+)
+
+// maxMisplaced is how many names of options a realm logs with each of these lines. Clients choose the names.
+const maxMisplaced = 64
+
+// audienceOption matches eligible, exclude_authid, eligibleAuthid and their like, but not excluded.
+var audienceOption = regexp.MustCompile(`^(eligible|exclude)($|[^a-z])`)
+
+// selectsReceivers reports whether a name looks like that of an option that selects subscribers or a callee.
+func (q *request) selectsReceivers(name string) bool {
+	if q.operation.action == auth.Call {
+		return name == "rkey"
+	}
+	return audienceOption.MatchString(name)
+}
+
+// logMisplacedOptions logs the misplaced options of an authenticated call or publication.
+func (q *request) logMisplacedOptions(in *input) {
+	check := func(line, name string) {
+		if !q.selectsReceivers(name) {
+			return
+		}
+		name = strings.Clone(clientlog.Truncate(name))
+		if q.realm.misplaced.add(line, name) {
+			cmp.Or(q.server.cfg.Sessions.Logger, slog.Default()).Warn(line,
+				"realm", q.realm.Name, "option", name, q.operation.field, strings.Clone(clientlog.Truncate(in.uri)))
+		}
+	}
+	checkAll := func(line string, options wamp.Value) {
+		dict, _ := options.Dict()
+		for name := range dict.All() {
+			check(line, name)
+		}
+	}
+	if q.r.URL.RawQuery != "" {
+		for name := range q.r.URL.Query() {
+			check(inQuery, name)
+		}
+	}
+	if q.isWebhook() {
+		if options, ok := in.fields.Get("options"); ok {
+			checkAll(inWebhook, options)
+		}
+		return
+	}
+	if q.lenient() {
+		for name := range in.fields.All() {
+			check(inBody, name)
+		}
+	}
+	kwargs := wamp.Dict{Format: in.payload.Format, Raw: in.payload.Kwargs}
+	for name, value := range kwargs.All() {
+		check(inKwargs, name)
+		if name == "options" {
+			checkAll(inKwargs, value)
+		}
+	}
+}
+
+// misplacedOptions holds the names that a realm has logged.
+type misplacedOptions struct {
+	mu     sync.Mutex
+	byLine *map[string][]string // a pointer keeps Realm comparable
+}
+
+// add reports whether a line is to be logged for a name.
+func (m *misplacedOptions) add(line, name string) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.byLine == nil {
+		m.byLine = &map[string][]string{}
+	}
+	logged := *m.byLine
+	if len(logged[line]) == maxMisplaced || slices.Contains(logged[line], name) {
+		return false
+	}
+	logged[line] = append(logged[line], name)
+	return true
+}

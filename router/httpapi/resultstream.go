@@ -1,0 +1,106 @@
+package httpapi
+
+import (
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
+	"github.com/wamp-operator/wamp-operator/router/transport"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// The beginnings of the events of a streamed call, and the end of each.
+const (
+	progressEvent = "event: progress\ndata: "
+	resultEvent   = "event: result\ndata: "
+	errorEvent    = "event: error\ndata: "
+	endOfEvent    = "\n\n"
+)
+
+// maxBlock is the largest block that several events share. A client that keeps up has two blocks, one that is written and
+// one that is filled, and so never competes for memory.
+const maxBlock = budget.Small / 2
+
+// resultStream is the connection of a streamed call. It implements session.Conn. Progressive results wait in the stream, in
+// blocks of whole events, so that a small one costs neither an allocation nor a write. The exchange keeps the last answer.
+type resultStream struct {
+	*stream
+	// farBehind is how many bytes may wait before the callee is slowed down, as for a WAMP client.
+	farBehind int
+	// lastBlock is the length of the block that was taken last, which predicts that of the next. Guarded by mu.
+	lastBlock int
+}
+
+func newResultStream(x *exchange, cfg *Config, end func(error)) *resultStream {
+	return &resultStream{stream: newStream(x, "", cfg, end), farBehind: (cfg.MaxBacklog - cfg.MaxBody) / 4}
+}
+
+// Send implements session.Conn.
+func (s *resultStream) Send(m *wamp.Message) error {
+	progressive, _ := m.Dict.Bool("progress")
+	if m.Type != wamp.Result || !progressive {
+		return s.exchange.Send(m)
+	}
+	parts := resultParts(m.Payload)
+	size := eventSize(progressEvent, parts[:])
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.ended {
+		return transport.ErrClosed
+	}
+	last := len(s.waiting) - 1
+	if last >= 0 && cap(s.waiting[last])-len(s.waiting[last]) >= size {
+		s.waiting[last] = appendEvent(s.waiting[last], progressEvent, parts[:])
+		s.bytes += size
+		return nil
+	}
+	expected := min(2*max(s.bytes, s.lastBlock), maxBlock)
+	block := make([]byte, 0, max(size, expected))
+	return s.push(appendEvent(block, progressEvent, parts[:]))
+}
+
+// SendVia implements session.Conn.
+func (s *resultStream) SendVia(_ *backlog.Via, m *wamp.Message) error { return s.Send(m) }
+
+// FarBehind reports whether the callee is to be slowed down.
+func (s *resultStream) FarBehind() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.bytes > s.soft && (s.bytes > s.farBehind || s.unread.of.scarce())
+}
+
+// takeBlock returns the oldest block, or nil. The others keep counting as unread, so the dealer sees a slow client advance.
+func (s *resultStream) takeBlock() []byte {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.waiting) == 0 {
+		return nil
+	}
+	block := s.waiting[0]
+	s.waiting[0] = nil
+	s.waiting = s.waiting[1:]
+	s.bytes -= len(block)
+	s.lastBlock = len(block)
+	if s.bytes <= s.soft {
+		s.signalRoom()
+	}
+	return block
+}
+
+// eventSize returns how many bytes appendEvent appends.
+func eventSize(head string, data [][]byte) int {
+	size := len(head) + len(endOfEvent)
+	for _, part := range data {
+		size += len(part)
+	}
+	return size
+}
+
+// appendEvent appends an event whose data is a JSON text in parts.
+func appendEvent(b []byte, head string, data [][]byte) []byte {
+	b = append(b, head...)
+	start := len(b)
+	for _, part := range data {
+		b = append(b, part...)
+	}
+	blankLineBreaks(b[start:])
+	return append(b, endOfEvent...)
+}

@@ -1,0 +1,189 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/dealer"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// A streamed call is answered with server-sent events: one for each progressive result, and then one for the result or the
+// error. The response begins with the first result, so that an earlier error has its usual status. If the last event
+// cannot be written, the connection breaks, so that no client takes a part of a stream for the whole.
+//
+// A stopping router lets the calls finish that a callee has. It refuses the others as not executed, since its deadline
+// might cut them.
+
+const (
+	// streamParameter is the query parameter that asks for a streamed call.
+	streamParameter = "stream"
+	// statusWait is how long a response waits for the first result. Then it begins anyway, because nginx and other proxies
+	// give up after a minute of silence.
+	statusWait = 50 * time.Second
+	// stoppingCheck is how often a stopping router checks whether a streamed call is to end. One check is not enough:
+	// a call can return to its queue, and duringHandover spares young streams.
+	stoppingCheck = 250 * time.Millisecond
+
+	stoppingText = "the call was not executed because the router stops: repeat it"
+)
+
+// RefuseStreamedCalls refuses the streamed calls that no callee has yet, now and later, and ends those whose
+// duringHandover is End. Drain implies it.
+func (s *Server) RefuseStreamedCalls() { s.beginRefusing() }
+
+// asksForStream reports whether the request is a streamed call.
+func (q *request) asksForStream() (bool, error) {
+	if q.operation.action != auth.Call || q.r.URL.RawQuery == "" {
+		return false, nil
+	}
+	values := q.r.URL.Query()[streamParameter]
+	switch {
+	case len(values) == 0:
+		return false, nil
+	case len(values) > 1:
+		return false, fmt.Errorf("the query parameter %s is repeated: write it once", streamParameter)
+	case values[0] != "true" && values[0] != "false":
+		return false, fmt.Errorf("the query parameter %s is %.20q: write true or false", streamParameter, values[0])
+	}
+	return values[0] == "true", nil
+}
+
+// streamCall makes a streamed call, and reports whether it ended in a result.
+func (q *request) streamCall(in *input) bool {
+	if q.server.refusing.Err() != nil {
+		payload, _ := q.session.Convert(refusals.Payload(wamp.ErrUnavailable, stoppingText)) // JSON can hold it
+		q.fail(&answer{error: wamp.ErrUnavailable, payload: payload})
+		return false
+	}
+	in.options = withTrue(in.options, "receive_progress")
+	c := streamedCall{request: q, caller: q.startCall(in), alive: time.NewTicker(statusWait)}
+	defer c.alive.Stop()
+	q.exchange.via.Flush()
+	stopWatching := context.AfterFunc(q.server.refusing, c.followDrain)
+	defer stopWatching()
+	if a := c.forward(); a != nil && c.sendProgress() && c.sendLast(a) {
+		return a.error == ""
+	}
+	c.abort()
+	return false
+}
+
+// streamedCall writes the response to a streamed call.
+type streamedCall struct {
+	*request
+	caller *dealer.Client
+	alive  *time.Ticker
+	began  bool // the status 200 is written
+}
+
+// forward sends progressive results until the call ends, and returns its last answer. It returns nil if the request ends
+// before.
+func (c *streamedCall) forward() *answer {
+	for {
+		select {
+		case a := <-c.exchange.answers:
+			return a
+		case <-c.results.ready:
+			if !c.sendProgress() || c.began && !c.output.flush(c.ctx) {
+				return nil
+			}
+		case <-c.alive.C:
+			c.begin()
+			if !c.write([]byte(aliveComment)) || !c.output.flush(c.ctx) {
+				return nil
+			}
+		case <-c.ctx.Done():
+			return nil
+		}
+	}
+}
+
+// followDrain applies the rules of a stopping router until the request ends. It has its own goroutine, since a slow client
+// keeps that of the request writing.
+func (c *streamedCall) followDrain() {
+	check := time.NewTicker(stoppingCheck)
+	defer check.Stop()
+	for {
+		select {
+		case <-check.C:
+			c.caller.RefuseWaitingCalls(stoppingText)
+			c.caller.EndOwnStreams()
+		case <-c.server.stop:
+			c.end(errStopped)
+			return
+		case <-c.ctx.Done():
+			return
+		}
+	}
+}
+
+func (c *streamedCall) begin() {
+	if !c.began {
+		c.began = true
+		c.beginStream()
+		c.alive.Reset(aliveEvery)
+	}
+}
+
+// sendProgress writes the progressive results that wait, and reports whether the request goes on.
+func (c *streamedCall) sendProgress() bool {
+	for block := c.results.takeBlock(); block != nil; block = c.results.takeBlock() {
+		c.begin()
+		if !c.write(block) {
+			return false
+		}
+		c.unread.give(cap(block))
+	}
+	return c.ctx.Err() == nil
+}
+
+// sendLast writes the result or the error, and reports whether it did.
+func (c *streamedCall) sendLast(a *answer) bool {
+	if a.error != "" && !c.began {
+		c.fail(a)
+		return true
+	}
+	c.begin()
+	event := lastEvent(a)
+	a.payload = wamp.Payload{} // its memory is counted once
+	if !c.write(event) {
+		return false
+	}
+	c.output.flush(c.ctx)
+	return true
+}
+
+// abort interrupts the callee of a request that has ended, and sends the cause if the client can still get it.
+func (c *streamedCall) abort() {
+	c.caller.Leave()
+	c.results.close()
+	c.unread.close()
+	cause := context.Cause(c.ctx)
+	switch {
+	case cause == nil || c.output.torn || c.r.Context().Err() != nil:
+		c.output.breakConnection()
+	case c.began:
+		a := &answer{error: wamp.ErrCanceled, payload: wamp.MustPayload(wamp.JSON, []any{cause.Error()}, nil)}
+		c.output.write(c.r.Context(), lastEvent(a))
+		c.output.flush(c.r.Context())
+	case errors.Is(cause, errStopped):
+		c.refuse(http.StatusServiceUnavailable, wamp.ErrCanceled, cause.Error())
+	default:
+		c.refuse(http.StatusBadGateway, wamp.ErrCanceled, cause.Error())
+	}
+}
+
+// lastEvent returns the event of a result or an error.
+func lastEvent(a *answer) []byte {
+	if a.error != "" {
+		return appendEvent(nil, errorEvent, errorParts(a.error, a.payload))
+	}
+	parts := resultParts(a.payload)
+	return appendEvent(nil, resultEvent, parts[:])
+}

@@ -1,0 +1,70 @@
+package http_test
+
+import (
+	"fmt"
+	"log/slog"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+)
+
+// requestWarnings receives the log lines about HTTP requests.
+type requestWarnings chan string
+
+func (w requestWarnings) Write(line []byte) (int, error) {
+	if strings.Contains(string(line), "of an HTTP request") {
+		w <- string(line)
+	}
+	return len(line), nil
+}
+
+func TestMisplacedOptionIsLoggedOnce(t *testing.T) {
+	t.Parallel()
+	warnings := make(requestWarnings, 1000)
+	cfg := routertest.Config{Documents: realmWithHTTP + "  dialect: Crossbar\n", Logger: slog.New(slog.NewTextHandler(warnings, nil))}
+	routertest.Run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
+		web := &suite.Web{T: t, Client: *c.HTTP(), Base: "http://" + c.Address(0) + "/realm1/"}
+		for _, test := range []struct{ path, body, option string }{
+			{"publish/com.news?eligible_tenant=acme", "", "eligible_tenant"},
+			{"publish/com.news?webhook&excludeAuthid=ann", "{}", "excludeAuthid"},
+			{"publish/com.news?webhook", `{"options": {"eligible": [1]}}`, "eligible"},
+			{"publish/com.news", `{"kwargs": {"eligible_tenant": ["acme"]}}`, "eligible_tenant"},
+			{"publish/com.news", `{"kwargs": {"options": {"exclude_authid": ["ann"]}}}`, "exclude_authid"},
+			{"publish", `{"topic": "com.news", "eligible_authrole": ["staff"]}`, "eligible_authrole"},
+			{"call/wamp.session.count?rkey=7", "", "rkey"},
+			{"publish/com.news?excluded=1", `{"kwargs": {"options": 1}, "options": {"eligible_authid": ["ann"]}}`, ""},
+		} {
+			for range 2 {
+				if r := web.Post(test.path, test.body); r.Status != http.StatusOK {
+					t.Fatalf("%v: %d %s", test, r.Status, r.Text)
+				}
+			}
+			if test.option != "" && (len(warnings) == 0 || !strings.Contains(<-warnings, " option="+test.option+" ")) {
+				t.Errorf("%v: the option is not logged", test)
+			}
+			if len(warnings) > 0 {
+				t.Fatalf("%v: logged %s", test, <-warnings)
+			}
+		}
+		for i := range 100 {
+			web.Post(fmt.Sprintf("publish/com.news?exclude_%d", i), "")
+		}
+		if len(warnings) > 64 {
+			t.Errorf("ever new names made %d lines", len(warnings))
+		}
+	})
+}
+
+func TestPageOfAnotherOriginCanReadRetryAfter(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, routertest.Config{Documents: realmWithHTTP}, func(t *testing.T, c *routertest.Cluster) {
+		web := &suite.Web{T: t, Client: *c.HTTP(), Base: "http://" + c.Address(0) + "/realm1/"}
+		r := web.Post("publish/com.news", "", "Origin: http://"+c.IP(0)+":3000")
+		if !strings.Contains(r.Header.Get("Access-Control-Expose-Headers"), "Retry-After") {
+			t.Errorf("the response is %d %v", r.Status, r.Header)
+		}
+	})
+}

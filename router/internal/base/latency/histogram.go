@@ -35,8 +35,9 @@ const mantissa = 1<<52 - 1
 // Histogram counts durations. Buckets are allocated when they are first used, since most procedures
 // need few. Methods may be called from any goroutine.
 type Histogram struct {
-	zero    atomic.Uint64
-	nanos   atomic.Int64
+	zero atomic.Uint64
+	// seconds holds the bits of a float64. Nanoseconds would overflow after 107 days with 1,000 calls that are always open.
+	seconds atomic.Uint64
 	buckets [lines]atomic.Pointer[[line]atomic.Uint64]
 }
 
@@ -46,11 +47,11 @@ func (h *Histogram) Observe(d time.Duration) {
 	if seconds <= ZeroThreshold {
 		h.zero.Add(1)
 		if d > 0 {
-			h.nanos.Add(int64(d))
+			h.addSeconds(seconds)
 		}
 		return
 	}
-	h.nanos.Add(int64(d))
+	h.addSeconds(seconds)
 	at := position(seconds)
 	some := h.buckets[at/line].Load()
 	if some == nil {
@@ -58,6 +59,15 @@ func (h *Histogram) Observe(d time.Duration) {
 		some = h.buckets[at/line].Load()
 	}
 	some[at%line].Add(1)
+}
+
+func (h *Histogram) addSeconds(seconds float64) {
+	for {
+		old := h.seconds.Load()
+		if h.seconds.CompareAndSwap(old, math.Float64bits(math.Float64frombits(old)+seconds)) {
+			return
+		}
+	}
 }
 
 // position returns the bucket of a duration above ZeroThreshold. A bucket includes its upper bound.
@@ -74,9 +84,9 @@ func position(seconds float64) int {
 
 // Counts are the totals of one or more histograms.
 type Counts struct {
-	Count uint64
-	Zero  uint64 // durations up to ZeroThreshold
-	Sum   time.Duration
+	Count   uint64
+	Zero    uint64  // durations up to ZeroThreshold
+	Seconds float64 // the sum of the durations
 	// Buckets are by the index that native histograms have for them: the upper bound is
 	// 2^(index/4) seconds.
 	Buckets map[int]int64
@@ -87,7 +97,7 @@ func (h *Histogram) AddTo(c *Counts) {
 	zero := h.zero.Load()
 	c.Zero += zero
 	c.Count += zero
-	c.Sum += time.Duration(h.nanos.Load())
+	c.Seconds += math.Float64frombits(h.seconds.Load())
 	for i := range h.buckets {
 		some := h.buckets[i].Load()
 		if some == nil {

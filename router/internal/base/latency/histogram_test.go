@@ -16,8 +16,8 @@ func TestBuckets(t *testing.T) {
 		h.Observe(d)
 		var c Counts
 		h.AddTo(&c)
-		if c.Count != 1 || c.Sum != d {
-			t.Errorf("%v: count %d, sum %v", d, c.Count, c.Sum)
+		if c.Count != 1 || math.Abs(c.Seconds-d.Seconds()) > 1e-12 {
+			t.Errorf("%v: count %d, sum %v", d, c.Count, c.Seconds)
 		}
 		if d.Seconds() <= ZeroThreshold {
 			if c.Zero != 1 {
@@ -45,6 +45,21 @@ func TestTotals(t *testing.T) {
 	b.AddTo(&c)
 	if c.Count != 1001 || c.UpTo(-1) != 501 || c.UpTo(0) != 1000 || c.UpTo(13) != 1000 || c.UpTo(14) != 1001 {
 		t.Errorf("count %d, up to 0.5 s %d, 1 s %d, 2 h %d, 4 h %d", c.Count, c.UpTo(-1), c.UpTo(0), c.UpTo(13), c.UpTo(14))
+	}
+}
+
+// A thousand calls that are always open add up to a thousand years in one.
+func TestSumDoesNotOverflow(t *testing.T) {
+	const year = 365 * 24 * time.Hour
+	var h Histogram
+	for range 1000 {
+		h.Observe(year)
+	}
+	h.Observe(time.Millisecond)
+	var c Counts
+	h.AddTo(&c)
+	if want := 1000*year.Seconds() + 0.001; math.Abs(c.Seconds-want) > 1e-5 {
+		t.Errorf("the sum is %f s, want %f", c.Seconds, want)
 	}
 }
 

@@ -133,7 +133,7 @@ type histogram struct {
 
 func newHistogram(d *prometheus.Desc, f *dealer.Figures, c *latency.Counts, bounds []float64, labels []string) prometheus.Metric {
 	h := histogram{Metric: prometheus.MustNewConstNativeHistogram(
-		d, c.Count, c.Sum.Seconds(), c.Buckets, nil, c.Zero, latency.Schema, latency.ZeroThreshold, f.Since, labels...)}
+		d, c.Count, c.Seconds, c.Buckets, nil, c.Zero, latency.Schema, latency.ZeroThreshold, f.Since, labels...)}
 	for _, exponent := range bounds {
 		count, bound := c.UpTo(exponent), latency.Bound(exponent)
 		h.classic = append(h.classic, &dto.Bucket{CumulativeCount: &count, UpperBound: &bound})

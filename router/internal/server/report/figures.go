@@ -97,7 +97,7 @@ func outcomes(c *dealer.FigureCounts) map[string]uint64 {
 }
 
 func times(c *latency.Counts) v1alpha1.RouterTimes {
-	return v1alpha1.RouterTimes{Count: c.Count, Short: c.Zero, Seconds: c.Sum.Seconds(), Buckets: c.Buckets}
+	return v1alpha1.RouterTimes{Count: c.Count, Short: c.Zero, Seconds: c.Seconds, Buckets: c.Buckets}
 }
 
 // calleeFigures returns the figures of the callees of a procedure that are connected here.

@@ -22,14 +22,10 @@ func (p *chooser) routers(cmd *cobra.Command) (*routers.Standalone, error) {
 	if err != nil {
 		return nil, err
 	}
-	token, err := at.AdminToken()
-	if err != nil {
-		return nil, err
-	}
 	if len(at.Admin) == 0 {
 		at.Admin = devAdmin
 	}
-	return routers.NewStandalone(at.Admin, token)
+	return routers.NewStandalone(at.Admin, at.AdminTokenFile)
 }
 
 // look reads the state of the routers without the undeclared procedures. Close the readers.

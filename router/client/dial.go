@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/reread"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 )
 
@@ -108,7 +109,7 @@ func (c *Client) dial(ctx context.Context, first int) dialed {
 }
 
 func (c *Client) dialAddress(ctx context.Context, at int) dialed {
-	dialer := &transport.Dialer{TLS: c.cfg.TLS, NetDial: c.cfg.NetDial, Config: transport.Config{KeepAlive: c.cfg.KeepAlive}}
+	dialer := &transport.Dialer{TLS: reread.Current(c.cfg.TLS), NetDial: c.cfg.NetDial, Config: transport.Config{KeepAlive: c.cfg.KeepAlive}}
 	began := time.Now()
 	conn, err := dialer.Dial(ctx, c.cfg.Addresses[at], c.cfg.Serialization)
 	return dialed{conn: conn, stats: &dialer.Stats, at: at, took: time.Since(began), err: err}

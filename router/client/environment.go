@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/ed25519"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -12,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/reread"
 )
 
 // maxSeconds is the largest value of a variable with a duration.
@@ -26,7 +27,7 @@ const maxSeconds = 24 * 60 * 60
 //	WAMP_TICKET_FILE      a file with a ticket or token, which is read at each log-in and to renew the token
 //	WAMP_AUTHMETHOD       anonymous, ticket, wampcra, scram, cryptosign or tls; default ticket with WAMP_TICKET_FILE
 //	WAMP_SECRET_FILE      a file with the secret of that method, which is read at each log-in; for cryptosign, 32 bytes in hex
-//	WAMP_CA_FILE          the certificate authorities to trust; default those of the system
+//	WAMP_CA_FILE          the certificate authorities to trust, which are read at each connection; default those of the system
 //	WAMP_CERT_FILE        the client certificate, which is read at each connection
 //	WAMP_KEY_FILE         its private key
 //	WAMP_SERVER_NAME      the name in the router's certificate; default the host of the address
@@ -101,26 +102,13 @@ func ticketFromEnv(authID string) (*Login, error) {
 // secretFromEnv returns a Login that reads WAMP_SECRET_FILE at each log-in, so that the secret can be rotated.
 func secretFromEnv(login func(secret string) (*Login, error)) (*Login, error) {
 	file := os.Getenv("WAMP_SECRET_FILE")
-	read := func() (*Login, error) {
+	return LoginFunc(func() (*Login, error) {
 		secret, err := readSecret("WAMP_SECRET_FILE", file)
 		if err != nil {
 			return nil, err
 		}
 		return login(secret)
-	}
-	first, err := read()
-	if err != nil {
-		return nil, err
-	}
-	return &Login{method: first.method, authID: first.authID, begin: func() proof {
-		current, err := read()
-		if err == nil {
-			return current.begin()
-		}
-		failing := first.begin() // its HELLO gets a challenge, at which the attempt fails with the cause
-		failing.answer = func(map[string]any) (string, map[string]any, error) { return "", nil, err }
-		return failing
-	}}, nil
+	})
 }
 
 func cryptosignFromHex(authID, secret string) (*Login, error) {
@@ -156,14 +144,11 @@ func tlsFromEnv() (*tls.Config, error) {
 		return nil, nil
 	}
 	if caFile != "" {
-		authorities, err := os.ReadFile(caFile)
+		authorities, err := reread.Authorities(caFile)
 		if err != nil {
 			return nil, fmt.Errorf("WAMP_CA_FILE: %w", err)
 		}
-		cfg.RootCAs = x509.NewCertPool()
-		if !cfg.RootCAs.AppendCertsFromPEM(authorities) {
-			return nil, fmt.Errorf("WAMP_CA_FILE: %s has no certificate in PEM", caFile)
-		}
+		cfg.RootCAs = authorities
 	}
 	if certFile+keyFile == "" {
 		return cfg, nil
@@ -171,16 +156,11 @@ func tlsFromEnv() (*tls.Config, error) {
 	if certFile == "" || keyFile == "" {
 		return nil, errors.New("WAMP_CERT_FILE and WAMP_KEY_FILE must be set together")
 	}
-	cfg.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-		pair, err := tls.LoadX509KeyPair(certFile, keyFile)
-		if err != nil {
-			return nil, fmt.Errorf("WAMP_CERT_FILE and WAMP_KEY_FILE: %w", err)
-		}
-		return &pair, nil
+	certificate, err := reread.Certificate(certFile, keyFile)
+	if err != nil {
+		return nil, fmt.Errorf("WAMP_CERT_FILE and WAMP_KEY_FILE: %w", err)
 	}
-	if _, err := cfg.GetClientCertificate(nil); err != nil {
-		return nil, err
-	}
+	cfg.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return certificate(), nil }
 	return cfg, nil
 }
 

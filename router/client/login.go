@@ -75,6 +75,30 @@ func TicketFuncs(authID string, ticket, fresh func() (string, error)) *Login {
 	return login
 }
 
+// LoginFunc is for secrets of [CRA], [SCRAM] and [Cryptosign] that change. It calls read at once, which decides the method
+// and the authid, and again for each log-in. For tickets, use [TicketFunc].
+func LoginFunc(read func() (*Login, error)) (*Login, error) {
+	first, err := read()
+	if err != nil {
+		return nil, err
+	}
+	if first == nil || first.begin == nil { // it has no secret
+		return first, nil
+	}
+	return &Login{method: first.method, authID: first.authID, freshTicket: first.freshTicket, begin: func() proof {
+		current, err := read()
+		if err == nil && (current == nil || current.method != first.method) {
+			err = fmt.Errorf("the function of LoginFunc no longer returns the method %s", first.method)
+		}
+		if err == nil {
+			return current.begin()
+		}
+		failing := first.begin() // its HELLO gets a challenge, at which the attempt fails with the cause
+		failing.answer = func(map[string]any) (string, map[string]any, error) { return "", nil, err }
+		return failing
+	}}, nil
+}
+
 // CRA logs in with a shared secret by WAMP-CRA. Where the router keeps a salted one, the secret is the password.
 func CRA(authID, secret string) *Login {
 	return &Login{method: "wampcra", authID: authID, begin: func() proof {

@@ -4,16 +4,15 @@ package connection
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
+	"github.com/wamp-operator/wamp-operator/internal/reread"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -149,30 +148,26 @@ func (p *Place) tls() (*tls.Config, error) {
 	}
 	cfg := &tls.Config{ServerName: p.ServerName}
 	if p.CAFile != "" {
-		authorities, err := os.ReadFile(p.CAFile)
+		authorities, err := reread.Authorities(p.CAFile)
 		if err != nil {
 			return nil, err
 		}
-		cfg.RootCAs = x509.NewCertPool()
-		if !cfg.RootCAs.AppendCertsFromPEM(authorities) {
-			return nil, fmt.Errorf("%s has no certificate in PEM", p.CAFile)
-		}
+		cfg.RootCAs = authorities
 	}
-	var err error
-	cfg.Certificates, err = p.Certificates()
-	return cfg, err
-}
-
-// Certificates returns the client certificate, where there is one.
-func (p *Place) Certificates() ([]tls.Certificate, error) {
 	if p.CertFile+p.KeyFile == "" {
-		return nil, nil
+		return cfg, nil
 	}
-	pair, err := tls.LoadX509KeyPair(p.CertFile, p.KeyFile)
+	certificate, err := reread.Certificate(p.CertFile, p.KeyFile)
 	if err != nil {
 		return nil, fmt.Errorf("the client certificate: %w", err)
 	}
-	return []tls.Certificate{pair}, nil
+	cfg.GetClientCertificate = func(request *tls.CertificateRequestInfo) (*tls.Certificate, error) {
+		if current := certificate(); request.SupportsCertificate(current) == nil {
+			return current, nil
+		}
+		return &tls.Certificate{}, nil // the router may admit the client without one
+	}
+	return cfg, nil
 }
 
 // Login makes the log-in. ask returns the secret where no file is named.
@@ -199,18 +194,28 @@ func (p *Place) Login(ask func() (string, error)) (*client.Login, error) {
 	default:
 		return nil, fmt.Errorf("--method %q: write %s", p.Method, strings.Join(Methods, ", "))
 	}
-	secret, err := p.Secret(ask)
+	read := func() (*client.Login, error) {
+		secret, err := p.Secret(ask)
+		if err != nil {
+			return nil, err
+		}
+		if make != nil {
+			return make(p.AuthID, secret), nil
+		}
+		key, err := parseKey(secret)
+		if err != nil {
+			return nil, err
+		}
+		return client.Cryptosign(p.AuthID, key), nil
+	}
+	if p.SecretFile == "" {
+		return read()
+	}
+	current, err := reread.Files(read, p.SecretFile)
 	if err != nil {
 		return nil, err
 	}
-	if make != nil {
-		return make(p.AuthID, secret), nil
-	}
-	key, err := parseKey(secret)
-	if err != nil {
-		return nil, err
-	}
-	return client.Cryptosign(p.AuthID, key), nil
+	return client.LoginFunc(func() (*client.Login, error) { return current(), nil })
 }
 
 // Secret returns what is in the file of the secret, or what ask returns where none is named.
@@ -221,10 +226,10 @@ func (p *Place) Secret(ask func() (string, error)) (string, error) {
 	return ask()
 }
 
-// AdminToken returns the token of the administration ports, or "" if no file is named.
-func (p *Place) AdminToken() (string, error) {
-	if p.AdminTokenFile == "" {
-		return "", nil
+// AdminToken returns a function for the current token of the administration ports, or nil if no file is named.
+func AdminToken(file string) (func() string, error) {
+	if file == "" {
+		return nil, nil
 	}
-	return readToken(p.AdminTokenFile)
+	return reread.Files(func() (string, error) { return readToken(file) }, file)
 }

@@ -30,8 +30,8 @@ type Port struct {
 	URL string
 	// Dial connects to the port. Nil connects to the host of the URL.
 	Dial func(context.Context) (net.Conn, error)
-	// Token is the bearer token; empty sends none.
-	Token string
+	// Token returns the bearer token for a request; nil sends none.
+	Token func() string
 	// Rejected is the error for a request that the router does not authorize.
 	Rejected string
 }
@@ -55,7 +55,11 @@ func NewReader(port Port) *Reader {
 
 // Request requests a path with its query.
 func (r *Reader) Request(ctx context.Context, path string) (*http.Response, error) {
-	return view.PortAt(&r.client, r.port.URL, r.port.Token)(ctx, path)
+	token := ""
+	if r.port.Token != nil {
+		token = r.port.Token()
+	}
+	return view.PortAt(&r.client, r.port.URL, token)(ctx, path)
 }
 
 // Close ends the connection.

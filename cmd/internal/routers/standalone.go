@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/connection"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
@@ -25,11 +26,16 @@ type Standalone struct {
 	names map[string]string
 }
 
-// NewStandalone returns the routers at these addresses, each HOST:PORT or an HTTP URL. Close it.
-func NewStandalone(addresses []string, token string) (*Standalone, error) {
+// NewStandalone returns the routers at these addresses, each HOST:PORT or an HTTP URL. Each request has the token that
+// tokenFile then holds, unless that name is empty. Close it.
+func NewStandalone(addresses []string, tokenFile string) (*Standalone, error) {
+	token, err := connection.AdminToken(tokenFile)
+	if err != nil {
+		return nil, err
+	}
 	s := &Standalone{byAddress: Readers{}, names: map[string]string{}}
 	rejected := "the router requires the token of its admin.tokenFile: pass it with --admin-token-file"
-	if token != "" {
+	if token != nil {
 		rejected = "the router refused the token: it differs from that in the router's admin.tokenFile"
 	}
 	for _, address := range addresses {

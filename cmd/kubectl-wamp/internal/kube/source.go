@@ -147,7 +147,7 @@ func (s *Source) Reader(namespace, pod, token string) *routers.Reader {
 	return routers.NewReader(routers.Port{
 		Dial:     func(ctx context.Context) (net.Conn, error) { return s.Dial(ctx, namespace, pod, resource.PortAdmin) },
 		URL:      "http://localhost", // a forwarded port ends at the loopback address of the pod
-		Token:    token,
+		Token:    func() string { return token },
 		Rejected: "the router rejected the token: the Secret does not match the one of the router",
 	})
 }

@@ -1,0 +1,43 @@
+// Package reread keeps the certificates and secrets of clients current, by reading their files at each use.
+package reread
+
+import (
+	"log/slog"
+	"os"
+	"slices"
+	"sync"
+)
+
+// Files returns a function that calls read, which parses the files, each time. It fails if the first reading does.
+//
+// If a later one fails, the previous value stays in use and the failure is logged once: the files may be half replaced, or
+// a program may have deleted them on purpose. A pipe, such as /dev/stdin, can be read only once, so its value never changes.
+// The function is safe for concurrent use.
+func Files[T any](read func() (T, error), files ...string) (func() T, error) {
+	last, err := read()
+	if err != nil {
+		return nil, err
+	}
+	if slices.ContainsFunc(files, isIrregular) {
+		return func() T { return last }, nil
+	}
+	var mu sync.Mutex
+	failing := false
+	return func() T {
+		mu.Lock()
+		defer mu.Unlock()
+		value, err := read()
+		if err == nil {
+			last = value
+		} else if !failing {
+			slog.Warn("cannot read files again, their previous content stays in use", "files", files, "error", err)
+		}
+		failing = err != nil
+		return last
+	}, nil
+}
+
+func isIrregular(file string) bool {
+	info, err := os.Stat(file)
+	return err != nil || !info.Mode().IsRegular()
+}

@@ -59,6 +59,7 @@ linters:
             - maps$
             - slices$
             - strings$
+            - sync/atomic$
             - time$
             - github.com/fxamacker/cbor/v2
             - github.com/google/btree

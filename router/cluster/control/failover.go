@@ -64,7 +64,7 @@ func (m *Machine) tickFailover() {
 
 func (m *Machine) summarizeMembers() election.Members {
 	quorum := m.Table.Quorum.Load()
-	s := election.Members{Hash: uint64(quorum)<<8 | uint64(m.State), CutOff: true}
+	s := election.Members{Hash: uint64(m.Table.Counted.Load())<<32 | uint64(quorum)<<8 | uint64(m.State), CutOff: true}
 	recent := registry.MonotonicNanos(m.Now.Add(-registry.LeaseDuration))
 	reached := 1
 	for _, p := range m.Peers {

@@ -105,7 +105,9 @@ func (m *Machine) updateRecord(who *registry.Member, e *registry.Record) {
 	next := *old
 	next.EjectedUntil = e.EjectedUntil
 	if who == m.Self {
-		next.SetStanding(e.Detail, m.election.Votes(p.Key, old))
+		votes, electorate := m.election.Votes(p.Key, old)
+		next.SetStanding(e.Detail, votes)
+		next.SetElectorate(electorate)
 	} else {
 		next.SetStanding(e.Detail, nil)
 	}

@@ -2,6 +2,7 @@ package registry
 
 import (
 	"cmp"
+	"sync/atomic"
 	"time"
 
 	"github.com/fxamacker/cbor/v2"
@@ -16,6 +17,8 @@ type entryState struct {
 	standing.Standing
 	encoded cbor.ByteString
 	votes   []Vote // for a callee here
+	// electorate is nil unless the callee is a holder here. See [Entry.SetElectorate].
+	electorate *atomic.Int64
 	// unannounced reports that a callee here has not been sent the event with its term yet.
 	unannounced bool
 }
@@ -38,6 +41,14 @@ func (e *Entry) SetStanding(detail cbor.ByteString, votes []Vote) {
 	}
 	if s, err := standing.Decode(detail); err == nil {
 		e.state = &entryState{Standing: s, encoded: detail, votes: votes}
+	}
+}
+
+// SetElectorate sets the number of replicas of which a holder here needs a majority even if the cluster has become smaller.
+// The election keeps changing that number. It is called after SetStanding, and electorate may be nil.
+func (e *Entry) SetElectorate(electorate *atomic.Int64) {
+	if e.state != nil {
+		e.state.electorate = electorate
 	}
 }
 
@@ -259,7 +270,10 @@ type Vote struct {
 
 // Backed reports whether this replica and the voters that have answered a recent heartbeat or link check are a majority.
 // A voter keeps the callee's record for longer than that, and votes for no other callee while it does.
-func (t *Table) Backed(votes []Vote, now time.Time) bool {
+func (t *Table) Backed(votes []Vote, now time.Time) bool { return t.BackedAmong(nil, votes, now) }
+
+// BackedAmong is like [Table.Backed], but also needs a majority of an electorate, unless that is nil.
+func (t *Table) BackedAmong(electorate *atomic.Int64, votes []Vote, now time.Time) bool {
 	backers, since := tally{all: 1}, MonotonicNanos(now)-int64(LeaseDuration)
 	for _, v := range votes {
 		answered := v.Member.LastConfirmed.Load() > since || v.Member.LastLinkCheck.Load() > since
@@ -267,23 +281,29 @@ func (t *Table) Backed(votes []Vote, now time.Time) bool {
 			backers.add(v.Member)
 		}
 	}
-	return t.isMajority(backers)
+	return t.isMajority(backers, electorate)
 }
 
 // VotesStand reports whether this replica and the voters whose links are not known to have broken are a majority. Unlike
 // [Table.Backed], that does not prove that no other callee is active.
-func (t *Table) VotesStand(votes []Vote) bool {
+func (t *Table) VotesStand(votes []Vote) bool { return t.VotesStandAmong(nil, votes) }
+
+// VotesStandAmong is like [Table.VotesStand], but also needs a majority of an electorate, unless that is nil.
+func (t *Table) VotesStandAmong(electorate *atomic.Int64, votes []Vote) bool {
 	voters := tally{all: 1}
 	for _, v := range votes {
 		if v.Member.Connected.Load() && v.Member.LinkCount.Load() == v.Links {
 			voters.add(v.Member)
 		}
 	}
-	return t.isMajority(voters)
+	return t.isMajority(voters, electorate)
 }
 
-func (t *Table) isMajority(voters tally) bool {
+func (t *Table) isMajority(voters tally, electorate *atomic.Int64) bool {
 	quorum := t.Quorum.Load()
+	if quorum != 0 && electorate != nil && 2*voters.all <= electorate.Load() && !t.Flaw.Is(flaw.HalfIsMajority) {
+		return false
+	}
 	return 2*voters.all > quorum || t.isMajorityOfCounted(voters) || (t.Flaw.Is(flaw.HalfIsMajority) && 2*voters.all == quorum)
 }
 
@@ -317,5 +337,5 @@ func (t *Table) TermOf(v *CalleeList, e *Entry, now func() time.Time) (term uint
 	if !e.Standing().Phase.Holds() {
 		return 0, false
 	}
-	return e.state.Term, !v.Exclusive || t.Backed(e.state.votes, now())
+	return e.state.Term, !v.Exclusive || t.BackedAmong(e.state.electorate, e.state.votes, now())
 }

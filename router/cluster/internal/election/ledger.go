@@ -1,6 +1,7 @@
 package election
 
 import (
+	"sync/atomic"
 	"time"
 
 	"github.com/fxamacker/cbor/v2"
@@ -87,9 +88,10 @@ func (m *Machine) territoryOf(election Key, e *registry.Entry) *tenure.Territory
 // waitFor derives a candidate again when a territory changes.
 func waitFor(t *tenure.Territory, c *candidate) { t.Await(c.id()) }
 
-// Votes returns the binding votes of a candidate of this router, which its calls are checked against.
-func (m *Machine) Votes(election Key, e *registry.Entry) []registry.Vote {
-	return m.ledger.Votes(tenure.Seat{Election: election, Session: e.Session})
+// Votes returns the binding votes and the electorate of a candidate of this router, which its calls are checked against.
+func (m *Machine) Votes(election Key, e *registry.Entry) (votes []registry.Vote, electorate *atomic.Int64) {
+	holder := tenure.Seat{Election: election, Session: e.Session}
+	return m.ledger.Votes(holder), m.ledger.Electorate(holder)
 }
 
 // NoteList must be called when the list of another router has arrived, and with it its leases.

@@ -193,6 +193,7 @@ func (m *Machine) SetRules(rules contract.Rules) { m.rules = rules }
 func (m *Machine) SetMembers(members Members) {
 	if members != m.members {
 		m.members = members
+		m.ledger.UpdateElectorates()
 		m.wakeAll()
 	}
 }

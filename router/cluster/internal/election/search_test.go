@@ -71,7 +71,7 @@ func routerEvents(i int) []event {
 			w.connectRouters()
 		},
 	}, {
-		name: fmt.Sprintf("r%d is isolated, and notices that at the next tick", i), fault: true,
+		name: fmt.Sprintf("r%d is isolated, and notices that late", i), fault: true,
 		possible: func(w *world) bool { return runs(w) && w.canDivide(i) },
 		happen:   func(w *world) { w.divide(i) },
 	}}
@@ -100,7 +100,7 @@ func linkEvent(i, j int) event {
 
 // halvesEvent leaves one instance in each half of four routers.
 var halvesEvent = event{
-	name: "r0 and r2 are cut off from the other half, and notice that at the next tick", fault: true,
+	name: "r0 and r2 are cut off from the other half, and notice that late", fault: true,
 	possible: func(w *world) bool { return w.canDivide(0, 2) },
 	happen:   func(w *world) { w.divide(0, 2) },
 }

@@ -73,8 +73,10 @@ type router struct {
 type link struct {
 	run, count int
 	up, synced bool
-	// silent reports that the link is broken, and that this router will notice that at the next tick.
-	silent bool
+	// silent reports that the link is broken, and that this router has yet to notice that. silentTicks counts the ticks
+	// since then.
+	silent      bool
+	silentTicks int
 }
 
 // record is an entry in a list. In a packet, removed tells the removal of one.
@@ -195,7 +197,9 @@ func (r *router) loadMembers() {
 }
 
 // isLate reports whether the confirmations of another router are late.
-func (r *router) isLate(other int) bool { return r.slow || r.stage.world.routers[other].slow }
+func (r *router) isLate(other int) bool {
+	return r.slow || r.stage.world.routers[other].slow || r.links[other].silentTicks > 0
+}
 
 func (r *router) declare() {
 	r.loadDeclarations()
@@ -336,7 +340,7 @@ func (r *router) apply(next record) {
 func (r *router) Put(own registry.Record, handle registry.CalleeHandle) {
 	next := record{key: own.Key.Procedure()}
 	next.entry = registry.Entry{Stamp: own.Stamp, Session: own.Key.Session, Invoke: own.Invoke, Member: r.self(), Handle: handle}
-	next.votes = r.machine.Votes(next.key, &next.entry)
+	next.votes, _ = r.machine.Votes(next.key, &next.entry) // the number of routers is fixed
 	next.entry.SetStanding(own.Detail, next.votes)
 	p := r.procedure(next.key)
 	old := p.Callees().FindSession(r.self(), own.Key.Session)

@@ -65,6 +65,8 @@ type scenario struct {
 	slowJob bool
 	// starves adds the fault that a router is slow.
 	starves bool
+	// waits has, for each router, how many ticks longer than by default it keeps a silent link.
+	waits [maxRouters]int
 	// quickRestart tests the wait of a restarted router for its earlier votes. The wait for forgotten leases is longer, and
 	// would hide it. So no job runs, leases are shorter than a tick, and a router has been up for most of a tick when it links.
 	quickRestart bool
@@ -143,6 +145,10 @@ func gate() []*scenario {
 			given: []string{"r0 becomes slow"}, bound: bound{faults: 1, window: 1},
 		},
 
+		// Routers that wait for a silent one for different times. The holder's router is the last to notice, or the first.
+		{invoke: registry.First, majority: true, edit: twoServices, waits: [maxRouters]int{longestWait}, given: []string{"r0 is isolated"}},
+		{invoke: registry.First, majority: true, edit: twoServices, waits: [maxRouters]int{0, 1, longestWait}, given: []string{"r0 is isolated"}},
+
 		// Each policy, with a fault under the default partition policy.
 		{invoke: registry.First, edit: onePrefix, bound: bound{faults: 1, window: 1}},
 		{invoke: registry.First, edit: onePrefix, prefersA: true, given: []string{"A loses"}},
@@ -167,6 +173,7 @@ func large() []*scenario {
 		scenario{invoke: registry.First, bound: bound{faults: 1, deviations: 1, window: 1}}.combine(majorityOnly, "merge"),
 		scenario{invoke: registry.First, bound: bound{faults: 2, window: 2}, only: []string{"r0 and r1", "r0 crashes"}}.combine(majorityOnly, "join"),
 		scenario{invoke: registry.First, starves: true, given: []string{"r0 becomes slow"}}.combine(majorityOnly),
+		everyWait(),
 		divided(oneFault).combine(bothPolicies, "merge"),
 		divided(bound{faults: 2, window: 1}).combine(majorityOnly, "merge"),
 	)
@@ -180,6 +187,22 @@ func large() []*scenario {
 		)
 	}
 	return all
+}
+
+// longestWait is the largest element of scenario.waits: the router gives up a silent link after 5 s.
+const longestWait = 4
+
+// everyWait returns a scenario for each combination of the waits of three routers, in which any of them is isolated.
+func everyWait() (scenarios []*scenario) {
+	const values = longestWait + 1
+	for i := range values * values * values {
+		scenarios = append(scenarios, &scenario{
+			invoke: registry.First, majority: true, edit: twoServices,
+			waits: [maxRouters]int{i % values, i / values % values, i / values / values},
+			bound: bound{faults: 1, window: 1}, only: []string{"isolated"},
+		})
+	}
+	return scenarios
 }
 
 // divided returns a scenario in which B holds svc.b at the start. The tenure of A can then outlast that of B in a merge, so
@@ -230,6 +253,9 @@ func (s *scenario) String() string {
 	policy := "Available"
 	if s.majority {
 		policy = "Majority"
+	}
+	if s.waits != [maxRouters]int{} {
+		policy += fmt.Sprintf(",waits=%v", s.waits[:s.size()])
 	}
 	return fmt.Sprintf("%s,%v,%s,routers=%d,given=%s,faults=%d,deviations=%d,window=%d",
 		s.edit.name, s.invoke, policy, s.size(), strings.Join(s.given, "+"), s.faults, s.deviations, s.window)

@@ -282,6 +282,9 @@ func (w *world) tick() {
 		}
 		for j := range r.links {
 			if r.links[j].silent {
+				r.links[j].silentTicks++
+			}
+			if r.links[j].silentTicks > w.stage.scenario.waits[i] {
 				r.links[j] = link{run: r.links[j].run, count: r.links[j].count}
 			}
 		}
@@ -361,7 +364,8 @@ func (w *world) cutLink(first, second int, late bool) {
 	w.breakLink(first, second, late)
 }
 
-// breakLink loses the packets between two routers. The first one notices at once, the second one too unless it is late.
+// breakLink loses the packets between two routers. Both notice at once, unless late is set. Then only the first one does,
+// and only if it has the default wait for a silent router.
 func (w *world) breakLink(first, second int, late bool) {
 	w.packets = slices.DeleteFunc(w.packets, func(p *packet) bool {
 		return (p.from == first && p.to == second) || (p.from == second && p.to == first)
@@ -369,7 +373,7 @@ func (w *world) breakLink(first, second int, late bool) {
 	for _, side := range [][2]int{{second, first}, {first, second}} {
 		r := &w.routers[side[0]]
 		l := &r.links[side[1]]
-		if late && side[0] == second && l.up {
+		if late && (side[0] == second || w.stage.scenario.waits[r.index] > 0) && l.up {
 			l.silent = true
 			continue
 		}

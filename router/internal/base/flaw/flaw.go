@@ -88,6 +88,7 @@ const (
 	EarlyVote         // the vote of a router that has just started counts towards a majority
 	NoSuspension      // a term ends as soon as the confirmations of its voters are late
 
-	// The search of package tenure must find this flaw.
-	VoteWhileSuspended // a new vote counts for a holder that no majority backs
+	// The search of package tenure must find these flaws.
+	VoteWhileSuspended   // a new vote counts for a holder that no majority backs
+	ShrinkWhileSuspended // a smaller number of routers applies to a holder that no majority backs
 )

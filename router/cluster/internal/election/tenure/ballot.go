@@ -2,6 +2,7 @@ package tenure
 
 import (
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/fxamacker/cbor/v2"
@@ -51,6 +52,9 @@ type ballot struct {
 	won bool
 	// backed reports that the holder has had a majority in this term. From then on it is suspended while it has none.
 	backed bool
+	// electorate is the largest size of the cluster since a time at which the holder was backed. It is 0 unless backed is
+	// set. Calls read it without a lock.
+	electorate atomic.Int64
 	// givesUpAt is when a suspended holder ends its term, because a new one would have a majority. It is zero until the
 	// routers of such a majority have granted their votes, and again when the holder is backed or a vote is counted.
 	givesUpAt time.Time
@@ -158,6 +162,7 @@ func (l *Ledger) count(seat Seat, t *tenure, b *ballot, patient bool) Progress {
 	}
 	b.won = true
 	b.backed = strict
+	l.updateElectorate(b)
 	b.since = time.Time{}
 	b.claimedAt = time.Time{}
 	return Won
@@ -181,7 +186,9 @@ func (l *Ledger) hasMajority(election Key, b *ballot) bool {
 	return knowsLeases && !l.mayHaveVoted() && l.isBacked(b)
 }
 
-func (l *Ledger) isBacked(b *ballot) bool { return l.table.Backed(b.binding, l.now) }
+func (l *Ledger) isBacked(b *ballot) bool {
+	return l.table.BackedAmong(&b.electorate, b.binding, l.now)
+}
 
 // requestVotes asks the reachable routers for the votes that a ballot lacks. It reports whether one of them may still object.
 func (l *Ledger) requestVotes(seat Seat, t *tenure, b *ballot) (missing bool) {
@@ -264,10 +271,12 @@ func (l *Ledger) KeepsMajority(seat Seat) bool {
 		return false
 	case !l.isStrict(seat.Election):
 		b.backed = false
+		l.updateElectorate(b)
 		b.since = time.Time{}
 		return true
 	case l.isBacked(b):
 		b.backed = true
+		l.updateElectorate(b)
 		b.givesUpAt = time.Time{}
 	case b.backed:
 		if !l.awaitsVoters(seat, b) {

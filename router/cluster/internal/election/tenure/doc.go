@@ -32,6 +32,8 @@
 //     its voters back it again, as after a shortage of CPU. A new vote counts only if the former voters backed the holder
 //     when that vote arrived, which their later answers can show. The term ends when the votes that stand are no majority,
 //     or when votes that could back a new term have not counted for 6 s.
+//  7. Electorate. A holder also needs a majority of its electorate, a number of routers that grows with the cluster at once.
+//     It shrinks with the cluster only while a majority of it backs the holder, as in ordinary scaling.
 //
 // # Why P8 holds
 //
@@ -48,9 +50,8 @@
 // or later. So it has kept the holder's record from its vote until that moment, and by rule 2 has backed no other tenure. Of
 // the voters this asks only rule 2, which every release follows.
 //
-// That step compares majorities of different times. They intersect unless the cluster has shrunk by two or more routers since
-// the win. Only for that case does the argument assume that the holder's router notices its broken links first, which ends
-// the term. Package link does so within seconds, even in a router that is short of CPU.
+// That step compares majorities of different times. By rule 7, the electorate has not shrunk since the win. So these voters
+// would have been a majority at the time of the win, however many routers have been removed since.
 //
 // Growing terms: the majorities of two tenures share a router. It saw the earlier term end before it voted again, so by rule 2
 // the claim got a larger one. If it restarted meanwhile, rules 5 and 1 ensure that, given synchronized clocks.
@@ -59,4 +60,10 @@
 // majority of the next claim. It acknowledged before it voted, since it would have refused afterwards. So by rules 2 and 5 the
 // claim learns of the lease, and by rule 1 waits for its end. The callee times the lease from its request, and routers from a
 // later moment, so it ends at the callee first. A suspension extends no lease.
+//
+// Routers that are removed take their terms and leases with them, like routers that are lost. P8 has an exception for that.
+//
+// No step depends on how long a router waits before it breaks a silent link. Backing runs out 0.8 s after a heartbeat was sent,
+// whether or not the link stands. A voter keeps a record for 1 s after its own side of the link broke, and answers nothing on
+// that link meanwhile. So a longer wait only prolongs votes and suspensions, and each router may have a wait of its own.
 package tenure

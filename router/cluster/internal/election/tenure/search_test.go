@@ -70,24 +70,25 @@ func (w *world) misbehave(c *candidate, random *rand.Rand) {
 }
 
 // mix has the weight of each kind of step. Each run has its own, so that some runs are calm and others lack a kind.
-type mix struct{ deliver, advance, misbehave, pass, cut, notice, connect, starve, restart int }
+type mix struct{ deliver, advance, misbehave, pass, cut, notice, connect, starve, outage, restart int }
 
 func randomMix(random *rand.Rand) mix {
 	oneOf := func(weights ...int) int { return weights[random.IntN(len(weights))] }
 	return mix{
 		deliver: oneOf(100, 400), advance: oneOf(60, 200), misbehave: oneOf(0, 2, 20), pass: oneOf(5, 25),
 		cut: oneOf(0, 3, 10), notice: oneOf(5, 50), connect: oneOf(1, 4), starve: oneOf(0, 0, 10), restart: oneOf(0, 0, 3),
+		outage: oneOf(0, 0, 10),
 	}
 }
 
 func (w *world) step(m mix, random *rand.Rand) {
-	left := random.IntN(m.deliver + m.advance + m.misbehave + m.pass + m.cut + m.notice + m.connect + m.starve + m.restart)
+	left := random.IntN(m.deliver + m.advance + m.misbehave + m.pass + m.cut + m.notice + m.connect + m.starve + m.outage + m.restart)
 	drawn := func(weight int) bool {
 		left -= weight
 		return left < 0
 	}
 	a := w.nodes[random.IntN(len(w.nodes))]
-	b := w.nodes[(a.index+1+random.IntN(len(w.nodes)-1))%len(w.nodes)]
+	b := w.nodes[(a.index+1+random.IntN(max(len(w.nodes)-1, 1)))%len(w.nodes)]
 	c := w.seats[random.IntN(len(w.seats))]
 	switch {
 	case drawn(m.deliver):
@@ -104,12 +105,17 @@ func (w *world) step(m mix, random *rand.Rand) {
 	case drawn(m.cut):
 		w.cut(a, b)
 	case drawn(m.notice):
+		if len(w.removed) > 0 && random.IntN(2) == 0 {
+			b = w.removed[random.IntN(len(w.removed))]
+		}
 		w.notice(a, b)
 	case drawn(m.connect):
 		w.connect(a, b)
 	case drawn(m.starve):
 		a.slow = !a.slow && random.IntN(2) == 0
 		w.note("r%d is slow: %t", a.index, a.slow)
+	case drawn(m.outage):
+		w.toggleOutage(a, b)
 	case w.now.Sub(w.crashedAt) > honored: // P8 allows for the loss of one of the routers that know a lease
 		w.restart(a)
 	}
@@ -118,7 +124,7 @@ func (w *world) step(m mix, random *rand.Rand) {
 
 // replaceUnnoticed cuts off the router of the first holder, which does not notice that. The next holder ends its tenure, so
 // the others would vote for the first one again. Random faults seldom lead to this worst case of a suspension.
-func (w *world) replaceUnnoticed(random *rand.Rand) {
+func (w *world) replaceUnnoticed(random *rand.Rand, relinks bool) {
 	const maxSteps = 500
 	awaitHolder := func(except *node) *candidate {
 		for range maxSteps {
@@ -143,7 +149,17 @@ func (w *world) replaceUnnoticed(random *rand.Rand) {
 		return
 	}
 	w.publish(next, standing.Standby, 0)
-	w.connect(first.node, next.node)
+	if relinks {
+		w.connect(first.node, next.node)
+	}
+}
+
+// randomWait returns how long a router waits for a silent one: the default, which release 0.8.0 has too, or up to 5 s.
+func randomWait(random *rand.Rand) time.Duration {
+	if random.IntN(3) == 0 {
+		return backingLife
+	}
+	return time.Duration(8+random.IntN(43)) * 100 * time.Millisecond
 }
 
 // randomRun returns the world at the end of the run with a seed. trace may be nil.
@@ -154,14 +170,27 @@ func randomRun(table *registry.Table, seed uint64, trace *[]string) *world {
 	w.trace = trace
 	for _, n := range w.nodes {
 		n.impatient = random.IntN(4) == 0
+		n.wait = randomWait(random)
+	}
+	shrinks := seed%8 < 2
+	if shrinks { // the router that stays has the first claim
+		w.claim(w.add(w.nodes[0], 9, ground{serviceOne, scopePrefix, 3}))
+		for range 100 {
+			w.step(mix{deliver: 400, advance: 100}, random)
+		}
 	}
 	for number := range 2 + random.IntN(2) {
 		w.add(w.nodes[random.IntN(len(w.nodes))], number, grounds[random.IntN(len(grounds))])
 	}
-	if seed%8 == 4 {
-		w.replaceUnnoticed(random)
+	if seed%4 == 0 {
+		w.replaceUnnoticed(random, !shrinks)
 	}
 	m := randomMix(random)
+	if shrinks {
+		m.restart = 0   // the removed routers are the loss that P8 allows for
+		m.misbehave = 0 // a single router needs no votes, so nothing would stop a record that has not won
+		w.shrink(m, random)
+	}
 	for i := 0; i < steps && w.failure == ""; i++ {
 		w.step(m, random)
 	}
@@ -174,7 +203,8 @@ func randomRun(table *registry.Table, seed uint64, trace *[]string) *world {
 	return w
 }
 
-// Any session claims any scope at any time, and publishes whatever it likes, while links break and routers slow down or restart.
+// Any session claims any scope at any time, and publishes whatever it likes, while links pause or break, and routers slow down,
+// restart or are removed.
 func TestSearchWithArbitraryClaims(t *testing.T) {
 	t.Parallel()
 	table := registry.New()
@@ -208,7 +238,7 @@ func TestSearchFindsFlaws(t *testing.T) {
 		"BlindVote": flaw.BlindVote, "EndlessTerm": flaw.EndlessTerm, "IgnoredLease": flaw.IgnoredLease,
 		"NoOverlap": flaw.NoOverlap, "NoLeaseForwarding": flaw.NoLeaseForwarding, "UnconfirmedLease": flaw.UnconfirmedLease,
 		"OldTerm": flaw.OldTerm, "ForgottenLease": flaw.ForgottenLease, "HalfIsMajority": flaw.HalfIsMajority,
-		"VoteWhileSuspended": flaw.VoteWhileSuspended,
+		"VoteWhileSuspended": flaw.VoteWhileSuspended, "ShrinkWhileSuspended": flaw.ShrinkWhileSuspended,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

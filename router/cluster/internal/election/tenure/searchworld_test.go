@@ -14,8 +14,8 @@ import (
 
 // A world has some ledgers, and stands in for package control. Each link keeps its order, but links are independent and a
 // packet may take any time. Each side of a broken link notices that when it likes, and drops the other's records VoteLife
-// later. A slow router keeps its links, but their confirmations are late. The judge knows nothing of the ledger but
-// what a callee is told.
+// later. A slow router keeps its links, but their confirmations are late. A link in an outage carries nothing, and goes on
+// afterwards unless a side has given it up. The judge knows nothing of the ledger but what a callee is told.
 
 // ground is an election with a scope. procedures has a bit for each procedure in it, so that the judge needs no index.
 type ground struct {
@@ -36,8 +36,9 @@ func (g ground) overlaps(other ground) bool {
 type world struct {
 	table *registry.Table
 	now   time.Time
-	nodes []*node
-	seats []*candidate
+	// nodes has the routers by their index. removed has those that the cluster has shrunk by.
+	nodes, removed []*node
+	seats          []*candidate
 	// jobs has what callees believe, even those whose session has ended.
 	jobs []job
 	// fences has the largest term in which each procedure has been served.
@@ -61,7 +62,9 @@ type node struct {
 	behind time.Duration
 	// slow reports that it is short of CPU. impatient reports that it ends a suspended term at once, as release 0.7.0 does.
 	slow, impatient bool
-	links           []link
+	// wait is how long it keeps a link that is in an outage.
+	wait  time.Duration
+	links []link
 	// foreign has the records of other routers.
 	foreign []listed
 }
@@ -73,6 +76,8 @@ type link struct {
 	intact bool
 	queue  []any
 	synced bool
+	// outageSince is zero unless the link is intact and carries nothing at present.
+	outageSince time.Time
 }
 
 type listed struct {
@@ -96,6 +101,8 @@ type candidate struct {
 	won bool
 	// suspendedIn is the term in which it was last seen suspended, until it gets calls again.
 	suspendedIn uint64
+	// servedIn is the last term in which it got calls, and replacedIn the last such term that another session has followed.
+	servedIn, replacedIn uint64
 	// renewal is the one that the callee waits for, and askedAt the time of its request.
 	renewal Renewal
 	askedAt time.Time
@@ -182,7 +189,19 @@ func (w *world) cut(a, b *node) {
 	for _, l := range []*link{&a.links[b.index], &b.links[a.index]} {
 		l.intact = false
 		l.queue = nil
+		l.outageSince = time.Time{}
 	}
+}
+
+// toggleOutage begins or ends an outage of a link.
+func (w *world) toggleOutage(a, b *node) {
+	var since time.Time
+	if l := a.links[b.index]; l.intact && l.outageSince.IsZero() {
+		since = w.now
+	}
+	w.note("the link between r%d and r%d is in an outage: %t", a.index, b.index, !since.IsZero())
+	a.links[b.index].outageSince = since
+	b.links[a.index].outageSince = since
 }
 
 // notice lets a router see that its link to another one is broken.
@@ -249,7 +268,7 @@ func (c *candidate) listed() listed {
 // deliver lets the oldest packet on a link arrive, and reports whether there was one.
 func (w *world) deliver(from, to *node) bool {
 	l := &from.links[to.index]
-	if len(l.queue) == 0 {
+	if len(l.queue) == 0 || !l.outageSince.IsZero() {
 		return false
 	}
 	packet := l.queue[0]
@@ -329,11 +348,18 @@ func (w *world) pass(d time.Duration) {
 	for _, n := range w.nodes {
 		n.SetTime(w.now.Add(-n.behind))
 		for i, l := range n.links {
+			if !l.intact {
+				continue
+			}
 			sent := n.now
 			if n.slow || w.nodes[i].slow {
 				sent = sent.Add(-2 * backingLife)
 			}
-			if l.intact {
+			if !l.outageSince.IsZero() && w.now.Sub(l.outageSince) > n.wait {
+				w.cut(n, w.nodes[i])
+				w.notice(n, w.nodes[i])
+			}
+			if l.outageSince.IsZero() {
 				l.peer.LastConfirmed.Store(max(l.peer.LastConfirmed.Load(), registry.MonotonicNanos(sent)))
 			}
 		}
@@ -412,7 +438,7 @@ func (w *world) release(c *candidate) {
 
 // serves reports whether the router of a candidate would deliver a call to it, as registry.Table.Admits does.
 func (w *world) serves(c *candidate) bool {
-	return c.phase == standing.Active && c.term != 0 && w.table.Backed(c.node.Votes(c.seat), c.node.now)
+	return c.phase == standing.Active && c.term != 0 && c.node.table.BackedAmong(c.node.Electorate(c.seat), c.node.Votes(c.seat), c.node.now)
 }
 
 // judge checks P8.
@@ -440,7 +466,14 @@ func (w *world) judgeHolder(c *candidate) {
 		w.resumed++
 	}
 	excludes := func(seat Seat, g ground) bool { return seat.Session != c.seat.Session && g.overlaps(c.ground) }
+	if c.replacedIn == c.term {
+		w.fail("session %d gets calls again in term %d, in which it was replaced", c.seat.Session, c.term)
+	}
+	c.servedIn = c.term
 	for _, other := range w.seats {
+		if excludes(other.seat, other.ground) {
+			other.replacedIn = other.servedIn
+		}
 		if excludes(other.seat, other.ground) && w.serves(other) {
 			w.fail("sessions %d and %d both get calls", c.seat.Session, other.seat.Session)
 		}

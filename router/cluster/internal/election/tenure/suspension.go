@@ -28,7 +28,7 @@ func (l *Ledger) isSuspended(b *ballot) bool { return b.backed && !l.isBacked(b)
 // concurrently, so within a step the result can change from true to false, but not the reverse.
 func (l *Ledger) Suspended(seat Seat) bool {
 	_, b := l.holder(seat)
-	return b != nil && l.isSuspended(b) && l.table.VotesStand(b.binding)
+	return b != nil && l.isSuspended(b) && l.table.VotesStandAmong(&b.electorate, b.binding)
 }
 
 // defers reports whether a binding vote must not count yet, and notes it if so. A router that votes on a new link may have
@@ -41,7 +41,7 @@ func (l *Ledger) defers(b *ballot, from *registry.Member) bool {
 		}
 	}
 	b.deferred = slices.DeleteFunc(b.deferred, func(v deferredVote) bool { return v.Member.Replica == from.Replica })
-	if !b.backed || l.table.Backed(b.binding, vote.at) || l.table.Flaw.Is(flaw.VoteWhileSuspended) {
+	if !b.backed || l.table.BackedAmong(&b.electorate, b.binding, vote.at) || l.table.Flaw.Is(flaw.VoteWhileSuspended) {
 		return false
 	}
 	b.deferred = append(b.deferred, vote)
@@ -51,7 +51,7 @@ func (l *Ledger) defers(b *ballot, from *registry.Member) bool {
 // awaitsVoters reports whether a suspended holder keeps its term. A voter may keep its link and never answer again, so the
 // wait is bounded if the routers that do answer could back a new term.
 func (l *Ledger) awaitsVoters(seat Seat, b *ballot) bool {
-	if !l.table.VotesStand(b.binding) || l.table.Flaw.Is(flaw.NoSuspension) {
+	if !l.table.VotesStandAmong(&b.electorate, b.binding) || l.table.Flaw.Is(flaw.NoSuspension) {
 		return false
 	}
 	if b.givesUpAt.IsZero() {

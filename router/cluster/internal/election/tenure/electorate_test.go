@@ -1,0 +1,85 @@
+package tenure
+
+import (
+	"testing"
+	"time"
+)
+
+func (b *bench) resize(routers int64) {
+	b.table.Quorum.Store(routers)
+	b.UpdateElectorates()
+}
+
+func (b *bench) getsCalls() bool {
+	return b.table.BackedAmong(b.Electorate(ours), b.Votes(ours), b.now)
+}
+
+// Even a step from two routers to one is unsafe: the other router may have elected a successor with one that was added.
+func TestShrinkingEndsNoSuspension(t *testing.T) {
+	for _, routers := range []int64{2, 3, 5} {
+		b := newBench(t)
+		b.resize(routers)
+		b.win()
+		b.passWith(time.Minute)
+		b.table.Quorum.Store(1)
+		expect(t, "it gets calls before the ledger's step", b.getsCalls(), false)
+		b.UpdateElectorates()
+		expect(t, "it waits for its voters", b.KeepsMajority(ours), true)
+		expect(t, "it gets calls", b.getsCalls(), false)
+		expect(t, "it may renew", b.MayRenew(ours), false)
+		linkUp(b.r1, b.now)
+		expect(t, "a new vote backs it", b.answer(b.r1, true, true), false)
+		linkDown(b.r2)
+		expect(t, "it is suspended without voters", b.Suspended(ours), false)
+		expect(t, "it keeps its term without voters", b.KeepsMajority(ours), false)
+	}
+}
+
+func TestBackedHolderKeepsItsTermWhileTheClusterShrinks(t *testing.T) {
+	b := newBench(t)
+	b.win()
+	linkDown(b.r2)
+	b.resize(2)
+	b.resize(1)
+	linkDown(b.r1)
+	b.pass(time.Minute)
+	expect(t, "it keeps its term", b.KeepsMajority(ours), true)
+	expect(t, "it gets calls", b.getsCalls(), true)
+}
+
+func TestElectorateShrinksWhenTheVotersAnswer(t *testing.T) {
+	b := suspendedBench(t)
+	b.resize(1)
+	b.passWith(time.Second, b.r1)
+	b.KeepsMajority(ours)
+	b.passWith(time.Minute)
+	expect(t, "it gets calls alone", b.getsCalls(), true)
+}
+
+func TestElectorateGrowsDuringASuspension(t *testing.T) {
+	b := suspendedBench(t)
+	b.resize(5)
+	b.resize(3)
+	b.passWith(time.Second, b.r1)
+	expect(t, "it gets calls with two of five", b.getsCalls(), false)
+	b.pass(time.Second)
+	expect(t, "it gets calls with three of five", b.getsCalls(), true)
+}
+
+func TestElectorateLeavesOutAnUncountedRouter(t *testing.T) {
+	b := suspendedBench(t)
+	b.table.Counted.Store(3)
+	b.resize(4)
+	b.passWith(time.Second, b.r1)
+	expect(t, "it gets calls with two of three", b.getsCalls(), true)
+}
+
+func TestOnlyAStrictElectionHasAnElectorate(t *testing.T) {
+	b := suspendedBench(t)
+	b.table.Quorum.Store(0)
+	expect(t, "it gets calls without Majority", b.getsCalls(), true)
+	b.resize(3)
+	b.exclusive = false
+	b.KeepsMajority(ours)
+	expect(t, "the electorate without exclusive", b.Electorate(ours).Load(), 0)
+}

@@ -1,0 +1,53 @@
+package tenure
+
+import (
+	"math/rand/v2"
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+)
+
+// shrink removes one router after the other, until only the first is left. Each router learns the sizes at its own
+// time, may skip some, and need not have noticed that any link is broken.
+func (w *world) shrink(m mix, random *rand.Rand) {
+	const maxSteps = 40
+	if random.IntN(2) == 0 { // frozen routers
+		m.notice = 0
+		m.connect = 0
+	}
+	for _, n := range w.nodes {
+		n.table = &registry.Table{Flaw: w.table.Flaw}
+		n.table.Quorum.Store(int64(len(w.nodes)))
+	}
+	for len(w.nodes) > 1 {
+		w.removeLast()
+		for range 2 * len(w.nodes) {
+			w.learnSize(w.nodes[random.IntN(len(w.nodes))])
+			for range random.IntN(maxSteps) {
+				w.step(m, random)
+			}
+		}
+	}
+}
+
+// removeLast ends the last router for good. The leases that it knew run out, since P8 does not cover their loss.
+func (w *world) removeLast() {
+	last := w.nodes[len(w.nodes)-1]
+	w.note("r%d is removed", last.index)
+	w.crashedAt = w.now
+	w.nodes = w.nodes[:last.index]
+	w.removed = append(w.removed, last)
+	w.seats = slices.DeleteFunc(w.seats, func(c *candidate) bool { return c.node == last })
+	for _, n := range w.nodes {
+		w.cut(n, last)
+	}
+	w.pass(honored)
+}
+
+func (w *world) learnSize(n *node) {
+	w.note("r%d learns that there are %d routers", n.index, len(w.nodes))
+	n.table.Quorum.Store(int64(len(w.nodes)))
+	w.judge() // calls do not wait for the ledger
+	n.UpdateElectorates()
+	w.judge()
+}

@@ -69,7 +69,8 @@ type Broker struct {
 	log        *slog.Logger
 	lines      [reasons]loglimit.Limit // of the log
 
-	malformedLines loglimit.Limit // see verifyAudience
+	malformedLines loglimit.Limit // see refuseOptions
+	optionNotes    optionNotes
 }
 
 // New returns the broker of a realm.

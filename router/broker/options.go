@@ -66,6 +66,7 @@ type options struct {
 	traced      bool
 	transparent bool      // the older form of passthru
 	byAttribute bool      // an option names an attribute, whatever its value
+	misspelt    bool      // see isMisspeltAudience
 	audience    *audience // nil: everyone
 	// publisher of a retained event that must not be sent to the publisher itself. It is set by the
 	// publisher's replica.
@@ -159,6 +160,7 @@ func parseOptions(d wamp.Dict) (o options, err error) {
 					o.audience = &audience{}
 				}
 				err = o.audience.option(key, value)
+				o.misspelt = o.misspelt || isMisspeltAudience(key)
 			case tracecontext.IsKey(key):
 				o.traced = true
 			case key == "enc_algo":
@@ -168,6 +170,8 @@ func parseOptions(d wamp.Dict) (o options, err error) {
 				if _, ok := value.Str(); !ok {
 					err = wrongType(key, "a string", value)
 				}
+			case isMisspeltAudience(key):
+				o.misspelt = true
 			}
 		}
 		if found == nil {

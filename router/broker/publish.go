@@ -25,8 +25,12 @@ func (c *Client) Publish(m *wamp.Message) {
 		c.publisher = new(fanout.Publisher)
 	}
 	refusal := c.mayPublish(m.URI, &o, m.Dict)
+	if err == nil && refusal == nil {
+		err = c.verifyAudience(m.URI, &o, m.Dict)
+	}
 	if err != nil {
-		refusal = &cluster.Error{URI: wamp.ErrInvalidArgument, Message: err.Error()}
+		c.refuseOptions(m, o.acknowledge, err)
+		return
 	}
 	if refusal != nil {
 		if o.acknowledge { // otherwise there is no answer (WAMP basic profile, "PUBLISH")
@@ -34,7 +38,6 @@ func (c *Client) Publish(m *wamp.Message) {
 		}
 		return
 	}
-	c.verifyAudience(m.URI, &o, m.Dict)
 	// A composite literal would be built on the stack and then copied.
 	c.event = cluster.Event{}
 	c.event.Via = s.Via()

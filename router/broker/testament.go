@@ -65,7 +65,9 @@ func (c *Client) AddTestament(topic string, payload wamp.Payload, given wamp.Dic
 	if refusal := c.mayPublish(topic, &o, given); refusal != nil {
 		return refusal
 	}
-	c.verifyAudience(topic, &o, given)
+	if err := c.verifyAudience(topic, &o, given); err != nil {
+		return &cluster.Error{URI: wamp.ErrInvalidArgument, Message: "publish_options: " + err.Error()}
+	}
 	e := cluster.Event{Topic: topic, Publication: wamp.RandomID(), Payload: payload}
 	c.describe(&e, &o, given)
 	if o.retain {

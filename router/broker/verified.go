@@ -2,7 +2,6 @@ package broker
 
 import (
 	"strings"
-	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -32,7 +31,7 @@ func (o *options) verify(given wamp.Dict, rules *auth.Realm) (malformed error) {
 		}
 		o.audience.markVerified(name)
 		values, err := names(key, value)
-		if err != nil {
+		if err != nil && !value.IsNull() {
 			malformed = err
 		}
 		if eligible && len(values) == 0 {
@@ -43,23 +42,19 @@ func (o *options) verify(given wamp.Dict, rules *auth.Realm) (malformed error) {
 	return malformed
 }
 
-// verifyAudience is verify for an event of the client. It logs a malformed option, since the publication succeeds.
-func (c *Client) verifyAudience(topic string, o *options, given wamp.Dict) {
-	malformed := o.verify(given, c.session.Access.Load())
-	if malformed == nil {
-		return
+// verifyAudience is verify for an event of the client, which is refused if there is an error.
+func (c *Client) verifyAudience(topic string, o *options, given wamp.Dict) error {
+	if !o.byAttribute && !o.misspelt {
+		return nil
 	}
-	b := c.broker
-	if ok, leftOut := b.malformedLines.Take(time.Now()); ok {
-		b.log.Warn("malformed option matches no subscriber", "realm", b.name, "topic", strings.Clone(topic),
-			"session", c.session.ID, "error", malformed, "leftOut", leftOut)
-	}
+	c.logOptionNotes(topic, given)
+	return o.verify(given, c.session.Access.Load())
 }
 
 // parseForDelivery is parseForwarded with the attributes that a realm declares now.
 func parseForDelivery(d wamp.Dict, rules *auth.Realm) (options, error) {
 	o, err := parseForwarded(d)
-	_ = o.verify(d, rules) // only the publisher's replica logs
+	_ = o.verify(d, rules) // only the publisher's replica refuses
 	return o, err
 }
 

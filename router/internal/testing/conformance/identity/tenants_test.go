@@ -61,17 +61,15 @@ func TestEventsSelectByVerifiedAttributes(t *testing.T) {
 		{dict{"eligible_tenant": acme, "eligible_region": []any{"eu"}}, ""},
 		{dict{"eligible_tenant": []any{}}, ""},
 		{dict{"eligible_tenant": []any{}, "eligible_authid": []any{"42"}}, ""},
-		{dict{"eligible_tenant": "acme"}, ""},
-		{dict{"eligible_tenant": []any{"acme", 7}}, ""},
 		{dict{"eligible_tenant": nil}, ""},
 		{dict{"exclude_tenant": acme}, "stranger"},
 		{dict{"exclude_tenant": []any{}}, "member rival guest stranger"},
+		{dict{"exclude_tenant": nil}, "member rival guest stranger"},
 		{dict{"eligible_region": []any{"eu"}}, "rival"},
 		{dict{"eligible_region": []any{}, "eligible_floor": "2", "eligible_room": nil}, "member rival guest stranger"},
 	}
-	logger, logged := recordLog(t)
 	declared := strings.Replace(withHistory, "wamp.session.add_testament", "wamp.subscription.get_events", 1)
-	run(t, routertest.Config{Replicas: 2, Documents: declared, Logger: logger}, func(t *testing.T, c *routertest.Cluster) {
+	run(t, routertest.Config{Replicas: 2, Documents: declared}, func(t *testing.T, c *routertest.Cluster) {
 		type subscriber struct {
 			name   string
 			client *wamptest.Client
@@ -107,9 +105,6 @@ func TestEventsSelectByVerifiedAttributes(t *testing.T) {
 				}
 			}
 		}
-		if !strings.Contains(logged(), "option eligible_tenant must be a list of strings") || strings.Contains(logged(), "eligible_floor") {
-			t.Errorf("the routers have logged:\n%s", logged())
-		}
 	})
 }
 
@@ -121,7 +116,7 @@ func TestStoredEventIsVerifiedIfTheAttributeWasOrIsDeclared(t *testing.T) {
 				backend := c.Join(0)
 				must(backend.Publish("open.t1", dict{"retain": true}, "public"))
 				must(backend.Publish("open.t2", dict{"retain": true, "eligible_tenant": []any{"acme"}}, "private"))
-				must(backend.Publish("open.t3", dict{"retain": true, "eligible_tenant": "acme"}, "malformed"))
+				must(backend.Publish("open.t3", dict{"retain": true, "eligible_tenant": []any{}}, "empty"))
 				options := dict{"publish_options": dict{"retain": true, "eligible_tenant": []any{"acme"}}}
 				must(backend.CallWith("wamp.session.add_testament", []any{"open.t4", []any{"testament"}, dict{}}, options))
 				c.Declare(versions[1])

@@ -1,0 +1,122 @@
+package broker
+
+import (
+	"context"
+	"log/slog"
+	"regexp"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/loglimit"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// WAMP requires a router to ignore the options that it does not know. An event whose publisher has misspelt its audience
+// therefore reaches all subscribers, and only the log can report that.
+
+const (
+	// maxOptionNotes is how many notes a realm remembers, and maxNotedName how many bytes of an option's name.
+	maxOptionNotes = 256
+	maxNotedName   = 128
+)
+
+// audienceLike matches the names that begin like eligible or exclude, in any case and with the usual typing errors.
+var audienceLike = regexp.MustCompile(`(?i)^(x?_)?(el+[ie]?g|ex[ck]?lu|excul)`)
+
+// isMisspeltAudience reports whether the name of an option resembles one that selects subscribers, but is unknown.
+func isMisspeltAudience(key string) bool {
+	if key == "" || !strings.ContainsRune("eExX_", rune(key[0])) { // spares the options between replicas the expression
+		return false
+	}
+	word, _, _ := strings.Cut(key, "_")
+	return word != "eligible" && word != "exclude" && audienceLike.MatchString(key)
+}
+
+// optionNote is a log line about an option that may not select the subscribers that its publisher means.
+type optionNote struct {
+	option  string
+	level   slog.Level
+	message string
+}
+
+// noteOn returns the note about an option, if it needs one.
+func noteOn(key string, value wamp.Value, rules *auth.Realm) (optionNote, bool) {
+	note := optionNote{option: key[:min(len(key), maxNotedName)], level: slog.LevelWarn}
+	name, eligible, isAttribute := attributeIn(key)
+	switch {
+	case isAttribute && rules.DeclaresAttribute(name):
+		note.message = "publish option is null and matches no subscriber"
+		return note, eligible && value.IsNull()
+	case value.IsNull():
+		return note, false
+	case !isAttribute:
+		note.message = "ignoring unknown publish option; subscribers are selected by eligible, exclude, eligible_NAME and exclude_NAME"
+		return note, isMisspeltAudience(key)
+	}
+	if values, err := names(key, value); err != nil || eligible && len(values) == 0 {
+		note.message = "ignoring publish option that is not a list of one or more strings, and names no attribute of the realm"
+		return note, true
+	}
+	note.level = slog.LevelInfo
+	note.message = "publish option names no attribute of the realm, and selects by what subscribers claim in HELLO"
+	return note, true
+}
+
+// optionNotes has the notes that a realm has logged.
+type optionNotes struct {
+	mu     sync.Mutex
+	logged map[optionNote]bool
+	lines  loglimit.Limit
+}
+
+// take reports whether a note is to be logged now. A full set begins anew, so that a client with ever new names cannot
+// silence the notes about others.
+func (n *optionNotes) take(note optionNote) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.logged[note] {
+		return false
+	}
+	if ok, _ := n.lines.Take(time.Now()); !ok {
+		return false
+	}
+	if n.logged == nil || len(n.logged) == maxOptionNotes {
+		n.logged = map[optionNote]bool{}
+	}
+	note.option = strings.Clone(note.option)
+	n.logged[note] = true
+	return true
+}
+
+// logOptionNotes logs the notes about the options of a publication, each once for the realm.
+func (c *Client) logOptionNotes(topic string, given wamp.Dict) {
+	b := c.broker
+	rules := c.session.Access.Load()
+	for key, value := range given.All() {
+		if note, needed := noteOn(key, value, rules); needed && b.optionNotes.take(note) {
+			b.log.Log(context.Background(), note.level, note.message, "realm", b.name, "option", strings.Clone(note.option),
+				"topic", strings.Clone(topic), "session", c.session.ID, "authid", c.session.Identity.AuthID)
+		}
+	}
+}
+
+// refuseOptions answers a PUBLISH with an invalid option. It logs the error if the publisher has asked for no answer.
+func (c *Client) refuseOptions(m *wamp.Message, acknowledge bool, invalid error) {
+	if acknowledge {
+		c.session.Refuse(wamp.Publish, m.Request, wamp.ErrInvalidArgument, invalid.Error())
+		return
+	}
+	b := c.broker
+	if ok, leftOut := b.malformedLines.Take(time.Now()); ok {
+		b.log.Warn("publication refused", "realm", b.name, "topic", clipped(m.URI), "session", c.session.ID,
+			"error", clipped(invalid.Error()), "leftOut", leftOut)
+	}
+}
+
+// clipped returns a copy of a client's text that is short enough for a log line.
+func clipped(text string) string {
+	const most = 256
+	return strings.Clone(strings.ToValidUTF8(text[:min(len(text), most)], ""))
+}

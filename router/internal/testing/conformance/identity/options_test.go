@@ -1,0 +1,78 @@
+package identity_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+func TestAudienceOfTheWrongTypeIsRefused(t *testing.T) {
+	logger, logged := recordLog(t)
+	run(t, routertest.Config{Logger: logger}, func(t *testing.T, c *routertest.Cluster) {
+		events := joinAs(t, c, 0, ofTenant("42", "user"), dict{}).Listen("open.t", nil)
+		for _, option := range []string{"exclude_tenant", "eligible_tenant", "exclude_authid"} {
+			backend := c.Join(0)
+			for _, value := range []any{"42", 42, true, []any{42}, []any{"42", nil}, dict{"id": "42"}} {
+				_, publishing := backend.Publish("open.t", dict{option: value}, "acknowledged")
+				_, adding := backend.CallWith("wamp.session.add_testament", []any{"open.t", []any{"testament"}, dict{}}, dict{"publish_options": dict{option: value}})
+				for _, err := range []error{publishing, adding} {
+					if wamptest.URI(err) != wamp.ErrInvalidArgument || !strings.Contains(err.Error(), option) {
+						t.Errorf("%s: %v: got %v", option, value, err)
+					}
+				}
+			}
+			payload := backend.Payload("unacknowledged")
+			backend.Start(&wamp.Message{Type: wamp.Publish, URI: "open.t", Dict: wamp.MustDict(payload.Format, dict{option: 42}), Payload: payload})
+			if got := received(events); got != nil || !strings.Contains(logged(), "option "+option+" must be a list of strings") {
+				t.Errorf("%s: the tenant got %q, and the router has logged:\n%s", option, got, logged())
+			}
+		}
+	})
+}
+
+func TestDoubtfulAudienceIsLoggedOnce(t *testing.T) {
+	logger, logged := recordLog(t)
+	run(t, routertest.Config{Replicas: 2, Logger: logger}, func(t *testing.T, c *routertest.Cluster) {
+		events := c.Join(1).Listen("open.t", nil)
+		backend := c.Join(0)
+		for i := range 300 { // more names than a realm remembers
+			must(backend.Publish("open.other", dict{fmt.Sprint("exclude", i): true}))
+			time.Sleep(time.Second / 8)
+		}
+		ann := []any{"ann"}
+		for _, p := range []struct {
+			option        string
+			value         any
+			lines, events int
+		}{
+			{"eligibleAuthid", ann, 1, 2},
+			{"Eligible_authid", ann, 1, 2},
+			{"elligible_authid", ann, 1, 2},
+			{"exclude-tenant", ann, 1, 2},
+			{"exlude_tenant", ann, 1, 2},
+			{"exclude_authids", ann, 1, 2},
+			{"eligible_attributes", dict{"tenant": ann}, 1, 2},
+			{"eligible_floor", []any{}, 1, 2},
+			{"eligible_tenant", ann, 0, 0},
+			{"eligible_tenant", nil, 1, 0},
+			{"eligible_authid", ann, 0, 0},
+			{"eligible_authrole", nil, 0, 2},
+			{"exclude_me", false, 0, 2},
+			{"expires", 1, 0, 2},
+		} {
+			before := len(logged())
+			for range 2 {
+				must(backend.Publish("open.t", dict{p.option: p.value}, "event"))
+			}
+			got := received(events)
+			if lines := logged()[before:]; len(got) != p.events || strings.Count(lines, p.option) != p.lines {
+				t.Errorf("%+v: %d events, and the routers have logged:\n%s", p, len(got), lines)
+			}
+		}
+	})
+}

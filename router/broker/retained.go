@@ -12,24 +12,26 @@ import (
 )
 
 // retained holds the events that publishers asked to be retained (WAMP advanced profile, "Event
-// Retention"): for each topic the last event for everyone, and later ones for selected subscribers.
+// Retention"): for each topic the last event for everyone, and the last later one for each audience.
 // They are on every replica.
 //
 // Publishers of such events hold mu while they store and deliver them, and subscribers while they
 // read the stored events and become active. So each subscriber gets an event exactly once.
 type retained struct {
-	mu      sync.RWMutex
-	limits  Limits
-	counts  *counts
-	byTopic map[string][]*list.Element // of *cluster.Event, the oldest first
-	order   list.List                  // ordered by compareEvents, the oldest first
-	owners  owners
-	bytes   int
-	memory  *budget.Budget // the budget of the events
+	mu         sync.RWMutex
+	limits     Limits
+	counts     *counts
+	byTopic    map[string][]*list.Element    // of *cluster.Event, the oldest first
+	byAudience map[audienceKey]*list.Element // the events for selected subscribers
+	order      list.List                     // ordered by compareEvents, the oldest first
+	owners     owners
+	bytes      int
+	memory     *budget.Budget // the budget of the events
 }
 
 func (r *retained) init(l Limits, c *counts, kept *budget.Budget) {
 	r.limits, r.counts, r.memory, r.byTopic = l, c, kept, map[string][]*list.Element{}
+	r.byAudience = map[audienceKey]*list.Element{}
 	r.order.Init()
 	r.owners.init(l)
 }
@@ -38,10 +40,17 @@ func (r *retained) init(l Limits, c *counts, kept *budget.Budget) {
 const maxPerTopic = 256
 
 // put stores an event, if it is newer than the stored ones of its topic. An event for everyone
-// replaces all earlier ones; one for selected subscribers does not. The clocks of the replicas
-// differ, so the publisher's replica gives each event a stamp that is newer than all stamps it
-// knows. Called with mu held.
+// replaces all earlier ones; one for selected subscribers replaces that with the same audience. The
+// clocks of the replicas differ, so the publisher's replica gives each event a stamp that is newer
+// than all stamps it knows. Called with mu held.
 func (r *retained) put(e *cluster.Event) {
+	key, restricted := audienceKeyOf(e)
+	if same := r.byAudience[key]; same != nil {
+		if compareEvents(eventAt(same), e) >= 0 {
+			return
+		}
+		r.drop(same)
+	}
 	known := r.byTopic[e.Topic]
 	older := len(known)
 	for ; older > 0; older-- {
@@ -55,7 +64,7 @@ func (r *retained) put(e *cluster.Event) {
 		}
 	}
 	switch {
-	case older > 0 && !isRestricted(e):
+	case older > 0 && !restricted:
 		r.drop(known[:older]...)
 		older = 0
 	case len(known) >= maxPerTopic:
@@ -76,6 +85,10 @@ func (r *retained) put(e *cluster.Event) {
 	own := cloneEvent(e)
 	at := r.insert(own)
 	r.byTopic[own.Topic] = slices.Insert(r.byTopic[own.Topic], older, at)
+	if restricted {
+		key.topic = own.Topic // that of e is in its publisher's buffer
+		r.byAudience[key] = at
+	}
 	r.owners.add(at)
 	r.memory.Force(eventSize(own))
 	for r.bytes += eventSize(own); r.order.Len() > r.limits.Retained || r.bytes > r.limits.RetainedBytes; {
@@ -120,6 +133,9 @@ func (r *retained) drop(all ...*list.Element) {
 	for _, at := range slices.Clone(all) { // it may be the list that changes
 		r.owners.remove(at)
 		e := r.order.Remove(at).(*cluster.Event)
+		if key, restricted := audienceKeyOf(e); restricted {
+			delete(r.byAudience, key)
+		}
 		left := slices.DeleteFunc(r.byTopic[e.Topic], func(other *list.Element) bool { return other == at })
 		if r.byTopic[e.Topic] = left; len(left) == 0 {
 			delete(r.byTopic, e.Topic)

@@ -80,7 +80,7 @@ func TestRetainedEventForChosenSubscribers(t *testing.T) {
 	b := newBroker(&realm{})
 	b.Keep(event(10, nil))
 	for stamp := range uint64(2 * maxPerTopic) {
-		b.Keep(event(20+stamp, nobody))
+		b.Keep(event(20+stamp, map[string]any{"eligible": []any{1 + stamp}}))
 	}
 	if kept := b.Stats().Retained; kept != maxPerTopic || b.retained.stampOf(event(10, nil)) != 10 {
 		t.Errorf("%d events are kept, that for everybody: %v", kept, b.retained.stampOf(event(10, nil)) == 10)

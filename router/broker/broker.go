@@ -57,6 +57,7 @@ type Broker struct {
 	exporter   atomic.Pointer[func(*cluster.Event)] // see SetExport
 	evict      func(Eviction)                       // see OnEviction
 	retained   retained
+	losses     retainedLosses
 	history    atomic.Pointer[history]
 	historyIDs atomic.Pointer[historyIDs]
 	memory     *budget.Budget // of retained events and history
@@ -80,7 +81,7 @@ func New(c Config) *Broker {
 		b.log = slog.New(slog.DiscardHandler)
 	}
 	b.memory = b.limits.Store.join(b)
-	b.retained.init(b.limits, &b.counts, b.memory)
+	b.retained.init(b.limits, b.noteLoss, b.memory)
 	b.journal.origin = rand.Uint32() | 1
 	b.journal.began = time.Now()
 	b.SetHistory(nil)

@@ -52,13 +52,28 @@ type owner struct {
 	weight int
 	// events has elements of retained.order, in their order. It is never empty.
 	events list.List
+	// testaments has those of events that are testaments.
+	testaments list.List
 }
 
-func (o *owner) oldest() *list.Element { return o.events.Front().Value.(*list.Element) }
+func (o *owner) oldest() *list.Element { return firstOf(&o.events) }
+
+// firstOf returns the first of a list of elements of retained.order.
+func firstOf(elements *list.List) *list.Element { return elements.Front().Value.(*list.Element) }
+
+// insertInOrder adds an element of retained.order to a list of such elements, and returns its place there.
+func insertInOrder(elements *list.List, at *list.Element) *list.Element {
+	for before := elements.Back(); before != nil; before = before.Prev() {
+		if compareEvents(eventAt(before.Value.(*list.Element)), eventAt(at)) <= 0 {
+			return elements.InsertAfter(at, before)
+		}
+	}
+	return elements.PushFront(at)
+}
 
 func eventAt(at *list.Element) *cluster.Event { return at.Value.(*cluster.Event) }
 
-// owners is an index of the retained events that have an owner. retained.mu guards it.
+// owners is an index of the retained events that have an owner, and of the testaments. retained.mu guards it.
 type owners struct {
 	// share is the number of bytes that weigh as much as one event.
 	share  int
@@ -69,10 +84,18 @@ type owners struct {
 	places map[*list.Element]*list.Element
 	// unowned is the weight of all other events.
 	unowned int
+
+	// testaments has the elements of retained.order that are testaments, in their order. They are the keys of testamentPlaces.
+	testaments      list.List
+	testamentPlaces map[*list.Element]testamentPlace
+	// modest is the weight up to which no owner stores far more than another.
+	modest int
 }
 
 func (all *owners) init(l Limits) {
 	all.share = max(l.RetainedBytes/l.Retained, 1)
+	all.modest = l.Retained / modestShares
+	all.testamentPlaces = map[*list.Element]testamentPlace{}
 	all.byHash = map[uint64]*owner{}
 	all.places = map[*list.Element]*list.Element{}
 }
@@ -89,6 +112,7 @@ func (all *owners) add(at *list.Element) {
 	hash, owned := e.Options.Uint(ownerOption)
 	if !owned {
 		all.unowned += all.weightOf(e)
+		all.addTestament(at, nil)
 		return
 	}
 	if all.byWeight == nil {
@@ -101,20 +125,14 @@ func (all *owners) add(at *list.Element) {
 	} else {
 		all.byWeight.Delete(o)
 	}
-	before := o.events.Back()
-	for before != nil && compareEvents(eventAt(before.Value.(*list.Element)), e) > 0 {
-		before = before.Prev()
-	}
-	if before == nil {
-		all.places[at] = o.events.PushFront(at)
-	} else {
-		all.places[at] = o.events.InsertAfter(at, before)
-	}
+	all.places[at] = insertInOrder(&o.events, at)
+	all.addTestament(at, o)
 	o.weight += all.weightOf(e)
 	all.byWeight.ReplaceOrInsert(o)
 }
 
 func (all *owners) remove(at *list.Element) {
+	all.removeTestament(at)
 	e := eventAt(at)
 	hash, owned := e.Options.Uint(ownerOption)
 	if !owned {
@@ -133,9 +151,13 @@ func (all *owners) remove(at *list.Element) {
 	all.byWeight.ReplaceOrInsert(o)
 }
 
-// dispensable returns the event to drop, given the oldest one of the realm. An oldest event without an owner stays only
+// dispensable returns the element of retained.order to drop. An oldest event without an owner stays only
 // if one owner stores more than all publishers of such events together.
-func (all *owners) dispensable(oldest *list.Element) *list.Element {
+func (all *owners) dispensable(order *list.List) *list.Element {
+	if 2*all.testaments.Len() > order.Len() {
+		return all.dispensableAmongTestaments()
+	}
+	oldest := order.Front()
 	if len(all.byHash) == 0 {
 		return oldest
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // Each word is a retained event on a topic of that name. Its letter is its owner, where x is none. A word that ends
-// with ! is a large event.
+// with ! is a large event, and one with + a testament.
 func TestWhichRetainedEventsAreDropped(t *testing.T) {
 	for name, c := range map[string]struct{ published, kept string }{
 		"no owners":                     {"x1 x2 x3 x4 x5", "x2 x3 x4 x5"},
@@ -21,15 +21,23 @@ func TestWhichRetainedEventsAreDropped(t *testing.T) {
 		"a flood of one owner":          {"x1 a1 a2 a3 a4 a5", "x1 a3 a4 a5"},
 		"replaced events do not count":  {"a1 a1 a1 b1 b2 c1 d1", "a1 b2 c1 d1"},
 		"a large event weighs more":     {"a1 a2 b1! c1 d1", "a1 a2 c1 d1"},
+		"most are testaments":           {"x1 a1 b1+ c1+ d1+ e1+", "x1 a1 d1+ e1+"},
+		"testaments without owners":     {"x1 x2+ x3+ x4+ x5+ x6", "x1 x4+ x5+ x6"},
+		"few are testaments":            {"a1 b1 c1+ d1+ e1", "b1 c1+ d1+ e1"},
+		"an owner stores a little more": {"a1 a2 b1+ c1+ d1+", "a1 a2 c1+ d1+"},
+		"a flood of testaments":         {"a1+ x1+ b1+ b2+ b3+ b4+", "a1+ x1+ b3+ b4+"},
+		"a flood beside unowned ones":   {"x1+ b1+ b2+ b3+ b4+", "x1+ b2+ b3+ b4+"},
+		"a large event among them":      {"a1+ b1+ c1+ d1! e1+", "a1+ b1+ c1+ e1+"},
+		"departed users of a tenant":    {"a1+ b1 b2+ b3+ b4+", "a1+ b1 b3+ b4+"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBroker(&realm{})
 			limits := b.limits
 			limits.Retained = 4
 			limits.RetainedBytes = 16 << 10
-			b.retained.init(limits, b.retained.counts, b.retained.memory)
+			b.retained.init(limits, b.noteLoss, b.retained.memory)
 			for i, word := range strings.Fields(c.published) {
-				options := map[string]any{"retain": true}
+				options := map[string]any{"retain": true, testamentOption: strings.HasSuffix(word, "+")}
 				if word[0] != 'x' {
 					options[ownerOption] = uint64(word[0])
 				}
@@ -48,9 +56,22 @@ func TestWhichRetainedEventsAreDropped(t *testing.T) {
 			}
 			b.Forget()
 			index := &b.retained.owners
-			if left := fmt.Sprint(len(index.byHash), len(index.places), index.unowned); left != "0 0 0" {
-				t.Errorf("owners, places and weight after Forget: %s", left)
+			if left := fmt.Sprint(len(index.byHash), len(index.places), index.unowned, index.testaments.Len(), len(index.testamentPlaces)); left != "0 0 0 0 0" {
+				t.Errorf("owners, places, weight and testaments after Forget: %s", left)
 			}
 		})
+	}
+}
+
+func TestTestamentOfAnOlderRouterIsRecognized(t *testing.T) {
+	c := join(t, newBroker(&realm{}), wamp.JSON)
+	offline := &cluster.Event{Topic: topicURI, Payload: wamp.MustPayload(wamp.JSON, []any{"offline"}, nil)}
+	c.session.Identity.Method = "ticket"
+	by := c.authorOn(&presenceTopic{testament: testamentHash(offline)})
+	by.late = true
+	offline.Options = by.addTo(wamp.MustDict(wamp.JSON, retain))
+	restored := &cluster.Event{Topic: topicURI, Options: offline.Options, Payload: wamp.MustPayload(wamp.JSON, []any{"online"}, nil)}
+	if !isTestament(offline) || isTestament(restored) {
+		t.Errorf("the testament counts as one: %t, a restored state: %t", isTestament(offline), isTestament(restored))
 	}
 }

@@ -20,17 +20,20 @@ import (
 type retained struct {
 	mu         sync.RWMutex
 	limits     Limits
-	counts     *counts
-	byTopic    map[string][]*list.Element    // of *cluster.Event, the oldest first
-	byAudience map[audienceKey]*list.Element // the events for selected subscribers
-	order      list.List                     // ordered by compareEvents, the oldest first
+	lost       func(e *cluster.Event, cause string) // called for an event that finds no room
+	byTopic    map[string][]*list.Element           // of *cluster.Event, the oldest first
+	byAudience map[audienceKey]*list.Element        // the events for selected subscribers
+	order      list.List                            // ordered by compareEvents, the oldest first
 	owners     owners
 	bytes      int
 	memory     *budget.Budget // the budget of the events
 }
 
-func (r *retained) init(l Limits, c *counts, kept *budget.Budget) {
-	r.limits, r.counts, r.memory, r.byTopic = l, c, kept, map[string][]*list.Element{}
+func (r *retained) init(l Limits, lost func(*cluster.Event, string), kept *budget.Budget) {
+	r.limits = l
+	r.lost = lost
+	r.memory = kept
+	r.byTopic = map[string][]*list.Element{}
 	r.byAudience = map[audienceKey]*list.Element{}
 	r.order.Init()
 	r.owners.init(l)
@@ -73,13 +76,15 @@ func (r *retained) put(e *cluster.Event) {
 			oldest = 1
 		}
 		if older <= oldest {
+			r.lost(e, topicFull)
 			return
 		}
+		r.lost(eventAt(known[oldest]), topicFull)
 		r.drop(known[oldest])
 		older--
 	}
 	if eventSize(e) > r.limits.RetainedBytes || !r.limits.storable(e) {
-		r.counts.drop(Forgotten)
+		r.lost(e, eventTooLarge)
 		return
 	}
 	own := cloneEvent(e)
@@ -92,7 +97,7 @@ func (r *retained) put(e *cluster.Event) {
 	r.owners.add(at)
 	r.memory.Force(eventSize(own))
 	for r.bytes += eventSize(own); r.order.Len() > r.limits.Retained || r.bytes > r.limits.RetainedBytes; {
-		r.forgetOldest()
+		r.forgetOldest(realmFull)
 	}
 }
 
@@ -103,11 +108,12 @@ func isRestricted(e *cluster.Event) bool {
 	return o.audience != nil
 }
 
-// forgetOldest drops the oldest event, or that of the owner that stores most; see owners.go. There must be one. Called
-// with mu held.
-func (r *retained) forgetOldest() {
-	r.drop(r.owners.dispensable(r.order.Front()))
-	r.counts.drop(Forgotten)
+// forgetOldest drops the oldest event of the realm, of an owner (owners.go) or among the testaments
+// (retainedtestaments.go). There must be one. Called with mu held.
+func (r *retained) forgetOldest(cause string) {
+	at := r.owners.dispensable(&r.order)
+	r.lost(eventAt(at), cause)
+	r.drop(at)
 }
 
 // oldest returns the stamp of the oldest event, or false when there is none. Called with mu held.

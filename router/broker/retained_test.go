@@ -85,6 +85,9 @@ func TestRetainedEventForChosenSubscribers(t *testing.T) {
 	if kept := b.Stats().Retained; kept != maxPerTopic || b.retained.stampOf(event(10, nil)) != 10 {
 		t.Errorf("%d events are kept, that for everybody: %v", kept, b.retained.stampOf(event(10, nil)) == 10)
 	}
+	if lost := b.RetainedLosses(); len(lost) != 1 || lost[0].Events != maxPerTopic+1 || lost[0].Cause != topicFull {
+		t.Errorf("the losses are %+v", lost)
+	}
 }
 
 // A replica whose clock is behind can replace what another published.

@@ -86,7 +86,7 @@ func (b *Broker) forgetOldest() {
 	defer b.retained.mu.Unlock()
 	stamp, retained := b.retained.oldest()
 	if !b.history.Load().forgetOldest(stamp, retained) && retained {
-		b.retained.forgetOldest()
+		b.retained.forgetOldest(memoryFull)
 	}
 }
 

@@ -92,6 +92,9 @@ func (c *Client) AddTestament(topic string, payload wamp.Payload, given wamp.Dic
 	by := c.authorOn(c.addPresence(own, o.answer))
 	by.late = true
 	own.Options = by.addTo(own.Options)
+	if o.retain {
+		markTestament(own)
+	}
 	t.last++
 	c.hasTestaments.Store(true)
 	t.bytes += size

@@ -1,0 +1,66 @@
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+)
+
+const (
+	// RetainedLossFor is how long routers report a loss of retained events.
+	RetainedLossFor = time.Hour
+	// maxRetainedLosses is how many losses a report has.
+	maxRetainedLosses = 10
+)
+
+// The reasons of notices about retained events.
+const (
+	RetainedEventsDropped     Reason = "RetainedEventsDropped"
+	RetainedTestamentsDropped Reason = "RetainedTestamentsDropped"
+)
+
+// RetainedLoss counts the retained events of a realm that a router has dropped for lack of room since its start.
+type RetainedLoss struct {
+	Realm string `json:"realm"`
+	// Testaments reports whether the events were testaments.
+	Testaments bool   `json:"testaments,omitempty"`
+	Events     uint64 `json:"events"`
+	// Last, Topic and Cause describe the latest loss.
+	Last  time.Time `json:"last"`
+	Topic string    `json:"topic"`
+	Cause string    `json:"cause"`
+}
+
+func (l *RetainedLoss) reason() Reason {
+	if l.Testaments {
+		return RetainedTestamentsDropped
+	}
+	return RetainedEventsDropped
+}
+
+// MergeRetainedLosses returns one loss for each realm and kind, those of testaments last. All routers store the same
+// events, so it takes the largest count instead of the sum.
+func MergeRetainedLosses(all []RetainedLoss) []RetainedLoss {
+	sorted := slices.SortedFunc(slices.Values(all), func(a, b RetainedLoss) int {
+		return cmp.Or(cmp.Compare(a.reason(), b.reason()), cmp.Compare(a.Realm, b.Realm), cmp.Compare(b.Events, a.Events), b.Last.Compare(a.Last))
+	})
+	merged := slices.CompactFunc(sorted, func(a, b RetainedLoss) bool { return a.Realm == b.Realm && a.Testaments == b.Testaments })
+	return merged[:min(len(merged), maxRetainedLosses)]
+}
+
+// RetainedNotices returns a notice for each merged loss.
+func RetainedNotices(losses []RetainedLoss) []Problem {
+	var found []Problem
+	for _, l := range losses {
+		what := "retained event"
+		if l.Testaments {
+			what = "retained testament"
+		}
+		found = append(found, Problem{
+			Reason: l.reason(), Subject: Subject{Realm: l.Realm}, Summary: what + "s are dropped", Last: l.Last,
+			Text: fmt.Sprintf("Routers have dropped %s, the last one on %q because %s.", count(l.Events, what), l.Topic, l.Cause),
+		})
+	}
+	return found
+}

@@ -1,0 +1,59 @@
+package broker
+
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+)
+
+// lossLineEvery is the least time between two log lines about one kind of loss. A full realm loses an event at each new topic.
+const lossLineEvery = time.Minute
+
+// The causes for which a retained event is lost.
+const (
+	realmFull     = "the realm has reached its limit of retained events"
+	topicFull     = "the topic has reached its limit of audiences"
+	memoryFull    = "the memory for stored events is full"
+	eventTooLarge = "the event is too large to store"
+)
+
+// retainedLosses has what a realm has lost. Testaments count apart, so that their steady loss hides no loss of other
+// state. retained.mu guards it.
+type retainedLosses struct{ testaments, others lossRecord }
+
+type lossRecord struct {
+	contract.RetainedLoss
+	logged time.Time
+}
+
+// noteLoss counts and logs a retained event for which there is no room. Called with retained.mu held.
+func (b *Broker) noteLoss(e *cluster.Event, cause string) {
+	b.counts.drop(Forgotten)
+	l := &b.losses.others
+	if isTestament(e) {
+		l = &b.losses.testaments
+		l.Testaments = true
+	}
+	l.Events++
+	l.Last = time.Now()
+	l.Topic = clipped(e.Topic)
+	l.Cause = cause
+	if l.Last.Sub(l.logged) >= lossLineEvery {
+		l.logged = l.Last
+		b.log.Warn("retained event dropped", "realm", b.name, "topic", l.Topic, "testament", l.Testaments, "cause", cause, "total", l.Events)
+	}
+}
+
+// RetainedLosses returns what this replica has dropped of the retained events for lack of room.
+func (b *Broker) RetainedLosses() []contract.RetainedLoss {
+	b.retained.mu.RLock()
+	defer b.retained.mu.RUnlock()
+	var all []contract.RetainedLoss
+	for _, l := range []*lossRecord{&b.losses.others, &b.losses.testaments} {
+		if l.Events > 0 {
+			all = append(all, l.RetainedLoss)
+		}
+	}
+	return all
+}

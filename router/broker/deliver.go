@@ -50,6 +50,9 @@ type encodedEvent struct {
 	topic  wamp.Dict
 	buffer []byte // of topic
 	frame  []byte // the EVENT for the current subscription; empty when it is not encoded yet
+	// positioned are the details for the followers of the current topic that are at position, as most are.
+	positioned wamp.Dict
+	position   cursor.Position
 }
 
 // maxBuffer is the largest buffer that a delivery keeps for the next one.
@@ -122,6 +125,7 @@ const manySubscribers = 256
 func (d *delivery) to(t *topic) {
 	for f := range d.encoded {
 		d.encoded[f].frame = d.encoded[f].frame[:0]
+		d.encoded[f].positioned = wamp.Dict{}
 	}
 	subscribers := t.list()
 	d.work += len(subscribers) * (1 + d.event.Payload.Size()>>10)

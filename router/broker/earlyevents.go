@@ -90,16 +90,24 @@ func (b *Broker) writeEarly(s *subscription) {
 
 // write sends a stored event. Details adds to EVENT.Details. Called with s.mu held.
 func (s *subscription) write(e *cluster.Event, details func(*wamp.DictWriter)) error {
-	f := s.client.session.Format()
-	payload, err := s.client.session.Convert(e.Payload)
-	if err != nil {
-		return err
-	}
-	dict := extend(e.Details, f, nil, func(w *wamp.DictWriter) {
-		details(w)
+	return s.send(e, s.details(e, details))
+}
+
+// details returns EVENT.Details for the subscriber, with the entries that add writes.
+func (s *subscription) details(e *cluster.Event, add func(*wamp.DictWriter)) wamp.Dict {
+	return extend(e.Details, s.client.session.Format(), nil, func(w *wamp.DictWriter) {
+		add(w)
 		if s.match != wamp.Exact {
 			w.Str("topic", e.Topic)
 		}
 	})
+}
+
+// send is write with the result of details.
+func (s *subscription) send(e *cluster.Event, dict wamp.Dict) error {
+	payload, err := s.client.session.Convert(e.Payload)
+	if err != nil {
+		return err
+	}
 	return s.client.session.Send(&wamp.Message{Type: wamp.Event, ID: s.id, Publication: e.Publication, Dict: dict, Payload: payload})
 }

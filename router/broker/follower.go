@@ -125,15 +125,30 @@ func (d *delivery) writeToFollower(s *subscription) {
 		f.gap = !d.keepEarly(s) || f.gap
 		return
 	}
-	if in := d.encodedFor(s.client.session); in.err == nil {
+	in := d.encodedFor(s.client.session)
+	if in.err == nil {
 		e.Payload = in.payload
 	}
-	d.broker.sendWithPosition(s, &e)
+	if in.positioned.Raw == nil || in.position != f.at {
+		in.position = f.at
+		in.positioned = s.detailsWithPosition(&e)
+	}
+	d.broker.sendToFollower(s, &e, in.positioned)
 }
 
 // sendWithPosition is called with s.mu held.
 func (b *Broker) sendWithPosition(s *subscription, e *cluster.Event) {
-	if err := s.write(e, func(w *wamp.DictWriter) { w.Str(cursor.Key, s.follower.at.String()) }); err != nil {
+	b.sendToFollower(s, e, s.detailsWithPosition(e))
+}
+
+// detailsWithPosition returns EVENT.Details for a follower. Called with s.mu held.
+func (s *subscription) detailsWithPosition(e *cluster.Event) wamp.Dict {
+	return s.details(e, func(w *wamp.DictWriter) { w.Str(cursor.Key, s.follower.at.String()) })
+}
+
+// sendToFollower sends an event, or else a gap notice. Called with s.mu held.
+func (b *Broker) sendToFollower(s *subscription, e *cluster.Event, details wamp.Dict) {
+	if err := s.send(e, details); err != nil {
 		b.undelivered(reasonOf(err), e.Topic, s.client.session, err)
 		s.notify(cursor.Gap)
 		return

@@ -3,6 +3,10 @@
 // Replicas receive the events of different publishers in different orders, so one event cannot mark that
 // place. But the events of one origin, the replica of their publishers, have growing stamps. A position has
 // the last stamp of each origin, like a vector clock.
+//
+// Each start of a replica adds an origin, so most cursors of an old cluster never change again. They are the tail of an
+// immutable list, which a position shares with the one that it was derived from. The work for an event therefore depends
+// only on the origins that still publish.
 package cursor
 
 import (
@@ -10,6 +14,7 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"errors"
+	"iter"
 	"slices"
 	"time"
 )
@@ -34,7 +39,8 @@ const (
 	quietFor    = 10 * time.Minute
 )
 
-// Position is an immutable set of events. Stamps and times are microseconds since 1970.
+// Position is an immutable set of events. Stamps and times are microseconds since 1970. Positions that are == have
+// the same text.
 type Position struct {
 	// Issuer is the origin of the replica whose clock gave Time, or 0 if the position is an estimate.
 	Issuer uint32
@@ -43,7 +49,34 @@ type Position struct {
 	// Floor is the stamp for origins without a cursor.
 	Floor uint64
 
-	cursors []cursor // latest first, all above Floor
+	// latest begins the list of cursors, which has each origin once, in the order of falling stamps. Those that are
+	// not above Floor do not count.
+	latest *node
+}
+
+// node is an element of a list of cursors. It never changes.
+type node struct {
+	cursor
+	next *node
+}
+
+// prepend returns a list that has the cursors, and then shares tail.
+func prepend(cursors []cursor, tail *node) *node {
+	nodes := make([]node, len(cursors))
+	for i, m := range slices.Backward(cursors) {
+		nodes[i] = node{cursor: m, next: tail}
+		tail = &nodes[i]
+	}
+	return tail
+}
+
+// cursors yields the nodes that count, the latest first.
+func (p Position) cursors(yield func(*node) bool) {
+	for m := p.latest; m != nil && m.stamp > p.Floor; m = m.next {
+		if !yield(m) {
+			return
+		}
+	}
 }
 
 // cursor is the stamp of the last event of one origin.
@@ -57,7 +90,7 @@ func (p Position) Of(origin uint32) uint64 {
 	if origin == 0 {
 		return p.Time
 	}
-	for _, m := range p.cursors {
+	for m := range p.cursors {
 		if m.origin == origin {
 			return m.stamp
 		}
@@ -74,27 +107,48 @@ func (p Position) With(origin uint32, stamp uint64) Position {
 		p.Time = stamp
 		return p
 	}
-	p.cursors = slices.DeleteFunc(slices.Clone(p.cursors), func(m cursor) bool { return m.origin == origin })
-	at, _ := slices.BinarySearchFunc(p.cursors, stamp, func(m cursor, stamp uint64) int { return cmp.Compare(stamp, m.stamp) })
-	p.cursors = slices.Insert(p.cursors, at, cursor{origin, stamp})
-	if len(p.cursors) > maxOrigins {
-		return p.withFloor(p.cursors[maxOrigins].stamp)
+	head := make([]cursor, 0, keptOrigins)
+	var tail *node
+	for m := range p.cursors {
+		if m.origin == origin {
+			tail = m.next
+			break
+		}
+		head = append(head, m.cursor)
 	}
+	at, _ := slices.BinarySearchFunc(head, stamp, func(m cursor, stamp uint64) int { return cmp.Compare(stamp, m.stamp) })
+	head = slices.Insert(head, at, cursor{origin, stamp})
+	if len(head) > maxOrigins { // only a new origin lengthens the list, and then head has all of it
+		p.Floor = head[maxOrigins].stamp
+	}
+	p.latest = prepend(head, tail)
 	return p
 }
 
-func (p Position) withFloor(floor uint64) Position {
-	p.Floor = max(p.Floor, floor)
-	for len(p.cursors) > 0 && p.cursors[len(p.cursors)-1].stamp <= p.Floor {
-		p.cursors = p.cursors[:len(p.cursors)-1]
+// missingFrom yields the cursors of p that q does not include. It walks both lists in step, up to their shared tail.
+func (p Position) missingFrom(q Position) iter.Seq[cursor] {
+	return func(yield func(cursor) bool) {
+		other := q.latest
+		for m := range p.cursors {
+			for other != nil && other.stamp > m.stamp {
+				other = other.next
+			}
+			if m == other || m.stamp <= q.Floor {
+				return
+			}
+			included := other != nil && other.cursor == m.cursor || m.stamp <= q.Of(m.origin)
+			if !included && !yield(m.cursor) {
+				return
+			}
+		}
 	}
-	return p
 }
 
 // Union returns p with the events of q.
 func (p Position) Union(q Position) Position {
-	p = p.withFloor(q.Floor).With(0, q.Time)
-	for _, m := range q.cursors {
+	p.Floor = max(p.Floor, q.Floor)
+	p.Time = max(p.Time, q.Time)
+	for m := range q.missingFrom(p) {
 		p = p.With(m.origin, m.stamp)
 	}
 	return p
@@ -102,27 +156,36 @@ func (p Position) Union(q Position) Position {
 
 // Beyond returns the cursors of p that q does not include.
 func (p Position) Beyond(q Position) Position {
-	return Position{cursors: slices.DeleteFunc(slices.Clone(p.cursors), func(m cursor) bool { return m.stamp <= q.Of(m.origin) })}
+	return Position{latest: prepend(slices.Collect(p.missingFrom(q)), nil)}
 }
 
 // Includes reports whether p has all events of q.
 func (p Position) Includes(q Position) bool {
-	return q.Time <= p.Time && q.Floor <= p.Floor && !slices.ContainsFunc(q.cursors, func(m cursor) bool { return m.stamp > p.Of(m.origin) })
+	return q.Time <= p.Time && q.Floor <= p.Floor && q.Beyond(p).latest == nil
 }
 
 // String returns the text for a client. It leaves out origins that have long been quiet.
 func (p Position) String() string {
-	for _, m := range p.cursors[min(keptOrigins, len(p.cursors)):] {
-		if m.stamp+uint64(quietFor.Microseconds()) < p.Time {
-			return p.withFloor(m.stamp).Exact()
+	kept := 0
+	for m := range p.cursors {
+		if kept >= keptOrigins && m.stamp+uint64(quietFor.Microseconds()) < p.Time {
+			p.Floor = m.stamp
+			break
 		}
+		kept++
 	}
 	return p.Exact()
 }
 
 // HasQuiet reports whether p has a cursor so old that String may have replaced it with the floor.
 func (p Position) HasQuiet(now time.Time) bool {
-	return len(p.cursors) > 0 && int64(p.cursors[len(p.cursors)-1].stamp) < now.Add(-quietFor).UnixMicro()
+	quiet := now.Add(-quietFor).UnixMicro()
+	for m := range p.cursors {
+		if int64(m.stamp) < quiet {
+			return true
+		}
+	}
+	return false
 }
 
 const version = 1
@@ -131,7 +194,7 @@ const version = 1
 func (p Position) Exact() string {
 	b := binary.BigEndian.AppendUint32(append(make([]byte, 0, 128), version), p.Issuer)
 	b = binary.AppendUvarint(binary.AppendUvarint(b, p.Time), p.Floor)
-	for _, m := range p.cursors {
+	for m := range p.cursors {
 		b = binary.AppendVarint(binary.BigEndian.AppendUint32(b, m.origin), int64(p.Time-m.stamp))
 	}
 	return base64.RawURLEncoding.EncodeToString(b)

@@ -1,6 +1,7 @@
 package cursor
 
 import (
+	"math/rand/v2"
 	"testing"
 	"time"
 )
@@ -34,4 +35,63 @@ func FuzzParse(f *testing.F) {
 			t.Fatalf("%+v is read as %+v, %v", p, again, err)
 		}
 	})
+}
+
+// Positions that share parts of their lists behave like plain vectors of stamps, and never change.
+func TestPositionsAreVectorsOfStamps(t *testing.T) {
+	const origins = 12
+	type sample struct {
+		Position
+		stamps [origins + 1]uint64 // the last origin has no events, and stands for the floor
+	}
+	rnd := rand.New(rand.NewPCG(1, 0))
+	all := []sample{{}}
+	recent := func() sample { return all[len(all)-1-rnd.IntN(min(len(all), 10))] }
+	for step := range uint64(5000) {
+		p := recent()
+		q := recent()
+		if rnd.IntN(20) == 0 {
+			q = sample{Position: Position{Floor: step / 10}}
+			for origin := range origins {
+				q.stamps[origin+1] = q.Floor
+			}
+		}
+		next := sample{Position: p.Union(q.Position)}
+		beyond := q.Beyond(p.Position)
+		for origin, stamp := range q.stamps {
+			next.stamps[origin] = max(p.stamps[origin], stamp)
+			if want := origin != 0 && stamp > max(p.stamps[origin], q.Floor); (beyond.Of(uint32(origin)) != 0) != want {
+				t.Fatalf("origin %d of %v is beyond %v: want %t", origin, q.stamps, p.stamps, want)
+			}
+		}
+		if want := next.stamps == p.stamps; p.Includes(q.Position) != want {
+			t.Fatalf("%v includes %v: want %t", p.stamps, q.stamps, want)
+		}
+		origin := rnd.Uint32N(origins)
+		stamp := step/10 + rnd.Uint64N(8)
+		next.Position = next.With(origin, stamp)
+		next.stamps[origin] = max(next.stamps[origin], stamp)
+		all = append(all, next)
+	}
+	for i, p := range all {
+		for origin, want := range p.stamps {
+			if got := p.Of(uint32(origin)); got != want {
+				t.Fatalf("position %d has the stamp %d of origin %d, want %d", i, got, origin, want)
+			}
+		}
+	}
+}
+
+func TestEventCopiesNoCursorOfAnEarlierReplica(t *testing.T) {
+	var before Position
+	for origin := range uint32(2 * maxOrigins) {
+		before = before.With(origin+1, uint64(origin+1))
+	}
+	if before.Floor != maxOrigins {
+		t.Errorf("the floor is %d, want the stamp of the latest origin that does not fit", before.Floor)
+	}
+	after := before.With(before.latest.next.origin, 1000)
+	if after.latest.next.next != before.latest.next.next || after.Union(before) != after {
+		t.Error("the positions do not share their old cursors")
+	}
 }

@@ -1,0 +1,67 @@
+package broker
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// Followers share the details of an event only if serialization, kind of subscription and position are the same.
+func TestEachFollowerGetsItsOwnDetails(t *testing.T) {
+	const otherOrigin = 2
+	b := newBroker(&realm{})
+	b.SetHistory([]HistoryRule{{URI: topicURI}})
+	want := map[*joined]string{}
+	for _, format := range wamp.Formats {
+		for match, topic := range map[wamp.Match]any{wamp.Exact: nil, wamp.Prefix: topicURI} {
+			for _, ahead := range []uint64{0, 7, 0} {
+				c := join(t, b, format)
+				c.subscribe(topicURI, map[string]any{"match": match.String(), cursor.Key: ""})
+				f := c.subscriptionTo(match, topicURI).follower
+				f.at = f.at.With(otherOrigin, ahead)
+				want[c] = fmt.Sprint(topic, ahead)
+			}
+		}
+	}
+	join(t, b, wamp.JSON).publish(topicURI, nil)
+	for c := range want {
+		details := wamptest.Details(c.conn.Sent()[0])
+		at, err := cursor.Parse(details[cursor.Key].(string))
+		if got := fmt.Sprint(details["topic"], at.Of(otherOrigin)); err != nil || got != want[c] {
+			t.Errorf("topic and stamp are %s, want %s: %v", got, want[c], err)
+		}
+	}
+}
+
+// BenchmarkPublishAfterRestarts is one PUBLISH to subscribers that can resume, in a cluster where a replica has started each hour.
+func BenchmarkPublishAfterRestarts(b *testing.B) {
+	for _, followers := range []int{1, 100} {
+		for _, starts := range []int{0, 10, 300} {
+			b.Run(fmt.Sprintf("followers=%d/starts=%d", followers, starts), func(b *testing.B) {
+				broker := New(Config{Name: "realm1", Realm: &silent{}})
+				broker.SetHistory([]HistoryRule{{URI: topicURI, Limit: 100}})
+				for age := starts; age > 0; age-- {
+					broker.Keep(&cluster.Event{
+						Topic: topicURI, Stamp: uint64(time.Now().Add(-time.Duration(age) * time.Hour).UnixMicro()),
+						Options: wamp.MustDict(wamp.CBOR, map[string]any{originOption: 1000 + age}),
+					})
+				}
+				for range followers {
+					bareJoin(b, broker, wamp.JSON).subscribe(topicURI, map[string]any{cursor.Key: ""})
+				}
+				publisher := bareJoin(b, broker, wamp.JSON)
+				m := &wamp.Message{Type: wamp.Publish, URI: topicURI, Payload: wamp.MustPayload(wamp.JSON, []any{"news"}, nil)}
+				b.ReportAllocs()
+				for b.Loop() {
+					m.Request++
+					publisher.Publish(m)
+				}
+			})
+		}
+	}
+}

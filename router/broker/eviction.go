@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/fanout"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -32,7 +33,8 @@ const evictionTopic = "wamp.router.evict"
 // OnEviction sets the function that ends streams. It must not block. Call it before the broker is used.
 func (b *Broker) OnEviction(evict func(Eviction)) { b.evict = evict }
 
-// Evict ends event streams and moving sessions on all replicas.
+// Evict ends event streams and moving sessions on all replicas. Unless it selects one session, it waits like a publisher
+// until no later message can overtake the eviction, which would then end a client that the killer admits afterwards.
 func (b *Broker) Evict(v Eviction) {
 	e := &cluster.Event{
 		Topic: evictionTopic, Publication: wamp.RandomID(), Everywhere: true, Payload: wamp.Payload{Format: wamp.CBOR},
@@ -41,8 +43,14 @@ func (b *Broker) Evict(v Eviction) {
 			"killer": uint64(v.Killer), "reason": v.Reason, "message": v.Message,
 		}),
 	}
+	if v.Session == 0 {
+		e.Publisher = new(fanout.Publisher)
+	}
 	b.evicted(e)
 	b.realm.Publish(e)
+	if e.Publisher.HasQueued() {
+		e.Publisher.AwaitDelivery(nil)
+	}
 }
 
 func (b *Broker) evicted(e *cluster.Event) {

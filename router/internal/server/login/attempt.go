@@ -10,21 +10,35 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/sizelimit"
+	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
+// attempt is the input of one authentication, and what the Gate learns during it.
+type attempt struct {
+	auth.Attempt
+	// ticket is the client's session cookie or its answer to a challenge, once there is one.
+	ticket string
+	// kills is nil unless the client logs in by a session cookie. The kills after it have yet to be applied to the client.
+	kills *realms.KillMark
+}
+
 // newAttempt returns the input of authentication for a client.
-func (g *Gate) newAttempt(s *session.Session, hello *session.Hello) (*auth.Attempt, error) {
-	var ticket string
-	a := &auth.Attempt{
+func (g *Gate) newAttempt(s *session.Session, hello *session.Hello) (*attempt, error) {
+	a := &attempt{}
+	a.Attempt = auth.Attempt{
 		Methods: hello.AuthMethods, AuthID: hello.AuthID, AuthRole: hello.AuthRole,
 		Guest:      "anonymous-" + strconv.FormatUint(uint64(wamp.RandomID()), 36),
 		Session:    uint64(wamp.RandomID()),
 		Connection: s.Info(), Transport: func() map[string]any { return connectionDetails(s, g.Realms.Access(hello.Realm).Crossbar()) },
 		Caller: g.Realms, AuthenticatorWait: g.AuthenticatorWait, OtherRealm: g.Realms.Access,
 		Origins: g.Origins, AnyOrigin: slices.Contains(g.Origins, "*"),
-		OnCookie: func(value string) { ticket = value }, AwaitTurn: g.turns(s, hello, &ticket),
+		AwaitTurn: g.turns(s, hello, &a.ticket),
+	}
+	a.OnCookie = func(value string) {
+		a.ticket = value
+		a.kills = g.Realms.MarkKills()
 	}
 	var err error
 	if a.Extra, err = sizelimit.DecodeExtra(hello.AuthExtra); err != nil {
@@ -42,7 +56,7 @@ func (g *Gate) newAttempt(s *session.Session, hello *session.Hello) (*auth.Attem
 		if err != nil {
 			return "", nil, &session.Refusal{URI: wamp.ErrAuthenticationFailed, Message: "AUTHENTICATE.Extra cannot be read: " + err.Error()}
 		}
-		ticket = signature
+		a.ticket = signature
 		return signature, decoded, nil
 	}
 	return a, nil

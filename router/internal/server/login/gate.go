@@ -78,7 +78,7 @@ func (g *Gate) Join(s *session.Session, hello session.Hello) (session.Handler, *
 	if err != nil {
 		return nil, &session.Refusal{URI: wamp.ErrAuthenticationFailed, Message: err.Error()}
 	}
-	identity, err := g.authenticate(ctx, s, &hello, func() (auth.Identity, error) { return rules.Admit(ctx, attempt) })
+	identity, err := g.authenticate(ctx, s, &hello, attempt, func() (auth.Identity, error) { return rules.Admit(s.JoinContext(), &attempt.Attempt) })
 	if err != nil {
 		if g.Realms.Refusing.Load() {
 			return nil, session.Stopping()
@@ -91,13 +91,17 @@ func (g *Gate) Join(s *session.Session, hello session.Hello) (session.Handler, *
 	if rules.Echoes(identity) && len(hello.AuthExtra.Raw) <= meta.MaxAuthExtra {
 		identity.Extra = attempt.Extra
 	}
-	identity.Instance = cmp.Or(identity.Instance, g.claimedInstance(hello.Realm, attempt))
+	identity.Instance = cmp.Or(identity.Instance, g.claimedInstance(hello.Realm, &attempt.Attempt))
 	name := cmp.Or(identity.Realm, hello.Realm)
 	found := g.Realms.Get(name)
 	if found == nil {
 		return nil, realms.NoSuchRealm(name)
 	}
-	return g.Realms.Join(s, found, identity, wamp.ID(attempt.Session), &hello)
+	handler, refusal := g.Realms.Join(s, found, identity, wamp.ID(attempt.Session), &hello)
+	if refusal == nil && attempt.kills != nil {
+		g.Realms.AddCookieSession(s, attempt.kills)
+	}
+	return handler, refusal
 }
 
 // AdmitRequest authenticates an HTTP request. It joins no realm: no list names its session.
@@ -112,7 +116,7 @@ func (g *Gate) AdmitRequest(ctx context.Context, s *session.Session, in *httpapi
 	if err != nil {
 		return g.refuse(in.Name, err)
 	}
-	identity, err := g.authenticate(ctx, s, hello, func() (auth.Identity, error) { return c.Check(ctx, rules, attempt) })
+	identity, err := g.authenticate(ctx, s, hello, attempt, func() (auth.Identity, error) { return c.Check(ctx, rules, &attempt.Attempt) })
 	if err == nil && identity.Realm != "" && identity.Realm != in.Name {
 		err = &auth.Refusal{URI: wamp.ErrNotAuthorized, Message: "the authenticator selected the realm " + identity.Realm + ": send the request there"}
 	}
@@ -120,12 +124,15 @@ func (g *Gate) AdmitRequest(ctx context.Context, s *session.Session, in *httpapi
 		return g.refuse(in.Name, err)
 	}
 	s.Admitted(in.Name, identity, in.Access)
+	if attempt.kills != nil {
+		applyLaterKills(ctx, s, in, attempt.kills)
+	}
 	return nil
 }
 
 // authenticate returns the identity of a client, or why it is refused. Admit decides. After repeated
 // failures the answer to the next one is delayed.
-func (g *Gate) authenticate(ctx context.Context, s *session.Session, hello *session.Hello, admit func() (auth.Identity, error)) (auth.Identity, error) {
+func (g *Gate) authenticate(ctx context.Context, s *session.Session, hello *session.Hello, a *attempt, admit func() (auth.Identity, error)) (auth.Identity, error) {
 	who, counts := g.failedLogins.source(s.Info().Peer, hello.Realm, hello.AuthID)
 	counts = counts && !g.PromptRefusals
 	if counts {
@@ -133,7 +140,7 @@ func (g *Gate) authenticate(ctx context.Context, s *session.Session, hello *sess
 			return auth.Identity{}, interrupted()
 		}
 	}
-	identity, err := admit()
+	identity, err := g.admitAgainAfterKill(a, hello.Realm, admit)
 	ctx = cmp.Or(s.JoinContext(), ctx) // a wait for the authenticator has moved the deadline
 	var delay time.Duration
 	var refused *auth.Refusal

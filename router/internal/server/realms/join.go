@@ -112,6 +112,7 @@ func NoSuchRealm(name string) *session.Refusal {
 }
 
 func (r *Set) leave(h *handler) {
+	r.logouts.remove(h)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.handlers, h.session.ID)

@@ -87,6 +87,7 @@ type Set struct {
 	unused  map[string]bool // the realms that the last Forget found unused
 	silent  silentCallees
 	endings endings
+	logouts logouts
 	// services is the index of the documents that are served.
 	services atomic.Pointer[services.Index]
 
@@ -112,6 +113,7 @@ type principalKey struct{ realm, authID string }
 func New(ctx context.Context, cfg Config) *Set {
 	r := &Set{Config: cfg, ctx: ctx, handlers: map[wamp.ID]*handler{}, perPrincipal: map[principalKey]int{}}
 	r.Authorizers = access.NewAuthorizers(r, cfg.Log.Logger)
+	r.logouts.init()
 	r.silent.monitor = liveness.NewMonitor()
 	return r
 }

@@ -52,7 +52,10 @@ func (r *Set) serve(access map[string]*auth.Realm, history map[string][]broker.H
 			found.Dealer.SetLogger(r.Log.Logger)
 			found.Dealer.SetCallLog(r.Calls)
 			found.HTTP = httpapi.Realm{Name: name, Dealer: found.Dealer, Broker: found.Broker, Access: &found.Access}
-			found.Broker.OnEviction(found.evict)
+			found.Broker.OnEviction(func(v broker.Eviction) {
+				r.logouts.apply(name, v)
+				found.evict(v)
+			})
 			found.Broker.SetExport(r.Exporter(name))
 			found.Access.Store(rules)
 			found.remember(history[name])

@@ -1,0 +1,175 @@
+package identity_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// shopConfig has two routers, and a realm site whose back end joins anonymously.
+func shopConfig() routertest.Config {
+	cfg := siteConfig(`---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: site}
+spec:
+  clusterRef: {name: test}
+  realm: site
+  http: {}
+  anonymous: {role: backend}
+  roles:
+  - {name: user, permissions: [{uri: news, allow: [subscribe]}, {uri: wamp.session.kill_by_authid, allow: [call]}]}
+  - {name: backend, permissions: [{uri: news, allow: [publish, subscribe]}, {uri: wamp.session., match: prefix, allow: [call]}]}
+  authenticators: [{procedure: auth.login, realm: realm1, methods: [ticket], cookie: sessionid}]
+`)
+	cfg.Replicas = 2
+	return cfg
+}
+
+func joinBackend(t *testing.T, c *routertest.Cluster, at int) *wamptest.Client {
+	return must(wamptest.LogIn(t, c.Dial(at, wamp.JSON), "site", &wamptest.Login{}))
+}
+
+// staysOpen reports whether a log-in has succeeded, and its session is still open after a while.
+func staysOpen(client *wamptest.Client, err error) bool {
+	time.Sleep(2 * time.Second)
+	if err == nil {
+		_, err = client.Subscribe("news", func(*wamptest.Message) {})
+	}
+	return err == nil
+}
+
+func TestKillDuringALogin(t *testing.T) {
+	run(t, shopConfig(), func(t *testing.T, c *routertest.Cluster) {
+		page := func() bool { return staysOpen(visit(t, c, 1, "site", listedPage)) }
+		stream := func() bool {
+			request := must(http.NewRequest(http.MethodGet, "http://"+c.Address(1)+"/site/events/news", nil))
+			request.Header.Set("Cookie", cookies)
+			response := must(c.HTTP().Do(request))
+			defer response.Body.Close()
+			return response.StatusCode == http.StatusOK
+		}
+		ticket := func() bool {
+			return staysOpen(wamptest.LogIn(t, c.Dial(1, wamp.JSON), "site", wamptest.WithTicket("ann", "valid once")))
+		}
+		backend := joinBackend(t, c, 0)
+		for _, k := range []struct {
+			name     string
+			logIn    func() bool
+			killer   *wamptest.Client
+			kill     string // the procedure and its argument
+			validFor int32  // calls of the authenticator
+			want     string
+		}{
+			{"log-out", page, backend, "kill_by_authid ann", 1, "open false, calls 2"},
+			{"of a role", page, backend, "kill_by_authrole user", 1, "open false, calls 2"},
+			{"of all", page, backend, "kill_all com.reason", 1, "open false, calls 2"},
+			{"of a stream", stream, backend, "kill_by_authid ann", 1, "open false, calls 2"},
+			{"one session for each user", page, backend, "kill_by_authid ann", 9, "open true, calls 2"},
+			{"one stream for each user", stream, backend, "kill_by_authid ann", 9, "open true, calls 2"},
+			{"another user", page, backend, "kill_by_authid bob", 1, "open true, calls 1"},
+			{"another role", page, backend, "kill_by_authrole guest", 1, "open true, calls 1"},
+			{"another realm", page, c.Join(0), "kill_by_authid ann", 1, "open true, calls 1"},
+			{"no cookie", ticket, backend, "kill_by_authid ann", 1, "open true, calls 1"},
+		} {
+			var calls atomic.Int32
+			authenticator := c.Join(0)
+			provide(authenticator, "auth.login", nil, func(*wamptest.Message) any {
+				procedure, argument, _ := strings.Cut(k.kill, " ")
+				must(k.killer.Call("wamp.session."+procedure, argument))
+				return dict{"allow": calls.Add(1) <= k.validFor, "role": "user", "authid": "ann"}
+			})
+			open := k.logIn()
+			if got := fmt.Sprintf("open %t, calls %d", open, calls.Load()); got != k.want {
+				t.Errorf("%s: %s, want %s", k.name, got, k.want)
+			}
+			authenticator.Kill()
+			time.Sleep(time.Second)
+		}
+	})
+}
+
+// The authenticator is at the page's router, so its answer can also come while the kill is between the routers.
+func TestLogoutAtAnyMomentOfALogin(t *testing.T) {
+	run(t, shopConfig(), func(t *testing.T, c *routertest.Cluster) {
+		const latency = 10 * time.Millisecond
+		backend := joinBackend(t, c, 0)
+		validOnce := make(chan time.Duration, 1)
+		provide(c.Join(1), "auth.login", nil, func(*wamptest.Message) any {
+			if len(validOnce) == 0 {
+				return dict{"allow": false}
+			}
+			backend.StartCall("wamp.session.kill_by_authid", "ann")
+			time.Sleep(<-validOnce)
+			return dict{"role": "user", "authid": "ann"}
+		})
+		c.Net.SetDelay(latency, 0)
+		for lookup := time.Duration(0); lookup < 6*latency; lookup += latency / 3 {
+			validOnce <- lookup
+			if staysOpen(visit(t, c, 1, "site", listedPage)) {
+				t.Errorf("a page that is admitted %v after the log-out stays", lookup)
+			}
+		}
+	})
+}
+
+// Events with many subscribers are queued between routers, where the authenticator's answer could overtake its kill.
+func TestAuthenticatorThatKillsAdmitsInABusyRealm(t *testing.T) {
+	run(t, shopConfig(), func(t *testing.T, c *routertest.Cluster) {
+		for range 300 {
+			must(joinBackend(t, c, 1).Subscribe("news", func(*wamptest.Message) {}))
+		}
+		backend := joinBackend(t, c, 0)
+		publisher := joinBackend(t, c, 0)
+		provide(c.Join(0), "auth.login", nil, func(*wamptest.Message) any {
+			for range 50 {
+				_ = publisher.Tell("news") // the next publication reports an error
+			}
+			must(publisher.Publish("news", nil))
+			must(backend.Call("wamp.session.kill_by_authid", "ann"))
+			return dict{"role": "user", "authid": "ann"}
+		})
+		for range 3 {
+			if !staysOpen(visit(t, c, 1, "site", listedPage)) {
+				t.Error("the authenticator has killed the session that it admitted")
+			}
+		}
+	})
+}
+
+func TestPageThatLogsOutItsOtherDevicesStays(t *testing.T) {
+	run(t, shopConfig(), func(t *testing.T, c *routertest.Cluster) {
+		admitAnn(c)
+		own := must(visit(t, c, 0, "site", listedPage))
+		other := must(visit(t, c, 1, "site", listedPage))
+		must(own.Call("wamp.session.kill_by_authid", "ann", "com.logout"))
+		if end := other.End(); end.URI != "com.logout" || !staysOpen(own, nil) {
+			t.Errorf("the other page has ended with %s, or the killer too", end.URI)
+		}
+	})
+}
+
+// A refused cookie does not fall back to spec.anonymous. An authenticator admits a guest by its answer, without attributes.
+func TestVisitorWithACart(t *testing.T) {
+	realm := siteRealm("site", "methods: [ticket], cookie: sessionid") + "  anonymous: {role: guest}\n"
+	realm = strings.Replace(realm, "roles: [", "roles: [{name: guest, permissions: [{uri: news, allow: [subscribe]}]}, ", 1)
+	run(t, siteConfig(realm), func(t *testing.T, c *routertest.Cluster) {
+		answers := make(chan dict, 1)
+		provide(c.Join(0), "auth.login", nil, func(*wamptest.Message) any { return <-answers })
+		answers <- dict{"allow": false}
+		if _, err := visit(t, c, 0, "site", listedPage); wamptest.URI(err) != wamp.ErrAuthenticationDenied {
+			t.Errorf("a refused cookie: %v", err)
+		}
+		answers <- dict{"role": "guest", "authid": "guest-1"}
+		if !staysOpen(visit(t, c, 0, "site", listedPage)) {
+			t.Error("the guest is not admitted")
+		}
+	})
+}

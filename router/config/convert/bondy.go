@@ -10,15 +10,19 @@ import (
 
 // bondyRealm is a realm of Bondy with what it has from its prototype.
 type bondyRealm struct {
-	uri     string
-	from    *value
-	methods []string
-	groups  map[string][]string // with the groups that each is a member of
-	order   []string            // of the groups
-	users   []*value
-	sources []*value
-	grants  []*value
-	open    bool // without permissions
+	uri       string
+	from      *value
+	prototype *value // or nil
+	methods   []string
+	groups    map[string][]string // with the groups that each is a member of
+	order     []string            // of the groups
+	inherited map[string]bool     // the groups that only the prototype defines
+	users     []*value
+	usernames map[string]bool
+	sources   map[string][]*value // by user, or bondyAll
+	byAddress bool                // a source limits the addresses of clients
+	grants    []bondyGrant
+	open      bool // without permissions
 }
 
 func convertBondy(out *output, root *value) error {
@@ -72,20 +76,33 @@ func turnedOff(all map[string]*value, realm *value, property string) bool {
 }
 
 func newBondyRealm(all map[string]*value, from *value) *bondyRealm {
-	r := &bondyRealm{uri: from.word("uri"), from: from, groups: map[string][]string{}, open: turnedOff(all, from, "security_enabled")}
-	for part, depth := from, 0; part != nil && depth < 10; part, depth = all[part.word("prototype_uri")], depth+1 {
+	r := &bondyRealm{
+		uri: from.word("uri"), from: from, prototype: all[from.word("prototype_uri")], open: turnedOff(all, from, "security_enabled"),
+		groups: map[string][]string{}, inherited: map[string]bool{},
+		users: from.objects("users"), usernames: map[string]bool{}, sources: map[string][]*value{},
+	}
+	for _, user := range r.users {
+		r.usernames[folded(user.word("username"))] = true
+	}
+	for _, part := range []*value{from, r.prototype} { // a prototype has neither users nor a prototype
 		if r.methods == nil && part.at("authmethods") != nil {
 			r.methods = append([]string{}, part.words("authmethods")...)
 		}
 		for _, group := range part.objects("groups") {
-			if name := group.word("name"); r.groups[name] == nil {
-				r.groups[name] = append([]string{name}, group.words("groups")...)
+			if name := folded(group.word("name")); r.groups[name] == nil && name != bondyAll && name != bondyAnonymous {
+				r.groups[name] = append([]string{name}, groupsOf(group)...)
+				r.inherited[name] = part != from
 				r.order = append(r.order, name)
 			}
 		}
-		r.users = append(r.users, part.objects("users")...)
-		r.sources = append(r.sources, part.objects("sources")...)
-		r.grants = append(r.grants, part.objects("grants")...)
+		for _, source := range part.objects("sources") {
+			for _, user := range foldedNames(source, "usernames") {
+				if part == from || user == bondyAll {
+					r.sources[user] = append(r.sources[user], source)
+					r.byAddress = r.byAddress || limitsAddresses(source)
+				}
+			}
+		}
 	}
 	return r
 }
@@ -113,10 +130,8 @@ func (b *bondyRealm) allowed(user, method string) bool {
 	if !slices.Contains(b.methods, method) && (b.methods != nil || !slices.Contains(defaultMethods, method)) {
 		return false
 	}
-	return b.open || slices.ContainsFunc(b.sources, func(source *value) bool {
-		users := source.words("usernames")
-		return source.word("authmethod") == method && (slices.Contains(users, "all") || slices.Contains(users, user)) &&
-			(user != "anonymous" || !limitsAddresses(source))
+	return b.open || slices.ContainsFunc(slices.Concat(b.sources[user], b.sources[bondyAll]), func(source *value) bool {
+		return source.word("authmethod") == method && (user != bondyAnonymous || !limitsAddresses(source))
 	})
 }
 
@@ -125,8 +140,8 @@ func limitsAddresses(source *value) bool {
 }
 
 func (b *bondyRealm) convert(out *output, all map[string]*value) {
-	const anonymous = "anonymous"
 	r := out.realm(b.uri)
+	b.addGrants(r)
 	roles := map[string]string{} // by memberships
 	role := func(name string, groups []string) string {
 		members := b.memberships(groups)
@@ -140,9 +155,9 @@ func (b *bondyRealm) convert(out *output, all map[string]*value) {
 		}
 		return roles[key]
 	}
-	if b.allowed(anonymous, anonymous) {
-		r.Spec.Anonymous = &v1alpha1.AnonymousAccess{Role: role(anonymous, []string{anonymous})}
-	} else if b.methods == nil || slices.Contains(b.methods, anonymous) {
+	if b.allowed(bondyAnonymous, bondyAnonymous) {
+		r.Spec.Anonymous = &v1alpha1.AnonymousAccess{Role: role(bondyAnonymous, []string{bondyAnonymous})}
+	} else if b.methods == nil || slices.Contains(b.methods, bondyAnonymous) {
 		r.warn("spec.anonymous", "No source admits anonymous clients from all addresses, so none can join: decide on spec.anonymous.")
 	}
 	for _, group := range b.order {
@@ -163,7 +178,7 @@ func (b *bondyRealm) convert(out *output, all map[string]*value) {
 			r.warn("spec.principals", "Without counterpart: the method trust. Each principal needs a password or key.")
 		}
 	}
-	if slices.ContainsFunc(b.sources, limitsAddresses) {
+	if b.byAddress {
 		r.note("spec.principals", "Without counterpart: cidr of sources. Use networkPolicy of the WampCluster.")
 		out.restrictPort("Sources restricted log-ins by cidr, which is possible only for the whole port.")
 	}
@@ -179,19 +194,23 @@ func (b *bondyRealm) convert(out *output, all map[string]*value) {
 
 // user makes a principal of a user, and of each alias.
 func (b *bondyRealm) user(out *output, r *realm, from *value, all map[string]*value, role func(string, []string) string) {
-	name := from.word("username")
+	name := folded(from.word("username"))
 	password, keys := from.word("password"), publicKeys(from)
 	if password == "" && len(keys) == 0 {
 		for _, other := range all[from.word("sso_realm_uri")].objects("users") {
-			if other.word("username") == name && !other.no("enabled") {
+			if folded(other.word("username")) == name && !other.no("enabled") {
 				password, keys = other.word("password"), publicKeys(other)
 			}
 		}
 	}
-	groups := from.words("groups")
+	groups := groupsOf(from)
+	if slices.Contains(foldedNames(from, "groups"), bondyAnonymous) {
+		r.warn("spec.principals", "%s does not get the grants of the group anonymous, which Bondy ignores when it adds a user.", name)
+	}
 	title := strings.Join(groups, "-")
 	if b.grantsTo(name) {
-		groups, title = append(groups, name), name
+		groups = append(groups, userPrefix+name)
+		title = name
 	}
 	if title == "" {
 		title = "user"
@@ -214,7 +233,7 @@ func (b *bondyRealm) user(out *output, r *realm, from *value, all map[string]*va
 		r.warn("spec.principals", "%s is left out: authmethods and sources allow none of password, wampcra and cryptosign with its credentials.", name)
 		return
 	}
-	for _, id := range append([]string{name}, from.words("aliases")...) {
+	for _, id := range loginNames(r, from) {
 		p, _ := r.principal(id, role(title, groups))
 		if p == nil {
 			r.warn("spec.principals", "The name %s of %s is left out: another user has it.", id, name)

@@ -20,10 +20,10 @@ type grant struct {
 	actions []v1alpha1.Action
 }
 
-// grantsTo reports whether a grant names a user and not only groups. A user does not get the grants of a
-// group of the same name.
-func (b *bondyRealm) grantsTo(user string) bool {
-	return b.groups[user] == nil && slices.ContainsFunc(b.grants, func(g *value) bool { return slices.Contains(g.words("roles"), user) })
+// disruptingProcedures are the prefixes of the procedures that end the sessions and registrations of others. A wide grant
+// did not include them.
+var disruptingProcedures = []string{
+	"wamp.session.kill", "wamp.session.rebalance", "wamp.registration.remove_callee", "wamp.registration.switchover", "wamp.subscription.remove_subscriber",
 }
 
 // addRole adds a role that may do what all its groups may together.
@@ -33,25 +33,16 @@ func (b *bondyRealm) addRole(r *realm, name string, groups []string) {
 		r.note(r.nextRole(), "security_enabled: false")
 		all = []grant{{match: v1alpha1.PatternPrefix, actions: everything()[0].Allow}}
 	}
-	for _, from := range b.grants {
-		roles := from.words("roles")
-		if b.open || !slices.Contains(roles, "all") && !slices.ContainsFunc(roles, func(role string) bool { return slices.Contains(groups, role) }) {
-			continue
+	for _, g := range b.grants {
+		if !b.open && slices.ContainsFunc(g.to, func(to string) bool { return to == bondyAll || slices.Contains(groups, to) }) {
+			all = append(all, b.resources(r, g.from)...)
 		}
-		all = append(all, b.resources(r, from)...)
 	}
+	sums := addedUp(atComponents(r, all))
+	warnOfNarrowedWildcards(r, r.roles.of(name), sums)
 	role := v1alpha1.Role{}
-	for i, g := range all {
-		if slices.ContainsFunc(all[:i], func(other grant) bool { return other.uri == g.uri && other.match == g.match }) {
-			continue
-		}
-		var actions []v1alpha1.Action
-		for _, other := range all {
-			if other.covers(g) {
-				actions = append(actions, other.actions...)
-			}
-		}
-		p := v1alpha1.Permission{URI: g.uri, Match: g.match, Allow: inOrder(actions)}
+	for _, g := range sums {
+		p := v1alpha1.Permission{URI: g.uri, Match: g.match, Allow: g.actions}
 		if slices.Contains(p.Allow, v1alpha1.ActionRegister) {
 			p.Allow = append(p.Allow, v1alpha1.ActionDisclose)
 		}
@@ -60,9 +51,17 @@ func (b *bondyRealm) addRole(r *realm, name string, groups []string) {
 		}
 		role.Permissions = append(role.Permissions, p)
 	}
-	// A wide grant did not include these, which end the sessions and registrations of others.
-	for _, procedure := range []string{"wamp.session.kill", "wamp.session.rebalance", "wamp.registration.remove_callee", "wamp.registration.switchover", "wamp.subscription.remove_subscriber"} {
-		r.deny(&role, procedure)
+	denials := 0 // the last permissions
+	for _, procedure := range disruptingProcedures {
+		if r.deny(&role, procedure) {
+			denials++
+			r.out.hint("realm %s: no role may end the sessions, registrations or subscriptions of others by the meta API: allow that where you need it", r.Spec.Realm)
+		}
+	}
+	if len(role.Permissions) > maxPermissions {
+		kept := maxPermissions - denials
+		r.warn("spec.roles", "The role %s lacks its permissions from %q on, since it can have at most %d: combine its grants.", r.roles.of(name), role.Permissions[kept].URI, maxPermissions)
+		role.Permissions = slices.Delete(role.Permissions, kept, len(role.Permissions)-denials)
 	}
 	r.addRole(name, role)
 }
@@ -89,9 +88,11 @@ func (b *bondyRealm) resources(r *realm, from *value) (all []grant) {
 		return []grant{{match: v1alpha1.PatternPrefix, actions: actions}}
 	}
 	for _, resource := range resources {
-		g := grant{uri: resource.word("uri"), actions: actions}
-		if g.match = v1alpha1.PatternMatch(resource.match()); g.match == "" || g.uri == "*" {
-			g.uri, g.match = starred(g.uri, "")
+		g := grant{actions: actions}
+		g.uri, g.match = bondyPattern(resource.word("uri"), resource.match())
+		if strings.Contains(g.uri, "*") {
+			r.warn("spec.roles", "The grant for %q is left out: in Bondy, a * within a URI is no wildcard.", g.uri)
+			continue
 		}
 		if !validPattern(g.uri, g.match) {
 			r.warn("spec.roles", "The grant for %q is left out: no request has such a URI.", g.uri)
@@ -111,6 +112,9 @@ func (g grant) covers(other grant) bool {
 		return strings.HasPrefix(v1alpha1.LiteralHead(other.uri), g.uri)
 	case g.match == v1alpha1.PatternPrefix:
 		return strings.HasPrefix(other.uri, g.uri)
+	case g.match == v1alpha1.PatternWildcard && other.match == v1alpha1.PatternWildcard:
+		shared, ok := overlap(g, other)
+		return ok && shared == other.uri
 	case g.match == v1alpha1.PatternWildcard && other.match == v1alpha1.PatternExact:
 		match, err := wamp.ParseMatch(string(g.match))
 		return err == nil && pattern.Matches(match, g.uri, other.uri)

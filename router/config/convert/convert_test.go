@@ -287,11 +287,12 @@ func TestNames(t *testing.T) {
 func TestBondy(t *testing.T) {
 	result, docs := converted(t, `[
 		{"uri": "com.base", "is_prototype": true, "authmethods": ["wampcra", "password"], "groups": [{"name": "staff"}],
-		 "sources": [{"usernames": "all", "authmethod": "wampcra", "cidr": "0.0.0.0/0"}, {"usernames": ["ann"], "authmethod": "password", "cidr": "0.0.0.0/0"}],
+		 "sources": [{"usernames": "all", "authmethod": "wampcra", "cidr": "0.0.0.0/0"}, {"usernames": ["ben"], "authmethod": "password", "cidr": "0.0.0.0/0"}],
 		 "grants": [{"roles": ["staff"], "uri": "com.shop.", "match": "prefix", "permissions": ["wamp.call"]},
 			{"roles": ["staff"], "resources": [{"uri": "com..stock", "match": "wildcard"}], "permissions": ["wamp.subscribe", "bondy.issue"]}]},
 		{"uri": "com.people", "is_sso_realm": true, "users": [{"username": "ben", "password": "of ben"}]},
 		{"uri": "com.shop", "prototype_uri": "com.base", "sso_realm_uri": "com.people", "private_keys": ["hunter2"],
+		 "sources": [{"usernames": ["ann"], "authmethod": "password", "cidr": "0.0.0.0/0"}],
 		 "users": [{"username": "ann", "aliases": ["anna"], "password": "of ann", "groups": ["staff"]}, {"username": "ben", "groups": ["staff"], "sso_realm_uri": "com.people"},
 			{"username": "carl", "password": "x", "enabled": false}, {"username": "dora"}],
 		 "grants": [{"roles": ["ben"], "resources": "any", "permissions": ["wamp.publish"]}]}]`)

@@ -1,0 +1,118 @@
+package convert
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// In Bondy all grants that match a URI add up, while here the most specific permission decides. So each permission gets the
+// actions of all grants that cover it, and wildcards that overlap get a further permission for the URIs that they share. No
+// permission then allows more than Bondy on any of its URIs, and leaving one out is always safe.
+
+// maxPermissions is how many permissions a role of a WampRealm may have.
+const maxPermissions = 128
+
+// bondyPattern returns the pattern of a resource. Without a match, Bondy takes the first one for which the URI is valid.
+func bondyPattern(uri, match string) (string, v1alpha1.PatternMatch) {
+	hasEmpty := slices.Contains(strings.Split(uri, "."), "")
+	switch {
+	case uri == "*" || uri == "" && match == "":
+		return "", v1alpha1.PatternPrefix
+	case match == "" && hasEmpty:
+		return uri, v1alpha1.PatternWildcard
+	case match == "" || match == string(v1alpha1.PatternWildcard) && !hasEmpty:
+		return uri, v1alpha1.PatternExact
+	}
+	return uri, v1alpha1.PatternMatch(match)
+}
+
+// atComponents returns grants whose prefixes end at a component, followed by the URIs at which they do. Some releases of
+// Bondy compare prefixes so and others as text, and the file names no release.
+func atComponents(r *realm, all []grant) []grant {
+	var patterns, ends []grant
+	for _, g := range all {
+		if g.match == v1alpha1.PatternPrefix && g.uri != "" && !strings.HasSuffix(g.uri, ".") {
+			r.warn("spec.roles", "The prefix %q covers that URI and those below %q. Some releases of Bondy also allowed %q: remove the dot if you need that.", g.uri, g.uri+".", g.uri+"s")
+			ends = append(ends, grant{uri: g.uri, match: v1alpha1.PatternExact, actions: g.actions})
+			g.uri += "."
+		}
+		patterns = append(patterns, g)
+	}
+	return append(patterns, ends...)
+}
+
+// addedUp returns one grant for each pattern, with all actions that are allowed on it. Those for the overlaps of wildcards
+// come last. Their number can grow exponentially, so it stops adding them beyond maxPermissions.
+func addedUp(all []grant) []grant {
+	var sums []grant
+	add := func(uri string, match v1alpha1.PatternMatch) {
+		if slices.ContainsFunc(sums, func(other grant) bool { return other.uri == uri && other.match == match }) {
+			return
+		}
+		sum := grant{uri: uri, match: match}
+		for _, g := range all {
+			if g.covers(sum) {
+				sum.actions = append(sum.actions, g.actions...)
+			}
+		}
+		sum.actions = inOrder(sum.actions)
+		sums = append(sums, sum)
+	}
+	for _, g := range all {
+		add(g.uri, g.match)
+	}
+	for i := 0; i < len(sums) && len(sums) <= maxPermissions; i++ {
+		for _, earlier := range sums[:i] {
+			if uri, ok := overlap(earlier, sums[i]); ok && !slices.Equal(earlier.actions, sums[i].actions) {
+				add(bondyPattern(uri, ""))
+			}
+		}
+	}
+	return sums
+}
+
+// overlap returns the pattern of the URIs that two wildcards share. It reports false if there are none, or for other grants.
+func overlap(a, b grant) (string, bool) {
+	shared := strings.Split(a.uri, ".")
+	others := strings.Split(b.uri, ".")
+	if a.match != v1alpha1.PatternWildcard || b.match != v1alpha1.PatternWildcard || len(shared) != len(others) {
+		return "", false
+	}
+	for i, other := range others {
+		if shared[i] == "" {
+			shared[i] = other
+		} else if other != "" && other != shared[i] {
+			return "", false
+		}
+	}
+	return strings.Join(shared, "."), true
+}
+
+// warnOfNarrowedWildcards names the wildcards of a role from which a prefix takes actions away, which no permission can
+// prevent. WampRealm.NarrowedPermissions has the reverse.
+func warnOfNarrowedWildcards(r *realm, role string, sums []grant) {
+	prefixes := slices.DeleteFunc(slices.Clone(sums), func(g grant) bool { return g.match != v1alpha1.PatternPrefix })
+	slices.SortStableFunc(prefixes, func(a, b grant) int { return len(b.uri) - len(a.uri) })
+	for _, wildcard := range sums {
+		if wildcard.match != v1alpha1.PatternWildcard {
+			continue
+		}
+		for _, prefix := range prefixes {
+			var lost []string
+			for _, action := range wildcard.actions {
+				if !slices.Contains(prefix.actions, action) {
+					lost = append(lost, string(action))
+				}
+			}
+			if lost != nil && v1alpha1.PrefixMeetsWildcard(prefix.uri, wildcard.uri) {
+				r.warn("spec.roles", "Differs from Bondy, where permissions add up: role %s: the prefix %q takes away %s from what the wildcard %q allows. List those URIs.",
+					role, prefix.uri, strings.Join(lost, ", "), wildcard.uri)
+			}
+			if prefix.covers(wildcard) {
+				break // shorter prefixes decide on none of its URIs
+			}
+		}
+	}
+}

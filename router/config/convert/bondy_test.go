@@ -1,0 +1,208 @@
+package convert
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/auth"
+)
+
+// bondyPart is a generated realm or prototype. Its names are in lower case, and file spells them in other ways.
+type bondyPart struct {
+	groups  map[string][]string
+	sources map[string]bool        // by "USER METHOD"
+	grants  map[string][]modelRule // by "user/NAME" or "group/NAME"
+	file    object
+}
+
+// bondyUsers has the groups of each user. One has the name of a group to which it does not belong.
+var bondyUsers = map[string][]string{"ann": {"staff"}, "ben": {"admins", "anonymous"}, "staff": {}}
+
+func generateBondyPart(rnd *rand.Rand, groups, grantees []string) bondyPart {
+	spell := func(names ...string) (spelt []string) {
+		for _, name := range names {
+			if name != "all" && name != "anonymous" {
+				name = pick(rnd, name, strings.ToUpper(name))
+			}
+			spelt = append(spelt, name)
+		}
+		return spelt
+	}
+	p := bondyPart{groups: map[string][]string{}, sources: map[string]bool{}, grants: map[string][]modelRule{}}
+	var groupList, sources, grants, users []object
+	for _, name := range groups {
+		p.groups[name] = []string{}
+		if name == "admins" && rnd.IntN(2) == 0 {
+			p.groups[name] = []string{"staff"}
+		}
+		groupList = append(groupList, object{"name": spell(name)[0], "groups": spell(p.groups[name]...)})
+	}
+	for range 3 {
+		source := pick(rnd, "all wampcra", "all wampcra", "all password", "all anonymous", "anonymous anonymous", "ann password", "ben wampcra")
+		p.sources[source] = true
+		user, method, _ := strings.Cut(source, " ")
+		sources = append(sources, object{"usernames": spell(user), "authmethod": method, "cidr": "0.0.0.0/0"})
+	}
+	for range rnd.IntN(9) {
+		to := pick(rnd, grantees...)
+		match, uri, _ := strings.Cut(pick(rnd, "prefix ", "prefix a.", "prefix a.b", "prefix b.a.", "exact a.b", "exact a.b.a", "exact a.*",
+			"wildcard a..", "wildcard .b.", "wildcard ..a", "wildcard a..b", "wildcard a.b.", "wildcard .b", "wildcard a.b.b"), " ")
+		action := pick(rnd, "call", "register", "publish", "subscribe")
+		p.grants[to] = append(p.grants[to], modelRule{uri, match, map[string]bool{action: true}})
+		if _, name, _ := strings.Cut(to, "/"); name == "all" || name == "anonymous" || name != "staff" && rnd.IntN(2) == 0 {
+			to = name
+		}
+		g := object{"roles": spell(to), "uri": uri, "permissions": []string{"wamp." + action}}
+		if match == "prefix" || rnd.IntN(2) == 0 {
+			g["match"] = match
+		}
+		grants = append(grants, g)
+	}
+	for _, to := range grantees {
+		if name, isUser := strings.CutPrefix(to, "user/"); isUser {
+			users = append(users, object{"username": spell(name)[0], "password": "one", "groups": spell(bondyUsers[name]...)})
+		}
+	}
+	p.file = object{"groups": groupList, "sources": sources, "grants": grants, "users": users}
+	return p
+}
+
+// bondyHeir is a realm with its prototype. It decides as Bondy's modules bondy_rbac and bondy_rbac_source do.
+type bondyHeir struct{ own, prototype bondyPart }
+
+func generateBondyHeir(rnd *rand.Rand) bondyHeir {
+	groups := []string{"group/all", "group/anonymous", "group/staff", "group/admins"}
+	h := bondyHeir{
+		prototype: generateBondyPart(rnd, []string{"staff", "admins"}, groups),
+		own:       generateBondyPart(rnd, strings.Fields(pick(rnd, "", "staff", "admins", "staff admins")), append(groups, "user/ann", "user/ben", "user/staff")),
+	}
+	h.prototype.file["uri"] = "base"
+	h.prototype.file["is_prototype"] = true
+	h.own.file["uri"] = "shop"
+	h.own.file["prototype_uri"] = "base"
+	return h
+}
+
+func (h bondyHeir) admits(user, method string) bool {
+	return h.own.sources[user+" "+method] || h.own.sources["all "+method] || h.prototype.sources["all "+method]
+}
+
+func (h bondyHeir) grantsOfGroups(groups []string) (rules []modelRule) {
+	for _, group := range groups {
+		part := h.own
+		if part.groups[group] == nil {
+			part = h.prototype
+		}
+		if group != "anonymous" {
+			rules = slices.Concat(rules, part.grants["group/"+group], h.grantsOfGroups(part.groups[group]))
+		}
+	}
+	return rules
+}
+
+// allows decides as the stricter releases do, which end a prefix at a component.
+func (h bondyHeir) allows(user, action, uri string) bool {
+	self := "user/" + user
+	if user == "anonymous" {
+		self = "group/anonymous"
+	}
+	rules := slices.Concat(h.own.grants[self], h.own.grants["group/all"], h.prototype.grants["group/all"], h.grantsOfGroups(bondyUsers[user]))
+	return slices.ContainsFunc(rules, func(r modelRule) bool {
+		whole := r.Match != "prefix" || r.URI == "" || strings.HasPrefix(uri+".", strings.TrimSuffix(r.URI, ".")+".")
+		return r.Allow[action] && r.matches(uri) && whole
+	})
+}
+
+var narrowing = regexp.MustCompile(`role (\S+): the (\w+) "(.*)" takes away (.*) from what the (\w+) "(.*)" allows`)
+
+// warnsOf reports whether a hint names the role, the action, and two patterns that match the URI.
+func warnsOf(hints []string, role, action, uri string) bool {
+	return slices.ContainsFunc(hints, func(hint string) bool {
+		m := narrowing.FindStringSubmatch(hint)
+		return m != nil && m[1] == role && strings.Contains(m[4], action) &&
+			modelRule{Match: m[2], URI: m[3]}.matches(uri) && modelRule{Match: m[5], URI: m[6]}.matches(uri)
+	})
+}
+
+// rolesByLogin returns the role for each "USER METHOD" that can log in, with Bondy's names of the methods.
+func rolesByLogin(realm *v1alpha1.WampRealm) map[string]string {
+	roles := map[string]string{}
+	if a := realm.Spec.Anonymous; a != nil {
+		roles["anonymous anonymous"] = a.Role
+	}
+	for _, p := range realm.Spec.Principals {
+		if p.Ticket != nil {
+			roles[p.AuthID+" password"] = p.Role
+		}
+		if p.WampCRA != nil {
+			roles[p.AuthID+" wampcra"] = p.Role
+		}
+	}
+	return roles
+}
+
+func TestGeneratedBondyRealmsDecideAlikeOrMoreStrictlyWithAWarning(t *testing.T) {
+	t.Parallel()
+	uris := []string{"a", "b", "bb"}
+	for i := 0; strings.Count(uris[i], ".") < 2; i++ {
+		uris = append(uris, uris[i]+".a", uris[i]+".b", uris[i]+".bb")
+	}
+	for seed := range *convertSeeds {
+		source := generateBondyHeir(rand.New(rand.NewPCG(seed, 0)))
+		text, err := json.Marshal([]object{source.prototype.file, source.own.file})
+		if err != nil {
+			t.Fatal(err)
+		}
+		result, docs := converted(t, string(text))
+		rules := auth.Compile(docs.Realms[0])
+		roles := rolesByLogin(docs.Realms[0])
+		for _, login := range []string{"anonymous anonymous", "ann password", "ann wampcra", "ben password", "ben wampcra", "staff wampcra"} {
+			user, method, _ := strings.Cut(login, " ")
+			role, admitted := roles[login]
+			if admitted != source.admits(user, method) {
+				t.Fatalf("seed %d: %s is admitted: %t\n%s\n%s", seed, login, admitted, text, result.Documents)
+			}
+			for _, uri := range uris {
+				for name, action := range routerActions {
+					before := admitted && source.allows(user, string(name), uri)
+					after := rules.Role(role).Allows(action, uri)
+					if after != before && (after || !warnsOf(result.Hints, role, string(name), uri)) {
+						t.Fatalf("seed %d: %s may %s %s: %t\n%s\n%s", seed, user, name, uri, after, text, result.Documents)
+					}
+				}
+			}
+		}
+	}
+}
+
+func TestBondyWarnings(t *testing.T) {
+	call := func(role, resource string) string {
+		return fmt.Sprintf(`{roles: [%s], permissions: [wamp.call], %s},`, role, resource)
+	}
+	var prefixes, wildcards string
+	for i := range 100 {
+		prefixes += call("all", fmt.Sprintf("uri: com.p%d, match: prefix", i))
+		wildcards += fmt.Sprintf(`{roles: all, permissions: [wamp.%s], uri: "%sx%s"},`, []string{"call", "publish"}[i%2], strings.Repeat(".", i), strings.Repeat(".", 100-i))
+	}
+	for grants, want := range map[string]string{
+		"": "Clerk and clerk are two principals",
+		call("all", "uri: com.order, match: prefix"): `also allowed "com.orders"`,
+		call("all", `uri: "com.*"`):                  "no wildcard",
+		call("all", `uri: "*"`):                      "end the sessions",
+		call("staff", "uri: com.x"):                  "only the prototype defines",
+		prefixes:                                     "at most 128",
+		wildcards:                                    "at most 128",
+	} {
+		result, _ := converted(t, `[{uri: base, is_prototype: true, groups: [{name: staff}]}, {uri: shop, prototype_uri: base, grants: [`+grants+`],
+ users: [{username: Clerk, password: one, groups: [staff]}], sources: [{usernames: all, authmethod: wampcra}]}]`)
+		if hints := strings.Join(result.Hints, "\n"); !strings.Contains(hints, want) {
+			t.Errorf("%q is missing in\n%s", want, hints)
+		}
+	}
+}

@@ -388,3 +388,19 @@ func TestCrossbarSaltedSecrets(t *testing.T) {
 		}
 	}
 }
+
+func TestEachHostedProgramMustReconnectOrExit(t *testing.T) {
+	result, _ := converted(t, `{"version": 2, "workers": [
+		{"type": "router", "realms": [{"name": "shop", "roles": [{"name": "backend"}]}],
+		 "transports": [{"type": "websocket", "endpoint": {"type": "tcp", "port": 8080}}],
+		 "components": [{"type": "class", "classname": "shop.Embedded", "realm": "shop", "role": "backend"}]},
+		{"type": "container", "components": [{"type": "class", "classname": "shop.Contained", "realm": "shop"}]},
+		{"type": "guest", "id": "coordinator", "executable": "python3"}]}`)
+	for _, program := range []string{"shop.Embedded", "shop.Contained", "coordinator"} {
+		if !slices.ContainsFunc(result.Hints, func(hint string) bool {
+			return strings.Contains(hint, program) && strings.Contains(hint, "reconnect or exit")
+		}) {
+			t.Errorf("no advice for %s in %q", program, result.Hints)
+		}
+	}
+}

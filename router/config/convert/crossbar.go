@@ -38,7 +38,7 @@ func convertCrossbar(out *output, root *value) error {
 		case "container":
 			containers = append(containers, worker)
 		case "guest":
-			guests = append(guests, worker.word("executable"))
+			guests = append(guests, worker.word("executable")+" ("+cmp.Or(worker.word("id"), worker.path)+")")
 		default:
 			others = append(others, kind)
 		}
@@ -55,7 +55,7 @@ func convertCrossbar(out *output, root *value) error {
 	}
 	c.workers(routers, proxies, containers)
 	for _, guest := range guests {
-		c.warn("spec.pod", "The guest %s becomes a Deployment.", guest)
+		c.warn("spec.pod", "The guest %s becomes a Deployment. %s", guest, mustReconnect)
 	}
 	for _, kind := range others {
 		c.warn("spec.pod", "Without counterpart: the worker of type %s.", kind)
@@ -99,7 +99,7 @@ func (c *crossbar) workers(routers, proxies, containers []*value) {
 			if role := anonymousRole(socket.auth); ok && role != "" {
 				c.component(socket.scope, component, role)
 			} else if !c.restComponent(scopes[worker], component, "") {
-				c.warn("spec.pod", "The component %s becomes a Deployment.", nameOf(component))
+				c.warn("spec.pod", "The component %s becomes a Deployment. %s", nameOf(component), mustReconnect)
 			}
 		}
 	}
@@ -217,6 +217,9 @@ func inOrder(actions []v1alpha1.Action) []v1alpha1.Action {
 	return slices.Compact(actions)
 }
 
+// mustReconnect is the advice for each program that Crossbar.io ended together with its router.
+const mustReconnect = "When its router restarts, it must reconnect or exit; otherwise add the liveness probe of docs/migration.md."
+
 // component makes a principal for a program that was part of the router.
 func (c *crossbar) component(worker scope, from *value, role string) {
 	if c.restComponent(worker, from, role) {
@@ -229,7 +232,7 @@ func (c *crossbar) component(worker scope, from *value, role string) {
 	}
 	authID := strings.ToLower(name[strings.LastIndexAny(name, "./: ")+1:])
 	authID = c.newcomer(r, authID, role, "was the component "+name+", and is now a client with this ticket")
-	c.hint("the component %s is a client now: run it as a Deployment, as %s with the ticket in the Secret", name, authID)
+	c.hint("the component %s is a client now: run it as a Deployment, as %s with the ticket in the Secret. %s", name, authID, mustReconnect)
 }
 
 // nameOf returns the name of a component.

@@ -1,0 +1,63 @@
+package contract
+
+import (
+	"encoding/binary"
+	"fmt"
+	"net/netip"
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/yaml"
+)
+
+// guestProbe returns the manual's liveness probe for a router's address. Tests share the network of their host, so the
+// probe gets the IP address as well as the port.
+func guestProbe(t *testing.T, router netip.AddrPort) func() bool {
+	t.Helper()
+	manual, err := os.ReadFile("../../docs/migration.md")
+	must(t, err)
+	var container corev1.Container
+	must(t, yaml.UnmarshalStrict(regexp.MustCompile("livenessProbe:[^`]*").Find(manual), &container))
+	if container.LivenessProbe == nil {
+		t.Fatal("the manual has no probe")
+	}
+	command := container.LivenessProbe.Exec.Command
+	remote := fmt.Sprintf("%08X:%04X", binary.NativeEndian.Uint32(router.Addr().AsSlice()), router.Port())
+	for i := range command {
+		command[i] = strings.Replace(command[i], fmt.Sprintf(":%04X", 8080), remote, 1)
+	}
+	return func() bool { return exec.CommandContext(t.Context(), command[0], command[1:]...).Run() == nil }
+}
+
+// The test acts as the kubelet: it restarts the program when the probe fails.
+func TestProbeFindsAGuestThatHasLostItsRouter(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.start(setup{})
+	alive := guestProbe(t, netip.MustParseAddrPort(w.replicas[0].Address))
+	start := func() *process {
+		guest := startProcess(t, "guest", []string{*pythonOldest, "-B", "programs/guest.py"}, at(w.address(0)))
+		guest.prints("serving")
+		eventually(t, "a probe that passes", alive)
+		return guest
+	}
+	guest := start()
+	for _, stopRouter := range []func() error{
+		func() error { return w.routers[0].Terminate(patience) },
+		func() error { return w.routers[0].Kill() },
+	} {
+		must(t, stopRouter())
+		w.startRouter(0)
+		must(t, w.awaitReady(0))
+		eventually(t, "a probe that fails", func() bool { return !alive() })
+		if !guest.running() {
+			t.Fatal("the guest has exited, so it needs no probe")
+		}
+		guest.kill()
+		guest = start()
+	}
+}

@@ -127,6 +127,8 @@ type Problems struct {
 	Readings []Reading `json:"readings,omitempty"`
 	// Links are the links between routers that have recently broken, or are slow.
 	Links []LinkTrouble `json:"links,omitempty"`
+	// RetainedLosses are those within RetainedLossFor.
+	RetainedLosses []RetainedLoss `json:"retainedLosses,omitempty"`
 }
 
 // NewProblems sorts problems and returns the most severe ones.
@@ -158,9 +160,11 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 	var answering []string
 	var readings []Reading
 	var links []LinkTrouble
+	var losses []RetainedLoss
 	for _, answer := range answers {
 		answering = append(answering, answer.Answering...)
 		readings = append(readings, answer.Readings...)
+		losses = append(losses, answer.RetainedLosses...)
 	}
 	for _, router := range slices.Sorted(maps.Keys(answers)) {
 		omitted = max(omitted, answers[router].Omitted)
@@ -186,6 +190,7 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 	list.Overloads = MergeOverloads(overloads)
 	list.Readings = MergeReadings(readings)
 	list.Links = MergeLinks(links)
+	list.RetainedLosses = MergeRetainedLosses(losses)
 	return list
 }
 

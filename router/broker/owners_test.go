@@ -2,8 +2,11 @@ package broker
 
 import (
 	"fmt"
+	"log/slog"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -74,4 +77,23 @@ func TestTestamentOfAnOlderRouterIsRecognized(t *testing.T) {
 	if !isTestament(offline) || isTestament(restored) {
 		t.Errorf("the testament counts as one: %t, a restored state: %t", isTestament(offline), isTestament(restored))
 	}
+}
+
+func TestDeviceWithSeveralTopicsOutlastsDepartedOnes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const limit, live = 1000, 10
+		var log strings.Builder
+		b := New(Config{Name: "realm1", Realm: &realm{}, Limits: Limits{Retained: limit}, Logger: slog.New(slog.NewTextHandler(&log, nil))})
+		for i := range uint64(limit + 90) {
+			options := map[string]any{"retain": true, ownerOption: max(i+1, live), testamentOption: i >= live}
+			b.Keep(&cluster.Event{Topic: fmt.Sprint("t", i), Stamp: i + 1, Options: wamp.MustDict(wamp.CBOR, options)})
+			time.Sleep(time.Second)
+		}
+		if lost := b.RetainedLosses(); len(lost) != 1 || !lost[0].Testaments {
+			t.Errorf("the losses are %+v", lost)
+		}
+		if strings.Count(log.String(), "retained event dropped") != 2 {
+			t.Errorf("want one line a minute, got\n%s", &log)
+		}
+	})
 }

@@ -44,7 +44,8 @@ func (h *hub) notices() []problemView {
 	}
 	out := []problemView{}
 	ofLinks := view.LinkNotices(h.reported.Links, time.Now())
-	for _, notice := range slices.Concat(ofLinks, view.OverloadNotices(h.reported.Overloads), view.ReadingNotices(h.reported.Readings, time.Now())) {
+	ofRetained := view.RetainedNotices(h.reported.RetainedLosses)
+	for _, notice := range slices.Concat(ofLinks, view.OverloadNotices(h.reported.Overloads), view.ReadingNotices(h.reported.Readings, time.Now()), ofRetained) {
 		card := shown(&notice)
 		card.Severity = noticed
 		out = append(out, card)

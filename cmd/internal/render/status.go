@@ -124,6 +124,7 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 	s.Notices = append(view.OverloadNotices(reported.Overloads), view.Notices(view.MergeEndedCalls(c.Ended), now)...)
 	s.Notices = append(s.Notices, view.ReadingNotices(reported.Readings, now)...)
 	s.Notices = append(view.LinkNotices(reported.Links, now), s.Notices...)
+	s.Notices = append(s.Notices, view.RetainedNotices(reported.RetainedLosses)...)
 	s.Risks = risks(c)
 	s.NeedsAttention = s.needsAttention(c)
 	return s

@@ -79,6 +79,7 @@ func (f *ProblemFinder) Problems() *view.Problems {
 		return out
 	}
 	out.Readings = f.Readings()
+	out.RetainedLosses = f.retainedLosses()
 	for _, a := range f.authenticators(docs) {
 		if a.IsAnswering(time.Now()) {
 			out.Answering = append(out.Answering, a.Name())

@@ -1,9 +1,12 @@
 package fleet_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"testing"
+	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
@@ -27,6 +30,39 @@ func TestDeviceDisplacesOnlyItsOwnRetainedEvents(t *testing.T) {
 				if got := watch(c, at, topic)(); len(got) != want {
 					t.Errorf("router %d retains %v on %s", at, got, topic)
 				}
+			}
+		}
+	})
+}
+
+func TestDepartedDevicesDisplaceNoLiveState(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, routertest.Config{Replicas: 2, Documents: deviceRealm}, func(t *testing.T, c *routertest.Cluster) {
+		admitAll(c, 1)
+		must(must(logIn(t, c, 0, "d1", "device")).Publish(status, retained, "online"))
+		must(c.Join(0).Publish("configuration", retained, "v1"))
+		for device := range 100 {
+			gone := must(logIn(t, c, device%2, fmt.Sprint("gone", device), "device"))
+			for i := range 100 {
+				leaveTestament(gone, fmt.Sprintf("device.gone%d.%d", device, i), retained, "offline")
+			}
+			gone.Kill()
+			time.Sleep(10 * time.Millisecond)
+		}
+		c.Settle()
+		for at := range c.Size() {
+			for topic, want := range map[string]int{status: 1, "configuration": 1, "device.gone0.1": 0, "device.gone0.2": 1} {
+				if got := watch(c, at, topic)(); len(got) != want {
+					t.Errorf("router %d retains %v on %s", at, got, topic)
+				}
+			}
+			var report view.Problems
+			err := json.Unmarshal([]byte(c.Admin(at, "/v1/problems")), &report)
+			if lost := report.RetainedLosses; err != nil || len(report.Problems) > 0 || len(lost) != 1 || lost[0].Events != 2 || !lost[0].Testaments {
+				t.Errorf("router %d reports %+v, %v", at, report, err)
+			}
+			if got := c.Metrics(at).Sum("events_dropped_total", `reason="forgotten"`); got != 2 {
+				t.Errorf("router %d counts %v losses", at, got)
 			}
 		}
 	})

@@ -38,7 +38,8 @@ class TestClient:
         self._lifecycle = service._wamp_service
         self._router = Router(realistic, dict(service_attributes))
         self._router.term = term
-        self._client = Service("ws://test-client", authmethod="anonymous")
+        # The token is never used. It keeps the log-in of the environment from applying.
+        self._client = Service("ws://test-client", token=lambda: "")
         self._stand_ins: list[ProcedureDeclaration] = []  # those that wait for the start
         self._failures: list[BaseException] = []
         self._lease: Lease | None = None

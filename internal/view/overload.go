@@ -26,6 +26,8 @@ type Overload struct {
 	BacklogMillis int64 `json:"backlogMillis,omitempty"`
 	// RecentRefusals is the number of calls that the queue has refused in the last minute.
 	RecentRefusals uint64 `json:"recentRefusals,omitempty"`
+	// RecentlyGivenUp is the number of calls that their callers have canceled or left in the last minute, before any result.
+	RecentlyGivenUp uint64 `json:"recentlyGivenUp,omitempty"`
 	// Remedy is the result of Capacity.Remedy.
 	Remedy string `json:"remedy"`
 }
@@ -73,6 +75,7 @@ func MergeOverloads(parts []Overload) []Overload {
 		all[at].Backlog += part.Backlog
 		all[at].BacklogMillis = max(all[at].BacklogMillis, part.BacklogMillis)
 		all[at].RecentRefusals += part.RecentRefusals
+		all[at].RecentlyGivenUp += part.RecentlyGivenUp
 	}
 	slices.SortFunc(all, func(a, b Overload) int {
 		return cmp.Or(
@@ -98,6 +101,10 @@ func OverloadNotices(all []Overload) []Problem {
 		}
 		if o.RecentRefusals > 0 {
 			facts = append(facts, fmt.Sprintf("The queue has refused %s in the last minute.", count(o.RecentRefusals, "call")))
+		}
+		if o.RecentlyGivenUp >= leastCalls {
+			facts = append(facts, fmt.Sprintf("Callers have given up %s in the last minute, so callees may work in vain: "+
+				"keep queue.timeout well below the time after which they give up, or let them send the option timeout.", count(o.RecentlyGivenUp, "call")))
 		}
 		found = append(found, Problem{
 			Reason: Overloaded, Subject: o.Subject, Summary: "callees are at their concurrency limit",

@@ -44,6 +44,9 @@ func (c *call) keepTraceID(details wamp.Dict) {
 // record records a call that has ended without a result, or late. errorURI is the one that its caller got, if any.
 func (c *call) record(how Outcome, errorURI string, took, served time.Duration) {
 	cause, listed := c.causeOf(how, errorURI, took)
+	if cause == calllog.GivenUp && (c.extras == nil || !c.extras.streamed.Load()) {
+		c.figures.countGivenUp()
+	}
 	if !listed || c.uri == "" {
 		return
 	}

@@ -31,6 +31,7 @@ func (r *Reporter) overloads() map[cluster.ProcedureKey]view.Overload {
 		overload.BacklogMillis = max(overload.BacklogMillis, time.Since(since).Milliseconds())
 		all[key] = overload
 	})
+	r.addGivenUp(all)
 	for key, overload := range all {
 		d := node.Declaration(key)
 		if d == nil {
@@ -47,6 +48,23 @@ func (r *Reporter) overloads() map[cluster.ProcedureKey]view.Overload {
 		all[key] = overload
 	}
 	return all
+}
+
+// addGivenUp sets RecentlyGivenUp of the overloads. Without an overload, a canceled call says nothing about a queue.
+func (r *Reporter) addGivenUp(all map[cluster.ProcedureKey]view.Overload) {
+	if len(all) == 0 {
+		return
+	}
+	for realm := range r.realms.All {
+		for figures := range realm.Dealer.Figures {
+			key := cluster.ProcedureKey{Realm: realm.Name, Match: figures.Match, URI: figures.URI}
+			overload, ok := all[key]
+			if ok {
+				overload.RecentlyGivenUp = figures.RecentlyGivenUp()
+				all[key] = overload
+			}
+		}
+	}
 }
 
 // queueRefusals yields the declared procedures whose queue has recently refused a call.

@@ -8,6 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 func (s *shop) expectOverloads(pattern string) {
@@ -73,4 +74,27 @@ func TestRefusedCallsAreReportedAsDemand(t *testing.T) {
 		s.expectMetricBetween("procedure_calls_unmet", 0, 0)
 		s.expectMetricBetween("procedure_queue_refusals_total", 155, 165)
 	})
+}
+
+func TestCallersThatGiveUpAreANotice(t *testing.T) {
+	for name, giveUp := range map[string]func(*wamptest.Client, wamp.ID){
+		"cancel": func(c *wamptest.Client, id wamp.ID) { _ = c.Send(&wamp.Message{Type: wamp.Cancel, Request: id}) },
+		"leave":  func(c *wamptest.Client, _ wamp.ID) { c.Kill() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			runShop(t, routertest.Config{Replicas: 2}, "standbys: 0, concurrency: 1, queue: {timeout: 2s}", func(s *shop) {
+				s.instance(0, "a", answersAfter(500*time.Millisecond))
+				for i := range 40 {
+					caller := s.Join(i)
+					id, _ := caller.StartCall("orders.get")
+					time.AfterFunc(time.Second, func() { giveUp(caller, id) })
+					time.Sleep(100 * time.Millisecond)
+				}
+				s.expectOverloads(`Overloaded: .* Callers have given up [23]\d calls .* queue\.timeout .*`)
+				s.expectProblems("")
+				time.Sleep(3 * time.Second)
+				s.expectOverloads("")
+			})
+		})
+	}
 }

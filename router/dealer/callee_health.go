@@ -31,7 +31,10 @@ func (cl *calleeSide) recordAnswer(inv *invocation, failure string) {
 	switch {
 	case failure == wamp.ErrTimeout && reg.forwardTimeout && !usedUp(cl.dealer.realm.DeclaredTimeout(reg.id), inv.age()):
 		// It has enforced what was left of a timeout.
-	case failure == wamp.ErrUnavailable || failure == wamp.ErrTimeout || reg.listsError(failure):
+	case failure == wamp.ErrUnavailable || failure == wamp.ErrTimeout:
+		cl.recordFailure(reg, inv.period)
+	case reg.listsError(failure):
+		reg.ensureHealth().NoteListedError()
 		cl.recordFailure(reg, inv.period)
 	default:
 		reg.health.Answered(inv.period)
@@ -128,8 +131,13 @@ func (cl *calleeSide) watchOverdue(id wamp.ID, timeout time.Duration) {
 }
 
 func (cl *calleeSide) recordFailure(reg *registration, period uint32) {
-	if reg.health == nil {
-		reg.health = &cluster.CalleeHealth{}
+	cl.dealer.realm.CallFailed(reg.ensureHealth(), period, reg.id, cl.session.ID)
+}
+
+// ensureHealth returns the health of a registration, and creates it at the first failure.
+func (r *registration) ensureHealth() *cluster.CalleeHealth {
+	if r.health == nil {
+		r.health = &cluster.CalleeHealth{}
 	}
-	cl.dealer.realm.CallFailed(reg.health, period, reg.id, cl.session.ID)
+	return r.health
 }

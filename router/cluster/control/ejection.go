@@ -7,15 +7,22 @@ import (
 // SetEjected ejects a callee here until a time in seconds since 1970, or ends its ejection if until is
 // 0. It reports false if the callee has left.
 func (m *Machine) SetEjected(k registry.RecordKey, stamp uint64, until uint32) bool {
+	return Eject(m, &registry.Record{Key: k, Stamp: stamp}, until)
+}
+
+// Eject is Machine.SetEjected for the key and the stamp of a record. It also adopts its EjectedAsUnavailable.
+func Eject(m *Machine, callee *registry.Record, until uint32) bool {
 	defer m.EndStep()
-	e, ok := m.OwnRecord(k)
-	if !ok || e.Stamp != stamp {
+	e, ok := m.OwnRecord(callee.Key)
+	if !ok || e.Stamp != callee.Stamp {
 		return false
 	}
 	if until == 0 && m.Table.Flaw.Is(registry.FlawNoReadmission) {
 		return true
 	}
-	if e.EjectedUntil != until {
+	unavailable := until != 0 && callee.EjectedAsUnavailable
+	if e.EjectedUntil != until || e.EjectedAsUnavailable != unavailable {
+		e.EjectedAsUnavailable = unavailable
 		e.EjectedUntil = until
 		m.updateRecord(m.Self, &e)
 		m.Own.insert(e)

@@ -29,6 +29,9 @@ const (
 // hasPublicID is a bit in the octet of the policy.
 const hasPublicID = 0x80
 
+// ejectedAsUnavailable is a bit in the number of EjectedUntil. Routers of 0.8.0 read only the lower 32 bits.
+const ejectedAsUnavailable = 1 << 32
+
 var errMalformedList = errors.New("list is cut short or has values that do not exist")
 
 // encode encodes the change once for all receivers.
@@ -69,7 +72,11 @@ func (w *recordWriter) records(b []byte, entries []registry.Record) []byte {
 		}
 		detail := string(e.Detail)
 		if e.EjectedUntil != 0 || detail != "" && e.Key.Kind == registry.RegistrationRecord {
-			detail = string(binary.AppendUvarint(nil, uint64(e.EjectedUntil))) + detail
+			ejection := uint64(e.EjectedUntil)
+			if e.EjectedAsUnavailable {
+				ejection |= ejectedAsUnavailable
+			}
+			detail = string(binary.AppendUvarint(nil, ejection)) + detail
 		}
 		b = append(binary.AppendUvarint(b, uint64(len(detail))), detail...)
 	}
@@ -179,6 +186,7 @@ func (r *recordReader) records() []registry.Record {
 		if e.Key.Kind == registry.RegistrationRecord {
 			until, n := binary.Uvarint([]byte(detail))
 			e.EjectedUntil = uint32(until)
+			e.EjectedAsUnavailable = e.EjectedUntil != 0 && until&ejectedAsUnavailable != 0
 			if n > 0 {
 				e.Detail = cbor.ByteString(detail[n:])
 			}

@@ -49,7 +49,7 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 		}
 		entry := registry.Entry{
 			Stamp: e.Stamp, Session: e.Key.Session, Invoke: e.Invoke, Flags: e.Flags, EjectedUntil: e.EjectedUntil, Member: who, Handle: c,
-			PublicID: e.PublicID,
+			PublicID: e.PublicID, EjectedAsUnavailable: e.EjectedAsUnavailable,
 		}
 		entry.SetStanding(e.Detail, nil)
 		if c != nil {
@@ -104,6 +104,7 @@ func (m *Machine) updateRecord(who *registry.Member, e *registry.Record) {
 	old := entryOf(p, who, e.Key.Session)
 	next := *old
 	next.EjectedUntil = e.EjectedUntil
+	next.EjectedAsUnavailable = e.EjectedAsUnavailable
 	if who == m.Self {
 		votes, electorate := m.election.Votes(p.Key, old)
 		next.SetStanding(e.Detail, votes)

@@ -11,18 +11,39 @@ type OutlierDetection struct {
 	Base, Most time.Duration
 }
 
-// mostEjected returns how many of some callees may be ejected before all ejections are ignored. One caller's bad
-// arguments can cause an application's error at every callee. If half of them stayed ejected, that would halve the pool.
-func (d *Declaration) mostEjected(callees int) int {
-	if d.Pool.Errors != nil {
-		return callees / 2
+// ejections selects the ejections that calls observe.
+type ejections uint8
+
+const (
+	noEjections          ejections = iota
+	unavailableEjections           // those with Entry.EjectedAsUnavailable
+	allEjections
+)
+
+// include reports whether a callee has one of the ejections.
+func (which ejections) include(e *Entry) bool {
+	return e.EjectedUntil != 0 && (which == allEjections || which == unavailableEjections && e.EjectedAsUnavailable)
+}
+
+// observedEjections returns the ejections that calls observe in a list with a summary and a number of callees. d may be nil.
+//
+// At least one callee must remain. Listed errors may eject fewer, because one caller's bad arguments can cause them at
+// every callee. If half of the callees stayed ejected then, that would halve the pool.
+func (d *Declaration) observedEjections(s *summary, callees int) ejections {
+	switch {
+	case d == nil || d.Outliers == nil || s.ejected == 0:
+		return noEjections
+	case s.ejected <= callees/2, d.Pool.Errors == nil && s.ejected < callees:
+		return allEjections
+	case s.unavailable > 0 && s.unavailable < callees && d.Pool.Errors != nil:
+		return unavailableEjections
 	}
-	return callees - 1
+	return noEjections
 }
 
 // Avoids reports whether calls avoid the callee because it is ejected or unreachable.
 func (v *CalleeList) Avoids(e *Entry) bool {
-	return v.avoidsEjected && e.EjectedUntil != 0 || e.Unreachable()
+	return v.avoidsEjected.include(e) || e.Unreachable()
 }
 
 // HasOther reports whether a callee that is not avoided can take the call now or as soon as it has

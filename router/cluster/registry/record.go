@@ -22,8 +22,9 @@ type Record struct {
 	Invoke Policy
 	Flags  RegistrationFlags
 	Detail cbor.ByteString
-	// EjectedUntil is that of the callee; see Entry.
-	EjectedUntil uint32
+	// EjectedUntil and EjectedAsUnavailable are those of the callee; see Entry.
+	EjectedUntil         uint32
+	EjectedAsUnavailable bool
 	// PublicID is the id that clients see for a registration or subscription; see publicids.go. It never
 	// changes. It is 0 if it is the hash of the name.
 	PublicID wamp.ID
@@ -96,6 +97,7 @@ func (p *Procedure) Record(e *Entry) Record {
 	return Record{
 		Key:   RecordKey{Kind: RegistrationRecord, Realm: p.Key.Realm, URI: p.Key.URI, Match: p.Key.Match, Session: e.Session},
 		Stamp: e.Stamp, Invoke: e.Invoke, Flags: e.Flags, EjectedUntil: e.EjectedUntil, Detail: detail, PublicID: e.PublicID,
+		EjectedAsUnavailable: e.EjectedAsUnavailable,
 	}
 }
 

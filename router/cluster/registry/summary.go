@@ -8,6 +8,8 @@ type summary struct {
 	flags RegistrationFlags // the union
 	// local, ejected and drained count the callees that are connected here, are ejected, and are drained without a tenure.
 	local, ejected, drained int
+	// unavailable counts the callees with EjectedAsUnavailable.
+	unavailable int
 	// latest is the largest stamp or place.
 	latest uint64
 	// The other fields report that at least one callee has the property.
@@ -26,6 +28,9 @@ func (s *summary) add(e *Entry) {
 	}
 	if e.EjectedUntil != 0 {
 		s.ejected++
+	}
+	if e.EjectedAsUnavailable {
+		s.unavailable++
 	}
 	state := e.state
 	if state == nil {
@@ -64,7 +69,7 @@ func (v *CalleeList) derive(invoke Policy, declared *Declaration) {
 	v.Flags |= s.flags
 	v.declare(declared)
 	v.DetectsOutliers = declared != nil && declared.Outliers != nil
-	v.avoidsEjected = v.DetectsOutliers && s.ejected > 0 && s.ejected <= declared.mostEjected(len(v.Entries))
+	v.avoidsEjected = declared.observedEjections(&s, len(v.Entries))
 	v.Held = s.needsHolder && !v.Open()
 	v.Exclusive = s.holdsExclusive || s.exclusive && !v.Open()
 	v.Guarded = v.Held || s.paused

@@ -114,3 +114,38 @@ func TestRandomSparesASmallWorker(t *testing.T) {
 		play:            sharesBesideEjectedWorkers, outcome: "mostly large",
 	})
 }
+
+// callsBesideFailingWorkers returns a play in which two of three workers answer each call with an error.
+func callsBesideFailingWorkers(uri string) func(*world) string {
+	return func(w *world) string {
+		for _, failure := range []error{nil, &client.Error{URI: uri}, &client.Error{URI: uri}} {
+			handler := answers(func(*client.Invocation) (any, error) { return nil, failure })
+			_, err := w.join("").Register(w.ctx, "com.pool.work", handler, client.Options{"invoke": "roundrobin"})
+			must(w.t, err)
+		}
+		caller := w.join("caller")
+		failed := 0
+		for range 600 {
+			if _, err := caller.Call(w.ctx, "com.pool.work"); err != nil {
+				failed++
+			}
+		}
+		if failed < 200 {
+			return "avoided"
+		}
+		return "called"
+	}
+}
+
+var poolWithListedError = service("pool", "roundrobin, outlierDetection: {errors: [com.pool.broken]}")
+
+func TestTimeoutsEjectBesideListedErrors(t *testing.T) {
+	compare(t, scenario{
+		release: "0.8.0", documents: poolWithListedError,
+		play: callsBesideFailingWorkers("wamp.error.timeout"), outcome: "avoided", wrongOutcome: "called",
+	})
+}
+
+func TestListedErrorsEjectAtMostHalf(t *testing.T) {
+	compare(t, scenario{release: "0.8.0", documents: poolWithListedError, play: callsBesideFailingWorkers("com.pool.broken"), outcome: "called"})
+}

@@ -27,6 +27,17 @@ type CalleeHealth struct {
 	answered bool
 	// period changes when it gets calls again. Calls that it received before do not count then.
 	period uint32
+	// listed reports that the next failure is an error of outlierDetection.errors.
+	listed bool
+	// unlisted counts the other failures in a row. It goes on during an ejection for listed errors, which calls may ignore.
+	unlisted int
+	// unavailable is registry.Entry.EjectedAsUnavailable.
+	unavailable bool
+
+	// publishing is held while the ejection is written to the list, so that no change follows its end. It precedes mu, and
+	// guards until, which is the end that was written last.
+	publishing sync.Mutex
+	until      time.Time
 }
 
 // maxEjections bounds the exponent of the ejection time.
@@ -51,9 +62,38 @@ func (h *CalleeHealth) Answered(period uint32) {
 	defer h.mu.Unlock()
 	if period == h.period {
 		h.failures = 0
+		h.unlisted = 0
 		h.answered = true
 	}
 }
+
+// NoteListedError marks the failure that is recorded next as an error of outlierDetection.errors.
+func (h *CalleeHealth) NoteListedError() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.listed = true
+}
+
+// countUnlisted must precede fail. It reports whether this failure would eject the callee without outlierDetection.errors.
+func (h *CalleeHealth) countUnlisted(period uint32, d *registry.OutlierDetection) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	listed := h.listed
+	h.listed = false
+	if period != h.period || h.unavailable {
+		return false
+	}
+	if listed {
+		h.unlisted = 0
+		return false
+	}
+	h.unlisted++
+	h.unavailable = h.unlisted >= d.Failures || h.onProbation()
+	return h.unavailable
+}
+
+// onProbation reports whether the callee has answered no call since its last ejection ended. h.mu must be held.
+func (h *CalleeHealth) onProbation() bool { return !h.ejected && h.ejections > 0 && !h.answered }
 
 // fail records that the callee has failed a call. It returns for how long the callee must be ejected
 // now, or 0.
@@ -64,7 +104,7 @@ func (h *CalleeHealth) fail(period uint32, d *registry.OutlierDetection, now tim
 		return 0
 	}
 	h.failures++
-	onProbation := h.ejections > 0 && !h.answered
+	onProbation := h.onProbation()
 	if h.failures < d.Failures && !onProbation {
 		return 0
 	}
@@ -89,6 +129,29 @@ func (h *CalleeHealth) readmit(now time.Time) {
 	h.answered = false
 	h.back = now
 	h.period++
+	h.unlisted = 0
+	h.unavailable = false
+}
+
+// publish writes the ejection of a callee to the list. A zero time ends it.
+func (h *CalleeHealth) publish(x *Router, callee registry.Record, until time.Time) {
+	h.publishing.Lock()
+	defer h.publishing.Unlock()
+	h.until = until
+	h.mu.Lock()
+	callee.EjectedAsUnavailable = h.unavailable
+	h.mu.Unlock()
+	x.Eject(&callee, until)
+}
+
+// publishUnavailable adds EjectedAsUnavailable to the ejection in the list, if there is one.
+func (h *CalleeHealth) publishUnavailable(x *Router, callee registry.Record) {
+	h.publishing.Lock()
+	defer h.publishing.Unlock()
+	if !h.until.IsZero() {
+		callee.EjectedAsUnavailable = true
+		x.Eject(&callee, h.until)
+	}
 }
 
 // CallFailed implements cluster.Realm.CallFailed, which has the contract.
@@ -107,19 +170,23 @@ func (x *Router) CallFailed(h *CalleeHealth, period uint32, registration, sessio
 		return
 	}
 	now := x.clock.Now()
+	e := p.Record(entry)
+	unavailable := h.countUnlisted(period, d.Outliers)
 	pause := h.fail(period, d.Outliers, now)
 	if pause == 0 {
+		if unavailable { // it was ejected for listed errors before
+			x.clock.AfterFunc(0, func() { h.publishUnavailable(x, e) })
+		}
 		return
 	}
-	e := p.Record(entry)
 	readmit := func() {
 		h.readmit(x.clock.Now())
-		x.Eject(&e, time.Time{})
+		h.publish(x, e, time.Time{})
 	}
 	callee := sessionOf(entry)
 	until := now.Add(pause)
 	x.clock.AfterFunc(0, func() {
-		x.Eject(&e, until)
+		h.publish(x, e, until)
 		// This timer is set only now. Timers that are both due, as after a pause of the process, run in any order, and
 		// the callee would stay ejected. A callee that is still silent would only fail further calls.
 		x.clock.AfterFunc(max(0, until.Sub(x.clock.Now())), func() { callee.WhenResponsive(readmit) })

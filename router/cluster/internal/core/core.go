@@ -208,7 +208,7 @@ func (c *Core) Eject(callee *registry.Record, until time.Time) (found bool) {
 	if !until.IsZero() {
 		seconds = uint32(until.Unix())
 	}
-	c.Step(func(m *control.Machine) { found = m.SetEjected(callee.Key, callee.Stamp, seconds) })
+	c.Step(func(m *control.Machine) { found = control.Eject(m, callee, seconds) })
 	log := c.logger.With("procedure", callee.Key.URI, "realm", callee.Key.Realm, "session", callee.Key.Session)
 	switch {
 	case !found:

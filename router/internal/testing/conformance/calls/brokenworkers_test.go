@@ -67,6 +67,7 @@ func TestListedErrorsEjectAWorker(t *testing.T) {
 		{"the refusal of another queue", "", 1, wamp.ErrTimeout, map[string]any{"refused_by_router": true}, 6},
 		{"half of the workers", listed, 2, diskFull, nil, 0},
 		{"more than half", listed, 3, diskFull, nil, 18},
+		{"more than half with an error that needs no list", listed, 3, wamp.ErrUnavailable, nil, 0},
 		{"more than half without a list", "", 3, wamp.ErrTimeout, nil, 0},
 	}
 	documents := routertest.OpenRealm
@@ -83,6 +84,32 @@ func TestListedErrorsEjectAWorker(t *testing.T) {
 			if failed := errorsOf(c, procedure); failed[test.uri] != test.wantFailed {
 				t.Errorf("%s: later calls got %v, want %d errors", test.name, failed, test.wantFailed)
 			}
+		}
+	})
+}
+
+func TestUnavailableWorkerIsAvoidedWhileListedErrorsAreIgnored(t *testing.T) {
+	t.Parallel()
+	documents := routertest.OpenRealm + routertest.Service("pool", "invoke: roundrobin, outlierDetection: {errors: [wamp.error.runtime_error]}")
+	routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+		raisingPool(t, c, "pool.work", 3, wamp.ErrRuntime, nil)
+		breaksAt := time.Now().Add(10 * time.Second)
+		worker := c.JoinWith(1, map[string]any{"roles": map[string]any{"callee": map[string]any{}}})
+		serveInPool(t, worker, "pool.work", func(m *wamptest.Message) {
+			if time.Now().Before(breaksAt) {
+				worker.Fail(m, wamp.ErrRuntime)
+			} else {
+				worker.Fail(m, wamp.ErrUnavailable)
+			}
+		})
+		for range 2 { // before and after breaksAt, each worker gets more than five calls
+			errorsOf(c, "pool.work")
+			errorsOf(c, "pool.work")
+			time.Sleep(time.Until(breaksAt))
+		}
+		want := map[string]int{wamp.ErrRuntime: 18}
+		if got := errorsOf(c, "pool.work"); !maps.Equal(got, want) {
+			t.Errorf("the calls got %v, want %v", got, want)
 		}
 	})
 }

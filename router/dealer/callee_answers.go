@@ -16,6 +16,7 @@ func (cl *calleeSide) endInvocation(id wamp.ID) invocation {
 	if ok {
 		cl.beginGap(&inv)
 		inv.registration.addOpen(-1)
+		inv.registration.usage.end(id, &inv)
 		cl.dealer.finished(inv.registration)
 		cl.releaseAbandoned(&inv)
 		if inv.overdue {
@@ -48,6 +49,9 @@ func (cl *calleeSide) Yield(m *wamp.Message) {
 	}
 	inv.span.End("")
 	cl.recordAnswer(&inv, "")
+	if cl.withholdRoom(&inv) {
+		defer cl.dealer.realm.Ended(cl.session.Via(), inv.registration.id, cl.session.ID)
+	}
 	cl.unlock(cl.answer.Via)
 	if inv.caller != nil {
 		inv.caller.Answer(&cl.answer)
@@ -101,6 +105,9 @@ func (cl *calleeSide) Error(m *wamp.Message) {
 	back := uri == wamp.ErrUnavailable && inv.copy != nil && inv.copy.reroute && inv.caller.Open() && !flaw.Is(flaw.NoReroute)
 	if back {
 		cl.detach(&inv.copy.delivery)
+	}
+	if cl.withholdRoom(&inv) {
+		defer cl.dealer.realm.Ended(cl.session.Via(), inv.registration.id, cl.session.ID)
 	}
 	cl.unlock(cl.session.Via())
 	switch {

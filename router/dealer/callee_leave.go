@@ -45,6 +45,7 @@ func (cl *calleeSide) abandon() (lost []cluster.Caller, back []*queuedCall) {
 			cl.recordDelivery(&inv, wamp.ErrCanceled)
 		}
 		inv.registration.addOpen(-1)
+		inv.registration.usage = nil
 		cl.dealer.finished(inv.registration)
 		cl.releaseAbandoned(&inv)
 		inv.span.End(wamp.ErrCanceled)

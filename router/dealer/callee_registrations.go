@@ -58,6 +58,7 @@ type registration struct {
 	queuedBytes    int
 	pool           *callsettings.Pool // never nil
 	instance       *instanceLoad      // nil without instanceConcurrency
+	usage          *routerUsage       // nil until its flows share time
 }
 
 // registrationSize is what a registration takes in the dealer and in the index of its session, besides its URI.

@@ -44,6 +44,7 @@ func (c *call) end() bool {
 		return false
 	}
 	c.dropCopy()
+	c.client.dealer.endWatchers.notify(c)
 	return true
 }
 

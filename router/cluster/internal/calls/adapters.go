@@ -42,6 +42,8 @@ func (c basicCallee) SharedRoom(registration wamp.ID) (own, shared int, ok bool)
 	return own, waiting.Unlimited, true
 }
 
+func (basicCallee) Usage(wamp.ID, string) contract.Usage { return contract.Usage{} }
+
 func (basicCallee) Conversion(from wamp.Format) (to wamp.Format, limit int) { return from, 0 }
 
 func (basicCallee) OpenCalls() (calls, invocations int) { return 0, 0 }
@@ -73,5 +75,7 @@ func (basicCaller) Serving() bool { return false }
 func (basicCaller) RefusedInMinority() {}
 
 func (basicCaller) Flow(_, _ string) contract.Flow { return contract.Flow{} }
+
+func (basicCaller) WhenEnded(f func()) { f() }
 
 func (basicCaller) RefuseOverloaded(*backlog.Via, wamp.Payload) bool { return false }

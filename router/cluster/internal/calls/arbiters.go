@@ -44,6 +44,10 @@ type arbiter struct {
 	removed bool
 	// instance is nil unless the callee has an instanceConcurrency. It is nil once the arbiter is removed.
 	instance *instance
+	// sharesTime reports queue.share: Time, as of the last roomAt.
+	sharesTime bool
+	// chargedCalls is the number of open calls for which the instance charges the procedure.
+	chargedCalls int
 }
 
 func (s *arbiters) find(key calleeKey) *arbiter {
@@ -91,7 +95,7 @@ func (x *Router) pollArbiters() {
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		a.Expire(now, func(m *registry.Member) bool { return !m.Up.Load() })
-		a.removed = a.Empty()
+		a.removed = a.Empty() && !a.isCharged()
 		if a.removed {
 			s.instances.release(a)
 			s.byKey.Delete(a.key)
@@ -110,18 +114,26 @@ func (x *Router) pollArbiters() {
 }
 
 // roomAt returns how many more calls the callee of an arbiter takes now, or 0 and the reason. It keeps the arbiter's
-// instance current. a.mu must be held.
+// instance and accounts current. a.mu must be held.
 func (x *Router) roomAt(a *arbiter) (int, waiting.Reason) {
 	p, ok := x.table.Procedures.Get(a.key.procedure)
 	if !ok {
+		a.CountCalls()
 		return 0, waiting.Gone
 	}
 	v := p.Callees()
 	e := v.FindAt(x.self, a.key.stamp)
 	if e == nil {
+		a.CountCalls()
 		return 0, waiting.Gone
 	}
-	x.arbiters.instances.assign(a, v, e)
+	x.arbiters.instances.assign(x, a, v, e)
+	a.sharesTime = v.Pool.SharesTime()
+	if a.sharesTime && v.Pool.Queue.Fairness.By != "" {
+		a.chargeRouters(x, sessionOf(e))
+	} else {
+		a.CountCalls()
+	}
 	if x.paused(p, v, e) {
 		return 0, waiting.Paused
 	}
@@ -186,7 +198,7 @@ func (x *Router) askArbiter(via *backlog.Via, key calleeKey, from *registry.Memb
 // grant sends credits for the room of a callee. It returns the one for this router, which is empty
 // if there is none. a.mu must be held.
 func (x *Router) grant(via *backlog.Via, a *arbiter) (own waiting.Credit) {
-	if a.instance == nil && (a.Empty() || a.resting) {
+	if a.instance == nil && !a.Charges() && (a.Empty() || a.resting) {
 		return own
 	}
 	room, why := x.roomAt(a)

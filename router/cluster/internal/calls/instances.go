@@ -2,6 +2,7 @@ package calls
 
 import (
 	"sync"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
@@ -37,11 +38,16 @@ type instances struct {
 type instance struct {
 	key    instanceKey
 	callee contract.Callee
+	// load is Callee.Load.
+	load func(wamp.ID) (open, limit int)
+	now  func() time.Time
 	// arbiters is the number of arbiters with this instance. It is not 0.
 	arbiters int
 
 	mu sync.Mutex
 	waiting.InstanceArbiter[*arbiter]
+	// sharingTime has those of its arbiters that have sharesTime.
+	sharingTime map[*arbiter]bool
 }
 
 // find returns the instance of a callee. It returns nil if no call waits for a limit that the callee shares.
@@ -56,7 +62,7 @@ func (s *instances) find(v *registry.CalleeList, e *registry.Entry) *instance {
 }
 
 // assign links an arbiter to the instance of its callee, which follows the declaration. a.mu must be held.
-func (s *instances) assign(a *arbiter, v *registry.CalleeList, e *registry.Entry) {
+func (s *instances) assign(x *Router, a *arbiter, v *registry.CalleeList, e *registry.Entry) {
 	key := instanceOf(v, e)
 	if a.instance != nil && a.instance.key == key {
 		return
@@ -71,7 +77,7 @@ func (s *instances) assign(a *arbiter, v *registry.CalleeList, e *registry.Entry
 		s.byKey = map[instanceKey]*instance{}
 	}
 	if s.byKey[key] == nil {
-		s.byKey[key] = &instance{key: key, callee: sessionOf(e)}
+		s.byKey[key] = &instance{key: key, callee: sessionOf(e), load: calleeOf(e).Load, now: x.clock.Now}
 	}
 	a.instance = s.byKey[key]
 	a.instance.arbiters++
@@ -87,6 +93,7 @@ func (s *instances) release(a *arbiter) {
 	a.instance = nil
 	in.mu.Lock()
 	in.Update(a, waiting.Demand{})
+	in.dischargeProcedure(a)
 	in.mu.Unlock()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -154,5 +161,6 @@ func (in *instance) update(a *arbiter, why waiting.Reason) int {
 		demand.Wants = false // it must not keep a place from the others
 	}
 	in.Update(a, demand)
+	in.chargeProcedure(a)
 	return own
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -89,7 +90,7 @@ type meteredCallee struct {
 	got    *[]byte
 }
 
-// Room implements contract.Callee, like the next four methods.
+// Room implements contract.Callee, like the next five methods.
 func (c *meteredCallee) Room(wamp.ID) (int, error) {
 	switch {
 	case c.paused:
@@ -103,6 +104,8 @@ func (c *meteredCallee) Room(wamp.ID) (int, error) {
 func (c *meteredCallee) SharedRoom(wamp.ID) (own, shared int, ok bool) {
 	return c.room, waiting.Unlimited, true
 }
+
+func (*meteredCallee) Usage(wamp.ID, string) contract.Usage { return contract.Usage{} }
 
 func (*meteredCallee) OpenCalls() (calls, invocations int) { return 0, 0 }
 

@@ -27,6 +27,9 @@ type Callee interface {
 	// SharedRoom returns the two bounds of Room: what the registration's own concurrency leaves, and what
 	// instanceConcurrency leaves. It reports false if there is no such registration.
 	SharedRoom(registration wamp.ID) (own, shared int, ok bool)
+	// Usage returns what the calls from one router take of a registration with queue.share: Time. router is the name that
+	// RemoteCaller.Origin returns, or "" for this one. The callee calls Realm.Ended when that changes.
+	Usage(registration wamp.ID, router string) Usage
 	// Conversion returns the serialization to which Deliver would convert a payload, and the largest size that the result
 	// may have. It returns from if Deliver would convert nothing.
 	Conversion(from wamp.Format) (to wamp.Format, limit int)
@@ -53,9 +56,19 @@ type Caller interface {
 	// Flow returns the flow of the session's calls, for the fields of queue.fairness. They are strings because the Go
 	// client imports this package, and must not link the API types.
 	Flow(by, attribute string) Flow
+	// WhenEnded calls f once: when the call has ended, or when WhenEnded is called again. f must not block.
+	WhenEnded(f func())
 	// RefuseOverloaded answers a call that has waited as long as spec.queue allows, with the error that its client
 	// expects. If it reports false, the cluster answers.
 	RefuseOverloaded(via *backlog.Via, payload wamp.Payload) bool
+}
+
+// Usage is what the calls from one router take of a registration.
+type Usage struct {
+	// Open is the number of its invocations.
+	Open int
+	// Last is how long the latest one that has ended took. If none of this router has ended, it is that of any router, or 0.
+	Last time.Duration
 }
 
 // Flow identifies the calls that share a turn under queue.fairness. Callers without a value share the zero Flow.

@@ -65,6 +65,8 @@ type Arbiter[R comparable] struct {
 	round float64
 	// claims has at most one claim of each router, sorted by since.
 	claims []*claim[R]
+	// ledger is nil without queue.share: Time.
+	ledger *routerLedger[R]
 }
 
 // claim is the latest ticket of a router. Its Calls are reduced by those that arrive for a credit.
@@ -79,6 +81,8 @@ type claim[R comparable] struct {
 	reserved int
 	// due is the round of its next call.
 	due float64
+	// account is that of its router. ShareTime sets it.
+	account *routerAccount[R]
 }
 
 // held returns the room that a credited claim keeps from other routers. A router with further calls keeps room for one
@@ -159,6 +163,9 @@ func (a *Arbiter[R]) Grant(room int, why Reason, now time.Time) (grants []Grant[
 			c.expires = now.Add(creditLife)
 			if parts != nil {
 				a.charge(c)
+			}
+			if a.ledger != nil {
+				a.chargeTime(c)
 			}
 		case why != 0 && why != Busy && why != c.Reason: // Busy changes too often to report it
 			c.Reason = why

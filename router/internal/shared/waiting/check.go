@@ -49,7 +49,7 @@ func (q *Queue) checkSchedule() error {
 		return nil
 	case q.deadline.IsZero():
 		return errors.New("it has no deadline")
-	case q.empty() && len(q.tickets) == 0 && q.recall == nil:
+	case q.empty() && len(q.tickets) == 0 && q.recall == nil && !q.hasAccounts():
 		return errors.New("it has ended and is still open")
 	case len(q.due) > 0 && q.recall == nil:
 		return errors.New("a ticket is due and no step is scheduled")
@@ -192,6 +192,24 @@ func (q *Queue) checkPolicy() error {
 	for _, f := range q.policy.flows {
 		if f.calls == 0 || f.calls != members[f] {
 			return fmt.Errorf("a flow has %d calls and counts %d", members[f], f.calls)
+		}
+	}
+	for _, l := range q.policy.ledgers {
+		if err := l.check(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (l *flowLedger) check() error {
+	if l.weight == 0 || l.weight+len(l.idle) != len(l.accounts) {
+		return fmt.Errorf("a ledger has %d accounts, and counts %d active and %d idle ones", len(l.accounts), l.weight, len(l.idle))
+	}
+	for _, a := range l.accounts {
+		stray := slices.ContainsFunc(a.parts, func(p *laneFlow) bool { return len(p.members) == 0 || !p.rotation.byTime.has(p) })
+		if stray || a.places < 0 || a.active() == l.idle.has(a) {
+			return fmt.Errorf("the account of flow %v is misplaced", a.flow)
 		}
 	}
 	return nil

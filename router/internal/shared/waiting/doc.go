@@ -11,7 +11,7 @@
 //
 // call.go has the states of a call. Only time in [ForCallee] without a reachable callee counts for the hold. CANCEL,
 // the timeout and the end of the caller's session end a call in any state. A procedure has a queue only while calls
-// wait or a callee is known to be full.
+// wait, a callee is known to be full, or a flow is charged for a running call.
 //
 // # Order in a queue
 //
@@ -48,6 +48,7 @@
 // With spec.queue (policy.go), a queue refuses calls that have waited too long at a concurrency limit (timeout.go). With
 // fairness, its flows take turns (flows.go), and arbiters weigh routers by their flows instead of by age (weights.go).
 // With instanceConcurrency, an [InstanceArbiter] divides the room of a session among the arbiters of its procedures.
+// With share: Time, all three divide time instead of calls (ledger.go).
 // A procedure without these fields has none of that state.
 //
 // # Work

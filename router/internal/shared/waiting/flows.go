@@ -1,6 +1,7 @@
 package waiting
 
 import (
+	"container/heap"
 	"container/list"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
@@ -10,7 +11,8 @@ import (
 // of the flows that have calls in it. A credit goes to the flow that has waited longest for its turn, and there to
 // its first call of any lane that the callee may take. All calls of a session are in one flow, so they keep their order.
 //
-// A turn costs the same however many flows wait. A flow exists only while it has calls.
+// A turn costs the same however many flows wait. A flow exists only while it has calls. With queue.share: Time,
+// flowtime.go decides which flow has the turn.
 
 // flow is the calls of a queue that share a turn.
 type flow struct {
@@ -25,6 +27,8 @@ type flowSet struct {
 	flows map[contract.Flow]*flow
 	// turns is the last value of laneFlow.turn.
 	turns uint64
+	// ledgers is empty without queue.share: Time.
+	ledgers map[ledgerKey]*flowLedger
 }
 
 // rotation has the flows of one lane.
@@ -32,6 +36,17 @@ type rotation struct {
 	// order and byFlow have the same *laneFlow. order is sorted by turn.
 	order  list.List
 	byFlow map[*flow]*laneFlow
+	// ledger is nil if turns count calls. Otherwise byTime has the same *laneFlow as order.
+	ledger *flowLedger
+	byTime indexedHeap[*laneFlow]
+}
+
+// front returns the part that has the turn in the lane.
+func (r *rotation) front() *laneFlow {
+	if r.ledger != nil {
+		return r.byTime[0]
+	}
+	return r.order.Front().Value.(*laneFlow)
 }
 
 // laneFlow is the part of a flow that is in one lane.
@@ -40,8 +55,12 @@ type laneFlow struct {
 	// members is never empty.
 	members indexedHeap[*flowMember]
 	// turn orders the flows of different lanes.
-	turn    uint64
-	element *list.Element
+	turn     uint64
+	element  *list.Element
+	rotation *rotation
+	// account is nil if turns count calls. Otherwise the part is in rotation.byTime, at index.
+	account *flowAccount
+	index   int
 }
 
 // flowMember is a call in its flow.
@@ -89,14 +108,17 @@ func (s *flowSet) join(m *flowMember, key contract.Flow) {
 		return
 	}
 	if l.rotation == nil {
-		l.rotation = &rotation{byFlow: map[*flow]*laneFlow{}}
+		l.rotation = &rotation{byFlow: map[*flow]*laneFlow{}, ledger: m.call.queue.ledgerFor(m.call)}
 	}
 	m.part = l.rotation.byFlow[f]
 	if m.part == nil {
 		s.turns++
-		m.part = &laneFlow{flow: f, turn: s.turns}
+		m.part = &laneFlow{flow: f, turn: s.turns, rotation: l.rotation}
 		m.part.element = l.rotation.order.PushBack(m.part)
 		l.rotation.byFlow[f] = m.part
+		if l.rotation.ledger != nil {
+			l.rotation.ledger.add(m.part)
+		}
 	}
 	m.part.members.add(m)
 }
@@ -126,6 +148,9 @@ func (r *rotation) remove(m *flowMember) {
 	if len(m.part.members) == 0 {
 		r.order.Remove(m.part.element)
 		delete(r.byFlow, m.flow)
+		if r.ledger != nil {
+			r.ledger.remove(m.part)
+		}
 	}
 	m.part = nil
 }
@@ -135,8 +160,8 @@ func (q *Queue) nextTurn(t *ticket) (c *Call, flows int) {
 	var due *laneFlow
 	for l := range q.lanesFor(t) {
 		flows += l.rotation.order.Len()
-		front := l.rotation.order.Front().Value.(*laneFlow)
-		if due == nil || front.turn < due.turn {
+		front := l.rotation.front()
+		if due == nil || front.before(due) {
 			due = front
 		}
 	}
@@ -162,9 +187,16 @@ func (q *Queue) endTurn(c *Call, t *ticket) {
 	q.policy.turns++
 	for l := range q.lanesFor(t) {
 		part := l.rotation.byFlow[f]
-		if part != nil {
-			part.turn = q.policy.turns
-			l.rotation.order.MoveToBack(part.element)
+		if part == nil {
+			continue
 		}
+		part.turn = q.policy.turns
+		l.rotation.order.MoveToBack(part.element)
+		if part.account != nil {
+			heap.Fix(&l.rotation.byTime, part.index)
+		}
+	}
+	if a := c.policy.member.part.account; a != nil {
+		a.takePlace(c)
 	}
 }

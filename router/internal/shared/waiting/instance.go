@@ -14,11 +14,15 @@ type InstanceArbiter[P comparable] struct {
 	room int
 	// changed reports that a part may have grown since the last call of Due.
 	changed bool
+	// ledger is nil without queue.share: Time.
+	ledger *procedureLedger
 }
 
 type contender[P comparable] struct {
 	procedure P
 	Demand
+	// account is nil without a ledger.
+	account *account
 }
 
 // Demand is what the tickets for one procedure ask of a limit that it shares with others.
@@ -58,7 +62,7 @@ func (a *InstanceArbiter[P]) Update(p P, d Demand) {
 	at := a.find(p)
 	switch {
 	case at < 0 && d.Waits:
-		a.line = append(a.line, contender[P]{p, d})
+		a.line = append(a.line, contender[P]{procedure: p, Demand: d})
 	case at < 0 || a.line[at].Demand == d:
 		return
 	case d.Waits:
@@ -74,6 +78,9 @@ func (a *InstanceArbiter[P]) Served(p P) {
 	at := a.find(p)
 	if at >= 0 {
 		served := a.line[at]
+		if served.account != nil {
+			a.ledger.serve(served.account)
+		}
 		a.line = append(slices.Delete(a.line, at, at+1), served)
 		a.changed = true
 	}

@@ -17,6 +17,7 @@ var queues = map[string]*callsettings.Queue{
 	"0s":      {},
 	"1s":      {Timeout: time.Second},
 	"fair":    {Timeout: callsettings.Unbounded, Fairness: v1alpha1.QueueFairness{By: v1alpha1.FlowBySession}},
+	"time":    {Timeout: callsettings.Unbounded, Fairness: v1alpha1.QueueFairness{By: v1alpha1.FlowBySession}, SharesTime: true},
 	"fair-1s": {Timeout: time.Second, Fairness: v1alpha1.QueueFairness{By: v1alpha1.FlowBySession}},
 }
 
@@ -56,6 +57,19 @@ func TestScenarios(t *testing.T) {
 		{"a refusal costs no turn", "fair-1s", "register; call a1; wait 500ms; call b1 a2; wait 500ms => !a1; free 0 2 => a2 b1"},
 		{"fairness is added", "none", "register; call a1 a2; declare fair; call a3 b1; free 0 4 => a1 b1 a2 a3"},
 		{"fairness is removed", "fair", "register; call a1 a2 b1; declare empty; free 0 3 => a1 a2 b1"},
+
+		{"flows get equal places", "time", "register; call a1 a2 a3; free 0 2 => a1 a2; call b1 b2; free 0 3 => b1 b2 a3"},
+		{"quick calls make up for a slow one", "time",
+			"register; call a1 a2 b1 b2 b3; free 0 1 => a1; end 3s a1 => b1; end 2s b1 => b2; end 2s b2 => a2; end 1s a2 => b3"},
+		{"a debt outlasts the calls of its flow", "time",
+			"register; call a1 b1 b2; free 0 1 => a1; end 9s a1 => b1; call a2; end 1s b1 => b2; end 1s b2 => a2"},
+		{"an idle flow saves nothing", "time",
+			"register; call a1 a2 a3; free 0 1 => a1; end 9s a1 => a2; call b1 b2; end 1s a2 => b1; end 2s b1 => a3; end 1s a3 => b2"},
+		{"new flows starve no old one", "time",
+			"register; call a1 a2 b1; free 0 1 => a1; end 1s a1 => b1; call c1; end 2s b1 => c1; call d1; end 2s c1 => a2; end 1s a2 => d1"},
+		{"a returned call holds no place", "time", "register; call a1 b1 b2; free 0 2 => a1 b1; return b1; call a2; free 0 3 => b1 a2 b2"},
+		{"the callee of another key does not count", "time", "register; register; key 1 a1; free 1 1 => a1; key 0 a2 b1; free 0 2 => a2 b1"},
+		{"share is added and removed", "fair", "register; call a1 a2 b1; declare time; free 0 1 => a1; declare none; free 0 2 => a2 b1"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			p := newPool(t, queues[test.queue])
@@ -68,6 +82,9 @@ func TestScenarios(t *testing.T) {
 				if got := strings.Join(p.events, " "); got != want {
 					t.Fatalf("%s: got %q, want %q", command, got, want)
 				}
+			}
+			for _, r := range calls {
+				r.place.Release()
 			}
 			p.run(2 * Renewal)
 			if p.m.Find(p.key) != nil {
@@ -104,6 +121,15 @@ func (p *pool) do(words []string, calls map[string]*request) {
 		add(request{only: uint64(callee + 1)}, words[2:])
 	case "cancel":
 		p.m.Remove(&calls[words[1]].call)
+	case "end":
+		p.run(duration)
+		calls[words[2]].place.Release()
+		p.workers[0].room++
+		p.report(0)
+	case "return":
+		r := calls[words[1]]
+		r.call.Request = r
+		p.m.Add(&r.call, p.key)
 	case "wait":
 		p.run(duration)
 	case "declare":
@@ -146,6 +172,31 @@ func TestFlowsEndWithTheirCalls(t *testing.T) {
 	p.run(0)
 	if flows, turns := len(q.policy.flows), len(q.shared[0].rotation.byFlow); flows != 1 || turns != 1 {
 		t.Errorf("one call waits, in %d flows with %d turns", flows, turns)
+	}
+}
+
+func TestAccountsOfPastFlowsAreForgotten(t *testing.T) {
+	const waiting = 100
+	p := newPool(t, queues["time"])
+	p.register()
+	calls := map[string]*request{}
+	for i := range 50 * waiting {
+		name := strconv.Itoa(i)
+		calls[name] = &request{name: name, flow: name}
+		p.add(calls[name])
+		if i >= waiting {
+			p.workers[0].room = 1
+			p.report(0)
+		}
+		p.m.Step()
+		p.m.SetTime(p.m.now.Add(time.Millisecond))
+		for _, sent := range p.events {
+			calls[sent].place.Release()
+		}
+		p.events = nil
+	}
+	if got := len(p.m.Find(p.key).policy.ledgers[ledgerKey{}].accounts); got > 3*waiting {
+		t.Errorf("%d flows wait, and there are %d accounts", waiting, got)
 	}
 }
 

@@ -17,6 +17,8 @@ type policy struct {
 type policyState struct {
 	wait   limitedWait
 	member flowMember
+	// place is the last one that the call has taken under queue.share: Time, or nil.
+	place *Place
 }
 
 // noPolicy are the settings that neither refuse nor reorder a call.
@@ -50,6 +52,9 @@ func (q *Queue) adoptPolicy(settings callsettings.Queue) {
 
 // applyPolicy indexes a call that has entered a lane.
 func (q *Queue) applyPolicy(c *Call) {
+	if c.policy != nil {
+		c.policy.place.Release() // the call may have come back
+	}
 	if !q.HasPolicy() {
 		return
 	}

@@ -134,6 +134,8 @@ type request struct {
 	lost       bool
 	// only is the stamp of the callee of its key, or 0.
 	only uint64
+	// place is set once it was sent with share: Time.
+	place *Place
 }
 
 func (r *request) Send(creditFrom *registry.Entry) Verdict {
@@ -155,6 +157,8 @@ func (r *request) Send(creditFrom *registry.Entry) Verdict {
 func (r *request) SoleCallee(list *registry.CalleeList) *registry.Entry {
 	return list.FindAt(r.pool.member, r.only)
 }
+
+func (r *request) ReleaseAtEnd(p *Place) { r.place = p }
 
 func (r *request) Refuse(time.Duration) { r.pool.events = append(r.pool.events, "!"+r.name) }
 

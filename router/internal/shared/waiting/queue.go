@@ -110,7 +110,7 @@ func (q *Queue) advance() bool {
 	}
 	switch {
 	case q.dirty:
-	case q.empty() && len(q.tickets) == 0:
+	case q.empty() && len(q.tickets) == 0 && !q.hasAccounts():
 		q.m.close(q)
 	case len(q.tickets) > 0 || q.calls[Behind] > 0 || q.deadline.IsZero():
 		q.wakeWithin(PollInterval)

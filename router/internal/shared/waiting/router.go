@@ -61,6 +61,8 @@ type Request interface {
 	Flow(fairness v1alpha1.QueueFairness) contract.Flow
 	// Refuse answers the call with an error, because it has waited as long as spec.queue allows.
 	Refuse(waited time.Duration)
+	// ReleaseAtEnd arranges that Place.Release becomes an input when the call, which was just sent, has ended.
+	ReleaseAtEnd(p *Place)
 	// PayForQueue adds the memory of a queue to what the call counts.
 	PayForQueue()
 	// Dequeued reports that the call has left the machine.

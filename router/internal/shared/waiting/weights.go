@@ -42,10 +42,16 @@ func (a *Arbiter[R]) setDue(c, previous *claim[R]) {
 func (a *Arbiter[R]) share(free int, now time.Time) []int {
 	parts := make([]int, len(a.claims))
 	due := func(i int) float64 { return a.claims[i].due + float64(parts[i])*a.claims[i].stride() }
+	precedes := func(i, j int) bool {
+		if a.ledger != nil {
+			return a.precedesByTime(i, j, free, parts)
+		}
+		return due(i) < due(j)
+	}
 	for range min(free, StepSize) {
 		next := -1
 		for i, c := range a.claims {
-			if parts[i] < c.demand(now) && (next < 0 || due(i) < due(next)) {
+			if parts[i] < c.demand(now) && (next < 0 || precedes(i, next)) {
 				next = i
 			}
 		}

@@ -27,24 +27,29 @@ func TestPoolUnderOverload(t *testing.T) {
 		t.Skip("slow; make test-slow runs it")
 	}
 	for seed := *firstSeed; seed < *firstSeed+*poolSeeds; seed++ {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			t.Parallel()
-			p := generatePool(seed, *poolWorkers)
-			t.Logf("make overload FIRST=%d SEEDS=1 WORKERS=%d\n%v", seed, *poolWorkers, p)
-			routertest.Run(t, routertest.Config{Replicas: 3, Seed: seed, Documents: p.documents()}, func(t *testing.T, c *routertest.Cluster) {
-				c.Net.SetDelay(100*time.Microsecond, 100*time.Microsecond)
-				r := &poolRun{poolPlan: p, t: t, cluster: c, calls: make([]poolCall, len(p.arrivals))}
-				r.play()
-				r.mu.Lock()
-				defer r.mu.Unlock()
-				r.checkCalls()
-				r.checkOrder()
-				if p.judged {
-					r.checkAims()
-				}
-			})
-		})
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { testPool(t, seed, generatePool(seed, *poolWorkers)) })
+		t.Run(fmt.Sprint("uneven-", seed), func(t *testing.T) { testPool(t, seed, generateUnevenPool(seed, *poolWorkers)) })
 	}
+}
+
+func testPool(t *testing.T, seed uint64, p *poolPlan) {
+	t.Parallel()
+	t.Logf("make overload FIRST=%d SEEDS=1 WORKERS=%d\n%v", seed, *poolWorkers, p)
+	routertest.Run(t, routertest.Config{Replicas: 3, Seed: seed, Documents: p.documents()}, func(t *testing.T, c *routertest.Cluster) {
+		c.Net.SetDelay(p.roundTrip/2, 100*time.Microsecond)
+		r := &poolRun{poolPlan: p, t: t, cluster: c, calls: make([]poolCall, len(p.arrivals))}
+		r.play()
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.checkCalls()
+		r.checkOrder()
+		switch {
+		case p.uneven:
+			r.checkShares()
+		case p.judged:
+			r.checkAims()
+		}
+	})
 }
 
 // poolRun plays a poolPlan on three routers.
@@ -227,7 +232,7 @@ func (r *poolRun) checkOrder() {
 
 func (r *poolRun) checkAims() {
 	if r.load > 1 {
-		r.atLeast(0.95, r.usedCapacity(), "capacity used by successful calls")
+		r.atLeast(0.95, r.usedCapacity(anyCall), "capacity used by successful calls")
 	} else {
 		r.atLeast(0.99, r.successes(func(a arrival) bool { return r.steady.has(a.at) }), "successes below the capacity")
 	}
@@ -247,12 +252,15 @@ func (r *poolRun) atLeast(want, got float64, what string) {
 	}
 }
 
-// usedCapacity returns the part of the healthy workers' time that went to successful calls while the load was steady.
-func (r *poolRun) usedCapacity() float64 {
+func anyCall(arrival) bool { return true }
+
+// usedCapacity returns the part of the healthy workers' time that went to the successful ones of some calls while the
+// load was steady.
+func (r *poolRun) usedCapacity(selects func(arrival) bool) float64 {
 	var used, available time.Duration
-	for _, c := range r.calls {
-		if c.outcome == succeeded && c.worker.healthy() {
-			used += max(0, min(c.ran.to, r.steady.to)-max(c.ran.from, r.steady.from))
+	for number, c := range r.calls {
+		if c.outcome == succeeded && c.worker.healthy() && selects(r.arrivals[number]) {
+			used += max(0, min(c.ran.to+r.overhead(), r.steady.to)-max(c.ran.from, r.steady.from))
 		}
 	}
 	for _, w := range r.workers {

@@ -49,6 +49,10 @@ type poolPlan struct {
 	// callers has the router of each caller. With fairness, the first modest ones ask for half of their share.
 	callers []int
 	modest  int
+	// sharesTime is queue.share: Time. uneven reports a plan of generateUnevenPool.
+	sharesTime, uneven bool
+	// roundTrip is that of the network, without its jitter.
+	roundTrip time.Duration
 
 	fault fault
 	// steady is the time in which the full load has lasted long enough to fill the queues.
@@ -95,8 +99,20 @@ func generatePool(seed uint64, maxWorkers int) *poolPlan {
 	}
 	p.setTimes(g)
 	p.addArrivals(g)
+	p.sharesTime = g.oneIn(2)
+	p.roundTrip = roundTripOf(seed)
 	return p
 }
+
+func roundTripOf(seed uint64) time.Duration {
+	if seed%2 == 0 {
+		return 2 * ms
+	}
+	return 200 * time.Microsecond
+}
+
+// overhead returns how much longer than its work a call holds a place: for the credit, and for the way to the worker.
+func (p *poolPlan) overhead() time.Duration { return 2 * p.roundTrip }
 
 func (p *poolPlan) addWorkers(g *generator, workers int) {
 	if p.policy == "single" {
@@ -210,7 +226,10 @@ func (p *poolPlan) fields() string {
 	if p.wait < p.timeout/2 {
 		queue = fmt.Sprintf("timeout: %v, ", p.wait)
 	}
-	if p.modest > 0 {
+	if p.sharesTime {
+		queue += "share: Time, "
+	}
+	if p.modest > 0 && p.procedures == 1 {
 		queue += "fairness: {by: Session}"
 	}
 	limit := "concurrency"
@@ -229,6 +248,6 @@ func (p *poolPlan) documents() string {
 }
 
 func (p *poolPlan) String() string {
-	return fmt.Sprintf("%s; %d workers, defect %q, fault %q; %d calls of %v (mixed: %v) at load %v (burst: %v); callers at %v, %d modest",
-		p.fields(), len(p.workers), p.defect, p.fault.kind, len(p.arrivals), p.mean, p.mixed, p.load, p.burst, p.callers, p.modest)
+	return fmt.Sprintf("%s; %d workers, defect %q, fault %q; %d calls of %v (mixed: %v) at load %v (burst: %v); callers at %v, %d modest; round trip %v",
+		p.fields(), len(p.workers), p.defect, p.fault.kind, len(p.arrivals), p.mean, p.mixed, p.load, p.burst, p.callers, p.modest, p.roundTrip)
 }

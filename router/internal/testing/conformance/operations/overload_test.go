@@ -86,7 +86,7 @@ func TestCallersThatGiveUpAreANotice(t *testing.T) {
 				s.instance(0, "a", answersAfter(500*time.Millisecond))
 				for i := range 40 {
 					caller := s.Join(i)
-					id, _ := caller.StartCall("orders.get")
+					id, _ := caller.StartOptions("orders.get", nil, nil)
 					time.AfterFunc(time.Second, func() { giveUp(caller, id) })
 					time.Sleep(100 * time.Millisecond)
 				}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
 	"time"
 
 	"github.com/fxamacker/cbor/v2"
@@ -27,7 +26,7 @@ type Dialer interface {
 	Dial(ctx context.Context, address string) (net.Conn, error)
 }
 
-var errHandshakeTimeout = errors.New("connected, but the handshake got no answer: the router is frozen, or large packets are dropped")
+var errHandshakeTimeout = errors.New("connected, but the handshake got no answer (the router is frozen, or large packets are dropped)")
 
 // Hello is the first frame on each connection of a link. The side that dialed sends it.
 type Hello struct {
@@ -118,10 +117,12 @@ func introduce(ctx context.Context, conn net.Conn, config *tls.Config, h paddedH
 		limit = maxFrame
 	}
 	s := newStream(conn, limit)
+	began := time.Now()
 	if err := s.introduce(h); err != nil {
 		_ = conn.Close()
-		if errors.Is(err, os.ErrDeadlineExceeded) {
-			return nil, errHandshakeTimeout
+		// The other side's deadline can end first, which looks like a reset here.
+		if time.Since(began) > HandshakeWait-DialWait {
+			return nil, fmt.Errorf("%w: %w", errHandshakeTimeout, err)
 		}
 		return nil, err
 	}

@@ -6,8 +6,9 @@ import (
 )
 
 const (
-	// pingMark in the bits of pingMask distinguishes the number of a ping from that of any other fence.
-	pingMark = 0b101 << 61
+	// pingMark in the bits of pingMask distinguishes the number of a ping from that of any other fence. Link checks and
+	// barriers have one of the two higher bits, and the fences of package control count from 1.
+	pingMark = 0b001 << 61
 	pingMask = 0b111 << 61
 )
 

@@ -293,7 +293,7 @@ func (r *Router) serve() {
 	} else {
 		r.wg.Go(func() { config.Watch(r.ctx, r.log, r.cfg.Configuration.Documents, r.apply) })
 	}
-	if spec := r.cfg.Configuration.Cluster; spec != nil && spec.KeyFile != "" {
+	if spec := r.cfg.Configuration.Cluster; spec != nil && spec.KeyFile != "" && !replacesFiles {
 		r.wg.Go(func() { config.WatchKeys(r.ctx, r.log, spec.KeyFile, r.applyKeys) })
 	}
 	if r.cfg.Configuration.Cluster != nil && r.cfg.PeersFile != "" && !replacesFiles {

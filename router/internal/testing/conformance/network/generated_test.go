@@ -1,0 +1,173 @@
+package network_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
+)
+
+// mendedWithin is the time in which a link with a dead connection is replaced or relayed.
+const mendedWithin = 8 * time.Second
+
+// linkFault is a fault of the link that router a has dialed to router b.
+type linkFault struct {
+	name string
+	// harmless faults break no link, and lose nothing.
+	harmless bool
+	begin    func(w *world, rng *rand.Rand, a, b int)
+}
+
+func stops(connection int, directions ...func(memnet.Connection)) func(*world, *rand.Rand, int, int) {
+	return func(w *world, _ *rand.Rand, a, b int) {
+		for _, stop := range directions {
+			stop(w.connections(a, b)[connection])
+		}
+	}
+}
+
+func wrongMTU(rng *rand.Rand) memnet.Path { return memnet.Path{MTU: []int{1400, 8900}[rng.IntN(2)]} }
+
+var linkFaults = []linkFault{
+	{name: "control stops outbound", begin: stops(0, memnet.Connection.StopOutbound)},
+	{name: "control stops inbound", begin: stops(0, memnet.Connection.StopInbound)},
+	{name: "control stops", begin: stops(0, memnet.Connection.StopOutbound, memnet.Connection.StopInbound)},
+	{name: "calls stop outbound", begin: stops(1, memnet.Connection.StopOutbound)},
+	{name: "calls stop inbound", begin: stops(1, memnet.Connection.StopInbound)},
+	{name: "calls stop", begin: stops(1, memnet.Connection.StopOutbound, memnet.Connection.StopInbound)},
+	{name: "MTU outbound", begin: func(w *world, rng *rand.Rand, a, b int) { w.Net.SetPath(w.IP(a), w.IP(b), wrongMTU(rng)) }},
+	{name: "MTU inbound", begin: func(w *world, rng *rand.Rand, a, b int) { w.Net.SetPath(w.IP(b), w.IP(a), wrongMTU(rng)) }},
+	{name: "MTU", begin: func(w *world, rng *rand.Rand, a, b int) { w.setPaths(a, b, wrongMTU(rng)) }},
+	{name: "resets", begin: func(w *world, rng *rand.Rand, a, b int) {
+		for range 6 {
+			time.AfterFunc(between(rng, 0, 4*time.Second), func() { w.reset(a, b) })
+		}
+	}},
+	{name: "short outage", begin: func(w *world, rng *rand.Rand, a, b int) {
+		w.Net.Split([]string{w.IP(a)}, []string{w.IP(b)})
+		time.AfterFunc(between(rng, time.Second, 2*time.Second), w.Heal)
+	}},
+	{name: "delay", harmless: true, begin: func(w *world, rng *rand.Rand, a, b int) {
+		w.setPaths(a, b, memnet.Path{Delay: between(rng, 10*time.Millisecond, 80*time.Millisecond)})
+	}},
+	{name: "narrow", harmless: true, begin: func(w *world, rng *rand.Rand, a, b int) {
+		w.setPaths(a, b, memnet.Path{BytesPerSecond: 100_000 + rng.IntN(1_000_000)})
+	}},
+}
+
+// routerFaults are over when they return.
+var routerFaults = []struct {
+	name string
+	// endsSessions reports that the callers at the router get no answers, which P5 allows.
+	endsSessions bool
+	play         func(w *world, router int, lasts time.Duration)
+}{
+	{"kill", true, func(w *world, router int, lasts time.Duration) {
+		w.Kill(router)
+		time.Sleep(lasts)
+		w.Start(router)
+	}},
+	{"power off", true, func(w *world, router int, lasts time.Duration) {
+		w.PowerOff(router)
+		time.Sleep(lasts)
+		w.Start(router)
+	}},
+	{"restart", false, func(w *world, router int, _ time.Duration) { w.Restart(router) }},
+	{"pause", false, func(w *world, router int, lasts time.Duration) {
+		w.Pause(router)
+		time.Sleep(lasts)
+		w.Resume(router)
+	}},
+	{"split", false, func(w *world, router int, lasts time.Duration) {
+		w.Split(router)
+		time.Sleep(lasts)
+		w.Heal()
+	}},
+}
+
+func between(rng *rand.Rand, least, most time.Duration) time.Duration {
+	return least + time.Duration(rng.Int64N(int64(most-least)))
+}
+
+// forEachLinkFault runs a test for each fault, on a generated cluster and a pair of its routers.
+func forEachLinkFault(t *testing.T, test func(w *world, rng *rand.Rand, fault linkFault, a, b int)) {
+	seed := testrun.Seed(t)
+	for i, fault := range linkFaults {
+		t.Run(fault.name, func(t *testing.T) {
+			rng := rand.New(rand.NewPCG(seed, uint64(i)))
+			s := setup{seed: rng.Uint64(), routers: 3 + rng.IntN(2), majority: rng.IntN(2) == 0, encrypted: rng.IntN(2) == 0}
+			b := 1 + rng.IntN(s.routers-1)
+			a := rng.IntN(b)
+			t.Logf("between r%d and r%d of %+v", a, b, s)
+			s.run(t, func(w *world) {
+				time.Sleep(between(rng, time.Second, 3*time.Second))
+				test(w, rng, fault, a, b)
+			})
+		})
+	}
+}
+
+func (w *world) expectAnswers(l *load) {
+	w.t.Helper()
+	open, _ := outcomes(l.calls)
+	if open > 0 {
+		w.t.Fatalf("%d of %d calls hang", open, len(l.calls))
+	}
+}
+
+func TestFaultOfALinkIsSurvivedAndNamed(t *testing.T) {
+	forEachLinkFault(t, func(w *world, rng *rand.Rand, fault linkFault, a, b int) {
+		l := w.newLoad()
+		fault.begin(w, rng, a, b)
+		l.send(large)
+		l.sendFor(mendedWithin)
+		if fault.harmless {
+			w.expectNoLoss(l, time.Second)
+			w.expectNotices("")
+			return
+		}
+		w.expectAnswers(l)
+		w.expectService()
+		w.expectNotices(fmt.Sprintf(`The link between r%d and r%d broke \d times?: .*`, a, b))
+
+		// The new link lasts, and becomes direct without a loss when the path works again.
+		breaks := w.breaks()
+		l = w.newLoad()
+		time.Sleep(5 * time.Second)
+		l.send(large)
+		w.Heal()
+		l.sendFor(5 * time.Second)
+		w.expectNoLoss(l, time.Second)
+		if w.breaks() != breaks || w.relayOf(a, b) != "" {
+			w.t.Errorf("the breaks grew from %v to %v, and the relay is %q", breaks, w.breaks(), w.relayOf(a, b))
+		}
+	})
+}
+
+func TestFaultOfALinkDuringAFaultOfARouter(t *testing.T) {
+	forEachLinkFault(t, func(w *world, rng *rand.Rand, fault linkFault, a, b int) {
+		other := routerFaults[rng.IntN(len(routerFaults))]
+		router := rng.IntN(w.Size())
+		w.t.Logf("%s of r%d", other.name, router)
+		l := w.newLoad()
+		if other.endsSessions {
+			l.callers = slices.Delete(l.callers, router, router+1)
+		}
+		fault.begin(w, rng, a, b)
+		l.send(large)
+		l.sendFor(between(rng, 0, mendedWithin))
+		other.play(w, router, between(rng, 100*time.Millisecond, 3*time.Second))
+		// A new process learns of a wrong MTU only from a large message.
+		time.Sleep(mendedWithin)
+		later := w.newLoad()
+		later.send(large)
+		time.Sleep(mendedWithin)
+		w.expectAnswers(l)
+		w.expectAnswers(later)
+		w.expectService()
+	})
+}

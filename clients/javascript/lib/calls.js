@@ -1,7 +1,9 @@
 // Makes calls, and repeats them where that is safe.
 'use strict';
 const { checkOptions, checkUri, encodeArguments, isDuration } = require('./checks');
-const { CANCELED, CallError, NO_AVAILABLE_CALLEE, PAYLOAD_SIZE_EXCEEDED, SessionLostError, TIMEOUT, notConnected, text } = require('./errors');
+const {
+  CANCELED, CallError, NO_AVAILABLE_CALLEE, PAYLOAD_SIZE_EXCEEDED, SessionLostError, TIMEOUT, notConnected, text,
+} = require('./errors');
 const { Flag, waitAny } = require('./flag');
 const { CALL } = require('./messages');
 const { platform } = require('./node/index');

@@ -2,7 +2,7 @@
 //
 // A link also ends when the other router stops or crashes, which is no fault of the link. So a break counts only when
 // the other process is known to have outlived it: when that process is linked again, or at once if one connection of
-// the link was still working.
+// the link was still working. If another process follows one that had not begun to stop, that counts as a loss of the router.
 package linkhealth
 
 import (
@@ -33,12 +33,23 @@ type Breaks struct {
 	Reason Reason `json:"reason"`
 }
 
+func (b *Breaks) add(at time.Time, reason Reason) {
+	if at.Sub(b.Last) > RecentFor {
+		*b = Breaks{First: at}
+	}
+	b.Count++
+	b.Last = at
+	b.Reason = reason
+}
+
 // Peer describes the links to one other router.
 type Peer struct {
 	Replica string
 	// Total counts all breaks, and Latest is their latest series.
 	Total  uint64
 	Latest Breaks
+	// Losses is the latest series of links that ended because the router was lost.
+	Losses Breaks
 	// SlowSince is zero unless the link is slow.
 	SlowSince time.Time
 }
@@ -54,6 +65,9 @@ type peerState struct {
 	member string
 	total  uint64
 	latest Breaks
+	losses Breaks
+	// stopping reports that member has announced its stop.
+	stopping bool
 	// brokeAt is zero while the link is up. uncounted is the reason of that break until it counts.
 	brokeAt   time.Time
 	uncounted Reason
@@ -73,10 +87,24 @@ func (t *Tracker) Linked(replica, member string) {
 	if p.member == member && p.uncounted != "" {
 		p.countBreak()
 	}
+	if p.member != member && p.uncounted != "" && !p.stopping {
+		p.losses.add(p.brokeAt, p.uncounted)
+	}
 	p.member = member
+	p.stopping = false
 	p.brokeAt = time.Time{}
 	p.uncounted = ""
 	p.lastPrompt = time.Now()
+}
+
+// Stopping records that a member has announced its stop. It is called before Broke.
+func (t *Tracker) Stopping(replica, member string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	p := t.peers[replica]
+	if p != nil && p.member == member {
+		p.stopping = true
+	}
 }
 
 // Broke records the end of a link.
@@ -95,13 +123,8 @@ func (t *Tracker) Broke(replica, member string, reason Reason) {
 }
 
 func (p *peerState) countBreak() {
-	if p.brokeAt.Sub(p.latest.Last) > RecentFor {
-		p.latest = Breaks{First: p.brokeAt}
-	}
 	p.total++
-	p.latest.Count++
-	p.latest.Last = p.brokeAt
-	p.latest.Reason = p.uncounted
+	p.latest.add(p.brokeAt, p.uncounted)
 	p.uncounted = ""
 }
 
@@ -123,7 +146,7 @@ func (t *Tracker) Peers() []Peer {
 	var all []Peer
 	for _, replica := range slices.Sorted(maps.Keys(t.peers)) {
 		p := t.peers[replica]
-		peer := Peer{Replica: replica, Total: p.total, Latest: p.latest}
+		peer := Peer{Replica: replica, Total: p.total, Latest: p.latest, Losses: p.losses}
 		if p.brokeAt.IsZero() && time.Since(p.lastPrompt) > SlowAfter {
 			peer.SlowSince = p.lastPrompt
 		}

@@ -36,3 +36,15 @@ func TestEndOfAnEarlierProcessIsIgnored(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestOnlyUnannouncedRestartsAreLosses(t *testing.T) {
+	var tracker Tracker
+	for _, member := range []string{"stops", "crashes", "loses its link", "loses its link"} {
+		tracker.Linked("a", member)
+		tracker.Stopping("a", "stops")
+		tracker.Broke("a", member, Reset)
+	}
+	if got := tracker.Peers()[0]; got.Losses.Count != 1 || got.Total != 1 {
+		t.Errorf("got %+v", got)
+	}
+}

@@ -23,6 +23,8 @@ type LinkTrouble struct {
 	// Routers are the two ends, sorted.
 	Routers [2]string         `json:"routers"`
 	Breaks  linkhealth.Breaks `json:"breaks,omitzero"`
+	// Losses has, for each of Routers, the losses of that router which the other one has seen.
+	Losses [2]linkhealth.Breaks `json:"losses,omitzero"`
 	// SlowSince is zero unless the link is slow.
 	SlowSince time.Time `json:"slowSince,omitzero"`
 }
@@ -42,6 +44,9 @@ func MergeLinks(parts []LinkTrouble) []LinkTrouble {
 			continue
 		}
 		all[at].Breaks = mergeBreaks(all[at].Breaks, part.Breaks)
+		for end, losses := range part.Losses {
+			all[at].Losses[end] = mergeBreaks(all[at].Losses[end], losses)
+		}
 		all[at].SlowSince = cmp.Or(all[at].SlowSince, part.SlowSince)
 	}
 	slices.SortFunc(all, func(a, b LinkTrouble) int {
@@ -90,7 +95,7 @@ func LinkNotices(links []LinkTrouble, now time.Time) []Problem {
 			})
 		}
 	}
-	return slices.Concat(firstLinkNotices(broken), firstLinkNotices(slow))
+	return slices.Concat(firstLinkNotices(restartNotices(links, now)), firstLinkNotices(broken), firstLinkNotices(slow))
 }
 
 // firstLinkNotices limits the notices of one reason, since the fault of one node affects all of its links.

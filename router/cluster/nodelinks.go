@@ -37,6 +37,9 @@ func (n *Node) serveLink(l *link.Link) {
 		Timeout:   n.linkTimeout,
 		Ping:      used.ping,
 	})
+	if m.Draining.Load() {
+		n.linkHealth.Stopping(l.Replica, string(l.To))
+	}
 	n.recordEnd(used, err)
 	used.events.Close()
 	n.logger.Info("link to router broke", "member", l.To, "error", err)

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/incidents"
@@ -20,7 +21,11 @@ func (r *Reporter) linkTroubles() []view.LinkTrouble {
 		if time.Since(peer.Latest.Last) <= linkhealth.RecentFor {
 			trouble.Breaks = peer.Latest
 		}
-		if trouble.Breaks.Count > 0 || !trouble.SlowSince.IsZero() {
+		lost := view.RestartsRepeatedly(peer.Losses, time.Now())
+		if lost {
+			trouble.Losses[slices.Index(trouble.Routers[:], peer.Replica)] = peer.Losses
+		}
+		if lost || trouble.Breaks.Count > 0 || !trouble.SlowSince.IsZero() {
 			found = append(found, trouble)
 		}
 	}

@@ -1,0 +1,42 @@
+package view
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/linkhealth"
+)
+
+// RouterRestarts is the reason of the notice about a router that keeps crashing. Between two crashes it looks healthy.
+const RouterRestarts Reason = "RouterRestarts"
+
+// RestartsRepeatedly reports whether the losses of a router deserve a notice. A single loss is only an incident.
+func RestartsRepeatedly(losses linkhealth.Breaks, now time.Time) bool {
+	return losses.Count > 1 && now.Sub(losses.Last) <= linkhealth.RecentFor
+}
+
+// restartNotices returns one notice for each router that restarts repeatedly, sorted by name.
+func restartNotices(links []LinkTrouble, now time.Time) []Problem {
+	byRouter := map[string]linkhealth.Breaks{}
+	for _, l := range links {
+		for end, router := range l.Routers {
+			if RestartsRepeatedly(l.Losses[end], now) {
+				byRouter[router] = mergeBreaks(byRouter[router], l.Losses[end])
+			}
+		}
+	}
+	var notices []Problem
+	for _, router := range slices.Sorted(maps.Keys(byRouter)) {
+		losses := byRouter[router]
+		notices = append(notices, Problem{
+			Reason:  RouterRestarts,
+			Summary: router + " was lost and restarted " + count(losses.Count, "time"),
+			Text: "Each loss disconnects its clients and cancels their open calls. " +
+				"Check the log of its previous run, its memory limit and its node.",
+			Since: losses.First,
+			Last:  losses.Last,
+		})
+	}
+	return notices
+}

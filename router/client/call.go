@@ -47,7 +47,7 @@ func (c *Client) Call(ctx context.Context, procedure string, args ...any) (_ *Re
 // Go calls a procedure without waiting for its result, which done gets, or the error. It is for programs with many
 // calls in flight, and costs less than Call in a goroutine of its own. Go waits only while the client is not
 // connected, or the connection takes no more. Progressive results are for Call alone. A call with [CallOptions] takes a
-// goroutine, and is not ordered with other calls.
+// goroutine, and is not ordered with other calls. All others keep their order, also when the client leaves a stopping router.
 func (c *Client) Go(ctx context.Context, done func(*Result, error), procedure string, args ...any) {
 	what, err := sortedForCall(args)
 	if err != nil {
@@ -64,6 +64,10 @@ func (c *Client) Go(ctx context.Context, done func(*Result, error), procedure st
 	}
 	a := asyncs.Get().(*async)
 	a.c, a.ctx, a.then, a.procedure, a.what = c, ctx, done, procedure, what
+	if a.err = a.freeze(); a.err != nil {
+		a.do()
+		return
+	}
 	a.start()
 }
 
@@ -91,6 +95,7 @@ type waiter struct {
 	pool     *sync.Pool
 	ready    chan struct{}
 	progress Progress
+	policy   repeatPolicy
 	// bind is called with the id of REGISTERED or SUBSCRIBED, before anything else is read.
 	bind func(id wamp.ID)
 
@@ -101,6 +106,7 @@ type waiter struct {
 	parts     []*Result
 	result    *Result
 	err       error
+	repeat    *repeat // nil unless err is errGone
 	done      bool
 	abandoned bool
 }
@@ -120,20 +126,28 @@ func (w *waiter) free() {
 		return
 	}
 	w.bind, w.result, w.err, w.done = nil, nil, nil, false
+	w.repeat = nil
 	w.pool.Put(w)
 }
 
-func (w *waiter) answered(s *session, m *wamp.Message, err error) bool {
+func (w *waiter) answered(s *session, request wamp.ID, m *wamp.Message, err error) bool {
 	if m != nil && progressing(m) {
 		w.addPart(s, m)
 		return true
+	}
+	if m != nil && m.Type == wamp.Error {
+		err = s.answerError(m)
+	}
+	var position *repeat
+	if s.handsBack(m, err, w.policy) {
+		position = s.addRepeat(request)
+		err = errGone
 	}
 	w.mu.Lock()
 	switch {
 	case err != nil:
 		w.err, w.done = err, true
-	case m.Type == wamp.Error:
-		w.err, w.done = s.answerError(m), true
+		w.repeat = position
 	case m.Type == wamp.Result:
 		w.result, w.done = newResult(m), true
 	case w.abandoned:
@@ -211,7 +225,7 @@ func (s *session) cancel(call wamp.ID) {
 // ask makes a request and waits for its answer. Requests that no router has begun are made again.
 func (c *Client) ask(ctx context.Context, o order, what *content, bind func(*session, wamp.ID)) (*waiter, error) {
 	for {
-		s, err := c.joined(ctx)
+		s, err := c.sessionFor(ctx, ctx, what)
 		if err != nil {
 			return nil, err
 		}
@@ -230,18 +244,19 @@ func (s *session) ask(ctx context.Context, o order, what *content, bind func(*se
 	} else {
 		w = &waiter{ready: make(chan struct{}, 1), progress: what.progress}
 	}
+	w.policy = what.policy
 	if bind != nil {
 		w.bind = func(id wamp.ID) { bind(s, id) }
 	}
 	id, err := s.ship(ctx, o, what, w)
 	if err == nil {
 		err = w.wait(ctx, s, id, o.what)
+		if err == errGone { //nolint:errorlint // it is never wrapped
+			what.repeat = w.repeat
+		}
 	}
 	if err != nil {
 		w.free()
-		if s.refusedByMove(err) {
-			return nil, errGone
-		}
 		return nil, err
 	}
 	return w, nil
@@ -249,6 +264,9 @@ func (s *session) ask(ctx context.Context, o order, what *content, bind func(*se
 
 // ship encodes a request and sends it.
 func (s *session) ship(ctx context.Context, o order, what *content, r receiver) (id wamp.ID, err error) {
+	if what.repeat != nil {
+		return s.shipRepeat(ctx, o, what, r)
+	}
 	if err := ctx.Err(); err != nil {
 		return 0, err
 	}
@@ -300,9 +318,19 @@ type async struct {
 	watch     *watch // nil: ctx never ends
 	result    *Result
 	err       error
+	// payload has the encoded arguments, in buffer where they fit.
+	payload wamp.Payload
+	buffer  []byte
 }
 
-var asyncs = sync.Pool{New: func() any { return new(async) }}
+var asyncs = sync.Pool{New: func() any { return &async{buffer: make([]byte, 0, 64)} }}
+
+// freeze copies what a repeat needs, since the program may modify the arguments once Go has returned.
+func (a *async) freeze() (err error) {
+	a.payload, a.buffer, err = a.what.payload(a.c.cfg.Serialization, a.buffer)
+	a.what = content{encoded: &a.payload, options: maps.Clone(a.what.options), policy: a.what.policy}
+	return err
+}
 
 // watch cancels a call when its context ends.
 type watch struct {
@@ -328,7 +356,7 @@ func (a *async) watched(s *session) {
 func (a *async) start() {
 	o := order{what: wamp.Call, uri: a.procedure}
 	for {
-		s, err := a.c.joined(a.ctx)
+		s, err := a.c.sessionFor(a.ctx, a.ctx, &a.what)
 		if err == nil {
 			if a.ctx.Done() != nil {
 				a.watched(s)
@@ -356,21 +384,23 @@ func (a *async) start() {
 	}
 }
 
-func (a *async) answered(s *session, m *wamp.Message, err error) bool {
+func (a *async) answered(s *session, request wamp.ID, m *wamp.Message, err error) bool {
 	if m != nil && progressing(m) {
 		return true
 	}
 	if a.watch != nil {
 		a.watch.stop()
 	}
+	if m != nil && m.Type == wamp.Error {
+		err = s.answerError(m)
+	}
 	switch {
-	case err == errGone: //nolint:errorlint // it is never wrapped
+	case s.handsBack(m, err, a.what.policy):
+		a.what.repeat = s.addRepeat(request)
 		go a.start()
 		return true
 	case err != nil:
 		a.err = err
-	case m.Type == wamp.Error:
-		a.err = s.answerError(m)
 	default:
 		a.result = newResult(m)
 	}
@@ -384,8 +414,8 @@ func (a *async) answered(s *session, m *wamp.Message, err error) bool {
 // do ends the call. It gives it back first, for the next one that the application makes in the function.
 func (a *async) do() {
 	then, result, err := a.then, a.result, a.err
-	if a.watch == nil { // which may still look at it
-		*a = async{}
+	if a.watch == nil && cap(a.buffer) <= mostKept { // a watch may still look at it
+		*a = async{buffer: a.buffer}
 		asyncs.Put(a)
 	}
 	then(result, err)

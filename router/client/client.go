@@ -254,8 +254,8 @@ func (c *Client) run(s *session) {
 			return
 		}
 		if next != nil {
+			c.replace(s, next)
 			s = next
-			c.use(s)
 			continue
 		}
 		c.report(fmt.Errorf("%s: the session ended: %w", s.Address, s.reason()))
@@ -267,20 +267,22 @@ func (c *Client) run(s *session) {
 			wait = 0
 		}
 		at := s.at
-		for s = nil; s == nil; wait = backoff/2 + rand.N(backoff/2) {
+		for ; next == nil; wait = backoff/2 + rand.N(backoff/2) {
 			if !pause(c.ctx, wait) {
 				return
 			}
 			backoff = min(2*backoff, c.cfg.MaxBackoff)
 			at = (at + 1) % len(c.cfg.Addresses)
 			var err error
-			if s, err = c.join(c.ctx, at); err != nil {
+			if next, err = c.open(c.ctx, at, 0); err != nil {
 				if c.ctx.Err() != nil {
 					return
 				}
 				c.report(fmt.Errorf("not connected: %w", err))
 			}
 		}
+		c.replace(s, next)
+		s = next
 	}
 }
 

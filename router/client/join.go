@@ -16,7 +16,7 @@ import (
 
 // roles are what this client can do (WAMP advanced profile, "Feature Announcement").
 var roles = map[string]any{
-	"caller": features("progressive_call_results", "call_canceling", "call_timeout", "caller_identification"),
+	"caller": features("progressive_call_results", "call_canceling", "call_timeout", "caller_identification", move.RepeatFeature),
 	"callee": features(
 		"progressive_call_results", "call_canceling", "caller_identification", "pattern_based_registration", "shared_registration",
 		"registration_revocation", move.OverlapFeature,

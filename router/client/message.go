@@ -211,11 +211,17 @@ type content struct {
 	passed   *Message
 	call     *CallOptions
 	publish  *PublishOptions
+	// encoded takes the place of args and kwargs if it is not nil.
+	encoded *wamp.Payload
+	policy  repeatPolicy
+	// repeat is set from when a session has handed the call back until it is sent again.
+	repeat *repeat
 }
 
 // sortedForCall is sorted for the arguments of a call.
 func sortedForCall(args []any) (content, error) {
 	c, err := sorted(args)
+	c.policy = repeatInMove
 	if c.publish != nil {
 		return c, errMisplacedOptions
 	}
@@ -286,6 +292,10 @@ func sorted(args []any) (c content, err error) {
 func (c *content) payload(f wamp.Format, buf []byte) (p wamp.Payload, _ []byte, err error) {
 	if c.passed != nil {
 		p, err = c.passed.payload.In(f)
+		return p, buf, err
+	}
+	if c.encoded != nil {
+		p, err = c.encoded.In(f)
 		return p, buf, err
 	}
 	p.Format = f

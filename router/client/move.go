@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
 	"math/rand/v2"
 	"time"
 
@@ -112,18 +111,6 @@ func (s *session) setMoved(moved bool) {
 	if stays {
 		s.c.use(s)
 	}
-}
-
-// refusedByMove reports whether an error is that of a call that still waited at the router when the session moved.
-// [Client.Go] does not repeat such a call, since it would follow later ones.
-func (s *session) refusedByMove(err error) bool {
-	answer, ok := errors.AsType[*Error](err)
-	if !ok || answer.URI != wamp.ErrUnavailable || !errors.Is(err, ErrNotExecuted) {
-		return false
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.moved
 }
 
 func (s *session) takeStep(procedure string) error {

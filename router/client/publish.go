@@ -33,7 +33,7 @@ func (c *Client) Publish(ctx context.Context, topic string, args ...any) (err er
 		return err
 	}
 	for {
-		s, err := c.joined(ctx)
+		s, err := c.sessionFor(ctx, ctx, &what)
 		if err != nil {
 			return err
 		}

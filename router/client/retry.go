@@ -20,6 +20,9 @@ const (
 	// firstRetryPause and maxRetryPause bound the back-off between two attempts of a call.
 	firstRetryPause = 20 * time.Millisecond
 	maxRetryPause   = 500 * time.Millisecond
+	// firstDeclinedPause and maxDeclinedPause bound it after no callee was available, since each attempt may visit them all.
+	firstDeclinedPause = 100 * time.Millisecond
+	maxDeclinedPause   = time.Second
 	// maxTimeoutGrace bounds how long a call waits beyond its Timeout for the router's error.
 	maxTimeoutGrace = time.Second
 )
@@ -55,6 +58,9 @@ func (c *Client) callWithOptions(ctx context.Context, procedure string, what con
 	if a.options.Retry && a.options.TransactionHash == "" {
 		a.options.TransactionHash = rand.Text()
 	}
+	if a.options.Retry {
+		a.what.policy = repeatAlways
+	}
 	a.what.call = nil
 	a.what.options = merged(a.options.options(), what.options)
 	endPatience := func() {}
@@ -85,24 +91,23 @@ func (c *Client) callWithOptions(ctx context.Context, procedure string, what con
 
 // run sends the call until it is answered or must not be repeated.
 func (a *attempts) run(ctx context.Context) (*Result, error) {
-	connecting := ctx
+	defer a.what.endRepeat()
 	lastRepeat, limited := ctx.Deadline()
-	if !limited && a.options.Retry {
+	if !limited {
 		lastRepeat = time.Now().Add(defaultRetryTime)
-		var cancel context.CancelFunc
-		connecting, cancel = context.WithDeadlineCause(ctx, lastRepeat, errCallTimeout)
-		defer cancel()
 	}
 	backoff := firstRetryPause
+	declinedBackoff := firstDeclinedPause
 	for {
-		s, err := a.c.joined(connecting)
-		if errors.Is(err, context.DeadlineExceeded) && errors.Is(context.Cause(connecting), errCallTimeout) {
-			return nil, timeoutError("not connected to a router")
-		}
+		s, err := a.connect(ctx, lastRepeat)
 		if err != nil {
 			return nil, err
 		}
+		sent := time.Now()
 		result, err := a.send(ctx, s)
+		if !limited && (errors.Is(err, errGone) || errors.Is(err, ErrUnavailable) && s.isMoving()) {
+			lastRepeat = lastRepeat.Add(time.Since(sent)) // the wait at a router that then stops does not count
+		}
 		if errors.Is(err, errGone) {
 			continue
 		}
@@ -114,11 +119,31 @@ func (a *attempts) run(ctx context.Context) (*Result, error) {
 		if time.Until(lastRepeat) < wait+firstRetryPause {
 			return nil, err
 		}
+		if errors.Is(err, ErrNoAvailableCallee) {
+			longer := declinedBackoff - mathrand.N(declinedBackoff/5)
+			wait = max(wait, min(longer, time.Until(lastRepeat)-firstDeclinedPause))
+			declinedBackoff = min(4*declinedBackoff, maxDeclinedPause)
+		}
 		if !pause(ctx, wait) {
 			return nil, ctx.Err()
 		}
 		backoff = min(2*backoff, maxRetryPause)
 	}
+}
+
+// connect returns the session for the next attempt. A call with Retry waits for a connection until lastRepeat.
+func (a *attempts) connect(ctx context.Context, lastRepeat time.Time) (*session, error) {
+	connecting := ctx
+	if _, limited := ctx.Deadline(); !limited && a.options.Retry {
+		var cancel context.CancelFunc
+		connecting, cancel = context.WithDeadlineCause(ctx, lastRepeat, errCallTimeout)
+		defer cancel()
+	}
+	s, err := a.c.sessionFor(ctx, connecting, &a.what)
+	if errors.Is(err, context.DeadlineExceeded) && errors.Is(context.Cause(connecting), errCallTimeout) {
+		return nil, timeoutError("not connected to a router")
+	}
+	return s, err
 }
 
 // send makes one attempt.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/abilities"
@@ -21,7 +22,7 @@ const parting = 2 * time.Second
 // receiver is told how a request ended: once, by the goroutine that reads, with the answer or with the reason why none
 // will come. The answer is valid until it returns. It reports whether that goroutine still is the one that reads.
 type receiver interface {
-	answered(s *session, m *wamp.Message, err error) bool
+	answered(s *session, request wamp.ID, m *wamp.Message, err error) bool
 }
 
 // session is one joined connection.
@@ -45,6 +46,9 @@ type session struct {
 	ended chan struct{} // closed when the connection is closed and all requests have ended
 	// restored is closed when each registration and subscription of earlier sessions has been requested and answered.
 	restored chan struct{}
+	// repeating is set while the session sends the repeats of the previous one. repeated is closed after that.
+	repeating atomic.Bool
+	repeated  chan struct{}
 
 	mu      sync.Mutex
 	last    wamp.ID
@@ -66,6 +70,9 @@ type session struct {
 	successor chan *session
 	// moved reports that the session takes no request but the last step of its move.
 	moved bool
+	// repeats are the calls that the session has handed back. None is added once the next session has set repeatsTaken.
+	repeats      []*repeat
+	repeatsTaken bool
 }
 
 // scratch is what encoding a message needs.
@@ -234,7 +241,7 @@ func (s *session) answer(m *wamp.Message) bool {
 	if !ok { // canceled
 		return true
 	}
-	return r.answered(s, m, nil)
+	return r.answered(s, m.Request, m, nil)
 }
 
 // goodbye takes a GOODBYE of the router: the answer to ours, or its own. Then the client goes elsewhere at once, and says
@@ -302,7 +309,9 @@ func (s *session) end(err error) {
 	if s.why == nil {
 		s.why = err
 	}
-	open, serving := s.open.empty(), s.serving.empty()
+	open := s.open
+	s.open = table[receiver]{}
+	serving := s.serving.empty()
 	s.mu.Unlock()
 	lost := ErrLost
 	switch {
@@ -314,8 +323,8 @@ func (s *session) end(err error) {
 	for _, i := range serving {
 		i.ctx.cancel(context.Canceled)
 	}
-	for _, r := range open {
-		r.answered(s, nil, lost)
+	for id, r := range open.entries {
+		r.answered(s, id, nil, lost)
 	}
 	s.leave()
 	s.c.mu.Lock()

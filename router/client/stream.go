@@ -53,7 +53,7 @@ func (w *waiter) overflow(s *session, call wamp.ID) {
 	}
 	s.cancel(call)
 	text := fmt.Sprintf("the stream was canceled because more than %d MiB of results waited for its Progress function", maxBacklog>>20)
-	w.answered(s, nil, &Error{URI: wamp.ErrCanceled, Args: []any{text}})
+	w.answered(s, call, nil, &Error{URI: wamp.ErrCanceled, Args: []any{text}})
 }
 
 // deliver passes progressive results to the Progress function. It reports false if ctx ends before the last one.

@@ -81,13 +81,18 @@ func (t *table[V]) take(id wamp.ID) (v V, ok bool) {
 
 // all yields the values, in no order.
 func (t *table[V]) all(yield func(V) bool) {
+	t.entries(func(_ wamp.ID, v V) bool { return yield(v) })
+}
+
+// entries yields the values with their ids, in no order.
+func (t *table[V]) entries(yield func(wamp.ID, V) bool) {
 	for i := range t.slots {
-		if t.slots[i].id != 0 && !yield(t.slots[i].v) {
+		if t.slots[i].id != 0 && !yield(t.slots[i].id, t.slots[i].v) {
 			return
 		}
 	}
-	for _, v := range t.rest {
-		if !yield(v) {
+	for id, v := range t.rest {
+		if !yield(id, v) {
 			return
 		}
 	}

@@ -69,6 +69,7 @@ func (r *Router) Drain(ctx context.Context) {
 	r.node.AwaitReturns(ctx)
 	r.recorder.HandOver()
 	r.settle()
+	r.http.Drain(ctx) // requests may have arrived meanwhile, since load balancers do not move open connections
 }
 
 // drainHTTP waits for the answers to HTTP requests, including those whose connection was just accepted.

@@ -80,6 +80,10 @@ func (q *request) answer(status int, parts ...[]byte) {
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Content-Length", strconv.Itoa(length))
 	q.r.LimitAnswer(q.w)
+	if q.server.cfg.Stopping() { // also if it began to stop while the request was open
+		h.Set("Connection", "close")
+		defer q.output.flush(ctx) // the router may close its connections as soon as no request is open
+	}
 	q.w.WriteHeader(status)
 	for _, part := range parts {
 		if !q.output.write(ctx, part) {

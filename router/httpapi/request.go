@@ -30,6 +30,7 @@ type request struct {
 	exchange   *exchange
 	stream     *stream        // nil unless the request is for events
 	subscriber *broker.Client // likewise
+	caller     *dealer.Client // nil unless the request waits for the only answer to a call
 	results    *resultStream  // nil unless the request is a streamed call
 	session    *session.Session
 	// lasting is set for a stream or a batch, which ends where a session would: when it is killed or its token expires.
@@ -218,9 +219,26 @@ func (q *request) wait() *answer {
 		}
 		return nil
 	case <-q.server.stop:
-		q.refuse(http.StatusServiceUnavailable, wamp.ErrCanceled, errStopped.Error())
-		return nil
+		return q.lastAnswer()
 	}
+}
+
+// lastAnswer is wait at the end of a drain. A call that still waits for a callee is refused as not executed.
+func (q *request) lastAnswer() *answer {
+	if q.caller != nil {
+		q.caller.RefuseWaitingCalls(stoppingText)
+	}
+	select {
+	case a := <-q.exchange.answers:
+		if a.error != wamp.ErrUnavailable {
+			return a
+		}
+		q.retryAfter(time.Second)
+		q.answer(http.StatusServiceUnavailable, errorParts(a.error, a.payload)...) // also in the form of Crossbar.io
+	default:
+		q.refuse(http.StatusServiceUnavailable, wamp.ErrCanceled, errStopped.Error())
+	}
+	return nil
 }
 
 // withTrace adds the context of the client's trace to the options, which callees and subscribers get (W3C Trace Context).
@@ -278,10 +296,10 @@ func (q *request) call(in *input) {
 		}
 		return
 	}
-	caller := q.startCall(in)
+	q.caller = q.startCall(in)
 	a := q.wait()
 	if a == nil {
-		caller.Leave() // interrupts the callee
+		q.caller.Leave() // interrupts the callee
 		q.server.failures.Add(1)
 		return
 	}

@@ -70,8 +70,8 @@ type Server struct {
 	open      atomic.Int64
 	// leave is closed when event streams end, since their clients connect again, and stop when all open
 	// requests must end.
-	leave, stop chan struct{}
-	once        sync.Once
+	leave, stop         chan struct{}
+	leaveOnce, stopOnce sync.Once
 	// refusing ends when no further streamed call may begin.
 	refusing      context.Context
 	beginRefusing context.CancelFunc
@@ -99,14 +99,14 @@ const (
 )
 
 // Drain ends event streams and waits until no request is open. When ctx ends, the remaining ones are answered
-// with an error. It is called once.
+// with an error. It can be called again for later requests.
 func (s *Server) Drain(ctx context.Context) {
 	s.RefuseStreamedCalls()
-	s.once.Do(func() { close(s.leave) })
+	s.leaveOnce.Do(func() { close(s.leave) })
 	if s.awaitNone(ctx) {
 		return
 	}
-	close(s.stop)
+	s.stopOnce.Do(func() { close(s.stop) })
 	last, cancel := context.WithTimeout(context.Background(), stopWait)
 	defer cancel()
 	s.awaitNone(last)

@@ -33,6 +33,8 @@ type callExtras struct {
 	span     *tracing.Span      // nil if the call is not sampled
 	wake     context.CancelFunc // wakes the reading goroutine, which waits for memory
 	traceID  [16]byte           // zero without one
+	// inheritedSince is nil unless the call repeats one that a move has handed back. It never changes.
+	inheritedSince *time.Time
 }
 
 // timeoutGrace is added to the timeout of a call whose callee enforces the timeout itself: the call

@@ -19,12 +19,18 @@ func (cl *callerSide) TimeoutOf(m *wamp.Message) time.Duration {
 	return timeout
 }
 
-// RefuseCall answers a CALL with an error in place of Call, and counts it.
-func (cl *callerSide) RefuseCall(m *wamp.Message, uri, text string) {
-	c := call{client: cl, request: m.Request, figures: cl.figuresOf(m.URI), since: backlog.Now()}
+// unhandledCall returns the call for a CALL that is about to be refused with an error URI.
+func (cl *callerSide) unhandledCall(m *wamp.Message, uri string) *call {
+	c := &call{client: cl, request: m.Request, figures: cl.figuresOf(m.URI), since: backlog.Now()}
 	if !isMeta(m.URI) && (uri != wamp.ErrUnavailable || !cl.session.RepeatsCalls()) { // a repeated call has not failed
 		c.uri = m.URI
 	}
+	return c
+}
+
+// RefuseCall answers a CALL with an error in place of Call, and counts it.
+func (cl *callerSide) RefuseCall(m *wamp.Message, uri, text string) {
+	c := cl.unhandledCall(m, uri)
 	a := notExecuted(uri, text)
 	switch uri {
 	case wamp.ErrCanceled:
@@ -55,23 +61,12 @@ func (cl *callerSide) RefuseLimitedWaits(text string) {
 
 // refuseWithdrawn refuses each open call for whose number withdraw reports true.
 func (cl *callerSide) refuseWithdrawn(text string, withdraw func(call uint64) bool) {
-	var open []*call
-	cl.mu.Lock()
-	for _, c := range cl.calls.Ascending() {
-		if c.Open() {
-			open = append(open, c)
-		}
-	}
-	cl.mu.Unlock()
-	for _, c := range open {
-		if !withdraw(c.sentNumber.Load()) || !c.endSilently() {
-			continue
-		}
+	for _, c := range cl.withdrawCalls(withdraw) {
 		refused := call{client: cl, request: c.request, extras: c.extras, figures: c.figures, since: c.since}
 		if !cl.session.RepeatsCalls() { // a repeated call has not failed
 			refused.uri = c.uri
 		}
-		refused.finish(notExecuted(wamp.ErrUnavailable, text))
+		refused.finish(cl.handedBack(text))
 		cl.callEnded()
 	}
 }

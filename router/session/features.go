@@ -46,6 +46,8 @@ const (
 
 	// CalleeOverlappingMoves states that the client still answers the invocations of a session that has moved.
 	CalleeOverlappingMoves
+	// CallerOrderedRepeats states that the client repeats the calls that a move hands back, in order and before new ones.
+	CallerOrderedRepeats
 )
 
 // Has reports whether the set contains all of f.
@@ -62,6 +64,7 @@ var clientFeatures = map[string]map[string]Features{
 		"call_timeout":                 CallerTimeout,
 		"caller_identification":        CallerIdentification,
 		"payload_passthru_mode":        CallerPPT,
+		move.RepeatFeature:             CallerOrderedRepeats,
 	},
 	"callee": {
 		"progressive_call_results":     CalleeProgressiveResults,

@@ -66,6 +66,8 @@ func (basicCaller) Copy() (wamp.Payload, bool) { return wamp.Payload{}, false }
 
 func (basicCaller) Waited(string, wamp.Dict, time.Time) {}
 
+func (basicCaller) InheritedSince() time.Time { return time.Time{} }
+
 func (basicCaller) TimeoutLeft() uint32 { return 0 }
 
 func (basicCaller) Is(wamp.ID) bool { return false }

@@ -171,6 +171,7 @@ func (queues *realmQueues) newWaitState(r *routing) *waitState {
 	s := &waitState{queues: queues, timeout: r.timeout}
 	s.Position = cmp.Or(r.number, queues.x.last.Add(1))
 	s.Redelivery = r.lost > 0 || len(r.skip.Tried) > 0 && r.number == 0
+	s.Since = r.dealerCall().InheritedSince()
 	s.AddAbsent(r.holdUsed)
 	// A call that was lost stays behind its caller's marks, but holds up none of the caller's waiting calls.
 	if r.order != nil && r.lost == 0 {

@@ -45,6 +45,8 @@ type Caller interface {
 	Copy() (wamp.Payload, bool)
 	// Waited records that the call has waited in a queue.
 	Waited(uri string, details wamp.Dict, since time.Time)
+	// InheritedSince returns when the call began at a router that has handed it back in a move, or the zero time.
+	InheritedSince() time.Time
 	// TimeoutLeft returns the milliseconds that are left of Call.Timeout, or 0 if they are not known.
 	TimeoutLeft() uint32
 	// Is reports whether the caller's session has this id.

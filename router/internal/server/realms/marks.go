@@ -21,6 +21,8 @@ const (
 	successorMarks markKind = " successors"
 	// movingMarks have the id of each session in moves.sessions.
 	movingMarks markKind = " moving"
+	// ageMarks have the id of a successor, and as their details the ages of the calls that it is to repeat.
+	ageMarks markKind = " ages"
 )
 
 func markKey(session wamp.ID) string { return strconv.FormatUint(uint64(session), 10) }
@@ -34,8 +36,13 @@ func (r *Set) marks(in *Realm, kind markKind) *cluster.Realm {
 
 // mark adds a mark that names the session, and returns the function that removes it.
 func (h *handler) mark(kind markKind, key string) (remove func()) {
+	return h.markWith(kind, key, nil)
+}
+
+// markWith is mark with details, which are a CBOR dictionary.
+func (h *handler) markWith(kind markKind, key string, details []byte) (remove func()) {
 	id := wamp.RandomID()
-	h.set.marks(h.realm, kind).Joined(&cluster.SessionInfo{Session: id, AuthID: key, AuthRole: markKey(h.session.ID)})
+	h.set.marks(h.realm, kind).Joined(&cluster.SessionInfo{Session: id, AuthID: key, AuthRole: markKey(h.session.ID), Details: string(details)})
 	return func() { h.set.Node.CloseSession(id) }
 }
 

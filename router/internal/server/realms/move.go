@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/base/ages"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/departure"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
 	"github.com/wamp-operator/wamp-operator/router/session"
@@ -38,7 +39,7 @@ type moveState struct {
 	prepared atomic.Bool
 	// begun is set by the call of move.Procedure. It belongs to the goroutine that reads the connection.
 	begun bool
-	// done is closed when that call is answered.
+	// done is closed when that call is answered, and the router of the successor needs nothing more from this one.
 	done chan struct{}
 }
 
@@ -94,10 +95,14 @@ func (m *mover) Open() (calls, invocations int) {
 
 // canMove reports whether the client has a successor, and only invocations can still delay its move.
 //
-// A waiting call delays the move, since it might be refused at the deadline and repeated after the successor's calls. A call
-// whose wait spec.queue ends earlier does not, because the caller of an overloaded pool always has such calls; see endWaits.
+// Unless the client repeats calls in order, a waiting call delays the move, since it might be refused at the deadline and
+// repeated after the successor's calls. A call whose wait spec.queue ends earlier does not, because the caller of an overloaded
+// pool always has such calls; see endWaits.
 func (m *mover) canMove() bool {
-	return m.state != nil && m.state.prepare.Load() != 0 && time.Now().Before(m.lastStart) && !m.handler.dealer.CallsWaitUntil(m.lastStart)
+	if m.state == nil || m.state.prepare.Load() == 0 || !time.Now().Before(m.lastStart) {
+		return false
+	}
+	return m.handler.session.Has(session.CallerOrderedRepeats) || !m.handler.dealer.CallsWaitUntil(m.lastStart)
 }
 
 // overlapping returns the invocations that may finish in this session while the successor gets new ones. A session with a
@@ -185,7 +190,7 @@ func (h *handler) handleMove(state *moveState, m *wamp.Message) bool {
 	isCall := m.Type == wamp.Call && !h.session.Continues()
 	switch {
 	case isCall && state.begun:
-		h.dealer.RefuseCall(m, wamp.ErrUnavailable, movedText)
+		h.dealer.HandBackCall(m, movedText)
 	case isCall && move.IsProcedure(m.URI):
 		h.takeStep(state, m)
 	case state.begun && m.Type == wamp.Publish:
@@ -205,9 +210,12 @@ func (h *handler) takeStep(state *moveState, m *wamp.Message) {
 	case m.URI == move.PrepareProcedure && state.prepare.CompareAndSwap(0, uint64(m.Request)):
 	case m.URI == move.Procedure && state.prepared.Load():
 		state.begun = true
-		h.moveOut()
+		endOffer := h.moveOut()
 		h.answerStep(m.Request)
-		close(state.done)
+		go func() {
+			endOffer()
+			close(state.done)
+		}()
 	default:
 		h.session.Refuse(wamp.Call, m.Request, wamp.ErrInvalidArgument,
 			"call "+move.PrepareProcedure+" once, and "+move.Procedure+" after its result")
@@ -215,14 +223,21 @@ func (h *handler) takeStep(state *moveState, m *wamp.Message) {
 }
 
 // moveOut ends all of the session but its open calls and invocations. It returns when no request of the successor can
-// overtake one of this session.
-func (h *handler) moveOut() {
+// overtake one of this session. The result is that of offerAges.
+func (h *handler) moveOut() (endOffer func()) {
 	h.session.Via().BeforeWait()
-	h.endWaits()
+	var handedBack []ages.Call
+	if h.session.Has(session.CallerOrderedRepeats) {
+		handedBack = h.handBackCalls()
+	} else {
+		h.endWaits()
+	}
 	ctx, cancel := context.WithTimeout(h.session.Context(), otherRoutersWait)
 	defer cancel()
 	h.unwatchSilence()
-	h.addMoving(h.successors(ctx))
+	successors := h.successors(ctx)
+	endOffer = h.offerAges(handedBack, successors)
+	h.addMoving(successors)
 	h.noteEnding("")
 	h.unlist(func() {
 		if !h.Awaited() {
@@ -232,6 +247,7 @@ func (h *handler) moveOut() {
 	h.broker.Leave()
 	h.realm.Cluster.AwaitDelivery(onLeave, true)
 	h.awaitOnLeave(ctx)
+	return endOffer
 }
 
 // endWaits waits a moment for the session's calls to reach a callee. It then refuses those whose wait spec.queue limits,

@@ -97,7 +97,7 @@ func (h *handler) withdraw() {
 // open instead, like those that cross GOODBYE on the connection, and the client repeats them.
 func (h *handler) dropCall(m *wamp.Message) {
 	if !h.goClient && !h.session.Continues() && h.session.Open() {
-		h.dealer.RefuseCall(m, wamp.ErrUnavailable, droppedText)
+		h.dealer.HandBackCall(m, droppedText)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/ages"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -34,6 +35,12 @@ type succession struct {
 	unmark func()
 	// stop ends the goroutine that watches the predecessor.
 	stop context.CancelFunc
+
+	// received sets ages. From then on, ages and repeated belong to the goroutine that reads the connection.
+	received sync.Once
+	ages     ages.List
+	// repeated reports that all further calls of the session are new.
+	repeated bool
 }
 
 // successionOf returns nil unless a HELLO names a session of the same client at another router that stops.
@@ -68,7 +75,11 @@ func (h *handler) beginSuccession() {
 	s.stop = cancel
 	go func() {
 		defer cancel()
-		h.endWait(h.awaitPredecessor(ctx))
+		left := h.awaitPredecessor(ctx)
+		h.endWait(left)
+		if left {
+			s.received.Do(h.receiveAges)
+		}
 		unmark()
 		h.set.mu.Lock()
 		defer h.set.mu.Unlock()

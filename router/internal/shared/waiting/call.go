@@ -44,9 +44,14 @@ type Call struct {
 	// here, before it ever waited, so that it has no earlier Position to be sorted by. It never changes.
 	Redelivery bool
 	// Since is when it first waited. It cannot serve as an order: a call that was refused begins to wait after later ones.
+	// It is set before the first Machine.Add only for a call that inherits its age (age.go). No such call is older than an
+	// earlier call of its caller.
 	Since time.Time
 	// Size is its size in bytes. It must not change while the call waits.
 	Size int
+
+	// lead is by how much its rank is below Position. It is 0 unless the call inherits its age, and never changes.
+	lead uint64
 
 	// queue and lane are both nil, or lane belongs to queue and lane.calls[index] is this call.
 	queue *Queue
@@ -72,10 +77,12 @@ type Call struct {
 	// needsCredit is set once the call has been in ForRoom, or was held with more than CreditBytes of other calls. From
 	// then on it is sent only for a credit. Otherwise a whole backlog would travel to each new callee and back.
 	needsCredit bool
+	// begun is set by the first Machine.Add.
+	begun bool
 }
 
 // compare is the order in which waiting calls are sent: redeliveries first, since they were made first, and
-// then by position. Lanes and chains use it, and these rules depend on it:
+// then by rank, which is the position unless a call inherits its age. Lanes and chains use it, and these rules depend on it:
 //
 //   - It must not change for two calls while they wait, because lanes and chains are sorted by it.
 //   - Two calls of one caller must keep the order in which they were made, unless a callee had one of
@@ -95,13 +102,17 @@ type Call struct {
 //     find its first call. The first call of a new lane costs O(callees) (Queue.cover).
 func compare(a, b *Call) int {
 	switch {
-	case a.Redelivery == b.Redelivery:
-		return cmp.Compare(a.Position, b.Position)
-	case a.Redelivery:
+	case a.Redelivery && !b.Redelivery:
 		return -1
+	case b.Redelivery && !a.Redelivery:
+		return 1
+	case a.rank() != b.rank():
+		return cmp.Compare(a.rank(), b.rank())
 	}
-	return 1
+	return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Position, b.Position))
 }
+
+func (c *Call) rank() uint64 { return c.Position - c.lead }
 
 // State returns what the call waits for.
 func (c *Call) State() State {

@@ -112,15 +112,13 @@ func TestQueuedCallsKeepTheirOrderInAMove(t *testing.T) {
 		p.run(t, func(t *testing.T, caller *client.Client, arrived *recorder) {
 			var open sync.WaitGroup
 			window := make(chan struct{}, 3*placesOfWorker)
-			waitsLong := 2*p.takes > time.Second
 			for n := range int(busyTime / p.interval()) {
 				window <- struct{}{}
 				open.Add(1)
 				caller.Go(t.Context(), func(_ *client.Result, err error) {
 					defer open.Done()
 					<-window
-					mayFail := waitsLong && errors.Is(err, client.ErrNotExecuted)
-					if err != nil && !mayFail {
+					if err != nil {
 						t.Errorf("call %d: %v", n, err)
 					}
 				}, "jobs.work", n)
@@ -139,21 +137,21 @@ func TestNoQueuedCallFollowsTheOnLeaveOfAMovedCaller(t *testing.T) {
 	documents := routertest.OpenRealm + routertest.Service("jobs", "invoke: roundrobin, concurrency: 1, queue: {timeout: 10s}")
 	routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
 		left := c.Join(2).Listen("wamp.session.on_leave", nil)
-		register(t, dial(t, virtual(c, 2)), "jobs.work", func(context.Context, *client.Invocation) (any, error) {
-			if len(left) > 0 {
+		caller := dial(t, virtual(c, 0, 1))
+		first := fmt.Sprint(caller.Session().ID)
+		register(t, dial(t, virtual(c, 2)), "jobs.work", func(_ context.Context, call *client.Invocation) (any, error) {
+			if len(left) > 0 && fmt.Sprint(call.Details()["caller"]) == first {
 				t.Error("a call arrived after its caller's on_leave")
 			}
 			time.Sleep(3 * time.Second)
 			return nil, nil
-		})
-		caller := dial(t, virtual(c, 0, 1))
+		}, client.Options{"disclose_caller": true})
 		var open sync.WaitGroup
 		for range 3 {
 			open.Add(1)
-			// Call would repeat a refused call in the successor.
 			caller.Go(t.Context(), func(_ *client.Result, err error) {
 				defer open.Done()
-				if err != nil && !errors.Is(err, client.ErrNotExecuted) {
+				if err != nil {
 					t.Error(err)
 				}
 			}, "jobs.work")

@@ -1,0 +1,98 @@
+// Package ages lets the calls that a move hands back keep their age, so that they do not start last in their queue again.
+//
+// The stopping router lists the URI and the age of each such call, and sends the list to the router of the successor. The
+// first calls of the successor inherit these ages, as long as their URIs follow the list. The client never sees the list.
+// So it gets only the positions that it has given up: each once, for the same URI, and for a short time.
+package ages
+
+import (
+	"slices"
+	"time"
+
+	"github.com/fxamacker/cbor/v2"
+)
+
+const (
+	// maxRuns bounds the size of a list. The youngest calls of a longer one lose their age.
+	maxRuns = 4096
+	// precision is the inverse of the part of its age that a call may lose by sharing a run.
+	precision = 200
+	// life is how long a list can be used.
+	life = 10 * time.Second
+)
+
+// Call is a call that was handed back.
+type Call struct {
+	URI string
+	// Since is when its first router got it.
+	Since time.Time
+}
+
+// message is an encoded list. Routers of different releases exchange it. It has no time of day, since clocks may differ.
+type message struct {
+	Runs []run `cbor:"runs"`
+}
+
+// run stands for consecutive calls with one URI, and has the age of the last one.
+type run struct {
+	URI   []byte        `cbor:"1,keyasint"` // it may be cut within a character
+	Calls int           `cbor:"2,keyasint"`
+	Age   time.Duration `cbor:"3,keyasint"`
+}
+
+// Encode sorts calls by age, and returns their list as a CBOR dictionary.
+func Encode(calls []Call, now time.Time) []byte {
+	slices.SortStableFunc(calls, func(a, b Call) int { return a.Since.Compare(b.Since) })
+	var runs []run
+	var youngest time.Duration // that the last run may take
+	for _, c := range calls {
+		age := now.Sub(c.Since)
+		if len(runs) == 0 || string(runs[len(runs)-1].URI) != c.URI || age < youngest {
+			if len(runs) == maxRuns {
+				break
+			}
+			runs = append(runs, run{URI: []byte(c.URI)})
+			youngest = age - age/precision
+		}
+		last := &runs[len(runs)-1]
+		last.Calls++
+		last.Age = age
+	}
+	encoded, err := cbor.Marshal(message{runs})
+	if err != nil {
+		panic(err) // numbers and bytes can always be encoded
+	}
+	return encoded
+}
+
+// List has the ages that a successor has not used yet. The zero value is empty.
+type List struct {
+	runs     []run
+	received time.Time
+}
+
+// Decode returns the list that another router has encoded a moment ago.
+func Decode(encoded []byte, now time.Time) (List, error) {
+	var m message
+	if err := cbor.Unmarshal(encoded, &m); err != nil {
+		return List{}, err
+	}
+	return List{runs: m.Runs, received: now}, nil
+}
+
+// Take returns when the next call of the successor began, or the zero time for a new call. It drops the entries before the
+// one that it uses, whose calls the client has given up. A new call empties the list. So no call of a session is older
+// than an earlier one, which it would overtake.
+func (l *List) Take(uri string, now time.Time) time.Time {
+	at := slices.IndexFunc(l.runs, func(r run) bool { return r.Calls > 0 && string(r.URI) == uri })
+	if at < 0 || now.Sub(l.received) > life {
+		l.runs = nil
+		return time.Time{}
+	}
+	l.runs = l.runs[at:]
+	l.runs[0].Calls--
+	return l.received.Add(-l.runs[0].Age)
+}
+
+// Empty reports whether Take will return no further age.
+func (l *List) Empty() bool { return len(l.runs) == 0 }

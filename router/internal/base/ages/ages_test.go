@@ -1,0 +1,75 @@
+package ages
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+)
+
+// The clocks of the two routers differ.
+var (
+	sent     = time.Unix(1000, 0)
+	received = time.Unix(5000, 0)
+)
+
+func transfer(t *testing.T, calls []Call) List {
+	t.Helper()
+	list, err := Decode(Encode(calls, sent), received)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return list
+}
+
+func TestSuccessorGetsOnlyThePositionsOfItsPredecessor(t *testing.T) {
+	for _, test := range []struct {
+		name string
+		// uris has one letter for each call, and want its age in seconds.
+		uris  string
+		after time.Duration
+		want  []int
+	}{
+		{"all calls, and one more", "aabaa", 0, []int{9, 9, 5, 2, 0}},
+		{"the first calls were canceled", "baa", 0, []int{5, 2, 0}},
+		{"another order", "aaab", 0, []int{9, 9, 2, 0}},
+		{"a new call comes first", "ca", 0, []int{0, 0}},
+		{"too late", "a", life + 1, []int{0}},
+	} {
+		ago := func(seconds time.Duration) time.Time { return sent.Add(-seconds * time.Second) }
+		list := transfer(t, []Call{{"b", ago(5)}, {"a", ago(2)}, {"a", ago(9)}, {"a", ago(9)}})
+		got := make([]int, len(test.uris))
+		for i, uri := range test.uris {
+			if since := list.Take(string(uri), received.Add(test.after)); !since.IsZero() {
+				got[i] = int(received.Sub(since).Seconds())
+			}
+		}
+		if !slices.Equal(got, test.want) {
+			t.Errorf("%s: got the ages %v, want %v", test.name, got, test.want)
+		}
+	}
+}
+
+func TestLargeBacklogKeepsItsAges(t *testing.T) {
+	var calls []Call
+	for age := time.Minute; age > 0; age -= time.Millisecond {
+		calls = append(calls, Call{"a", sent.Add(-age)})
+	}
+	list := transfer(t, calls)
+	for _, c := range calls {
+		want := sent.Sub(c.Since)
+		if got := received.Sub(list.Take("a", received)); got > want || got < want*99/100 {
+			t.Fatalf("a call of the age %v inherits %v", want, got)
+		}
+	}
+}
+
+func TestListIsBounded(t *testing.T) {
+	var calls []Call
+	for n := range 2 * maxRuns {
+		calls = append(calls, Call{fmt.Sprint(n), sent})
+	}
+	if got := len(transfer(t, calls).runs); got != maxRuns {
+		t.Errorf("the list has %d runs, want %d", got, maxRuns)
+	}
+}

@@ -1,0 +1,27 @@
+package waiting
+
+import (
+	"testing"
+	"time"
+)
+
+// A call begins to wait every 5 ms, for an hour.
+func TestInheritedAgeRanksBehindAllOlderCalls(t *testing.T) {
+	t.Parallel()
+	const every = 5 * time.Millisecond
+	const last = uint64(time.Hour / every)
+	at := func(position uint64) time.Time { return time.Unix(1, 0).Add(time.Duration(position) * every) }
+	var line timeline
+	for position := range last {
+		line.note(position, at(position))
+	}
+	if len(line.samples) > maxSamples {
+		t.Errorf("the timeline has %d samples, want at most %d", len(line.samples), maxSamples)
+	}
+	for younger := uint64(1); younger < last; younger += 1 + younger/10 {
+		peer := last - younger
+		if rank := line.rank(last, at(peer), at(last)); rank <= peer || rank > peer+2+younger*3/100 {
+			t.Errorf("a call as old as that at %d of %d has the rank %d", peer, last, rank)
+		}
+	}
+}

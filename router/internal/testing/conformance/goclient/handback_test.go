@@ -1,0 +1,293 @@
+package goclient_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+)
+
+// batchStage has three routers, and a worker at the last one that runs one call at a time.
+type batchStage struct {
+	*routertest.Cluster
+	t       *testing.T
+	arrived recorder
+	open    sync.WaitGroup
+}
+
+func runBatchStage(t *testing.T, fields string, takes time.Duration, test func(*batchStage)) {
+	documents := routertest.OpenRealm + "  http: {}\n" + routertest.Service("jobs", "invoke: roundrobin, concurrency: 1, "+fields)
+	routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+		s := &batchStage{Cluster: c, t: t}
+		register(t, dial(t, virtual(c, 2, 0)), "jobs.work", func(_ context.Context, call *client.Invocation) (any, error) {
+			s.arrived.add(&call.Message)
+			time.Sleep(takes)
+			return nil, nil
+		})
+		test(s)
+		s.open.Wait()
+	})
+}
+
+// begin makes a call that must succeed.
+func (s *batchStage) begin(caller *client.Client, args ...any) {
+	s.open.Add(1)
+	caller.Go(context.Background(), func(_ *client.Result, err error) {
+		defer s.open.Done()
+		if err != nil {
+			s.t.Error(err)
+		}
+	}, "jobs.work", args...)
+}
+
+// expect waits for the answers, and checks that the numbers below n have arrived in order.
+func (s *batchStage) expect(n int) {
+	s.t.Helper()
+	s.open.Wait()
+	got := s.arrived.all()
+	if len(got) != n || !slices.IsSorted(got) || len(slices.Compact(slices.Clone(got))) != n {
+		s.t.Errorf("the calls arrived in the order %v, want each of %d once and in order", got, n)
+	}
+}
+
+// The batch outlasts drainTimeout, and the time for which Retry repeats a call.
+func TestBatchSurvivesARolloutOfAllRouters(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		queue   string
+		calls   int
+		options []any
+	}{
+		"a thousand calls": {calls: 1000},
+		"long calls":       {queue: "queue: {timeout: 2m}", calls: 12},
+		"Retry":            {queue: "queue: {timeout: 2m}", calls: 60, options: []any{client.CallOptions{Retry: true}}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			runBatchStage(t, test.queue, time.Minute/time.Duration(test.calls), func(s *batchStage) {
+				caller := dial(s.t, virtual(s.Cluster, 0, 1, 2))
+				args := append([]any{0}, test.options...)
+				for n := range test.calls {
+					args[0] = n // a program may reuse its arguments
+					s.begin(caller, args...)
+					time.Sleep(time.Millisecond)
+				}
+				time.Sleep(11 * time.Second)
+				for router := range s.Size() {
+					s.Restart(router)
+				}
+				s.expect(test.calls)
+			})
+		})
+	}
+}
+
+// The calls of four callers take turns in one backlog. Two moves change nothing, so no call times out because of them.
+func TestRepeatedCallsKeepTheirPositionAmongOthers(t *testing.T) {
+	t.Parallel()
+	for _, queue := range []string{"", "queue: {timeout: 15s}"} {
+		runBatchStage(t, queue, 400*time.Millisecond, func(s *batchStage) {
+			var callers []*client.Client
+			for _, routers := range [][]int{{0, 1, 2}, {1, 2}, {0, 1, 2}, {2}} {
+				callers = append(callers, dial(s.t, virtual(s.Cluster, routers...)))
+			}
+			const calls = 32
+			for n := range calls {
+				s.begin(callers[n%len(callers)], n)
+				time.Sleep(70 * time.Millisecond)
+			}
+			<-s.Drain(0)
+			<-s.Drain(1)
+			s.expect(calls)
+		})
+	}
+}
+
+func TestRepeatedCallDoesNotProlongTheHoldOfOthers(t *testing.T) {
+	t.Parallel()
+	runBatchStage(t, "hold: 6s", 0, func(s *batchStage) {
+		for router := range 2 {
+			caller := dial(s.t, virtual(s.Cluster, router, 1))
+			s.open.Go(func() {
+				began := time.Now()
+				_, err := caller.Call(s.t.Context(), "jobs.absent")
+				if took := time.Since(began); !errors.Is(err, client.ErrNoSuchProcedure) || took.Truncate(time.Second) != 6*time.Second {
+					s.t.Errorf("the caller at router %d got %v after %v", router, err, took)
+				}
+			})
+			time.Sleep(100 * time.Millisecond)
+		}
+		time.Sleep(2 * time.Second)
+		<-s.Drain(0)
+	})
+}
+
+// Without a backlog the client does not move. It repeats the calls that the router has held before its GOODBYE.
+func TestHeldCallsKeepTheirOrderWithoutAMove(t *testing.T) {
+	t.Parallel()
+	runBatchStage(t, "", 100*time.Millisecond, func(s *batchStage) {
+		caller := dial(s.t, virtual(s.Cluster, 0, 1))
+		stopped := s.Drain(0)
+		time.Sleep(980 * time.Millisecond) // the router sends its clients away after a second
+		s.begin(caller, 0)
+		time.Sleep(40 * time.Millisecond)
+		const calls = 50
+		for n := 1; n < calls; n++ {
+			s.begin(caller, n)
+			time.Sleep(2 * time.Millisecond)
+		}
+		<-stopped
+		s.expect(calls)
+	})
+}
+
+// Some call is canceled in each phase of the move.
+func TestCanceledCallsHoldUpNoRepeat(t *testing.T) {
+	t.Parallel()
+	runBatchStage(t, "", 3*time.Second, func(s *batchStage) {
+		s.Net.SetDelay(5*time.Millisecond, 0)
+		caller := dial(s.t, virtual(s.Cluster, 0, 1))
+		s.begin(caller, 0)
+		for n := range 200 {
+			ctx, cancel := context.WithTimeout(s.t.Context(), time.Second+time.Duration(n)*3*time.Millisecond)
+			s.open.Add(1)
+			caller.Go(ctx, func(_ *client.Result, err error) {
+				defer s.open.Done()
+				defer cancel()
+				if !errors.Is(err, context.DeadlineExceeded) {
+					s.t.Errorf("call %d: %v, want the error of its context", n, err)
+				}
+			}, "jobs.work", -1)
+		}
+		s.begin(caller, 1)
+		<-s.Drain(0)
+		s.begin(caller, 2)
+		s.expect(3)
+	})
+}
+
+// The clients of 0.8.0 would repeat the calls in any order.
+func TestCallerWithoutTheFeatureKeepsItsWaitingCalls(t *testing.T) {
+	t.Parallel()
+	runBatchStage(t, "", time.Second, func(s *batchStage) {
+		caller := s.JoinWith(0, map[string]any{"authextra": map[string]any{move.AbleKey: true}})
+		caller.Expect(move.NoticeSubscription, func(*wamptest.Message) {})
+		const calls = 8
+		var answers []<-chan *wamptest.Message
+		for n := range calls {
+			answers = append(answers, caller.StartCall("jobs.work", n))
+		}
+		stopped := s.Drain(0)
+		time.Sleep(1500 * time.Millisecond)
+		for _, step := range []string{move.PrepareProcedure, move.Procedure} {
+			if _, err := caller.Call(step); err != nil {
+				s.t.Errorf("%s: %v", step, err)
+			}
+		}
+		for n, answer := range answers {
+			if _, err := caller.Await(answer); err != nil {
+				s.t.Errorf("call %d: %v", n, err)
+			}
+		}
+		<-stopped
+		s.expect(calls)
+	})
+}
+
+func TestCallPausesLongerWhenAllWorkersDecline(t *testing.T) {
+	t.Parallel()
+	documents := routertest.OpenRealm + routertest.Service("jobs", "invoke: roundrobin, reroute: true")
+	routertest.Run(t, routertest.Config{Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+		attempts := make(chan time.Time, 100)
+		register(t, dial(t, virtual(c, 0)), "jobs.work", func(context.Context, *client.Invocation) (any, error) {
+			attempts <- time.Now()
+			return nil, client.ErrUnavailable
+		})
+		_, err := dial(t, virtual(c, 0)).Call(t.Context(), "jobs.work", client.CallOptions{Retry: true})
+		if !errors.Is(err, client.ErrNoAvailableCallee) || len(attempts) < 11 || len(attempts) > 15 {
+			t.Fatalf("got %v after %d attempts, want no_available_callee after 11 to 15", err, len(attempts))
+		}
+		for previous := <-attempts; len(attempts) > 0; {
+			next := <-attempts
+			if pause := next.Sub(previous); pause > time.Second+10*time.Millisecond {
+				t.Errorf("the client has paused for %v", pause)
+			}
+			previous = next
+		}
+	})
+}
+
+// This is the recipe of docs/scaling.md. All workers are at the router that stops, each time.
+func TestWorkersThatLimitThemselvesLoseNoStream(t *testing.T) {
+	t.Parallel()
+	documents := routertest.OpenRealm + routertest.Service("pool", overlappingPool+", reroute: true")
+	routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+		var declined atomic.Int64
+		for _, limit := range []int{3, 12} {
+			places := make(chan struct{}, limit)
+			register(t, dial(t, virtual(c, 0, 1, 2)), "pool.answer", func(ctx context.Context, call *client.Invocation) (any, error) {
+				select {
+				case places <- struct{}{}:
+					defer func() { <-places }()
+					return streamTokens(ctx, call)
+				default:
+					declined.Add(1)
+					return nil, client.ErrUnavailable
+				}
+			})
+		}
+		caller := dial(t, virtual(c, 2, 0))
+		var open sync.WaitGroup
+		open.Go(func() {
+			for n := range 150 {
+				open.Go(func() {
+					if err := readTokens(t.Context(), caller, n%7 == 0); err != nil {
+						t.Errorf("stream %d: %v", n, err)
+					}
+				})
+				time.Sleep(250 * time.Millisecond)
+			}
+		})
+		time.Sleep(6 * time.Second)
+		for router := range c.Size() {
+			c.Restart(router)
+		}
+		open.Wait()
+		if declined.Load() == 0 {
+			t.Error("no worker has reached its limit")
+		}
+	})
+}
+
+func streamTokens(ctx context.Context, call *client.Invocation) (any, error) {
+	var tokens int
+	err := call.Decode(&tokens)
+	for token := 0; token < tokens && err == nil; token++ {
+		time.Sleep(300 * time.Millisecond)
+		err = call.Progress(ctx, token)
+	}
+	return nil, err
+}
+
+// readTokens reads a stream of 0.3 s, or a long one of 12 s.
+func readTokens(ctx context.Context, caller *client.Client, long bool) error {
+	want := 1
+	if long {
+		want = 40
+	}
+	got := 0
+	_, err := caller.Call(ctx, "pool.answer", want, client.Progress(func(*client.Result) { got++ }), client.CallOptions{Retry: true})
+	if err == nil && got != want {
+		return fmt.Errorf("got %d of %d tokens", got, want)
+	}
+	return err
+}

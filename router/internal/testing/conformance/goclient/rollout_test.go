@@ -1,0 +1,185 @@
+package goclient_test
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+)
+
+var (
+	rolloutSeeds = flag.Uint64("rollout.seeds", 4, "how many rollouts to generate")
+	firstRollout = flag.Uint64("rollout.first", 1, "the seed of the first rollout")
+)
+
+// rolloutPlan is a pool and its callers, while all three routers are replaced.
+type rolloutPlan struct {
+	// service has the fields of the WampService, beside a limit of one call for each worker.
+	service string
+	workers int
+	// quick is the duration of most calls. One in fifty takes a hundred times as long.
+	quick time.Duration
+	// windows has, for each caller, the number of calls that it keeps open.
+	windows   []int
+	roundTrip time.Duration
+}
+
+func oneOf[T any](random *rand.Rand, values ...T) T { return values[random.IntN(len(values))] }
+
+// generateRollout leaves out the policy random. It redirects calls in each burst, and P7 excepts those.
+func generateRollout(seed uint64) rolloutPlan {
+	random := rand.New(rand.NewPCG(seed, 0))
+	queues := []string{"", ", queue: {timeout: 15s}", ", queue: {timeout: 2m}", ", queue: {timeout: 2m, fairness: {by: Session}}"}
+	p := rolloutPlan{
+		service:   "invoke: " + oneOf(random, "roundrobin", "roundrobin", "first") + queues[seed%uint64(len(queues))],
+		workers:   1 + random.IntN(3),
+		quick:     oneOf(random, 5*time.Millisecond, 20*time.Millisecond),
+		roundTrip: oneOf(random, 200*time.Microsecond, 2*time.Millisecond),
+	}
+	for range 1 + random.IntN(4) {
+		p.windows = append(p.windows, oneOf(random, 2, 8, 30))
+	}
+	return p
+}
+
+// Each call is executed once and answered, and each worker gets the calls of a caller in their order (P5, P7).
+func TestRolloutKeepsTheOrderOfEachCaller(t *testing.T) {
+	t.Parallel()
+	for seed := *firstRollout; seed < *firstRollout+*rolloutSeeds; seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
+			p := generateRollout(seed)
+			t.Logf("make rollouts FIRST=%d SEEDS=1\n%+v", seed, p)
+			documents := routertest.OpenRealm + "  http: {}\n" + routertest.Service("jobs", "concurrency: 1, "+p.service)
+			routertest.Run(t, routertest.Config{Replicas: 3, Seed: seed, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+				c.Net.SetDelay(p.roundTrip/4, p.roundTrip/2)
+				r := &rollout{rolloutPlan: p, t: t, cluster: c}
+				r.play()
+			})
+		})
+	}
+}
+
+// rollout plays a rolloutPlan. The arguments of a call are the number of its caller and its own.
+type rollout struct {
+	rolloutPlan
+	t       *testing.T
+	cluster *routertest.Cluster
+
+	over           atomic.Bool
+	calling        sync.WaitGroup
+	made, executed atomic.Int64
+	// stopping is the router that a load balancer would avoid.
+	stopping atomic.Int64
+}
+
+func (r *rollout) play() {
+	const httpCallers = 3
+	r.stopping.Store(-1)
+	for worker := range r.workers {
+		r.startWorker(worker)
+	}
+	for caller, window := range r.windows {
+		c := dial(r.t, virtual(r.cluster, caller, caller+1, caller+2))
+		r.calling.Go(func() { r.call(c, caller, window) })
+	}
+	for i := range httpCallers {
+		r.calling.Go(func() { r.post(len(r.windows) + i) })
+	}
+	for router := range r.cluster.Size() {
+		time.Sleep(time.Second)
+		r.stopping.Store(int64(router))
+		r.cluster.Restart(router)
+	}
+	r.over.Store(true)
+	r.calling.Wait()
+	if r.executed.Load() != r.made.Load() {
+		r.t.Errorf("%d calls were executed %d times", r.made.Load(), r.executed.Load())
+	}
+}
+
+func (r *rollout) startWorker(worker int) {
+	var mu sync.Mutex
+	latest := map[int]int{}
+	callee := dial(r.t, virtual(r.cluster, worker+2, worker+1, worker))
+	register(r.t, callee, "jobs.work", func(_ context.Context, call *client.Invocation) (any, error) {
+		var caller, n int
+		if err := call.Decode(&caller, &n); err != nil {
+			return nil, err
+		}
+		mu.Lock()
+		if n <= latest[caller] {
+			r.t.Errorf("worker %d got call %d of caller %d after call %d", worker, n, caller, latest[caller])
+		}
+		latest[caller] = n
+		mu.Unlock()
+		time.Sleep(r.quick)
+		if r.executed.Add(1)%50 == 0 {
+			time.Sleep(99 * r.quick)
+		}
+		return nil, nil
+	})
+}
+
+// call keeps a number of calls open. It repeats none itself.
+func (r *rollout) call(c *client.Client, caller, window int) {
+	open := make(chan struct{}, window)
+	for n := 1; !r.over.Load(); n++ {
+		open <- struct{}{}
+		r.made.Add(1)
+		r.calling.Add(1)
+		c.Go(r.t.Context(), func(_ *client.Result, err error) {
+			defer r.calling.Done()
+			<-open
+			if err != nil {
+				r.t.Errorf("call %d of caller %d: %v", n, caller, err)
+				r.over.Store(true)
+			}
+		}, "jobs.work", caller, n)
+	}
+}
+
+// post makes one call after another over HTTP, and keeps its connection for as long as the router allows.
+func (r *rollout) post(caller int) {
+	web := &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
+		router := caller % r.cluster.Size()
+		if int64(router) == r.stopping.Load() {
+			router++
+		}
+		return r.cluster.NetDial(ctx, network, r.cluster.Address(router))
+	}}}
+	defer web.CloseIdleConnections()
+	for n := 1; !r.over.Load(); n++ {
+		r.made.Add(1)
+		if err := postWork(web, "routers", fmt.Sprintf("%d, %d", caller, n)); err != nil {
+			r.t.Errorf("HTTP call %d of caller %d: %v", n, caller, err)
+			return
+		}
+		time.Sleep(time.Duration(caller) * r.quick)
+	}
+}
+
+// postWork calls jobs.work over HTTP.
+func postWork(web *http.Client, address, args string) error {
+	answer, err := web.Post("http://"+address+"/realm1/call/jobs.work", "application/json", strings.NewReader(`{"args": [`+args+`]}`))
+	if err != nil {
+		return err
+	}
+	defer func() { _ = answer.Body.Close() }()
+	body, err := io.ReadAll(answer.Body)
+	if answer.StatusCode != http.StatusOK {
+		return fmt.Errorf("status %d: %s", answer.StatusCode, body)
+	}
+	return err
+}

@@ -27,7 +27,7 @@ tests_in = $(filter-out TestMain,$(shell grep -ohE '^func Test[A-Za-z0-9_]*$(2)[
 # The parts of make nightly, as steps of .ci/run. The workflow runs each part on a machine of its own.
 PARTS ?= seeds days long pods weekly
 fresh = 'seeds OF=$(1) MINUTES=$(2) FIRST=$(NIGHTLY_SEED)$(if $(3), $(3))'
-NIGHTLY_seeds = $(call fresh,sim,30) $(call fresh,oracle,20) $(call fresh,overload,10) $(call fresh,starts,5) $(call fresh,search-claims,5) \
+NIGHTLY_seeds = $(call fresh,sim,30) $(call fresh,oracle,17) $(call fresh,rollouts,3) $(call fresh,overload,10) $(call fresh,starts,5) $(call fresh,search-claims,5) \
 	$(call fresh,test-mixed,10) $(call fresh,properties,7) fuzz
 NIGHTLY_days = $(call fresh,day,30,DAY_FLAGS=-parallel=2) 'day FIRST=$(NIGHTLY_SEED) PREVIOUS=compare DAY_FLAGS=-parallel=4' \
 	'day-matrix SEEDS=$(call scaled,3)'
@@ -55,6 +55,7 @@ nightly: ## Run fresh seeds, long runs and the aims in wall time, as root (PARTS
 BATCH_sim := 200
 BATCH_oracle := 100
 BATCH_overload := 20
+BATCH_rollouts := 50
 BATCH_starts := 100
 BATCH_search-claims := 5000
 BATCH_test-mixed := 26
@@ -64,7 +65,7 @@ OF ?= sim
 MINUTES ?= 10
 
 .PHONY: seeds
-seeds: ## Play seeds of a generated test for a time (OF=sim MINUTES=10 FIRST=1; also oracle, overload, starts, search-claims, test-mixed, properties, day)
+seeds: ## Play seeds of a generated test for a time (OF=sim MINUTES=10 FIRST=1; also oracle, overload, rollouts, starts, search-claims, test-mixed, properties, day)
 	@hack/seeds $(OF) $(call scaled,60 * $(MINUTES)) $(FIRST) $(call scaled,$(or $(BATCH_$(OF)),$(error OF is "$(OF)", which is no generated test)))
 
 .PHONY: sim
@@ -98,6 +99,11 @@ WORKERS ?= 500
 .PHONY: overload
 overload:
 	$(GO_TEST) $(ORACLE) -count=1 -timeout 0 -run TestPoolUnderOverload -args -overload.seeds=$(SEEDS) -oracle.first=$(FIRST) -overload.workers=$(WORKERS)
+
+# Replace all routers under generated pools, with Go and HTTP callers, over more seeds (SEEDS=2000 FIRST=1).
+.PHONY: rollouts
+rollouts:
+	$(GO_TEST) ./router/internal/testing/conformance/goclient -count=1 -timeout 0 -run TestRolloutKeepsTheOrder -args -rollout.seeds=$(SEEDS) -rollout.first=$(FIRST)
 
 # Start, replace and scale whole nodes under bad DNS, over more seeds (SEEDS=2000 FIRST=1).
 .PHONY: starts

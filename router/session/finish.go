@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // GoClient is the agent in the HELLO of this project's Go client.
@@ -28,6 +30,19 @@ func (s *Session) RepeatsCalls() bool { return s.finishes || s.repeatsCalls }
 // MarksTimeouts reports whether the client learns from a timeout that no callee got its call. Other clients may map the
 // error to an exception that takes no keyword arguments, and in the dialect of Crossbar.io it has another URI.
 func (s *Session) MarksTimeouts() bool { return s.RepeatsCalls() && !s.Crossbar() }
+
+// withdrawCalls refuses the waiting calls of a client that repeats calls, since GOODBYE would leave open whether they were
+// executed. The session has ceased to be open, so no repeated call can begin in it.
+//
+// The Go client awaits answers after wamp.close.system_shutdown. Its calls keep their chance for finishWithin, and the
+// dealer withdraws them when the session leaves.
+func (s *Session) withdrawCalls(reason string) {
+	awaitsAnswers := s.finishes && reason == wamp.CloseSystemShutdown
+	handler, ok := s.handler.(contract.CallWithdrawer)
+	if ok && s.RepeatsCalls() && !awaitsAnswers {
+		handler.WithdrawCalls()
+	}
+}
 
 // OpenCalls is an optional interface of a Handler.
 type OpenCalls interface {

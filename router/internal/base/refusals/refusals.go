@@ -22,6 +22,8 @@ const (
 	Mark = "refused_by_router"
 	// CrossbarOverloaded replaces wamp.error.timeout in the Crossbar dialect, for a call that spec.queue refuses.
 	CrossbarOverloaded = "crossbar.error.max_concurrency_reached"
+	// SessionEnds is the text for a call that is refused because the router ends the session of its caller.
+	SessionEnds = "the call was not executed because the router ends this session: repeat it in the next one"
 	// causeKey is the keyword argument that has the URI of a refusal which a callee has passed on.
 	causeKey = "cause"
 )

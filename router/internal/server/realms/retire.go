@@ -6,6 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/departure"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -32,7 +33,7 @@ const lastRequestsWait = 500 * time.Millisecond
 // for the control step, and thousands of sessions may wait at once.
 const maxLeasePoll = 200 * time.Millisecond
 
-const droppedText = "the call was not executed because the router ends this session: repeat it in the next one"
+const droppedText = refusals.SessionEnds
 
 // retire prepares the end of a session whose client is to connect again. It returns when the session
 // has no registration and no open call, or when ctx ends.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -30,6 +31,9 @@ func (h *handler) CallTimeout(m *wamp.Message) time.Duration { return h.dealer.T
 
 // RefuseCall answers a CALL that ended while it waited.
 func (h *handler) RefuseCall(m *wamp.Message, uri, text string) { h.dealer.RefuseCall(m, uri, text) }
+
+// WithdrawCalls implements contract.CallWithdrawer.
+func (h *handler) WithdrawCalls() { h.dealer.RefuseWaitingCalls(refusals.SessionEnds) }
 
 // Awaited reports whether the client has invocations to answer.
 func (h *handler) Awaited() bool {

@@ -1,0 +1,89 @@
+package failover_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+func TestEndedSessionLearnsWhichCallsNeverRan(t *testing.T) {
+	t.Parallel()
+	documents := routertest.OpenRealm + majorityOfThree +
+		routertest.Procedure("jobs.held", "enforcement: Override, invoke: first, hold: 30s, idempotent: true") +
+		routertest.Procedure("jobs.serial", "enforcement: Override, invoke: random, concurrency: 1") +
+		routertest.Procedure("jobs.rotating", "enforcement: Override, invoke: roundrobin")
+	callers := map[string]map[string]any{
+		"repeats_calls": {"authextra": map[string]any{"repeats_calls": true}},
+		"other library": {"agent": "other"},
+	}
+	endings := map[string]func(*routertest.Cluster, *wamptest.Client){
+		"minority": func(c *routertest.Cluster, caller *wamptest.Client) {
+			c.Split(0)
+			time.Sleep(3 * time.Second)
+			caller.StartCall("jobs.rotating")
+		},
+		"killed here": func(c *routertest.Cluster, caller *wamptest.Client) {
+			c.Join(0).StartCall("wamp.session.kill", uint64(caller.ID))
+		},
+		"killed from another router": func(c *routertest.Cluster, caller *wamptest.Client) {
+			c.Join(1).StartCall("wamp.session.kill", uint64(caller.ID))
+		},
+	}
+	for kind, hello := range callers {
+		for ending, end := range endings {
+			t.Run(kind+"/"+ending, func(t *testing.T) {
+				routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+					registerHanging(t, c.Join(0), "jobs.serial")
+					registerHanging(t, c.Join(0), "jobs.rotating")
+					crashing := c.Join(0)
+					registerHanging(t, crashing, "jobs.held")
+					caller := c.JoinWith(0, hello)
+					running := caller.StartCall("jobs.serial")
+					lost := caller.StartCall("jobs.held")
+					time.Sleep(2 * time.Second)
+					crashing.Kill()
+					time.Sleep(time.Second)
+					queued := caller.StartCall("jobs.serial")
+					held := caller.StartCall("jobs.held")
+					time.Sleep(time.Second)
+
+					end(c, caller)
+					caller.End()
+					if isRefused(running) || isRefused(lost) {
+						t.Error("a call that has reached a callee is marked as not executed")
+					}
+					want := kind != "other library"
+					for name, answer := range map[string]<-chan *wamptest.Message{"queued": queued, "held": held} {
+						if got := isRefused(answer); got != want {
+							t.Errorf("the %s call is marked as not executed: %t, want %t", name, got, want)
+						}
+					}
+				})
+			})
+		}
+	}
+}
+
+// registerHanging registers a procedure whose calls are never answered.
+func registerHanging(t *testing.T, callee *wamptest.Client, uri string) wamp.ID {
+	t.Helper()
+	id, err := callee.Register(uri, nil, func(*wamptest.Message) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return id
+}
+
+// isRefused reports whether a call has got the router's refusal.
+func isRefused(answer <-chan *wamptest.Message) bool {
+	select {
+	case m := <-answer:
+		return m.URI == wamp.ErrUnavailable && m.Kwargs[refusals.Mark] == true
+	default:
+		return false
+	}
+}

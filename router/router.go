@@ -154,6 +154,7 @@ func Start(cfg Config) (*Router, error) {
 	r.recorder = report.NewRecorder(r.log)
 	r.realms = realms.New(r.ctx, realms.Config{
 		Replica: r.replica(), Limits: realms.NewLimits(&cfg.Configuration.Limits, r.memory), Log: events,
+		DrainTimeout: r.drainTimeout(),
 		Changed: func(key admin.ProcedureKey) {
 			r.admin.Changed(key)
 			r.recorder.Changed(key)
@@ -345,14 +346,18 @@ func (r *Router) Run(ctx context.Context) error {
 			return err
 		}
 	}
-	timeout := config.DefaultDrainTimeout
-	if d := r.cfg.Configuration.DrainTimeout; d != nil {
-		timeout = d.Duration
-	}
-	drain, cancel := context.WithTimeout(context.Background(), timeout)
+	drain, cancel := context.WithTimeout(context.Background(), r.drainTimeout())
 	defer cancel()
 	r.Drain(drain)
 	return nil
+}
+
+// drainTimeout returns the configured drainTimeout, or its default.
+func (r *Router) drainTimeout() time.Duration {
+	if d := r.cfg.Configuration.DrainTimeout; d != nil {
+		return d.Duration
+	}
+	return config.DefaultDrainTimeout
 }
 
 // closeTimeout bounds each step of Close.

@@ -32,6 +32,15 @@ func (r *Realm) DeclaredTimeout(registration wamp.ID) time.Duration {
 	return r.node.calls.Settings(r.name, p.Key.URI, p).Timeout
 }
 
+// FinishWithin returns the declared failover.finishWithin of a procedure. 0 means that it has no failover.
+func (r *Realm) FinishWithin(match registry.Match, uri string) time.Duration {
+	declared := r.node.table.Declaration(ProcedureKey{Realm: r.name, Match: match, URI: uri})
+	if declared == nil || declared.Failover == nil {
+		return 0
+	}
+	return declared.Failover.FinishWithin
+}
+
 // DuringHandover returns what a handover does with a call that a registration has got.
 func (r *Realm) DuringHandover(called string, match registry.Match, registered string) callsettings.HandoverPolicy {
 	return r.node.calls.Declared(r.name).DuringHandover(called, callsettings.Name{Match: match, URI: registered})

@@ -11,7 +11,7 @@ import (
 // An invocation is abandoned when its call has ended and the callee was not interrupted. The callee still
 // works on it, so it counts for the callee's concurrency, for a handover and for a drain until the callee
 // answers. A callee may never answer, so these invocations are limited and count as client memory.
-// With spec.queue, an interrupted invocation is abandoned too; see keepPlace.
+// With spec.queue, an interrupted invocation is abandoned too. callee_places.go and callee_forgotten.go bound the waits.
 const (
 	// maxAbandoned is how many abandoned invocations a session keeps.
 	maxAbandoned = 4096

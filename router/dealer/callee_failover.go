@@ -42,7 +42,7 @@ func (cl *calleeSide) unfinished(selects func(wamp.ID, wamp.Match, string) bool,
 	for id, inv := range cl.invocations.All() {
 		reg := inv.registration
 		a, abandoned := inv.caller.(abandonedCaller)
-		if abandoned && !a.since.After(ended) || !selects(reg.id, reg.match, reg.uri) {
+		if inv.forgotten || abandoned && !a.since.After(ended) || !selects(reg.id, reg.match, reg.uri) {
 			continue
 		}
 		age := time.Duration(now - inv.since)

@@ -14,6 +14,9 @@ func (cl *calleeSide) Workloads() map[wamp.ID]departure.Workload {
 		all[id] = departure.Workload{Limit: reg.capacity(), Ended: reg.invoked - uint32(reg.open), Latest: reg.latest}
 	}
 	for id, inv := range cl.invocations.All() {
+		if inv.forgotten {
+			continue
+		}
 		w := all[inv.registration.id]
 		w.Open = append(w.Open, id)
 		if inv.streamed {

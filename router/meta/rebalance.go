@@ -61,7 +61,11 @@ func (m *Meta) move(id wamp.ID) {
 	if !ok {
 		return
 	}
-	if calls, invocations := callee.OpenCalls(); calls+invocations == 0 && !callee.Registered() && !publisher.HasTestaments() {
+	if callee.Registered() || publisher.HasTestaments() {
+		return
+	}
+	calls, invocations := callee.OpenCalls()
+	if calls == 0 && invocations == callee.ForgetOldCalls() {
 		s.Expire("clients are being rebalanced: connect again")
 	}
 }

@@ -75,8 +75,9 @@ func (l *leavingCallee) Open() (calls, invocations int) {
 	if invocations == 0 {
 		return calls, 0
 	}
-	l.review() // afterwards, so that an invocation that ends in between still counts
-	return calls, max(invocations-len(l.ending)-len(l.endless), 0)
+	forgotten := l.handler.dealer.ForgetOldCalls() // afterwards, so that an invocation that ends in between still counts
+	l.review()
+	return calls, max(invocations-forgotten-len(l.ending)-len(l.endless), 0)
 }
 
 // Workloads implements departure.Session.

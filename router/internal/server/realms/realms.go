@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/services"
 	"github.com/wamp-operator/wamp-operator/router/admin"
@@ -56,6 +57,8 @@ type Config struct {
 	Replica string
 	Limits  Limits
 	Log     *clientlog.Log
+	// DrainTimeout is that of the router's configuration.
+	DrainTimeout time.Duration
 	// Changed notifies the state stream. The zero key stands for the replica.
 	Changed func(admin.ProcedureKey)
 	// Calls is the list of failed and slow calls. Jobs gets the calls about leases, and Notes the notes of other routers.

@@ -48,6 +48,7 @@ func (r *Set) serve(access map[string]*auth.Realm, history map[string][]broker.H
 			crossbar := func() bool { return found.Access.Load().Crossbar() }
 			found.meta = meta.New(meta.Config{Realm: handle, Broker: found.Broker, Sessions: r, Crossbar: crossbar, Replicas: r.Node.Members, Jobs: r.Jobs, Memory: r.Limits.Memory})
 			found.Dealer = dealer.New(name, handle, found.meta, r.dealerLimits(name))
+			found.Dealer.SetDrainTimeout(r.DrainTimeout)
 			found.Dealer.SetTracer(r.Tracer)
 			found.Dealer.SetLogger(r.Log.Logger)
 			found.Dealer.SetCallLog(r.Calls)

@@ -1,0 +1,119 @@
+package failover_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// abandonCalls leaves the callee of jobs.hang with calls that have ended for their caller, without an INTERRUPT.
+func abandonCalls(caller *wamptest.Client, n int) {
+	requests := make([]wamp.ID, n)
+	for i := range requests {
+		requests[i], _ = caller.StartOptions("jobs.hang", nil, nil)
+	}
+	time.Sleep(100 * time.Millisecond)
+	for _, request := range requests {
+		caller.Cancel(request, map[string]any{"mode": "skip"})
+	}
+}
+
+func TestStopWaitsOnlyForCallsThatEndedRecently(t *testing.T) {
+	t.Parallel()
+	const ago = 25 * time.Second
+	for name, test := range map[string]struct {
+		fields string
+		// drainTimeout is 0 for the default. works is how long another call of the callee takes.
+		drainTimeout, works, waits time.Duration
+	}{
+		"in a pool":             {fields: "invoke: roundrobin"},
+		"with an active callee": {fields: "invoke: first"},
+		"beside an open call":   {fields: "invoke: roundrobin", works: 5 * time.Second, waits: 5 * time.Second},
+		"within drainTimeout":   {fields: "invoke: roundrobin", drainTimeout: 31 * time.Second, waits: 6 * time.Second},
+		"within finishWithin":   {fields: "invoke: first, failover: {finishWithin: 32s}", waits: 7 * time.Second},
+		"within timeout":        {fields: "invoke: roundrobin, timeout: 33s", waits: 8 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			cfg := routertest.Config{Replicas: 2, Documents: routertest.OpenRealm + routertest.Service("jobs", test.fields)}
+			if test.drainTimeout > 0 {
+				cfg.Configure = func(_ int, c *v1alpha1.RouterConfiguration) {
+					c.DrainTimeout = &metav1.Duration{Duration: test.drainTimeout}
+				}
+			}
+			routertest.Run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
+				callee := c.Join(0)
+				registerHanging(t, callee, "jobs.hang")
+				work := func(m *wamptest.Message) { time.AfterFunc(test.works, func() { callee.Yield(m) }) }
+				if _, err := callee.Register("jobs.work", nil, work); err != nil {
+					t.Fatal(err)
+				}
+				time.Sleep(2 * time.Second)
+				caller := c.Join(1)
+				abandonCalls(caller, 20)
+				time.Sleep(ago)
+				answer := caller.StartCall("jobs.work")
+				began := time.Now()
+				<-c.Drain(0)
+				if took := time.Since(began); took < test.waits || took > test.waits+3*time.Second {
+					t.Errorf("the router stopped after %v, want a wait of %v", took, test.waits)
+				}
+				if m := wamptest.Receive(t, answer); m.Type != wamp.Result {
+					t.Errorf("another call got %s %v", m.URI, m.Args)
+				}
+			})
+		})
+	}
+}
+
+func TestForgottenCallsDoNotKeepASessionUntilItsTokenExpires(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, routertest.Config{Documents: routertest.OpenRealm + standbyTokens()}, func(t *testing.T, c *routertest.Cluster) {
+		const valid = 50 * time.Second // the session of a callee begins to end at least a tenth earlier
+		token, err := suite.LoginToken(valid)
+		if err != nil {
+			t.Fatal(err)
+		}
+		callee, err := wamptest.LogIn(t, c.Dial(0, wamp.JSON), routertest.Realm, wamptest.WithTicket("", token))
+		if err != nil {
+			t.Fatal(err)
+		}
+		registerHanging(t, callee, "jobs.hang")
+		caller := c.Join(0)
+		abandonCalls(caller, 1000)
+		time.Sleep(valid - valid/10 + time.Second)
+		if _, err := caller.Call("wamp.session.get", uint64(callee.ID)); wamptest.URI(err) != wamp.ErrNoSuchSession {
+			t.Errorf("the session is still open: %v", err)
+		}
+	})
+}
+
+func TestForgottenCallsDoNotPreventRebalancing(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, routertest.Config{Replicas: 2}, func(t *testing.T, c *routertest.Cluster) {
+		caller := c.Join(1)
+		for range 4 {
+			callee := c.Join(0)
+			id := registerHanging(t, callee, "jobs.hang")
+			abandonCalls(caller, 1)
+			if err := callee.Unregister(id); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for _, want := range []string{"5", "3"} {
+			time.Sleep(12 * time.Second)
+			suite.Call(t, caller, "wamp.session.rebalance", []any{100}, nil)
+			time.Sleep(time.Second)
+			if got := fmt.Sprint(suite.Call(t, caller, "wamp.session.count", nil, nil)); got != want {
+				t.Errorf("%s sessions are left, want %s", got, want)
+			}
+		}
+	})
+}

@@ -123,6 +123,8 @@ type Problems struct {
 	Answering []string `json:"answering,omitempty"`
 	// Overloads are apart from Problems, because readers of every release fail status --check for any of those.
 	Overloads []Overload `json:"overloads,omitempty"`
+	// KeptPlaces are those of the callees, and are apart for the same reason.
+	KeptPlaces []KeptPlaces `json:"keptPlaces,omitempty"`
 	// Readings are those of the jobs that read events.
 	Readings []Reading `json:"readings,omitempty"`
 	// Links are the links between routers that have recently broken, or are slow.
@@ -157,6 +159,7 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 	position := map[identity]int{}
 	omitted := 0
 	var overloads []Overload
+	var kept []KeptPlaces
 	var answering []string
 	var readings []Reading
 	var links []LinkTrouble
@@ -170,6 +173,7 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 		omitted = max(omitted, answers[router].Omitted)
 		overloads = append(overloads, answers[router].Overloads...)
 		links = append(links, answers[router].Links...)
+		kept = append(kept, answers[router].KeptPlaces...)
 		for _, p := range answers[router].Problems {
 			id := identity{p.Reason, p.Subject, p.Router}
 			at, seen := position[id]
@@ -188,6 +192,7 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 	list := NewProblems(all)
 	list.Omitted += omitted
 	list.Overloads = MergeOverloads(overloads)
+	list.KeptPlaces = MergeKeptPlaces(kept)
 	list.Readings = MergeReadings(readings)
 	list.Links = MergeLinks(links)
 	list.RetainedLosses = MergeRetainedLosses(losses)

@@ -22,7 +22,7 @@ const (
 // abandonedCaller drops answers that are no longer wanted.
 type abandonedCaller struct {
 	since time.Time
-	// expiry ends an invocation that was interrupted and keeps its place. It is nil for others.
+	// expiry frees the place of the invocation. It is nil if the place stays until the callee answers; see placeTime.
 	expiry *time.Timer
 }
 
@@ -45,11 +45,12 @@ func (cl *calleeSide) abandonInvocation(id wamp.ID, inv *invocation, reason stri
 		cl.endInvocation(id)
 		return
 	}
-	inv.caller = abandonedCaller{since: time.Now()}
 	if reason == wamp.ErrTimeout {
 		inv.overdue = true
 		inv.registration.addOverdue(1)
 	}
+	inv.progressed = false
+	inv.caller = abandonedCaller{since: time.Now(), expiry: cl.watchPlace(id, inv, reason)}
 }
 
 // reserveAbandoned reports whether the session may keep one more abandoned invocation, and counts it.
@@ -64,6 +65,7 @@ func (cl *calleeSide) reserveAbandoned(reg *registration) bool {
 		return false
 	}
 	cl.abandoned++
+	cl.dealer.abandoned.add(cl, 1)
 	return true
 }
 
@@ -76,6 +78,7 @@ func (cl *calleeSide) releaseAbandoned(inv *invocation) {
 	}
 	if ok {
 		cl.abandoned--
+		cl.dealer.abandoned.add(cl, -1)
 		cl.dealer.limits.Calls.Give(abandonedSize)
 	}
 }

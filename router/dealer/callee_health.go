@@ -73,7 +73,7 @@ func (i *invocation) age() time.Duration {
 func usedUp(timeout, had time.Duration) bool { return timeout > 0 && had >= timeout-timeout/10 }
 
 // recordInterrupt records that a call has timed out at the callee, or that its caller has given it up. told reports that
-// the callee gets INTERRUPT. If such a call keeps its place, watchPlace records its further failures.
+// the callee gets INTERRUPT. With spec.queue, watchPlace records the call's further failures.
 func (cl *calleeSide) recordInterrupt(id wamp.ID, inv *invocation, i *cluster.Interruption, told bool) {
 	reg := inv.registration
 	if !reg.watched {
@@ -88,7 +88,7 @@ func (cl *calleeSide) recordInterrupt(id wamp.ID, inv *invocation, i *cluster.In
 	for range cl.countUnanswered(inv, timeout, failed) {
 		cl.recordFailure(reg, inv.period)
 	}
-	if timedOut && !told && reg.capacity() > 0 {
+	if timedOut && !told && reg.capacity() > 0 && !reg.keepsPlaces() {
 		cl.watchOverdue(id, timeout)
 	}
 }

@@ -23,6 +23,7 @@ type invocation struct {
 	hasTerm      bool   // the callee got a term with the call
 	killed       bool   // the callee got INTERRUPT with mode kill
 	streamed     bool   // the callee has sent a progressive result
+	progressed   bool   // it has sent one since it was abandoned, or since watchPlace last looked
 	forgotten    bool   // see ForgetOldCalls
 	size         uint8  // the sizeClass of its payload
 	ahead        int32  // see calleeSide.pace

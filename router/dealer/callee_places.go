@@ -1,14 +1,20 @@
 package dealer
 
 import (
+	"maps"
+	"slices"
+	"strings"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/clientlog"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // This file has the callee's part of spec.queue. Package waiting decides which call is sent or refused.
 
-// minPlaceTime is how long an interrupted call keeps its place without an answer, unless the declared timeout is longer.
+// minPlaceTime is the least result of placeTime.
 const minPlaceTime = 30 * time.Second
 
 // keepsPlaces reports whether an interrupted call counts for the registration's limits until the callee has answered.
@@ -29,35 +35,96 @@ func (i *invocation) keepPlace(cl *calleeSide, id wamp.ID, reason string) {
 	i.counted = true
 	i.span.End(reason)
 	i.span = nil
-	i.caller = abandonedCaller{since: time.Now(), expiry: cl.watchPlace(id, i)}
 }
 
-// watchPlace returns the timer that ends an invocation which keeps its place. Until then it does the work of
+// placeTime returns how long an abandoned invocation keeps its place without an answer. It reports false if there is no
+// such bound. timeout is the declared one.
+//
+// A callee that was not interrupted may work on, so only a declared timeout frees its place. That also ends the invocation,
+// and so must not happen while a handover would still wait for it.
+func (cl *calleeSide) placeTime(inv *invocation, timeout time.Duration) (time.Duration, bool) {
+	if inv.killed {
+		return max(minPlaceTime, timeout), true
+	}
+	reg := inv.registration
+	return max(minPlaceTime, timeout, cl.dealer.realm.FinishWithin(reg.match, reg.uri)), timeout > 0
+}
+
+// watchPlace returns the timer that ends an abandoned invocation after its placeTime, or nil. Until then it does the work of
 // watchOverdue. One timer serves both, because the last failure can be due at the moment at which the place is freed, and
 // must be recorded first. Called with cl.mu held.
-func (cl *calleeSide) watchPlace(id wamp.ID, inv *invocation) *time.Timer {
+func (cl *calleeSide) watchPlace(id wamp.ID, inv *invocation, reason string) *time.Timer {
 	reg := inv.registration
+	if !reg.keepsPlaces() {
+		return nil
+	}
 	timeout := cl.dealer.realm.DeclaredTimeout(reg.id)
+	kept, bounded := cl.placeTime(inv, timeout)
+	if !bounded {
+		return nil
+	}
+	outcome := strings.Clone(reason) // it may belong to a frame
 	watched := inv.overdue && reg.watched && timeout > 0
-	left := max(minPlaceTime, timeout)
-	step := left
+	left := kept
+	step := kept
 	if watched {
 		step = timeout
 	}
 	var timer *time.Timer
 	timer = time.AfterFunc(step, func() {
 		cl.mu.Lock()
-		open := cl.invocations.Get(id) != nil
+		defer cl.unlock(nil)
+		open := cl.invocations.Get(id)
+		if open == nil {
+			return
+		}
 		left -= step // negative after a last step that was shorter than the timeout
-		if open && watched && left >= 0 && reg.isFullOfOverdue() {
+		if watched && left >= 0 && reg.isFullOfOverdue() {
 			cl.recordFailure(reg, reg.health.Period())
 		}
-		if open && left > 0 {
-			timer.Reset(min(step, left))
-		} else {
-			cl.endInvocation(id)
+		if open.progressed && !open.killed { // the timeout of a stream begins anew with each result
+			open.progressed = false
+			left = kept
 		}
-		cl.unlock(nil)
+		if left > 0 {
+			timer.Reset(min(step, left))
+			return
+		}
+		open.span.End(outcome)
+		cl.endInvocation(id)
 	})
 	return timer
+}
+
+// KeptPlaces returns an entry for each registration whose concurrency is used by calls that ended at least
+// view.KeptPlaceAge ago. The caller adds their services.
+func (d *Dealer) KeptPlaces() []view.KeptPlaces {
+	var all []view.KeptPlaces
+	for callee := range d.abandoned.all() {
+		all = slices.AppendSeq(all, maps.Values(callee.keptPlaces()))
+	}
+	return all
+}
+
+// keptPlaces returns the session's part of Dealer.KeptPlaces.
+func (cl *calleeSide) keptPlaces() map[*registration]view.KeptPlaces {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	found := map[*registration]view.KeptPlaces{}
+	for _, inv := range cl.invocations.All() {
+		reg := inv.registration
+		caller, abandoned := inv.caller.(abandonedCaller)
+		usesPlace := reg.instance != nil || reg.limit > 0 && !reg.removed
+		if !abandoned || !usesPlace || time.Since(caller.since) < view.KeptPlaceAge {
+			continue
+		}
+		kept := found[reg]
+		kept.Subject = view.Subject{Realm: cl.dealer.name, URI: reg.uri, Match: v1alpha1.MatchPolicy(reg.match.String())}
+		kept.Add(view.KeptPlaces{
+			Calls: 1, OldestMillis: time.Since(caller.since).Milliseconds(), Unbounded: caller.expiry == nil,
+			Instance: clientlog.Truncate(cl.name()), Session: uint64(cl.session.ID),
+		})
+		found[reg] = kept
+	}
+	return found
 }

@@ -20,6 +20,7 @@ func (cl *calleeSide) progress(id wamp.ID) {
 	cl.noteRequests(!inv.pinned)
 	inv.pinned = true
 	inv.streamed = true
+	inv.progressed = true
 	cl.recordAnswer(inv, "")
 	if inv.copy != nil {
 		inv.copy.reroute = false // the caller has received a part of the result

@@ -44,8 +44,11 @@ func (h *hub) notices() []problemView {
 	}
 	out := []problemView{}
 	ofLinks := view.LinkNotices(h.reported.Links, time.Now())
+	ofPlaces := view.KeptPlaceNotices(h.reported.KeptPlaces)
 	ofRetained := view.RetainedNotices(h.reported.RetainedLosses)
-	for _, notice := range slices.Concat(ofLinks, view.OverloadNotices(h.reported.Overloads), view.ReadingNotices(h.reported.Readings, time.Now()), ofRetained) {
+	for _, notice := range slices.Concat(
+		ofLinks, ofPlaces, view.OverloadNotices(h.reported.Overloads), view.ReadingNotices(h.reported.Readings, time.Now()), ofRetained,
+	) {
 		card := shown(&notice)
 		card.Severity = noticed
 		out = append(out, card)

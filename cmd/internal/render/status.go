@@ -122,6 +122,7 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 		s.countUndeclared(c)
 	}
 	s.Notices = append(view.OverloadNotices(reported.Overloads), view.Notices(view.MergeEndedCalls(c.Ended), now)...)
+	s.Notices = append(view.KeptPlaceNotices(reported.KeptPlaces), s.Notices...) // they may explain an overload
 	s.Notices = append(s.Notices, view.ReadingNotices(reported.Readings, now)...)
 	s.Notices = append(view.LinkNotices(reported.Links, now), s.Notices...)
 	s.Notices = append(s.Notices, view.RetainedNotices(reported.RetainedLosses)...)

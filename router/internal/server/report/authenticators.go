@@ -74,6 +74,7 @@ func (f *ProblemFinder) Problems() *view.Problems {
 	out := view.NewProblems(f.Find())
 	out.Overloads = f.Overloads()
 	out.Links = f.reporter.linkTroubles()
+	out.KeptPlaces = f.reporter.keptPlaces()
 	docs := f.documents()
 	if docs == nil {
 		return out

@@ -1,0 +1,74 @@
+package calls_test
+
+import (
+	"cmp"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+)
+
+func TestPlaceOfACallThatWasNotInterrupted(t *testing.T) {
+	const (
+		pool     = "invoke: random, concurrency: 1"
+		observed = 65 * time.Second
+	)
+	for name, test := range map[string]struct {
+		fields string
+		// skips cancels the call with the mode skip. Otherwise it times out at a callee without call_canceling.
+		skips bool
+		// streams makes the callee send a progressive result after the call has ended.
+		streams bool
+		// freed is 0 for a place that stays.
+		freed time.Duration
+	}{
+		"stays without a timeout":   {fields: pool + ", queue: {}"},
+		"stays without queue":       {fields: pool + ", timeout: 2s"},
+		"is freed":                  {fields: pool + ", queue: {}, timeout: 2s", freed: 30 * time.Second},
+		"is freed after skip":       {fields: pool + ", queue: {}, timeout: 2s", skips: true, freed: 30 * time.Second},
+		"is freed in an instance":   {fields: "invoke: random, instanceConcurrency: 1, queue: {}, timeout: 2s", freed: 30 * time.Second},
+		"is freed with outliers":    {fields: pool + ", queue: {}, timeout: 4s, outlierDetection: {}", freed: 30 * time.Second},
+		"lasts for a long timeout":  {fields: pool + ", queue: {}, timeout: 40s", freed: 40 * time.Second},
+		"lasts while a stream runs": {fields: pool + ", queue: {}, timeout: 2s", streams: true, freed: time.Minute},
+		"lasts for finishWithin": {
+			fields: "invoke: first, concurrency: 1, queue: {}, timeout: 2s, failover: {finishWithin: 45s}", freed: 45 * time.Second,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withJobs(t, "", test.fields, func(t *testing.T, c *routertest.Cluster) {
+				roles := wamptest.Roles("callee.call_canceling")
+				if test.skips {
+					roles = wamptest.Roles()
+				}
+				worker := c.JoinWith(0, map[string]any{"roles": roles})
+				invocations := suite.NewInbox()
+				mustRegister(t, worker, queuedURI, nil, invocations.Put)
+				time.Sleep(2 * time.Second)
+				caller := c.Join(1)
+				request, answer := caller.StartOptions(queuedURI, map[string]any{"timeout": 1000, "receive_progress": test.streams}, nil)
+				first := invocations.Next(t)
+				if test.skips {
+					caller.Cancel(request, map[string]any{"mode": "skip"})
+				}
+				wamptest.Receive(t, answer)
+				if test.streams {
+					time.AfterFunc(time.Second, func() { worker.YieldOptions(first, map[string]any{"progress": true}) })
+				}
+
+				time.Sleep(cmp.Or(test.freed, observed) - 300*time.Millisecond)
+				caller.StartCall(queuedURI)
+				wantPending(t, invocations, 0, "invocations while the place is kept")
+				if test.freed == 0 {
+					worker.Yield(first)
+				}
+				time.Sleep(400 * time.Millisecond)
+				wantPending(t, invocations, 1, "invocations after the place was freed")
+				worker.Yield(first)
+				caller.StartCall(queuedURI)
+				wantPending(t, invocations, 1, "invocations after a late answer")
+			})
+		})
+	}
+}

@@ -1,0 +1,77 @@
+package programs
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// abandonCall starts a worker that gets no INTERRUPT, and lets a call time out whose work takes some time.
+func (w *world) abandonCall(takes time.Duration) (worker *program) {
+	worker = w.start("forgetful.js", "worker")
+	if !worker.prints("registered") {
+		w.t.Fatal("the worker has not registered")
+	}
+	caller := w.join("caller")
+	defer caller.Close()
+	_, err := caller.Call(w.ctx, "com.pool.work", takes.Milliseconds(), client.CallOptions{Timeout: time.Second})
+	if !errors.Is(err, client.ErrTimeout) || !worker.prints("begun") {
+		w.t.Fatalf("the call ended with %v", err)
+	}
+	return worker
+}
+
+// callAfterUnansweredCall returns how a pool with one place treats a call, long after another one has timed out.
+func callAfterUnansweredCall(w *world) string {
+	w.abandonCall(time.Hour)
+	time.Sleep(33 * time.Second)
+	_, err := w.join("next").Call(w.ctx, "com.pool.work", 0)
+	if errors.Is(err, client.ErrNotExecuted) {
+		return "refused"
+	}
+	must(w.t, err)
+	return "answered"
+}
+
+const poolWithOnePlace = "roundrobin, concurrency: 1, queue: {timeout: 3s}"
+
+// A worker forgets to answer one call, and its pool recovers.
+func TestUnansweredCallInAPoolWithATimeout(t *testing.T) {
+	compare(t, scenario{
+		release: "0.8.0", long: true, documents: service("pool", poolWithOnePlace+", timeout: 20s"),
+		outcome: "answered", wrongOutcome: "refused", play: callAfterUnansweredCall,
+	})
+}
+
+// A worker relies on its concurrency while it works on after its caller has given up.
+func TestUnansweredCallInAPoolWithoutATimeout(t *testing.T) {
+	compare(t, scenario{release: "0.8.0", long: true, documents: service("pool", poolWithOnePlace), outcome: "refused", play: callAfterUnansweredCall})
+}
+
+// stopBesideUnansweredCall returns what a worker has done when its router has stopped. The stop begins more than
+// drainTimeout after the call has ended, and would have the time to wait for the work.
+func stopBesideUnansweredCall(w *world) string {
+	worker := w.abandonCall(34 * time.Second)
+	time.Sleep(21 * time.Second)
+	must(w.t, w.process.Terminate(patience))
+	worker.exitStatus()
+	return worker.output()
+}
+
+// A router does not wait for a call that ended long ago.
+func TestUnansweredCallAtAStoppingRouter(t *testing.T) {
+	compare(t, scenario{
+		release: "0.8.0", long: true, documents: service("pool", "roundrobin"),
+		outcome: "registered begun", wrongOutcome: "registered begun finished", play: stopBesideUnansweredCall,
+	})
+}
+
+// A worker whose timeout says that its work is long finishes that work, although the caller has given up.
+func TestUnansweredCallWithALongTimeoutAtAStoppingRouter(t *testing.T) {
+	compare(t, scenario{
+		release: "0.8.0", long: true, documents: service("pool", "roundrobin, timeout: 1m"),
+		outcome: "registered begun finished", play: stopBesideUnansweredCall,
+	})
+}

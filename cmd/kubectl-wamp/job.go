@@ -71,7 +71,8 @@ func (j *benchJob) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	// Only given flags are passed on: older images lack --rate, which in turn depends on the flags that are given.
+	// Only the flags that the user has set are passed on. Older images do not know --rate, and with --rate the command
+	// treats an explicit --in-flight or --timeout differently from its default.
 	for _, name := range []string{"callers", "callees", "in-flight", "rate", "size", "duration", "every", "timeout"} {
 		if flag := cmd.Flag(name); flag.Changed {
 			flags = append(flags, "--"+name+"="+flag.Value.String())

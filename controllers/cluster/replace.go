@@ -153,7 +153,8 @@ func (r *Reconciler) updateObstacle(ctx context.Context, s *scope, set *appsv1.S
 	if err != nil && !apierrors.IsForbidden(err) {
 		ctrl.LoggerFrom(ctx).Error(err, "checking the room for a router's successor", "pod", router.Name)
 	}
-	// A pass that has run out of time stops no router, and the next pass must not take its search for a success.
+	// A search that the end of ctx has cut short finds no obstacle. It is not cached, or the next pass would stop the router
+	// without a check. This pass cannot stop it, since its requests fail too.
 	if ctx.Err() == nil {
 		*last = roomSearch{subject: subject, at: r.Now(), obstacle: obstacle}
 	}

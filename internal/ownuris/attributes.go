@@ -60,7 +60,8 @@ func ValueFlaw(value string) string {
 	return Flaw(value)
 }
 
-// Served returns a role as routers apply it. A role can use one attribute. One with several gets nothing from any.
+// Served returns a role as routers apply it. The permissions of a role may refer to only one attribute. If they refer to
+// several, no permission that contains an attribute allows anything.
 func Served(role v1alpha1.Role) v1alpha1.Role {
 	if len(AttributesOf(role.Permissions...)) > 1 {
 		return without(role, HasAttribute)

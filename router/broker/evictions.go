@@ -54,7 +54,8 @@ type eviction struct {
 	options wamp.Dict
 }
 
-// note records that a rule has dropped an event. One without an origin has another place on each replica.
+// note records that a rule has dropped an event. It skips an event without an origin: each replica numbers such
+// an event by itself, so it cannot be compared with a reader's position.
 func (x *evictions) note(rule HistoryRule, e *cluster.Event) {
 	key := evictionKey{topic: e.Topic, addressed: mayHaveAudience(e.Options)}
 	if e.Origin == 0 || key.addressed && len(e.Options.Raw) > maxEvictedOptions {

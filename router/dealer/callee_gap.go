@@ -22,7 +22,8 @@ type gap struct {
 	began        backlog.Moment
 	// awaitedSince is when the handover began to wait for gaps.
 	awaitedSince backlog.Moment
-	// trailedUntil is when the calls that trail the one before a gap should have ended, or 0; see longcalls.Gap.
+	// trailedUntil is set when a long call ends, and all other long calls began shortly after it. It is the time by which
+	// those are expected to end too, or 0; see longcalls.Gap.Trailed.
 	trailedUntil backlog.Moment
 }
 

@@ -183,7 +183,8 @@ func (x *Router) owns(procedure wamp.ID) bool {
 	return x.OwnedEpoch(&x.table.Slots[registry.SlotOf(procedure)]) != 0
 }
 
-// deals reports whether this router deals the turns of a procedure. A slow owner may do so while it decides nothing else.
+// deals reports whether this router may choose the next callee in the rotation of a procedure. Unlike owns, it stays true
+// after a pause of this process, as long as no other router can have given this one up.
 func (x *Router) deals(procedure wamp.ID) bool {
 	return x.table.DealingEpoch(&x.table.Slots[registry.SlotOf(procedure)], x.clock.Now()) != 0
 }

@@ -13,7 +13,8 @@ import (
 // A backlog is shown until the job's next call about its lease, or the end of its session. A gap is shown for
 // view.GapShownFor. Both this router and the client remember it for that long, so it outlasts either of them.
 
-// noteReadings replaces the readings of a job. Any client may send some, so only those of an instance are measured.
+// noteReadings replaces the readings of a job. Any client can claim to read events, so measure is called only if
+// the job belongs to an accepted instance.
 func (j *Jobs) noteReadings(key jobKey, measure func() []contract.Reading) {
 	j.mu.Lock()
 	known := j.accepted[key]

@@ -17,7 +17,7 @@ const lateVoterWait = 6 * time.Second
 // deferredVote is a binding vote that has arrived during a suspension.
 type deferredVote struct {
 	registry.Vote
-	// at is when its router first gave it on this link.
+	// at is when this vote first arrived over the current link to the voter. A repeated vote keeps that time.
 	at time.Time
 }
 

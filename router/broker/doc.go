@@ -31,5 +31,5 @@
 // An event of a history names its origin, the publisher's replica, and that replica's event before it. Each replica
 // admits the events of an origin in that order, and so notices holes (journal.go). From a position (package position) a
 // subscriber resumes at any replica (follower.go). A replica that stops announces its last event. Any other departure
-// causes a gap notice (departures.go). A gap notice also states whether a loss is proven (evictions.go).
+// causes a gap notice (departures.go). A gap notice also states whether a loss is proven (historylosses.go).
 package broker

@@ -46,6 +46,22 @@ func fill(t *testing.T, s *Socket) (data []byte, written int) {
 	return data, written
 }
 
+func TestRecordOfTLSItselfFollowsPendingRecords(t *testing.T) {
+	over(t, []string{"tcp", "unix"}, func(t *testing.T, plain *Socket, there net.Conn) {
+		// The kernel has room again, and the rest of an earlier record is not flushed yet.
+		records := &recordConn{Conn: plain.conn, sock: plain, nonblocking: true, pending: []byte("data, ")}
+		_, err := records.Write([]byte("alert"))
+		if err := errors.Join(err, records.flush()); err != nil {
+			t.Fatal(err)
+		}
+		const want = "data, alert"
+		got := make([]byte, len(want))
+		if _, err := io.ReadFull(there, got); err != nil || string(got) != want {
+			t.Errorf("the peer read %q, %v; want %q", got, err, want)
+		}
+	})
+}
+
 func TestPartialWritesOfTLSLoseNothing(t *testing.T) {
 	overTLS(t, func(t *testing.T, s *Socket, there *tls.Conn) {
 		data, written := fill(t, s)

@@ -1,0 +1,55 @@
+package broker
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// realmWithSession is a realm that lists one open session.
+type realmWithSession struct {
+	*realm
+	open wamp.ID
+}
+
+var _ sessionLister = realmWithSession{}
+
+func (r realmWithSession) Session(id wamp.ID) (cluster.SessionInfo, bool) {
+	return cluster.SessionInfo{}, id == r.open
+}
+
+func (realmWithSession) SessionsOf(string, func(*cluster.SessionInfo) bool) {}
+
+func TestOnlyTheStateOfAYoungOpenSessionIsNewer(t *testing.T) {
+	const (
+		open  wamp.ID = 2
+		ended wamp.ID = 3
+	)
+	for name, test := range map[string]struct {
+		session wamp.ID
+		age     time.Duration
+		newer   bool
+	}{
+		"young and open": {session: open, newer: true},
+		"ended":          {session: ended},
+		"old":            {session: open, age: successionTime},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				b := New(Config{Name: "realm1", Realm: realmWithSession{&realm{}, open}})
+				eventOf := func(by author) *cluster.Event {
+					return &cluster.Event{Topic: topicURI, Stamp: 1, Publication: 1, Options: by.addTo(wamp.MustDict(wamp.JSON, retain))}
+				}
+				joined := uint64(time.Now().Add(-test.age).UnixMicro())
+				b.Keep(eventOf(author{session: test.session, client: 1, joined: joined}))
+				testament := eventOf(author{session: 1, client: 1, joined: joined - 1, late: true})
+				if newer := b.newerState(testament) != nil; newer != test.newer {
+					t.Errorf("the state outranks the testament: %t, want %t", newer, test.newer)
+				}
+			})
+		})
+	}
+}

@@ -66,6 +66,7 @@ type procedure struct {
 	failover               bool
 	callees                []*program
 	fairBy                 string        // empty without spec.queue
+	share                  string        // queue.share
 	queueTimeout           time.Duration // 0 is unset
 }
 

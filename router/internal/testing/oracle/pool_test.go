@@ -260,7 +260,11 @@ func (r *poolRun) usedCapacity(selects func(arrival) bool) float64 {
 	var used, available time.Duration
 	for number, c := range r.calls {
 		if c.outcome == succeeded && c.worker.healthy() && selects(r.arrivals[number]) {
-			used += max(0, min(c.ran.to+r.overhead(), r.steady.to)-max(c.ran.from, r.steady.from))
+			freed := c.ran.to + r.overhead()
+			if r.callers[r.arrivals[number].caller] == c.worker.replica {
+				freed -= r.roundTrip // its credit has not crossed the network
+			}
+			used += max(0, min(freed, r.steady.to)-max(c.ran.from, r.steady.from))
 		}
 	}
 	for _, w := range r.workers {

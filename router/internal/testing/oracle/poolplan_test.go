@@ -111,7 +111,7 @@ func roundTripOf(seed uint64) time.Duration {
 	return 200 * time.Microsecond
 }
 
-// overhead returns how much longer than its work a call holds a place: for the credit, and for the way to the worker.
+// overhead returns how much longer than its work a call holds a place at most: for the credit, and for the way to the worker.
 func (p *poolPlan) overhead() time.Duration { return 2 * p.roundTrip }
 
 func (p *poolPlan) addWorkers(g *generator, workers int) {

@@ -15,6 +15,7 @@ func (p *plan) addQueues() {
 		if g.oneIn(3) {
 			procedure.fairBy = pick(g, "Session", "Session", "AuthID")
 			procedure.queueTimeout = pick(g, 0, 0, ms, 400*ms)
+			procedure.share = []string{"Calls", "Time"}[p.seed%2]
 		}
 	}
 }
@@ -24,7 +25,7 @@ func (p *procedure) queueField() string {
 	if p.queueTimeout > 0 {
 		timeout = ", timeout: " + p.queueTimeout.String()
 	}
-	return "queue: {fairness: {by: " + p.fairBy + "}" + timeout + "}"
+	return "queue: {share: " + p.share + ", fairness: {by: " + p.fairBy + "}" + timeout + "}"
 }
 
 // mayBeRefused reports whether spec.queue bounds the wait of a call.

@@ -7,6 +7,25 @@ import unittest
 from asyncio.subprocess import PIPE
 
 from .router import GOODBYE, INVOCATION, UNREGISTER, UNREGISTERED, YIELD, RouterTest, soon
+from .test_threads import start_python
+
+# The first placeholder makes Python differ from CPython. The child's signal must not reach the worker.
+FORKS_IN_ANOTHER_PYTHON = """
+import _signal, asyncio, os, signal, sys
+from multiprocessing import context, popen_fork
+from wamp_service import Service
+
+async def main():
+    if os.fork() == 0:
+        signal.raise_signal(signal.SIGTERM)
+        os._exit(0)
+    os.wait()
+    for _ in range(10):
+        await asyncio.sleep(0)
+
+%s
+Service("%s").run(main)
+"""
 
 
 @unittest.skipUnless(hasattr(os, "fork"), "needs fork")
@@ -49,6 +68,20 @@ class ChildrenTest(RouterTest):
         await self.start_worker("with a handler")
         self.peer.send(INVOCATION, 1, 1, {}, ["sleeping"])
         self.assertEqual((await self.peer.expect(YIELD))[3], [7])
+
+    async def test_worker_warns_and_runs_where_private_names_differ(self) -> None:
+        differences = {
+            "popen_fork": "del sys.modules['multiprocessing'].popen_fork; sys.modules[popen_fork.__name__] = None",
+            "_Popen": "context.ForkProcess = object",
+            "Popen.poll": "popen_fork.Popen.poll = lambda self: None",
+            "_signal.signal": "signal._signal = type('copy', (), vars(_signal))",
+        }
+        for cause, difference in differences.items():
+            with self.subTest(cause):
+                ended = await start_python(FORKS_IN_ANOTHER_PYTHON % (difference, self.address))
+                self.assertEqual(ended.returncode, 0, ended.stderr)
+                self.assertRegex(ended.stderr, f"WARNING .* cannot end a forked child.*{cause}.*spawn")
+                self.assertNotIn("received SIGTERM", ended.stderr)
 
     async def test_open_calls_finish_at_ctrl_c(self) -> None:
         await self.check_signal_to_all_processes(signal.SIGINT)

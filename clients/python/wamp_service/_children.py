@@ -8,11 +8,14 @@ the child's handler, a _Shield, ignores SIGTERM until that flag is set.
 A handler runs only between two bytecodes, whereas SIGTERM's default action also ends a process in native code. So
 terminate kills a child whose shield has not reacted. A child that has installed its own handler is never killed.
 
-This module can be imported only where processes can fork.
+This module can be imported only where processes can fork. It wraps private names of CPython. If those differ, the
+import or shield_children raises ImportError, AttributeError or NotImplementedError, and has changed nothing.
 """
 
 import _signal  # type: ignore[import-not-found]
+import contextlib
 import dataclasses
+import inspect
 import mmap
 import os
 import signal
@@ -109,9 +112,34 @@ class _ShieldedPopen(popen_fork.Popen):
 def shield_children(original: Any) -> None:
     """Applies to all forks while the present handler of SIGTERM is installed. original is the handler before it."""
     if _handlers.of_loop is None:
+        _check_popen()
+        _check_handler_tracking()
         _hook_into_forks()
     _handlers.original = signal.SIG_DFL if original is None or _is_ours(original) else original
     _handlers.of_loop = signal.getsignal(signal.SIGTERM)
+
+
+def _check_popen() -> None:
+    """Raises an error unless Popen has the methods that _ShieldedPopen calls."""
+    for method, parameters in {"__init__": 2, "poll": 2, "terminate": 1, "kill": 1}.items():
+        try:
+            inspect.signature(getattr(popen_fork.Popen, method)).bind(*range(parameters))
+        except (TypeError, ValueError) as error:
+            raise NotImplementedError(f"Popen.{method} has unknown parameters") from error
+
+
+def _check_handler_tracking() -> None:
+    """Raises an error unless a shield can notice a child's own handler. terminate would kill that child."""
+    set_handler = _signal.signal
+    numbers: list[int] = []
+    _signal.signal = lambda number, _: numbers.append(number)
+    try:
+        with contextlib.suppress(ValueError):
+            signal.signal(0, signal.SIG_DFL)  # no signal has this number, so no handler can change
+    finally:
+        _signal.signal = set_handler
+    if not numbers:
+        raise NotImplementedError("signal.signal does not call _signal.signal")
 
 
 def _hook_into_forks() -> None:

@@ -94,6 +94,20 @@ def _handle_signals(stop: asyncio.Event) -> None:
         except NotImplementedError:  # Windows
             signal.signal(number, on_signal)
     if hasattr(os, "fork"):
+        _prepare_for_forks(original)
+
+
+def _prepare_for_forks(original: Any) -> None:
+    """Shields forked children, or warns that this Python does not allow it. Most programs never fork."""
+    try:
         from ._children import shield_children
 
         shield_children(original)
+    except (ImportError, AttributeError, NotImplementedError) as error:
+        # Keeps a child's signals from stopping the worker.
+        os.register_at_fork(after_in_child=lambda: signal.set_wakeup_fd(-1))
+        log.warning(
+            "with this Python, terminate cannot end a forked child, and a Pool can hang (%s); "
+            'use multiprocessing.get_context("spawn")',
+            error,
+        )

@@ -235,7 +235,10 @@ export interface Incoming {
  */
 export type Hook = (incoming: Incoming, next: () => Promise<void>) => unknown;
 
-/** A generator streams its items as partial results. So does any async iterable without toJSON, unless the option returns is set. */
+/**
+ * A generator streams its items as partial results. So do web streams, Node.js streams and other async iterables whose fields
+ * have no data, unless they have toJSON or the option returns is set. To stream any other, use `yield*` in a generator.
+ */
 export type Handler<Args extends any[] = any, Keywords = Kwargs, Answer = unknown, Context = Invocation> =
   (args: Args, kwargs: Keywords, invocation: Context) => Answer;
 export type EventHandler<Args extends any[] = any, Keywords = Kwargs, Context = Event> =

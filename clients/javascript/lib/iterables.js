@@ -3,13 +3,41 @@
 
 /**
  * Reports whether a handler's result is sent item by item. toJSON and the option returns each state that it is one value.
+ *
+ * So do fields with data: callers read them from a page of a library, whose iterator would fetch all further pages. Such an
+ * object can also be a stream with public state, so it causes a warning.
  * @param {any} result
  * @param {boolean} hasSchema whether the procedure has the option returns
+ * @param {() => void} warn
  */
-function isStream(result, hasSchema) {
+function isStream(result, hasSchema, warn) {
   if (isGenerator(result)) return true;
   if (typeof result?.[Symbol.asyncIterator] !== 'function') return false;
-  return !hasSchema && typeof result.toJSON !== 'function' && !Array.isArray(result);
+  if (hasSchema || typeof result.toJSON === 'function' || Array.isArray(result)) return false;
+  if (isWebStream(result) || isNodeStream(result) || !Object.values(result).some(isData)) return true;
+  warn();
+  return false;
+}
+
+/**
+ * Reports whether a field arrives as anything but {}. An empty array counts, so that an empty page arrives like the others.
+ * @param {any} field
+ */
+function isData(field) {
+  if (field === null) return true;
+  if (typeof field !== 'object') return !['undefined', 'function', 'symbol'].includes(typeof field);
+  const isSequence = Array.isArray(field) || 'byteLength' in field;
+  return isSequence || typeof field.toJSON === 'function' || Object.keys(field).length > 0;
+}
+
+/** @param {any} value */
+function isWebStream(value) {
+  return value[Symbol.toStringTag] === 'ReadableStream';
+}
+
+/** @param {any} value */
+function isNodeStream(value) {
+  return typeof value.pipe === 'function' && typeof value.destroy === 'function';
 }
 
 /** @param {any} value */
@@ -60,7 +88,7 @@ async function* readUntilAborted(source, signal) {
  * @returns {{next: () => Promise<IteratorResult<any>>, release: () => Promise<unknown>}}
  */
 function open(source) {
-  if (source[Symbol.toStringTag] === 'ReadableStream') {
+  if (isWebStream(source)) {
     const reader = source.getReader();
     return { next: () => reader.read(), release: () => reader.cancel() };
   }
@@ -68,7 +96,7 @@ function open(source) {
   return {
     next: async () => iterator.next(),
     async release() {
-      if (typeof source.pipe === 'function' && typeof source.destroy === 'function') source.destroy();
+      if (isNodeStream(source)) source.destroy();
       await iterator.return?.();
     },
   };

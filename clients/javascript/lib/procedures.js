@@ -38,6 +38,7 @@ class Procedure {
   #owner;
   #onLoss;
   #badArguments = new Throttle((line) => this.#owner.logger.warn(line));
+  #warnOfIterable = () => this.#owner.losses.inIterable(this.uri);
   /** The session to which #registration belongs. @type {Session | undefined} */
   #session;
   #registration = 0;
@@ -173,7 +174,8 @@ class Procedure {
     /** @type {any} */
     let result = this.#handler(args, kwargs, invocation);
     if (typeof result?.then === 'function') result = await result;
-    if (isStream(result, Boolean(schemas.returns))) result = await stream(session, request, result, invocation, this.#onLoss);
+    const streams = isStream(result, Boolean(schemas.returns), this.#warnOfIterable);
+    if (streams) result = await stream(session, request, result, invocation, this.#onLoss);
     else if (schemas.returns) result = await validateResult(schemas.returns, result);
     const rest = `,{}${toPayload(result, this.#onLoss)}`;
     if (this.#hooks.length === 0) session.send(YIELD, request, rest);

@@ -56,13 +56,29 @@ class Losses {
   }
 
   /**
+   * Warns of a result that is sent as its fields, although it may be meant as a stream.
+   * @param {string} uri
+   */
+  inIterable(uri) {
+    this.#warnOnce(uri, 'the result is an async iterable with data, so only its fields are sent; to stream it, use yield* in a generator');
+  }
+
+  /**
    * @param {string} uri
    * @param {string} what
    */
   #warn(uri, what) {
+    this.#warnOnce(uri, `${what} loses its content in JSON`);
+  }
+
+  /**
+   * @param {string} uri
+   * @param {string} line
+   */
+  #warnOnce(uri, line) {
     if (this.#warned.has(uri) || this.#warned.size >= MAX_URIS) return;
     this.#warned.add(uri);
-    this.#logger.warn(`${uri}: ${what} loses its content in JSON`);
+    this.#logger.warn(`${uri}: ${line}`);
   }
 }
 

@@ -7,8 +7,8 @@ const { ApplicationError, Service } = require('..');
 const { TestClient } = require('../testing');
 const { until } = require('./router');
 
-function serve(t, handler, options) {
-  const service = new Service({ logger: { info() {}, warn() {}, error() {} } });
+function serve(t, handler, options, warn = () => {}) {
+  const service = new Service({ logger: { info() {}, warn, error() {} } });
   service.procedure('com.p', handler, options);
   const client = new TestClient(service);
   t.after(() => client.close());
@@ -74,5 +74,28 @@ test('an async iterable is one value if it has toJSON, is an array, or has a sch
   const returns = { '~standard': { validate: ({ data }) => ({ value: data }) } };
   for (const [result, options] of [[{ ...page, toJSON: () => [1] }], [Object.assign([1], page)], [page, { returns }]]) {
     assert.deepEqual(await serve(t, () => result, options).call('com.p', [], { timeout: null }), [1]);
+  }
+});
+
+class Page {
+  constructor(fields) {
+    Object.assign(this, fields);
+  }
+
+  [Symbol.asyncIterator] = twoItems;
+}
+
+test('an async iterable with data arrives as its fields, and one warning says how to stream it', async (t) => {
+  const pages = [{ data: [1], response: {} }, { data: [] }, { total: 0 }, { cursor: null }, { body: { id: 1 } }, { at: new Date(0) }];
+  for (const fields of pages) {
+    for (const page of [new Page(fields), { ...new Page(fields), next() {} }]) {
+      const warnings = [];
+      const client = serve(t, () => page, {}, (line) => warnings.push(line));
+      const sent = JSON.parse(JSON.stringify(fields));
+      assert.deepEqual(await client.call('com.p', [], { timeout: null }), sent);
+      assert.deepEqual(await Readable.from(client.stream('com.p')).toArray(), [sent]);
+      assert.equal(warnings.length, 1);
+      assert.match(warnings[0], /com\.p.*yield\*/);
+    }
   }
 });

@@ -34,6 +34,10 @@ func TestHandlerReturnsAnIterableWithToJSON(t *testing.T) {
 	compare(t, scenario{release: "0.8.0", long: true, play: resultOf("iterables.js", "com.page"), outcome: "first page"})
 }
 
+func TestHandlerReturnsThePageOfALibrary(t *testing.T) {
+	compare(t, scenario{release: "0.8.0", long: true, play: resultOf("iterables.js", "com.list"), outcome: "map[data:[a] more:true]"})
+}
+
 func TestHandlerPassesAnAudienceAsWithAutobahn(t *testing.T) {
 	compare(t, scenario{
 		release: "0.8.0", long: true, play: resultOf("fourth.js", "com.addressed"),

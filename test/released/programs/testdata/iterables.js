@@ -8,4 +8,5 @@ async function* tokens() {
 const service = new Service();
 service.procedure('com.stream', () => ({ controller: new AbortController(), [Symbol.asyncIterator]: tokens }));
 service.procedure('com.page', () => ({ toJSON: () => 'first page', [Symbol.asyncIterator]: tokens }));
+service.procedure('com.list', () => ({ data: ['a'], more: true, [Symbol.asyncIterator]: tokens }));
 service.run();

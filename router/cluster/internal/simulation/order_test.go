@@ -54,12 +54,12 @@ func (s *orderScene) call(n byte) {
 
 // delayFrames holds up the frames from one router to another, but not the control messages.
 func (s *orderScene) delayFrames(from, to *simNode, d time.Duration) {
-	from.links[to.id].frames = s.now.Add(d)
+	from.links[to.id].frames.arrives = s.now.Add(d)
 }
 
 // delayLists holds up the control messages from one router to another, but not the frames.
 func (s *orderScene) delayLists(from, to *simNode, d time.Duration) {
-	from.links[to.id].control = s.now.Add(d)
+	from.links[to.id].control.arrives = s.now.Add(d)
 }
 
 // The owner returns a call between two callees. The next call is made while its router knows neither.

@@ -79,7 +79,7 @@ func (w *simWorld) calmSince(t time.Time) bool {
 	since := t.Add(-settling)
 	for i, a := range s.nodes {
 		if a.dead {
-			if a.died.After(since.Add(-routedAround)) {
+			if a.died.After(since.Add(-routedAround - s.lateNotice)) {
 				return false
 			}
 			continue
@@ -288,7 +288,7 @@ func (w *simWorld) judgeAnswer(c *simCall) {
 
 // most is how long a call may take: it may wait for a callee, and anew when it was lost with one.
 func (c *simCall) most() time.Duration {
-	return time.Duration(1+c.lost)*calls.RouteWait + 3*time.Second
+	return time.Duration(1+c.lost)*calls.RouteWait + 3*time.Second + c.w.net.lateNotice
 }
 
 // judgeCalls checks at the end that each call was answered, and that nothing of it is left.

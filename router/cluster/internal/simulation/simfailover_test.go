@@ -93,14 +93,14 @@ func playFailover(seed uint64, options ...simOption) *simFailover {
 	}
 	s.run(s.now.Add(1500 * time.Millisecond))
 	w.end = s.now.Add(8 * time.Second)
-	quiet := w.end.Add(2 * healed)
+	quiet := w.healedAt().Add(healed)
 	for i := range 4 {
 		w.connect(fmt.Sprint("i", i))
 	}
 	w.every(300*time.Millisecond, w.end, w.someChange)
-	w.every(3*time.Millisecond, w.end.Add(healed), w.judgeExclusive)
-	w.every(3*time.Millisecond, w.end.Add(healed), w.judgeServices)
-	w.every(3*time.Millisecond, w.end.Add(healed), w.judgeJoinedProcedures)
+	w.every(3*time.Millisecond, w.healedAt(), w.judgeExclusive)
+	w.every(3*time.Millisecond, w.healedAt(), w.judgeServices)
+	w.every(3*time.Millisecond, w.healedAt(), w.judgeJoinedProcedures)
 	w.cause(w.trouble, w.end)
 	s.run(w.end)
 	if s.failed != nil || s.flaw != registry.FlawNone { // flaws show during the faults

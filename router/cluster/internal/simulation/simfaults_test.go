@@ -18,6 +18,8 @@ type simTrouble struct {
 	toil                                       time.Duration
 	// starve is set only by the tests in starved_test.go.
 	starve time.Duration
+	// These are set only by withBrokenNetwork.
+	stop, sizeLimit, resets, outage, delay, narrow time.Duration
 }
 
 // someTrouble picks the faults of a seed.
@@ -62,7 +64,8 @@ func (w *simWorld) cause(t simTrouble, end time.Time) {
 		{t.join, func() { w.someJoins(1) }}, {t.storm, func() { w.someJoins(2 + w.net.random.IntN(3)) }},
 		{t.leave, w.someLeave}, {t.sever, w.someSever}, {t.pause, w.somePause}, {t.slow, w.someSlow},
 		{t.oneWay, w.someOneWay}, {t.split, w.someSplit}, {t.flap, w.someFlap}, {t.toil, w.someToil},
-		{t.starve, w.someStarvation},
+		{t.starve, w.someStarvation}, {t.stop, w.someStop}, {t.sizeLimit, w.someSizeLimit}, {t.resets, w.someResets},
+		{t.outage, w.someOutage}, {t.delay, w.someDelay}, {t.narrow, w.someNarrowLink},
 	} {
 		if f.mean > 0 {
 			w.every(f.mean, end, f.do)

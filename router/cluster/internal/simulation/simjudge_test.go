@@ -284,8 +284,8 @@ func (w *simWorld) watchDeath(n *simNode) {
 	for _, o := range s.nodes {
 		pauses[o] = o.pauses
 	}
-	s.after(routedAround, func() { w.judgeDeath(n, died, pauses, false) })
-	s.after(forgotten, func() { w.judgeDeath(n, died, pauses, true) })
+	s.after(routedAround+s.lateNotice, func() { w.judgeDeath(n, died, pauses, false) })
+	s.after(forgotten+s.lateNotice, func() { w.judgeDeath(n, died, pauses, true) })
 }
 
 func (w *simWorld) judgeDeath(n *simNode, died time.Time, pauses map[*simNode]int, gone bool) {
@@ -294,7 +294,7 @@ func (w *simWorld) judgeDeath(n *simNode, died time.Time, pauses map[*simNode]in
 		return
 	}
 	// A starved router notices late that another one is silent, and its link keeps that one listed; see the exceptions of P4.
-	latest := died.Add(forgotten + simLateNotice)
+	latest := died.Add(forgotten + simLateNotice + s.lateNotice)
 	starved := slices.ContainsFunc(s.nodes, func(x *simNode) bool { return x != n && x.starvedUntil.After(died) })
 	if gone && starved && s.now.Before(latest) {
 		s.at(latest, func() { w.judgeDeath(n, died, pauses, true) })

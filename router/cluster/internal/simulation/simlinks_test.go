@@ -9,6 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/link"
+	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
@@ -21,6 +22,7 @@ type simPair struct {
 	begun  time.Time
 	broken time.Time // nothing arrives after; zero while they stand
 	ended  time.Time // when one of the two took them out of use
+	simPath
 }
 
 // simLink is one side of a pair: what its member sends and whether it hears the other. Both
@@ -30,9 +32,9 @@ type simLink struct {
 	from, to *simNode
 	member   *registry.Member // of to, as from knows it
 	pair     *simPair
-	rev      *simLink  // the other side
-	control  time.Time // when the last control message arrives
-	frames   time.Time // when the last frame arrives
+	rev      *simLink // the other side
+	control  simConnection
+	frames   simConnection
 
 	// Packets that are lost are sent again when they can pass again: what has been written waits.
 	stalled bool
@@ -144,7 +146,7 @@ func (l *simLink) listen() {
 		return
 	}
 	hears := !l.rev.stalled && !l.rev.closed && !l.to.dead && (!l.to.paused || l.isPatient()) && (!l.to.toils() || l.to.toiling != toilMute)
-	if fine := hears && !l.stalled && l.since.IsZero() && l.rev.since.IsZero() && !n.paused && !l.to.paused && l.to.links[n.id] == l.rev; !fine {
+	if fine := hears && !l.pair.isImpaired() && !l.stalled && l.since.IsZero() && l.rev.since.IsZero() && !n.paused && !l.to.paused && l.to.links[n.id] == l.rev; !fine {
 		l.good, l.rev.good = time.Time{}, time.Time{}
 	} else if l.good.IsZero() {
 		l.good, l.rev.good = s.now, s.now
@@ -193,7 +195,7 @@ func (l *simLink) listen() {
 			}
 		})
 	}
-	check(link.SilentAfter, func() {
+	check(n.linkTimeout()-(member.BreakAfter-link.SilentAfter), func() {
 		l.masked = true
 		l.reportSilence()
 	})
@@ -312,8 +314,9 @@ func (s *simNet) connect(a, b, via *simNode) {
 	}
 	there := s.now.Add(pair.slow)
 	here := there.Add(pair.slow)
-	la := &simLink{from: a, to: b, pair: pair, control: here, frames: here}
-	lb := &simLink{from: b, to: a, pair: pair, control: here, frames: here}
+	fresh := simConnection{arrives: here}
+	la := &simLink{from: a, to: b, pair: pair, control: fresh, frames: fresh}
+	lb := &simLink{from: b, to: a, pair: pair, control: fresh, frames: fresh}
 	la.rev, lb.rev = lb, la
 	pair.sides = [2]*simLink{la, lb}
 	s.at(there, func() { b.input(func() { b.use(lb) }) })
@@ -390,11 +393,17 @@ func (s *simNet) sever(a, b *simNode) bool {
 // deliver brings something to the other side, behind what was sent before on the same connection:
 // arrived is called when it is there, take when the process takes it, which is the same moment unless
 // it is slow or paused.
-func (l *simLink) deliver(last *time.Time, arrived, take func()) {
+func (l *simLink) deliver(c *simConnection, size int, arrived, take func()) {
 	s := l.from.net
-	at := maxTime(*last, s.now.Add(l.pair.slow+s.between(0, l.pair.slow)))
-	*last = at
-	s.at(at, func() {
+	if !c.stopped && l.pair.maxSize > 0 && size > l.pair.maxSize {
+		l.stop(c)
+	}
+	if c.stopped {
+		return
+	}
+	latency := l.pair.delay + l.pair.slow + s.between(0, l.pair.slow)
+	c.arrives = maxTime(c.arrives, s.now.Add(latency)).Add(time.Duration(size) * l.pair.perByte)
+	s.at(c.arrives, func() {
 		a := simArrival{arrived, take}
 		if l.stalled || len(l.held) > 0 {
 			l.held = append(l.held, a)
@@ -447,7 +456,7 @@ func (l *simLink) say(b []byte) {
 		s.fail("message: %v", err)
 		return
 	}
-	l.deliver(&l.control, func() {
+	l.deliver(&l.control, len(b), func() {
 		l.read = append(l.read, msg)
 	}, func() {
 		msgs := l.read
@@ -466,7 +475,7 @@ func (l *simLink) Send(f *wire.Frame) bool {
 	}
 	f.AddName(l.from.m.Table)
 	b := wire.Append(nil, f)
-	l.deliver(&l.frames, nil, func() {
+	l.deliver(&l.frames, len(b), nil, func() {
 		var f wire.Frame
 		if err := wire.Parse(b, &f); err != nil {
 			s.fail("frame: %v", err)

@@ -39,6 +39,12 @@ type simNet struct {
 	quorum  int
 	skew    time.Duration
 	declare map[registry.ProcedureKey]registry.Declaration
+	// drawLinkTimeout, unless it is nil, returns the linkTimeout of a member that starts.
+	drawLinkTimeout func() time.Duration
+	// lateNotice is how much longer than after a clean cut, with the default linkTimeout, a broken link may stay in use.
+	lateNotice time.Duration
+	// keepsDeadConnections makes members keep a link as long as one of its connections works, as release 0.8.0 does.
+	keepsDeadConnections bool
 	// coreTick is how often a member is told the time.
 	tickEvery time.Duration
 	// loses is how many changes of lists in a million vanish although their link stands, which

@@ -41,6 +41,8 @@ type simNode struct {
 	starved bool
 	// starvedUntil is the end of its latest starvation, or zero.
 	starvedUntil time.Time
+	// ownLinkTimeout is 0 for the default.
+	ownLinkTimeout time.Duration
 	// unlinked is when it last lost a link, or zero.
 	unlinked time.Time
 
@@ -250,6 +252,9 @@ func (s *simNet) startAs(replica string, id member.ID) *simNode {
 	n := &simNode{
 		net: s, id: id, replica: replica, born: s.now,
 		links: map[member.ID]*simLink{}, dialing: map[member.ID]bool{}, knows: map[*simNode]bool{},
+	}
+	if s.drawLinkTimeout != nil {
+		n.ownLinkTimeout = s.drawLinkTimeout()
 	}
 	if s.skew > 0 {
 		n.skew = s.between(-s.skew, s.skew)

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/link"
-	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
@@ -19,6 +18,8 @@ const (
 	simLateNotice = simPatience + 2*time.Second
 	// simCheckLinkAfter is checkLinkAfter of package cluster.
 	simCheckLinkAfter = 2*link.HeartbeatInterval + link.CheckInterval
+	// simBeatSize is about the size of a heartbeat or a link check.
+	simBeatSize = 20
 	// simAnnouncement is the time from the announcement of a starvation to its first pause.
 	simAnnouncement = 3 * link.HeartbeatInterval
 )
@@ -34,9 +35,9 @@ type simBeats struct {
 	peerSlow bool
 }
 
-// carriesBeats reports whether a member of the link is starved, or has been.
+// carriesBeats reports whether a member of the link is starved or the link is impaired, or has been.
 func (l *simLink) carriesBeats() bool {
-	return l.from.starved || l.to.starved || !l.beats.sent.IsZero() || !l.beats.peerSent.IsZero()
+	return l.pair.isImpaired() || l.from.starved || l.to.starved || !l.beats.sent.IsZero() || !l.beats.peerSent.IsZero()
 }
 
 // isPatient reports whether this side keeps the link while the other side is in a pause of its starvation.
@@ -46,10 +47,10 @@ func (l *simLink) isPatient() bool {
 
 // breakAfter returns for how long a member that begins to listen keeps a silent link; see absence in package link.
 func (l *simLink) breakAfter() time.Duration {
-	if l.from.starved && l.from.net.now.Sub(l.absent) > simPatience+member.BreakAfter {
+	if l.from.starved && l.from.net.now.Sub(l.absent) > simPatience+l.from.linkTimeout() {
 		return 0
 	}
-	return member.BreakAfter
+	return l.from.linkTimeout()
 }
 
 // PatientUntil is the method of link.Link.
@@ -67,7 +68,7 @@ func (l *simLink) beat() {
 	late := time.Duration(registry.MonotonicNanos(now)-l.member.LastConfirmed.Load()) > simCheckLinkAfter
 	if late && l.from.m.Table.Quorum.Load() != 0 {
 		answered := func() { l.member.LastLinkCheck.Store(registry.MonotonicNanos(now)) }
-		l.deliver(&l.frames, nil, func() { l.rev.deliver(&l.rev.frames, nil, answered) })
+		l.deliver(&l.frames, simBeatSize, nil, func() { l.rev.deliver(&l.rev.frames, simBeatSize, nil, answered) })
 	}
 	b := &l.beats
 	if now.Sub(b.sent) < link.HeartbeatInterval-link.CheckInterval/2 {
@@ -82,7 +83,7 @@ func (l *simLink) beat() {
 		b.slowSince = now
 	}
 	echo := b.peerSent
-	l.deliver(&l.control, func() {}, func() { l.rev.onBeat(now, echo, slow) })
+	l.deliver(&l.control, simBeatSize, func() {}, func() { l.rev.onBeat(now, echo, slow) })
 }
 
 func (l *simLink) onBeat(sent, echo time.Time, slow bool) {

@@ -184,12 +184,12 @@ func (w *simWorld) playInBubble() {
 	s.run(s.now.Add(800 * time.Millisecond))
 	w.end = s.now.Add(7 * time.Second)
 	w.startLoad()
-	w.every(60*time.Millisecond, w.end.Add(healed), w.someDigest)
-	w.every(50*time.Millisecond, w.end.Add(healed), w.watch)
+	w.every(60*time.Millisecond, w.healedAt(), w.someDigest)
+	w.every(50*time.Millisecond, w.healedAt(), w.watch)
 	w.cause(w.trouble, w.end)
 	s.run(w.end)
 	w.calm()
-	quiet := w.end.Add(healed)
+	quiet := w.healedAt()
 	s.run(quiet)
 	if s.quorum > 0 {
 		for _, n := range s.live() { // one that has just started promises nobody anything
@@ -211,6 +211,9 @@ func (w *simWorld) playInBubble() {
 	w.stats.Virtual = w.elapsed()
 	w.stats.Seeds = 1
 }
+
+// healedAt returns when the routers must have recovered from all trouble.
+func (w *simWorld) healedAt() time.Time { return w.end.Add(healed + w.net.lateNotice) }
 
 // awaitLateCalls runs on while a router that was out of memory reads the calls that its clients have sent meanwhile.
 func (w *simWorld) awaitLateCalls() {

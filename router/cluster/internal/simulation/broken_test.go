@@ -1,0 +1,55 @@
+package simulation
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// TestSimulationOfBrokenNetworks adds the faults of simbroken_test.go, and other values of linkTimeout, to the seeds of the
+// simulations of calls and of failover.
+func TestSimulationOfBrokenNetworks(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
+	t.Parallel()
+	seeds := max(*simSeeds/8, 1)
+	if *simSeeds == simDefaultSeeds {
+		seeds = 2 // make sim plays more
+	}
+	for name, given := range map[string][]simOption{"default": {withBrokenNetwork}, "timeouts": {withBrokenNetwork, withLinkTimeouts}} {
+		t.Run("calls,"+name, func(t *testing.T) {
+			eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simWorld {
+				w := newSimWorld(seed, slices.Concat(options, given)...)
+				w.play(t)
+				return w
+			})
+		})
+		t.Run("failover,"+name, func(t *testing.T) {
+			eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simWorld {
+				return playFailover(seed, slices.Concat(options, given)...).simWorld
+			})
+		})
+	}
+}
+
+func TestSimulationNoticesDeadConnectionsThatAreKept(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
+	t.Parallel()
+	for seed := range uint64(20) {
+		w := newSimWorld(seed, available(simTrouble{stop: time.Second}))
+		w.size = 3
+		w.net.keepsDeadConnections = true
+		w.net.lateNotice = time.Second + simDeadAfter
+		w.net.heeds = func(failure string) bool { return strings.HasPrefix(failure, "P5") }
+		w.play(t)
+		if w.net.failed != nil {
+			t.Log(w.failure())
+			return
+		}
+	}
+	t.Error("not noticed")
+}

@@ -1,0 +1,79 @@
+package simulation
+
+import (
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+)
+
+// TestSimulationOfShrinking takes a cluster with Majority from three routers to one, with any values of linkTimeout.
+func TestSimulationOfShrinking(t *testing.T) {
+	t.Parallel()
+	seeds := max(*simSeeds/8, 1)
+	if *simSeeds == simDefaultSeeds {
+		seeds = 4
+	}
+	t.Run("ordinary", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, playOrdinaryShrinking) })
+	t.Run("replaced", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, playShrinkingToAReplacedHolder) })
+}
+
+// newShrinkingScene returns a cluster whose first router has the active instance and the job.
+func newShrinkingScene(seed uint64, options []simOption) *starvedScene {
+	synchronized := func(w *simWorld) { w.net.skew = 0 }
+	s := newStarvedScene(seed, majority, append(options, withLinkTimeouts, synchronized))
+	for _, n := range []*simNode{s.holder, s.voter} {
+		s.register(n)
+		s.pass(time.Second)
+	}
+	s.keepLease(s.services[0])
+	s.pass(time.Second)
+	s.end = s.net.now.Add(time.Minute)
+	s.every(5*time.Millisecond, s.end, s.judgeServices)
+	return s
+}
+
+// resize lets each router read a number of routers as soon as it runs, and waits for those that are not frozen.
+func (s *starvedScene) resize(routers int) {
+	for _, n := range s.net.live() {
+		n.later(s.net.between(0, 500*time.Millisecond), func() { n.step(func(m *control.Machine) { m.SetQuorum(routers) }) })
+	}
+	s.pass(3 * time.Second)
+}
+
+// playOrdinaryShrinking takes the steps of the operator. They may cost neither the term nor the job, even at a starved router.
+func playOrdinaryShrinking(seed uint64, options ...simOption) *simWorld {
+	s := newShrinkingScene(seed, options)
+	if seed%2 == 0 {
+		s.holder.starve(simStarvation{stop: 900 * time.Millisecond, run: 200 * time.Millisecond, varies: true}, s.end)
+	}
+	s.every(5*time.Millisecond, s.end, func() {
+		if s.terms.count > 1 || !s.net.now.Before(s.services[0].leasedUntil) {
+			s.net.fail("the term has changed, or the job has stopped")
+		}
+	})
+	s.net.crash(s.standby, false)
+	s.resize(2)
+	s.resize(1)
+	s.net.crash(s.voter, false)
+	s.pass(sceneLease + time.Second)
+	return s.simWorld
+}
+
+// playShrinkingToAReplacedHolder leaves only a frozen router, which reads the new size before it notices its broken links.
+func playShrinkingToAReplacedHolder(seed uint64, options ...simOption) *simWorld {
+	s := newShrinkingScene(seed, options)
+	s.holder.pause()
+	s.isolate(s.holder, time.Minute)
+	s.pass(sceneLease + simMaxLinkTimeout)
+	s.net.crash(s.standby, true)
+	s.resize(2)
+	s.net.crash(s.voter, true)
+	s.resize(1)
+	s.holder.wake()
+	s.pass(simMaxLinkTimeout + healed)
+	if s.terms.count != 3 || len(s.admitted(simLeased)) != 1 {
+		s.net.fail("%d instances get calls after %d terms, want one in the third", len(s.admitted(simLeased)), s.terms.count)
+	}
+	return s.simWorld
+}

@@ -1,0 +1,203 @@
+package simulation
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/member"
+)
+
+// These faults of the network are no clean cut. The simulation only models how package link notices them, and checks what
+// the protocols make of the time until then.
+
+const (
+	// simDeadAfter is by how much the silence of one connection must exceed the link timeout before package link gives up.
+	simDeadAfter = 3200 * time.Millisecond
+	// simMaxLinkTimeout is the largest value of linkTimeout.
+	simMaxLinkTimeout = 5 * time.Second
+)
+
+// simConnection is one direction of one of the two connections of a link.
+type simConnection struct {
+	// arrives is when the last message arrives.
+	arrives time.Time
+	// stopped reports that nothing more arrives, although neither side is told.
+	stopped bool
+}
+
+// simPath is what the network does to the connections of a simPair. The zero value does nothing.
+type simPath struct {
+	delay time.Duration
+	// perByte is the time that one byte occupies a connection.
+	perByte time.Duration
+	// maxSize is the size above which a message is dropped, however often it is repeated.
+	maxSize int
+	// congestions counts the faults that make messages late. hasStopped reports that a connection has stopped.
+	congestions int
+	hasStopped  bool
+	// onDead, unless it is nil, is called when a side gives the link up because of a stopped connection.
+	onDead func()
+}
+
+// isImpaired reports whether the messages of a link are late or lost, although it stands.
+func (p *simPair) isImpaired() bool { return p.hasStopped || p.congestions > 0 }
+
+// linkTimeout returns how long the member waits for a silent one.
+func (n *simNode) linkTimeout() time.Duration { return cmp.Or(n.ownLinkTimeout, member.BreakAfter) }
+
+// withLinkTimeouts is a simOption. A third of the seeds give all routers one value. In the others each run of a router has its
+// own, which may be the default, as with release 0.8.0.
+func withLinkTimeouts(w *simWorld) {
+	s := w.net
+	draw := func() time.Duration {
+		return []time.Duration{member.BreakAfter, s.between(member.BreakAfter, simMaxLinkTimeout), simMaxLinkTimeout}[s.random.IntN(3)]
+	}
+	s.drawLinkTimeout = draw
+	if w.seed%3 == 0 {
+		common := draw()
+		s.drawLinkTimeout = func() time.Duration { return common }
+	}
+	s.lateNotice += simMaxLinkTimeout - member.BreakAfter
+}
+
+// withBrokenNetwork is a simOption that adds one or more of this file's faults to those of the seed.
+func withBrokenNetwork(w *simWorld) {
+	t := &w.trouble
+	means := []*time.Duration{&t.stop, &t.sizeLimit, &t.resets, &t.outage, &t.delay, &t.narrow}
+	for i, mean := range means {
+		if int(w.seed%uint64(len(means))) == i || w.net.chance(4) {
+			*mean = 2 * time.Second
+		}
+	}
+	if t.stop > 0 || t.sizeLimit > 0 {
+		w.net.lateNotice += member.BreakAfter + simDeadAfter
+	}
+}
+
+// someLink returns one side of a link that is in use, or nil.
+func (w *simWorld) someLink() *simLink {
+	a := w.pick()
+	b := w.pick()
+	if a == nil {
+		return nil
+	}
+	return a.links[b.id]
+}
+
+// someStop stops one connection of a link in one or both directions, as a firewall does that has forgotten it.
+func (w *simWorld) someStop() {
+	l := w.someLink()
+	if l == nil {
+		return
+	}
+	forCalls := w.net.chance(2)
+	for _, side := range []*simLink{l, l.rev}[:1+w.net.random.IntN(2)] {
+		if forCalls {
+			side.stop(&side.frames)
+		} else {
+			side.stop(&side.control)
+		}
+	}
+}
+
+// stop loses all that this side sends on a connection from now on, until the other side gives the link up.
+func (l *simLink) stop(c *simConnection) {
+	s := l.from.net
+	s.note("a connection from %s to %s stops; it is that for calls: %t", l.from.id, l.to.id, c == &l.frames)
+	c.stopped = true
+	l.pair.hasStopped = true
+	s.refresh()
+	if s.keepsDeadConnections {
+		return
+	}
+	l.to.later(l.to.linkTimeout()+simDeadAfter-s.between(0, time.Second), func() {
+		if l.to.links[l.from.id] != l.rev {
+			return
+		}
+		l.rev.giveUp()
+		if l.pair.onDead != nil {
+			l.pair.onDead()
+		}
+	})
+}
+
+// someSizeLimit drops the large messages of a link. Once that has broken it, the two routers need a relay.
+func (w *simWorld) someSizeLimit() {
+	l := w.someLink()
+	if l == nil {
+		return
+	}
+	s := w.net
+	l.pair.maxSize = 40 + s.random.IntN(200) // messages are small here
+	s.note("messages above %d bytes between %s and %s vanish", l.pair.maxSize, l.from.id, l.to.id)
+	s.at(w.end, func() { l.pair.maxSize = 0 })
+	l.pair.onDead = func() {
+		if s.now.Before(w.end) {
+			w.last(&simCut{ways: []simWay{{l.from, l.to}}}, w.end.Sub(s.now))
+		}
+	}
+}
+
+// someResets resets the link between two routers again and again.
+func (w *simWorld) someResets() {
+	l := w.someLink()
+	if l == nil {
+		return
+	}
+	s := w.net
+	end := minTime(s.now.Add(3*time.Second), w.end)
+	w.every(s.between(20*time.Millisecond, 500*time.Millisecond), end, func() { s.sever(l.from, l.to) })
+}
+
+// someOutage cuts one router off for about as long as it waits for the others, so that some links break and others go on.
+func (w *simWorld) someOutage() {
+	n := w.pick()
+	if n != nil {
+		w.isolate(n, w.net.between(n.linkTimeout()/4, n.linkTimeout()*5/4))
+	}
+}
+
+func (w *simWorld) isolate(n *simNode, d time.Duration) {
+	w.net.note("%s is cut off for %v", n.id, d)
+	c := &simCut{}
+	for _, other := range w.net.live() {
+		if other != n {
+			c.ways = append(c.ways, simWay{n, other}, simWay{other, n})
+		}
+	}
+	w.last(c, d)
+}
+
+func (w *simWorld) someDelay() {
+	w.congest(w.net.between(10*time.Millisecond, 200*time.Millisecond), 0)
+}
+
+func (w *simWorld) someNarrowLink() {
+	w.congest(0, w.net.between(10*time.Microsecond, 100*time.Microsecond))
+}
+
+// congest slows a link down for a while. It stays impaired until the messages of that time have arrived.
+func (w *simWorld) congest(delay, perByte time.Duration) {
+	l := w.someLink()
+	if l == nil {
+		return
+	}
+	s := w.net
+	s.note("the link between %s and %s takes %v longer, and %v a byte", l.from.id, l.to.id, delay, perByte)
+	l.pair.delay += delay
+	l.pair.perByte += perByte
+	l.pair.congestions++
+	s.refresh()
+	s.at(minTime(s.now.Add(s.between(500*time.Millisecond, 4*time.Second)), w.end), func() {
+		l.pair.delay -= delay
+		l.pair.perByte -= perByte
+		drained := s.now
+		for _, side := range l.pair.sides {
+			drained = maxTime(drained, maxTime(side.control.arrives, side.frames.arrives))
+		}
+		s.at(drained, func() {
+			l.pair.congestions--
+			s.refresh()
+		})
+	})
+}

@@ -16,8 +16,9 @@ chaos-build: $(dir $(CHAOS_SRC))interop/autobahn/node_modules/.package-lock.json
 	@cd $(CHAOS_SRC)/.. && go build -o $(CHAOS_BIN)/ ./cmd/chaos
 
 .PHONY: chaos
-chaos: chaos-build ## Break clusters of router processes under load, as root, in about 6 minutes (CHAOS='-scenario split -seed 7')
-	@$(CHAOS_BIN)/chaos -router $(CHAOS_BIN)/wamp-router $(CHAOS)
+chaos: chaos-build ## Break clusters of router processes under load, as root, in about a quarter of an hour (CHAOS='-scenario split -seed 7')
+	@go build -ldflags '$(LDFLAGS)' -o $(CHAOS_BIN)/ ./cmd/wamp
+	@$(CHAOS_BIN)/chaos -router $(CHAOS_BIN)/wamp-router -wamp $(CHAOS_BIN)/wamp $(CHAOS)
 
 ##@ Measurements
 

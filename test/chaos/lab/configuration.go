@@ -53,6 +53,9 @@ func (l *Lab) writeConfiguration(r *Replica) error {
 			Advertise: fmt.Sprintf("%s.%d", clusterNet, r.number+1),
 		},
 	}
+	if timeout, ok := l.cfg.LinkTimeouts[r.number]; ok {
+		c.Cluster.LinkTimeout = &metav1.Duration{Duration: timeout}
+	}
 	for i := range l.cfg.Replicas {
 		if i != r.number {
 			c.Cluster.Join = append(c.Cluster.Join, fmt.Sprintf("%s.%d:%d", clusterNet, i+1, gossipPort))

@@ -26,7 +26,7 @@ func (l *Lab) addHost() (Port, error) {
 	h := &Host{lab: l, port: len(l.Replicas) + len(l.Hosts), space: space}
 	l.Hosts = append(l.Hosts, h)
 	address := fmt.Sprintf("%s.%d", clusterNet, h.port+1)
-	device, err := space.openTUN(address + "/24")
+	device, err := space.openTUN(address+"/24", l.cfg.MTU)
 	return Port{device, netip.MustParseAddr(address)}, err
 }
 

@@ -27,6 +27,10 @@ type Config struct {
 	// Direct has the kernel carry the packets between replicas. There is no Switch then, and Hosts must be 0. Use it when
 	// clients keep this process so busy that it would delay the packets.
 	Direct bool
+	// MTU is the size of the largest packet at the Switch. The default is far above that of a real network, which saves work.
+	MTU int
+	// LinkTimeouts has the linkTimeout of each replica that does not have the default, by its number.
+	LinkTimeouts map[int]time.Duration
 	// Seed decides which packets are lost.
 	Seed uint64
 	// Documents are what the routers serve, resources that are written as JSON: WampRealm,
@@ -79,6 +83,9 @@ func New(cfg Config) (*Lab, error) {
 	if cfg.DrainTimeout <= 0 {
 		cfg.DrainTimeout = 5 * time.Second
 	}
+	if cfg.MTU == 0 {
+		cfg.MTU = tunMTU
+	}
 	if cfg.LogLevel == "" {
 		cfg.LogLevel = "info"
 	}
@@ -126,7 +133,7 @@ func (l *Lab) build() (err error) {
 				return err
 			}
 		} else {
-			device, err := space.openTUN(inner + "/24")
+			device, err := space.openTUN(inner+"/24", l.cfg.MTU)
 			if err != nil {
 				return err
 			}

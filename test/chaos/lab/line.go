@@ -25,6 +25,10 @@ type line struct {
 	sent    uint64    // packets so far; their numbers order those that are due at once
 	timer   *time.Timer
 	closed  bool
+	// busyUntil is when the packets so far have passed at the rule's Rate.
+	busyUntil time.Time
+	// carried is nil unless Switch.Connections counts the bytes of each connection.
+	carried map[Connection]int
 }
 
 func newLine(to io.Writer, random *rand.Rand) *line { return &line{to: to, random: random} }
@@ -40,8 +44,21 @@ func (l *line) set(r Rule) {
 func (l *line) send(packet []byte) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if l.carried != nil {
+		l.carried[connectionOf(packet)] += len(packet)
+	}
+	if l.rule.filters(packet) {
+		return
+	}
+	if l.rule.Reset.carries(packet) {
+		packet = asReset(packet)
+	}
+	backlog, fits := l.occupy(len(packet))
+	if !fits {
+		return
+	}
 	for range l.rule.copies(l.random) {
-		latency := l.rule.latency(l.random)
+		latency := backlog + l.rule.latency(l.random)
 		switch {
 		case l.closed:
 			return
@@ -51,6 +68,21 @@ func (l *line) send(packet []byte) {
 			l.queue(packet, time.Now().Add(latency))
 		}
 	}
+}
+
+// occupy returns how long a packet takes at the rule's Rate, and reports whether the buffer has room for it.
+func (l *line) occupy(size int) (time.Duration, bool) {
+	if l.rule.Rate == 0 {
+		return 0, true
+	}
+	now := time.Now()
+	backlog := max(l.busyUntil.Sub(now), 0)
+	if backlog > maxBacklog {
+		return 0, false
+	}
+	backlog += time.Duration(size) * time.Second / time.Duration(l.rule.Rate)
+	l.busyUntil = now.Add(backlog)
+	return backlog, true
 }
 
 func (l *line) queue(content []byte, due time.Time) {

@@ -30,7 +30,7 @@ func newReplica(l *Lab, i int, space *namespace) *Replica {
 	return &Replica{
 		Name: fmt.Sprintf("router-%d", i), Address: fmt.Sprintf("%s.%d.2:%d", clientNets, i+1, clientPort),
 		number: i, lab: l, space: space, program: l.cfg.Router,
-		watch: newWatcher(l, fmt.Sprintf("%s.%d.2:%d", clientNets, i+1, adminPort)),
+		watch: newWatcher(l, adminAddress(i)),
 	}
 }
 

@@ -15,6 +15,20 @@ type Rule struct {
 	Delay, Jitter time.Duration
 	// Reorder lets a packet with less jitter overtake others.
 	Reorder bool
+	// MaxSize, unless it is 0, loses each packet of more bytes without telling its sender, as a wrong MTU does.
+	MaxSize int
+	// Rate, unless it is 0, is how many bytes pass in a second. A packet that would wait longer than maxBacklog is lost.
+	Rate int
+	// Forget loses the packets of one connection, and Reset turns those of one into resets.
+	Forget, Reset Connection
+}
+
+// maxBacklog is the buffer of a line with a Rate.
+const maxBacklog = 50 * time.Millisecond
+
+// filters reports whether a packet is lost because of its size or its connection.
+func (r *Rule) filters(packet []byte) bool {
+	return r.MaxSize > 0 && len(packet) > r.MaxSize || r.Forget.carries(packet)
 }
 
 // copies draws how often a packet is delivered.

@@ -189,3 +189,16 @@ func TestSplitSeparatesGroups(t *testing.T) {
 		}
 	})
 }
+
+func TestNarrowLineKeepsItsRateAndLosesTheExcess(t *testing.T) {
+	between(t, 1, func(s *Switch, w []*wire) {
+		s.SetAll(Rule{Rate: 2400}) // 10 ms a packet
+		began := time.Now()
+		w[0].send(1, 0, 100)
+		time.Sleep(time.Second)
+		synctest.Wait()
+		if !slices.Equal(w[1].got, numbers(6)) || w[1].when[5].Sub(began) != 60*time.Millisecond {
+			t.Errorf("the packets %v arrived at %v", w[1].got, w[1].when)
+		}
+	})
+}

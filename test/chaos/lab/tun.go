@@ -18,7 +18,7 @@ const (
 
 // openTUN makes a TUN device in the namespace: reading gives a packet that was sent there, writing
 // delivers one.
-func (n *namespace) openTUN(address string) (*os.File, error) {
+func (n *namespace) openTUN(address string, mtu int) (*os.File, error) {
 	var device *os.File
 	err := n.do(func() error {
 		fd, err := unix.Open("/dev/net/tun", unix.O_RDWR|unix.O_CLOEXEC, 0)
@@ -45,7 +45,7 @@ func (n *namespace) openTUN(address string) (*os.File, error) {
 		return nil, fmt.Errorf("making a TUN device (module tun): %w", err)
 	}
 	err = n.ip(
-		fmt.Sprintf("link set %s mtu %d txqueuelen %d up", tunName, tunMTU, tunQueue),
+		fmt.Sprintf("link set %s mtu %d txqueuelen %d up", tunName, mtu, tunQueue),
 		fmt.Sprintf("addr add %s dev %s", address, tunName),
 	)
 	if err != nil {

@@ -139,6 +139,9 @@ func (l *lane) end(callee int64, err error) {
 		return
 	}
 	t.calls.Add(1)
+	if err != nil {
+		t.lastFailure.Store(op.End)
+	}
 	var refused *client.Error
 	switch {
 	case err == nil:
@@ -189,6 +192,13 @@ func (l *lane) isOpen() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.open && !l.late
+}
+
+// openSince reports whether the call in flight began before a time.
+func (l *lane) openSince(t int64) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.open && l.start < t
 }
 
 // deliver notes that a callee got a call.

@@ -15,6 +15,8 @@ import (
 type Tally struct {
 	calls, results, lost, resent, late, twice, redelivered atomic.Int64
 	longest, longestCut, repeated                          atomic.Int64
+	// lastFailure is when the latest call ended without a result, by the clock of the world.
+	lastFailure atomic.Int64
 
 	mu     sync.Mutex
 	errors map[string]int64
@@ -144,3 +146,11 @@ func (w *World) Calls() int64 { return w.Tally.calls.Load() }
 
 // Lost returns how many of them were lost with the connection of their caller.
 func (w *World) Lost() int64 { return w.Tally.lost.Load() }
+
+// Harmed reports whether a call of a lane has failed since a time, or has been open for longer than patience.
+func (w *World) Harmed(since time.Time, patience time.Duration) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	hangs := func(l *lane) bool { return l.openSince(w.now() - int64(patience)) }
+	return w.Tally.lastFailure.Load() > w.at(since) || slices.ContainsFunc(w.lanes, hangs)
+}

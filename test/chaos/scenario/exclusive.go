@@ -86,6 +86,7 @@ func (h *holders) pause(victim *lab.Replica) (func() error, error) {
 
 func (h *holders) kill(victim *lab.Replica) (func() error, error) {
 	h.world.Begin(load.Trouble{Replica: victim.Name})
+	h.faults.add(victim)
 	h.note("kill %s", victim.Name)
 	return victim.Start, victim.Kill()
 }

@@ -32,6 +32,7 @@ func kill(ctx context.Context, r *Run) error {
 			return err
 		}
 		r.world.Begin(load.Trouble{Replica: victim.Name})
+		r.faults.add(victim)
 		r.note("kill %s", victim.Name)
 		since := time.Now()
 		if err := victim.Kill(); err != nil {
@@ -165,6 +166,7 @@ func oneWay(ctx context.Context, r *Run) error {
 		from, to := r.lab.Replicas[first%len(r.lab.Replicas)], r.lab.Replicas[(first+1)%len(r.lab.Replicas)]
 		r.world.Begin(load.Trouble{Replica: from.Name}, load.Trouble{Replica: to.Name})
 		r.churn.Pause()
+		r.faults.add(from, to)
 		r.note("lose what %s sends to %s", from.Name, to.Name)
 		r.lab.Switch.Set(from.Number(), to.Number(), lab.Rule{Drop: true})
 		if err := sleep(ctx, detour); err != nil {
@@ -213,6 +215,9 @@ func flapping(ctx context.Context, r *Run) error {
 // always makes one rule for all, for all of the time.
 func always(rule lab.Rule) func(ctx context.Context, r *Run) error {
 	return func(ctx context.Context, r *Run) error {
+		for _, replica := range r.lab.Replicas {
+			r.faults.add(replica)
+		}
 		r.lab.Switch.SetAll(rule)
 		if err := sleep(ctx, time.Until(r.until)); err != nil {
 			return err
@@ -269,6 +274,7 @@ func (r *Run) apart(large, small []*lab.Replica) {
 		all = append(all, load.Trouble{Replica: replica.Name, Except: names(large), Well: true})
 	}
 	for _, replica := range small {
+		r.faults.add(replica)
 		all = append(all, load.Trouble{Replica: replica.Name, Except: names(small)})
 	}
 	r.world.Begin(all...)
@@ -336,6 +342,7 @@ func (r *Run) healed(ctx context.Context, since time.Time) error {
 		return err
 	}
 	r.note("equal lists")
+	r.faults.clear()
 	r.line.Equal = max(r.line.Equal, time.Since(since))
 	r.world.Well()
 	r.churn.Resume()

@@ -21,6 +21,7 @@ const (
 	agreePatience = 20 * time.Second
 	calleesALane  = 4
 	calleeClients = 6
+	ethernetMTU   = 1500
 )
 
 // Do runs the scenario.
@@ -39,9 +40,14 @@ func (r *Run) all(ctx context.Context) (err error) {
 	if err := os.MkdirAll(r.line.Dir, 0o700); err != nil {
 		return err
 	}
-	r.lab, err = lab.New(lab.Config{
+	cfg := lab.Config{
 		Router: r.cfg.Router, Replicas: r.cfg.Replicas, Dir: r.line.Dir, Seed: r.cfg.Seed, Documents: r.documents(), LogLevel: r.cfg.LogLevel,
-	})
+		LinkTimeouts: r.scenario.LinkTimeouts,
+	}
+	if r.scenario.Paths {
+		cfg.MTU = ethernetMTU
+	}
+	r.lab, err = lab.New(cfg)
 	if err != nil {
 		return err
 	}
@@ -56,7 +62,7 @@ func (r *Run) all(ctx context.Context) (err error) {
 		return err
 	}
 	r.until = time.Now().Add(r.cfg.Duration)
-	failed := r.scenario.run(ctx, r)
+	failed := r.runWatched(ctx)
 	if err := sleep(ctx, calm); err != nil {
 		return err
 	}
@@ -98,10 +104,16 @@ func (r *Run) startClients(ctx context.Context) (err error) {
 		return err
 	}
 	r.churn = r.world.StartChurn()
-	return nil
+	if r.scenario.Paths {
+		r.paths, err = r.world.StartPaths(ctx)
+	}
+	return err
 }
 
 func (r *Run) leave() {
+	if r.paths != nil {
+		r.paths.Leave()
+	}
 	if r.churn != nil {
 		r.churn.Leave()
 	}

@@ -23,6 +23,12 @@ type Scenario struct {
 	// NoFailures: no call may end in an error. AnyRotation: replicas pass for lost at any time, so
 	// that nobody can say where a call has to go.
 	NoFailures, AnyRotation bool
+	// Paths adds the calls of load.Paths, and gives packets the size that they have on a real network.
+	Paths bool
+	// Healthy reports that `wamp status` may blame neither a router nor a link at the end.
+	Healthy bool
+	// LinkTimeouts is that of lab.Config.
+	LinkTimeouts map[int]time.Duration
 	// run breaks things until the time is over.
 	run func(ctx context.Context, r *Run) error
 }
@@ -31,6 +37,8 @@ type Scenario struct {
 type Config struct {
 	// Router is the wamp-router program.
 	Router string
+	// Wamp is the wamp program.
+	Wamp string
 	// Repo is the root of the repository, which has the callees of Autobahn.
 	Repo string
 	// Dir takes logs and histories, in a folder for each scenario.
@@ -55,6 +63,8 @@ type Run struct {
 	lanes    *load.Lanes
 	standby  *load.Standby
 	churn    *load.Churn
+	paths    *load.Paths // nil without Scenario.Paths
+	faults   faultList
 	until    time.Time
 	line     Line
 	events   []byte

@@ -8,11 +8,13 @@ import (
 
 // All are the scenarios, in the order in which they are run.
 func All() []*Scenario {
+	named := expectation{named: true}
+	survived := expectation{named: true, recovers: true}
 	return []*Scenario{
-		{Name: "calm", About: "nothing breaks", NoFailures: true, run: calmly},
+		{Name: "calm", About: "nothing breaks", NoFailures: true, Healthy: true, run: calmly},
 		{Name: "kill", About: "kill -9 of the replica with the active callee, and a restart", run: kill},
 		{Name: "idempotent", About: "the same with idempotent: true and hold: 5s", Idempotent: true, Hold: 5 * time.Second, NoFailures: true, run: kill},
-		{Name: "rolling", About: "SIGTERM and restart of one replica after the other, hold: 5s", Hold: 5 * time.Second, NoFailures: true, run: rolling},
+		{Name: "rolling", About: "SIGTERM and restart of one replica after the other, hold: 5s", Hold: 5 * time.Second, NoFailures: true, Healthy: true, run: rolling},
 		{Name: "stop", About: "SIGSTOP for 1, 3 and 10 seconds", run: stop},
 		{Name: "split-2-1", About: "3 replicas split 2|1, and heal", Replicas: 3, run: split(2)},
 		{Name: "split-3-2", About: "5 replicas split 3|2, and heal", Replicas: 5, run: split(3)},
@@ -23,5 +25,33 @@ func All() []*Scenario {
 		{Name: "delay", About: "100 ms from each replica to each other", run: always(lab.Rule{Delay: 100 * time.Millisecond})},
 		{Name: "loss", About: "5 % of the packets are lost", run: always(lab.Rule{Loss: 0.05})},
 		{Name: "disorder", About: "packets come late, twice and out of order", run: always(lab.Rule{Jitter: 5 * time.Millisecond, Reorder: true, Duplicate: 0.05})},
+		{Name: "long-call", About: "nothing breaks, and a call takes 20 s", Paths: true, NoFailures: true, Healthy: true, run: longCall},
+		{
+			Name: "no-calls", About: "a link's connection for calls stops in one direction, then in both", Paths: true,
+			run: lasting(survived, forget(callsConnection, oneDirection), forget(callsConnection, bothDirections)),
+		},
+		{
+			Name: "no-control", About: "the same with its control connection", Paths: true,
+			run: lasting(survived, forget(controlConnection, oneDirection), forget(controlConnection, bothDirections)),
+		},
+		{Name: "mtu", About: "large packets between two replicas are lost", Replicas: 3, Paths: true, run: lasting(survived, onPath(lab.Rule{MaxSize: wrongMTU}))},
+		{Name: "mtu-node", About: "all large packets of one replica are lost", Paths: true, run: lasting(named, onAllPaths(lab.Rule{MaxSize: wrongMTU}))},
+		{Name: "resets", About: "a link is reset every 3 s", Paths: true, run: lasting(named, resets)},
+		{Name: "crashes", About: "a replica is killed and restarted again and again", Paths: true, run: lasting(named, crashes)},
+		{Name: "outages", About: "a replica is cut off for 1.5 s, every 4 s", Paths: true, run: lasting(named, outages)},
+		{
+			Name: "bridged", About: "the same with linkTimeout: 4s", Replicas: 3, Paths: true, NoFailures: true,
+			LinkTimeouts: map[int]time.Duration{0: 4 * time.Second, 1: 4 * time.Second, 2: 4 * time.Second}, run: lasting(expectation{}, outages),
+		},
+		{
+			Name: "timeouts", About: "exclusive, with another linkTimeout at each replica", Replicas: 3, Majority: true, Exclusive: true,
+			LinkTimeouts: map[int]time.Duration{0: 5 * time.Second, 2: 2 * time.Second}, run: exclusive,
+		},
+		{
+			Name: "distant", About: "a round trip to one replica takes 0.8 s, with partitionPolicy: Majority", Replicas: 3, Majority: true, Paths: true,
+			run: lasting(named, onAllPaths(lab.Rule{Delay: 400 * time.Millisecond})),
+		},
+		{Name: "narrow", About: "calls of 1 MB fill a link of 2 Mbit/s", Paths: true, NoFailures: true, run: lasting(named, narrow)},
+		{Name: "combined", About: "a replica is killed, stopped or cut off during a fault of the network", Paths: true, run: combined},
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 	"github.com/wamp-operator/wamp-operator/test/chaos/linearizable"
+	"github.com/wamp-operator/wamp-operator/test/chaos/load"
 )
 
 // verdictPatience is for the history of one procedure.
@@ -57,7 +58,17 @@ func (r *Run) judge() error {
 	if r.scenario.NoFailures && l.Report.Failed() > 0 {
 		r.broken("%d calls failed: %v", l.Report.Failed(), l.Errors)
 	}
+	if r.paths != nil {
+		r.judgePaths()
+	}
 	return r.judgeHistories(stalls)
+}
+
+func (r *Run) judgePaths() {
+	wrong := slices.DeleteFunc(r.paths.Stop(), func(err error) bool { return !r.scenario.NoFailures && !errors.Is(err, load.ErrUnanswered) })
+	if len(wrong) > 0 {
+		r.broken("%d long calls failed; the first: %v", len(wrong), wrong[0])
+	}
 }
 
 // judgeHistories judges what the churn recorded, and saves what is wrong.

@@ -29,6 +29,7 @@ var (
 	rate     = flag.Int("rate", 6000, "calls a second to aim at; 0: as many as there can be")
 	lanes    = flag.Int("lanes", 240, "procedures that are called, each by one caller with one call in flight")
 	router   = flag.String("router", "bin/wamp-router", "the program to run")
+	wamp     = flag.String("wamp", "bin/wamp", "the program whose command status is judged")
 	repo     = flag.String("repo", ".", "root of the repository")
 	logLevel = flag.String("log-level", "info", "of the routers")
 	keep     = flag.Bool("keep", false, "keep the logs also when all promises were kept")
@@ -83,7 +84,7 @@ func all(chosen []*scenario.Scenario) error {
 		return err
 	}
 	cfg := scenario.Config{
-		Router: program, Repo: *repo, Dir: dir, Replicas: *replicas, Duration: *duration, Seed: *seed, Rate: *rate, Lanes: *lanes, LogLevel: *logLevel,
+		Router: program, Wamp: *wamp, Repo: *repo, Dir: dir, Replicas: *replicas, Duration: *duration, Seed: *seed, Rate: *rate, Lanes: *lanes, LogLevel: *logLevel,
 	}
 	fmt.Printf("seed %d\n", *seed)
 	scenario.WriteHead(os.Stdout)

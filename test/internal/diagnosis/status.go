@@ -1,0 +1,77 @@
+// Package diagnosis judges whether `wamp status` helps an administrator to find a fault of the network or of a router.
+//
+// The rule has two halves. If calls have hung or failed for 15 s through such a fault, the status points to it: see [Watch].
+// Without such a fault, the status blames neither a router nor a link: see [Status.CheckHealthySince].
+package diagnosis
+
+import (
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Fault has the name of a router that a test has broken or cut off, or the two names of a link.
+type Fault []string
+
+// Status is what `wamp status` says about routers and links. A sentence about failed calls is a symptom, and is left out.
+type Status []statement
+
+type statement struct {
+	Summary string
+	// Last is zero for a state that lasts.
+	Last time.Time
+}
+
+func (s statement) String() string { return s.Summary }
+
+var blames = regexp.MustCompile(`\blink\b|only through|not connected to|in a minority|did not respond|not joined|short of CPU|was lost`)
+
+// Parse reads the output of `wamp status -o json`. That calls a router which does not respond by its address, so names has the
+// name for each address.
+func Parse(output string, names map[string]string) (Status, error) {
+	for address, name := range names {
+		output = strings.ReplaceAll(output, address, name)
+	}
+	var parsed struct {
+		Findings          []string
+		Problems, Notices Status
+	}
+	if err := json.Unmarshal([]byte(output), &parsed); err != nil {
+		return nil, fmt.Errorf("reading the output of wamp status: %w", err)
+	}
+	all := slices.Concat(parsed.Problems, parsed.Notices)
+	for _, finding := range parsed.Findings {
+		summary, _, _ := strings.Cut(finding, ": ")
+		all = append(all, statement{Summary: summary})
+	}
+	return slices.DeleteFunc(all, func(s statement) bool { return !blames.MatchString(s.Summary) }), nil
+}
+
+// Since returns the status without what had ended before a time.
+func (s Status) Since(t time.Time) Status {
+	return slices.DeleteFunc(slices.Clone(s), func(one statement) bool { return !one.Last.IsZero() && one.Last.Before(t) })
+}
+
+// CheckNames returns an error unless one sentence names all routers of one of the faults.
+func (s Status) CheckNames(faults ...Fault) error {
+	for _, one := range s {
+		words := strings.Fields(strings.ReplaceAll(one.Summary, ",", " "))
+		for _, fault := range faults {
+			if !slices.ContainsFunc(fault, func(router string) bool { return !slices.Contains(words, router) }) {
+				return nil
+			}
+		}
+	}
+	return fmt.Errorf("wamp status does not point to %v; of routers and links it says %q", faults, s)
+}
+
+// CheckHealthySince returns an error if the status blames a router or a link for anything after a time.
+func (s Status) CheckHealthySince(t time.Time) error {
+	if recent := s.Since(t); len(recent) > 0 {
+		return fmt.Errorf("routers and network are healthy, and wamp status says %q", recent)
+	}
+	return nil
+}

@@ -1,0 +1,82 @@
+package diagnosis
+
+import (
+	"context"
+	"fmt"
+	"time"
+)
+
+const (
+	// Within is how long calls may hang or fail before the status has to point to the fault.
+	Within = 15 * time.Second
+	// HangsAfter is how long a call must be overdue to count as hanging.
+	HangsAfter = 2 * time.Second
+	// recoveredAfter is how long no call must hang or fail for the trouble to be over. A fault that recurs sooner goes on.
+	recoveredAfter = 5 * time.Second
+	lookEvery      = 250 * time.Millisecond
+	readEvery      = 3 * time.Second
+)
+
+// Harness is a test with callers and a status. Its functions are called by one goroutine of the watch.
+type Harness struct {
+	// Harmed reports whether a call has failed since a time, or hangs now.
+	Harmed func(since time.Time) bool
+	// Faults returns the faults that the test has made and not repaired.
+	Faults func() []Fault
+	// Status runs `wamp status`.
+	Status func() (Status, error)
+}
+
+// Watch applies the rule until stop is called. That returns how often the status was judged, and the first violation.
+func Watch(ctx context.Context, h Harness) (stop func() (judged int, err error)) {
+	ctx, cancel := context.WithCancel(ctx)
+	done := make(chan struct{})
+	var judged int
+	var err error
+	go func() {
+		defer close(done)
+		judged, err = h.watch(ctx)
+	}()
+	return func() (int, error) {
+		cancel()
+		<-done
+		return judged, err
+	}
+}
+
+func (h Harness) watch(ctx context.Context) (judged int, err error) {
+	var firstHarm, lastHarm, read time.Time
+	now := time.Now()
+	for {
+		select {
+		case <-ctx.Done():
+			return judged, nil
+		case <-time.After(lookEvery):
+		}
+		looked := now
+		now = time.Now()
+		if !h.Harmed(looked) {
+			continue
+		}
+		if looked.Sub(lastHarm) > recoveredAfter {
+			firstHarm = now
+		}
+		lastHarm = now
+		faults := h.Faults()
+		if now.Sub(firstHarm) < Within || now.Sub(read) < readEvery || len(faults) == 0 {
+			continue
+		}
+		read = now
+		status, err := h.Status()
+		if ctx.Err() != nil || len(h.Faults()) == 0 { // the status may be from after the repair
+			continue
+		}
+		judged++
+		if err == nil {
+			err = status.Since(firstHarm.Add(-recoveredAfter)).CheckNames(faults...)
+		}
+		if err != nil {
+			return judged, fmt.Errorf("calls have hung or failed for %v: %w", now.Sub(firstHarm).Round(time.Second), err)
+		}
+	}
+}

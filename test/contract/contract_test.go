@@ -12,6 +12,7 @@ var scenarios = []struct {
 	{"Rollout", rollout, false},
 	{"RolloutOfPublisher", rolloutOfPublisher, false},
 	{"BusyCaller", busyCaller, true},
+	{"Backlog", backlog, false},
 	{"FrozenRouter", frozenRouter, false},
 	{"KilledRouter", killedRouter, false},
 	{"CutInstance", cutInstance, false},

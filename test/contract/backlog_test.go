@@ -1,0 +1,78 @@
+package contract
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"regexp"
+	"slices"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+const queuedProcedure = `
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: commands}
+spec: {clusterRef: {name: test}, realm: realm1, uri: com.other.command, invoke: roundrobin, concurrency: 1, queue: {timeout: 5m}}
+`
+
+// A caller's backlog moves to another router while its first call still runs. All calls arrive once, and in their order.
+func backlog(t *testing.T, w *world) {
+	w.start(setup{routers: 3, documents: queuedProcedure})
+	const uri = "com.other.command"
+	const last = 10
+	arrived := make(chan int, 2*last)
+	released, release := context.WithCancel(t.Context())
+	defer release()
+	_, err := w.peer(2).Register(t.Context(), uri, func(_ context.Context, call *client.Invocation) (any, error) {
+		var n int
+		err := call.Decode(&n)
+		arrived <- n
+		<-released.Done()
+		return n, err
+	}, client.Options{"invoke": "roundrobin"})
+	must(t, err)
+	lines := []*line{w.line(0), w.line(1)}
+	caller := w.caller(at(lines[0].address, lines[1].address))
+	old := slices.IndexFunc(lines, func(l *line) bool { return l.accepted.Load() > 0 })
+
+	caller.begin(callOf("call-0", uri, 0))
+	eventually(t, "the first call to arrive", func() bool { return len(arrived) > 0 })
+	for n := 1; n < last; n++ {
+		caller.begin(callOf(fmt.Sprint("call-", n), uri, n))
+		w.awaitWaitingCalls(old, n) // a caller runs its commands concurrently
+	}
+	stopped := make(chan error, 1)
+	go func() { stopped <- w.routers[old].Terminate(patience) }()
+	w.awaitWaitingCalls(1-old, last-1)
+	caller.begin(callOf(fmt.Sprint("call-", last), uri, last))
+	release()
+	must(t, <-stopped)
+	for n := range last + 1 {
+		if answer := caller.first("answer", fmt.Sprint("call-", n)); answer.Error != "" {
+			t.Fatalf("call %d has failed: %s", n, answer.Error)
+		}
+		if got := <-arrived; got != n {
+			t.Errorf("call %d has arrived in place of call %d", got, n)
+		}
+	}
+}
+
+// awaitWaitingCalls waits until n calls of one procedure wait at a router.
+func (w *world) awaitWaitingCalls(router, n int) {
+	w.t.Helper()
+	series := regexp.MustCompile(fmt.Sprintf(`(?m)^wamp_router_procedure_calls_waiting\{.*\} %d$`, n))
+	web := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	eventually(w.t, fmt.Sprintf("%d calls to wait at router %d", n, router), func() bool {
+		answer, err := web.Get("http://" + w.replicas[router].Admin + "/metrics")
+		must(w.t, err)
+		defer func() { _ = answer.Body.Close() }()
+		page, err := io.ReadAll(answer.Body)
+		must(w.t, err)
+		return series.Match(page)
+	})
+}

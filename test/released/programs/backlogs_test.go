@@ -1,0 +1,76 @@
+package programs
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// stopDuringBacklog gives each caller one call that waits for a busy worker, and stops ann's router. It returns the order
+// in which the worker got the calls, and how many failed.
+func (r *stoppingRouter) stopDuringBacklog(expectMove bool, callers ...*client.Client) string {
+	released, release := context.WithCancel(r.ctx)
+	defer release()
+	arrived := make(chan any, 2*len(callers))
+	_, err := r.app.Register(r.ctx, "com.jobs.work", answers(func(call *client.Invocation) (any, error) {
+		arrived <- call.Args()[0]
+		<-released.Done()
+		return nil, nil
+	}), client.Options{"invoke": "roundrobin"})
+	must(r.t, err)
+	var open sync.WaitGroup
+	var failed atomic.Int64
+	for n, caller := range callers {
+		open.Add(1)
+		caller.Go(r.ctx, func(_ *client.Result, err error) {
+			defer open.Done()
+			if err != nil {
+				failed.Add(1)
+			}
+		}, "com.jobs.work", n)
+		r.await(func() bool { return len(arrived) > 0 })
+		r.flush(caller)
+		if n+1 < len(callers) && callers[n+1] != caller {
+			time.Sleep(2 * time.Second) // routers compare ages only to within the delay between them
+		}
+	}
+	must(r.t, r.process.Signal(syscall.SIGTERM))
+	r.whereabouts(expectMove)
+	if expectMove {
+		r.flush(r.ann)
+	}
+	release()
+	open.Wait()
+	var order []any
+	for len(arrived) > 0 {
+		order = append(order, <-arrived)
+	}
+	return fmt.Sprintf("%v arrived, %d failed", order, failed.Load())
+}
+
+// flush returns when the caller's router has its earlier calls.
+func (r *stoppingRouter) flush(caller *client.Client) {
+	_, err := caller.Call(r.ctx, "wamp.session.count")
+	must(r.t, err)
+}
+
+// The Go client is that of this source in both runs. The release's router sends the calls behind those of others.
+func TestQueuedCallsKeepTheirPositionInAMove(t *testing.T) {
+	s := scenario{
+		release: "0.8.0", long: true, documents: service("jobs", "roundrobin, concurrency: 1, queue: {timeout: 15s}"),
+		outcome: "[0 1 2 3] arrived, 0 failed", wrongOutcome: "[0 3 1 2] arrived, 0 failed",
+	}
+	compareStop(t, s, func(r *stoppingRouter) string { return r.stopDuringBacklog(true, r.ann, r.ann, r.ann, r.app) })
+}
+
+// Without queue, the release keeps a short backlog at the stopping router, so later calls of others do not delay it.
+func TestShortBacklogStaysAheadOfLaterCalls(t *testing.T) {
+	s := scenario{release: "0.8.0", long: true, documents: service("jobs", "roundrobin, concurrency: 1"), outcome: "[0 1 2 3] arrived, 0 failed"}
+	compareStop(t, s, func(r *stoppingRouter) string { return r.stopDuringBacklog(!r.released, r.ann, r.ann, r.ann, r.app) })
+}

@@ -131,8 +131,8 @@ func TestFaultOfALinkIsSurvivedAndNamed(t *testing.T) {
 			return
 		}
 		w.expectAnswers(l)
-		w.expectService()
 		w.expectNotices(fmt.Sprintf(`The link between r%d and r%d broke \d times?: .*`, a, b))
+		w.expectService()
 
 		// The new link lasts, and becomes direct without a loss when the path works again.
 		breaks := w.breaks()

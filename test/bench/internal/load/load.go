@@ -200,13 +200,22 @@ func (g *generator) connect() error {
 	return nil
 }
 
+// spreadAddress returns the address of client n, where the callees are numbered first. Callers begin again at the first
+// address, so that a server without standbys has as many callers beside its active callee.
+func (s *Spec) spreadAddress(n int) string {
+	if n >= s.Callees {
+		n -= s.Callees
+	}
+	return s.Spread[n%len(s.Spread)]
+}
+
 func (g *generator) dial(n int, address string) (*wire.Conn, error) {
 	protocol, receivers := g.spec.Protocol.Sides()
 	if n < g.spec.Callees {
 		protocol = receivers
 	}
-	if spread := g.spec.Spread; len(spread) > 0 {
-		address = spread[n%len(spread)]
+	if len(g.spec.Spread) > 0 {
+		address = g.spec.spreadAddress(n)
 	}
 	codec, err := wire.NewCodec(protocol, n, wire.Payload{Size: g.spec.Size, Records: g.spec.Records}, g.spec.Policy)
 	if err != nil {

@@ -1,0 +1,40 @@
+package broker
+
+import (
+	"testing"
+	"testing/synctest"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/fanout"
+)
+
+// congested is a cluster whose other replica queues all events.
+type congested struct {
+	realm
+	outbox fanout.Outbox
+	sent   chan fanout.Header
+}
+
+func (c *congested) Publish(e *cluster.Event) {
+	c.outbox.Send(e.Publisher, nil, "realm1", fanout.Cost{Subscribers: 1000}, func(h fanout.Header) { c.sent <- h })
+}
+
+func TestKillerWaitsForAQueuedEviction(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		link := &congested{sent: make(chan fanout.Header, 1)}
+		returned := make(chan bool, 1)
+		go func() {
+			New(Config{Name: "realm1", Realm: link}).Evict(Eviction{AuthID: "ann"})
+			returned <- true
+		}()
+		synctest.Wait()
+		if len(returned) > 0 {
+			t.Error("the killer's next message can overtake the eviction")
+		}
+		link.outbox.Confirm("realm1", (<-link.sent).Position)
+		synctest.Wait()
+		if len(returned) == 0 {
+			t.Error("the killer still waits after the delivery")
+		}
+	})
+}

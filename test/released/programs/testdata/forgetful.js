@@ -1,3 +1,4 @@
+globalThis.WebSocket ??= require('ws'); // Node.js 20 has none
 const autobahn = require('autobahn');
 
 const connection = new autobahn.Connection({ url: process.env.WAMP_ADDRESS, realm: 'realm1', max_retries: 0 });

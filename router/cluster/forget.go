@@ -32,6 +32,8 @@ func (n *Node) ForgetMembers() {
 				m.LastLostCallVia.Delete(lost)
 			default:
 				n.goneMembers[lost] = true
+				// No call asks a member that is gone. While routers keep restarting, its references would keep all earlier ones.
+				lost.LastLostCallVia.Clear()
 			}
 		}
 	}

@@ -3,6 +3,7 @@ package httpapi
 import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -28,6 +29,8 @@ type resultStream struct {
 	// lastBlock is the length of the block that was taken last, which predicts that of the next. Guarded by mu.
 	lastBlock int
 }
+
+var _ contract.LagReporter = (*resultStream)(nil)
 
 func newResultStream(x *exchange, cfg *Config, end func(error)) *resultStream {
 	return &resultStream{stream: newStream(x, "", cfg, end), farBehind: (cfg.MaxBacklog - cfg.MaxBody) / 4}
@@ -60,7 +63,7 @@ func (s *resultStream) Send(m *wamp.Message) error {
 // SendVia implements session.Conn.
 func (s *resultStream) SendVia(_ *backlog.Via, m *wamp.Message) error { return s.Send(m) }
 
-// FarBehind reports whether the callee is to be slowed down.
+// FarBehind implements contract.LagReporter.
 func (s *resultStream) FarBehind() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

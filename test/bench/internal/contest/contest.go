@@ -90,6 +90,11 @@ func Run(ctx context.Context, cfg Config) error {
 			return fmt.Errorf("overload: %w", err)
 		}
 	}
+	if cfg.Only.MatchString("streams") {
+		if err := cfg.streams(ctx); err != nil {
+			return fmt.Errorf("streams: %w", err)
+		}
+	}
 	if cfg.Only.MatchString("http") {
 		if err := cfg.http(ctx); err != nil {
 			return fmt.Errorf("http: %w", err)

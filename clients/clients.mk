@@ -36,6 +36,18 @@ test-clients-long: clients-tools tested-programs chromium test/contract/framewor
 	@export CHROMIUM="$(CHROMIUM)" && $(CONTRACT) -count=$(call scaled,3) -parallel 6 \
 		-run '$(if $(filter .,$(CONTRACT_RUN)),$(call share_of_tests,test/contract),$(CONTRACT_RUN))' -args $(CONTRACT_FLAGS) -long
 
+# Read streams over HTTP in Chromium and through nginx, during rollouts of routers and workers.
+.PHONY: test-streams
+test-streams: clients-tools tested-programs chromium $(CURDIR)/bin/bench/nginx
+	@export CHROMIUM="$(CHROMIUM)" && $(CONTRACT) -count=1 -v -run TestHTTPStreams -args $(CONTRACT_FLAGS) -nginx '$(CURDIR)/bin/bench/nginx'
+
+# Age three routers, the three clients and the page, and fail if anything still grows in the second half.
+SOAKTIME ?= 30m
+.PHONY: soak
+soak: clients-tools tested-programs chromium
+	@export CHROMIUM="$(CHROMIUM)" && $(CONTRACT) -count=1 -v -timeout 0 -artifacts -outputdir '$(CURDIR)/bin' -run TestSoak \
+		-args $(CONTRACT_FLAGS) -soak $(SOAKTIME)
+
 # Measure the CPU time of a small call with the packages and with bare Autobahn.
 .PHONY: bench-clients
 bench-clients: clients-tools tested-programs

@@ -25,6 +25,8 @@ type world struct {
 	env     []string
 	dir     string
 	ip      string
+	// routerFlags are added to the command line of each router.
+	routerFlags []string
 
 	replicas []routerproc.Replica
 	routers  []*routerproc.Process // the latest run of each replica
@@ -143,7 +145,7 @@ func (w *world) routerLog(i int) string { return w.replicas[i].Configuration + "
 
 func (w *world) startRouter(i int) {
 	w.t.Helper()
-	p, err := routerproc.Start(routerproc.Options{Program: built(w.t, routerProgram), Configuration: w.replicas[i].Configuration, Log: w.routerLog(i)})
+	p, err := routerproc.Start(routerproc.Options{Program: built(w.t, routerProgram), Configuration: w.replicas[i].Configuration, Flags: w.routerFlags, Log: w.routerLog(i)})
 	must(w.t, err)
 	w.routers[i] = p
 }

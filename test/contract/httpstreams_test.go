@@ -1,0 +1,160 @@
+package contract
+
+import (
+	"flag"
+	"fmt"
+	"net"
+	"os"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testport"
+)
+
+var nginxProgram = flag.String("nginx", "", "the program nginx; without it, TestHTTPStreams is skipped")
+
+const streamingTenants = `- name: worker
+    permissions: [{uri: com.model., match: prefix, allow: [register]}]
+  - name: tenant
+    permissions: [{uri: com.model., match: prefix, allow: [call], disclose: Always}]
+  http: {}
+  principals:
+  - {authid: worker, role: worker, ticket: {secretRef: {name: tickets, key: worker}}}
+  - {authid: ann, role: tenant, ticket: {secretRef: {name: tickets, key: acme}}, attributes: {values: {tenant: acme}}}
+  - {authid: bob, role: tenant, ticket: {secretRef: {name: tickets, key: globex}}, attributes: {values: {tenant: globex}}}`
+
+const streamingPool = `---
+apiVersion: v1
+kind: Secret
+metadata: {name: tickets}
+stringData: {acme: ticket-of-acme, globex: ticket-of-globex, worker: ticket-of-worker}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: model}
+spec:
+  clusterRef: {name: contract}
+  realm: realm1
+  invoke: roundrobin
+  hold: 30s
+  instanceConcurrency: 2
+  queue: {timeout: 10s, fairness: {by: Attribute, attribute: tenant}}
+  procedures: [{uri: com.model.generate, duringHandover: Overlap}]
+`
+
+// nginxConfiguration leaves all timeouts and buffers at their defaults.
+const nginxConfiguration = `daemon off; master_process off; pid %[1]s/nginx.pid; error_log stderr;
+events {}
+http {
+  access_log off; client_body_temp_path %[1]s; proxy_temp_path %[1]s; fastcgi_temp_path %[1]s; uwsgi_temp_path %[1]s; scgi_temp_path %[1]s;
+  upstream routers { %[2]s }
+  server {
+    listen %[3]s;
+    root %[1]s;
+    location /realm1/ { proxy_pass http://routers; proxy_set_header Host $http_host; }
+  }
+}
+`
+
+// Two tenants read streams from a pool, in Chromium and through nginx, with the code and the settings of docs/http.md.
+func TestHTTPStreams(t *testing.T) {
+	if *nginxProgram == "" {
+		t.Skip("make test-streams runs this")
+	}
+	t.Run("Rollouts", func(t *testing.T) {
+		t.Parallel()
+		w, p := openStreamingPage(t, 3)
+		workers := []*process{w.startGenerator("old-0"), w.startGenerator("old-1")}
+		const readers = 3 // of each tenant; Chromium opens six connections to a host
+		p.execute(strings.Repeat("keepReading('acme'); keepReading('globex');", readers))
+		bothAreServed := func() {
+			p.awaitStreams(len(p.texts(".acme"))+1, len(p.texts(".globex"))+1)
+		}
+		bothAreServed()
+		for i := range w.routers {
+			must(t, w.routers[i].Terminate(patience))
+			w.startRouter(i)
+			must(t, w.awaitReady(i))
+			bothAreServed()
+		}
+		for i, old := range workers {
+			w.startGenerator(fmt.Sprint("new-", i))
+			old.stop()
+			bothAreServed()
+		}
+		p.execute("stopping = true")
+		eventually(t, "the last streams", func() bool { return len(p.texts("p")) == 2*readers })
+		p.awaitStreams(1, 1)
+		t.Logf("%d and %d whole streams; %d requests were refused", len(p.texts(".acme")), len(p.texts(".globex")), len(p.texts(".refused")))
+	})
+	t.Run("Quiet", func(t *testing.T) {
+		t.Parallel()
+		w, p := openStreamingPage(t, 1)
+		w.startGenerator("slow")
+		p.execute("read('acme', [65, 0]); read('globex', [0, 65])") // nginx waits for 60 s
+		p.awaitStreams(1, 1)
+	})
+}
+
+// openStreamingPage starts routers behind nginx, and opens testdata/streams from there.
+func openStreamingPage(t *testing.T, routers int) (*world, *page) {
+	t.Helper()
+	w := newWorld(t)
+	w.start(setup{routers: routers, realm: streamingTenants, documents: streamingPool, configure: func(c *v1alpha1.RouterConfiguration) { c.DrainTimeout = nil }})
+	manual, err := os.ReadFile("../../docs/http.md")
+	must(t, err)
+	code := regexp.MustCompile("(?s)```js\n(async function stream.*?)```").FindSubmatch(manual)
+	if code == nil {
+		t.Fatal("docs/http.md has no function stream")
+	}
+	w.write("manual.js", string(code[1]))
+	must(t, os.CopyFS(w.dir, os.DirFS("testdata/streams")))
+
+	ports, err := testport.List(1)
+	must(t, err)
+	address := net.JoinHostPort(w.ip, strconv.Itoa(ports[0]))
+	var servers strings.Builder
+	for _, replica := range w.replicas {
+		fmt.Fprintf(&servers, "server %s; ", replica.Address)
+	}
+	file := w.write("nginx.conf", fmt.Sprintf(nginxConfiguration, w.dir, &servers, address))
+	nginx := startProcess(t, "nginx", []string{*nginxProgram, "-p", w.dir, "-e", "stderr", "-c", file})
+	eventually(t, "nginx", func() bool {
+		conn, err := net.Dial("tcp", address)
+		return err == nil && conn.Close() == nil || !nginx.running()
+	})
+	return w, openBrowser(t, "http://"+address+"/")
+}
+
+func (w *world) startGenerator(name string) *process {
+	w.t.Helper()
+	_, env := python(w.t, *pythonOldest)
+	env = append(env, "WAMP_AUTHID=worker", "WAMP_TICKET_FILE="+w.write("ticket", "ticket-of-worker"))
+	p := startProcess(w.t, name, []string{*pythonOldest, "-B", "programs/generator.py"}, append(env, w.settings(name)...)...)
+	eventually(w.t, name, func() bool { return strings.Contains(p.log(), "ready (procedures: 1") })
+	return p
+}
+
+// execute runs statements in the page.
+func (p *page) execute(statements string) {
+	p.t.Helper()
+	must(p.t, chromedp.Do(p.ctx, chromedp.Evaluate[chromedp.Void](statements+"; undefined")))
+}
+
+// awaitStreams waits until each tenant has read a number of whole streams. It fails the test if one was cut or had a gap.
+func (p *page) awaitStreams(acme, globex int) {
+	p.t.Helper()
+	eventually(p.t, "streams of both tenants", func() bool {
+		time.Sleep(250 * time.Millisecond) // asking Chromium is costly
+		if broken := p.texts(".broken"); len(broken) > 0 {
+			p.t.Fatalf("broken streams:\n%s", strings.Join(broken, "\n"))
+		}
+		return len(p.texts(".acme")) >= acme && len(p.texts(".globex")) >= globex
+	})
+}

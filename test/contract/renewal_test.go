@@ -1,0 +1,102 @@
+package contract
+
+import (
+	"context"
+	"crypto/tls"
+	"path/filepath"
+	"slices"
+	"sync"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// wampProgram is the command wamp: the one beside -router, or else a new build.
+var wampProgram = sync.OnceValues(func() (string, error) {
+	if *routerFlag != "" {
+		return filepath.Join(filepath.Dir(*routerFlag), "wamp"), nil
+	}
+	return goBuild("wamp", "../..", "./cmd/wamp")
+})
+
+// All clients and wamp register trust a renewed certificate, and present one.
+func TestRenewedCertificates(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	certificate, key := selfSigned(t, w)
+	w.start(setup{
+		tls:   &v1alpha1.RouterTLS{CertFile: certificate, KeyFile: key, ClientCAFile: certificate},
+		realm: "principals: [{authid: alice, role: all, certificate: {subjects: [CN=contract.invalid]}}]",
+	})
+	env := append(w.trusting(certificate, 0), "WAMP_AUTHMETHOD=tls", "WAMP_AUTHID=alice", "WAMP_CERT_FILE="+certificate, "WAMP_KEY_FILE="+key)
+	programs := w.startSoakClients(env)
+	programs["wamp"] = startProcess(t, "wamp", []string{built(t, wampProgram), "register", "com.wamp.echo.once", "--echo"}, env...)
+	allServe := func() {
+		c := w.securePeer(0, "realm1", "test")
+		defer c.Close()
+		for name := range programs {
+			_, err := c.Call(t.Context(), "com."+name+".echo.once", "hello", insisting)
+			must(t, err)
+		}
+	}
+	allServe()
+	must(t, w.routers[0].Kill())
+	selfSigned(t, w)
+	w.startRouter(0)
+	must(t, w.awaitReady(0))
+	allServe()
+}
+
+// insisting repeats a call until its callee is there.
+var insisting = client.CallOptions{Idempotent: true, Timeout: patience}
+
+func (w *world) secureAddress(router int) string {
+	return "wss://" + w.replicas[router].Address + "/ws"
+}
+
+// trusting returns the environment of a program that connects to some routers with the certificate of selfSigned.
+func (w *world) trusting(certificate string, routers ...int) []string {
+	var addresses []string
+	for _, i := range routers {
+		addresses = append(addresses, w.secureAddress(i))
+	}
+	return []string{at(addresses...), "WAMP_CA_FILE=" + certificate, "WAMP_SERVER_NAME=contract.invalid", "WAMP_CONFIG=" + filepath.Join(w.dir, "contexts")}
+}
+
+// anyCertificate is for the test's own connections, since a router takes seconds to notice a renewal.
+var anyCertificate = &tls.Config{InsecureSkipVerify: true}
+
+// securePeer returns a client of a router with TLS, as soon as that serves the realm. Close it.
+func (w *world) securePeer(router int, realm, instance string) (c *client.Client) {
+	w.t.Helper()
+	eventually(w.t, "a session of "+realm, func() bool {
+		ctx, cancel := context.WithTimeout(w.t.Context(), patience)
+		defer cancel()
+		var err error
+		c, err = client.Dial(ctx, client.Config{
+			Addresses: []string{w.secureAddress(router)}, Realm: realm, Instance: instance, TLS: anyCertificate, SilenceTimeout: patience,
+		})
+		return err == nil
+	})
+	return c
+}
+
+var goSoakProgram = sync.OnceValues(func() (string, error) { return goBuild("soak", ".", "./programs/soak") })
+
+// startSoakClients starts the program soak of each language, and returns the processes by language.
+func (w *world) startSoakClients(env []string) map[string]*process {
+	t := w.t
+	t.Helper()
+	_, pythonEnv := python(t, *pythonOldest)
+	_, javascriptEnv := javascript(t, newestModules)
+	programs := map[string]*process{}
+	for name, command := range map[string][]string{
+		"python":     {*pythonOldest, "-B", "programs/soak.py"},
+		"javascript": {"node", "--expose-gc", "--no-opt", "--no-sparkplug", "programs/soak.js"}, // compiled code would look like a leak
+		"go":         {built(t, goSoakProgram)},
+	} {
+		programs[name] = startProcess(t, name, command, slices.Concat(pythonEnv, javascriptEnv, w.settings(name), env)...)
+	}
+	return programs
+}

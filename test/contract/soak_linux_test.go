@@ -1,0 +1,238 @@
+package contract
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/transport"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+var soakFor = flag.Duration("soak", 0, "how long TestSoak runs; by default it is skipped")
+
+const (
+	// soakRound is the least duration of a round. At a steady pace, what is kept for a fixed time has a steady size.
+	soakRound = 10 * time.Second
+	// leastRounds gives each quarter two samples.
+	leastRounds = 8
+	// namesPerRound is how many visitors come in a round, and how many topics and procedures each client uses.
+	namesPerRound = 30
+)
+
+// passingDocuments exist for one round.
+const passingDocuments = `---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: %[1]s}
+spec:
+  clusterRef: {name: contract}
+  realm: %[1]s
+  anonymous: {role: %[1]s}
+  roles: [{name: %[1]s, permissions: [{uri: com., match: prefix, allow: [call, register, publish, subscribe]}]}]
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: %[1]s}
+spec: {clusterRef: {name: contract}, realm: realm1, invoke: first, hold: 5m, procedures: [{uri: com.%[1]s., match: prefix}]}
+`
+
+// soak is a cluster that ages. Router 0, the clients and the page run throughout. Routers 1 and 2, to which the clients
+// connect, restart in turn.
+type soak struct {
+	*world
+	// control has one router, which is new in each round. Costs are relative to it.
+	control *world
+	// documents are those that all rounds have.
+	documents string
+	driver    *client.Client // of router 0
+	clients   map[string]*process
+	ui        *process
+	page      *page
+	trends    trends
+}
+
+// Nothing keeps growing under ever new names, reloads, restarts, forgotten calls and renewed certificates. Each round does
+// the same work, and then takes one sample of each gauge.
+func TestSoak(t *testing.T) {
+	if *soakFor == 0 {
+		t.Skip("make soak runs this")
+	}
+	s := startSoak(t)
+	pace := time.NewTicker(soakRound)
+	defer pace.Stop()
+	round := 0
+	for began := time.Now(); time.Since(began) < *soakFor || round < leastRounds; round++ {
+		name := fmt.Sprintf("round%05d", round)
+		s.write("documents.yaml", s.documents+fmt.Sprintf(passingDocuments, name))
+		selfSigned(t, s.world)
+		restarted := s.restart(round)
+		s.visit(name)
+		s.useClients(name)
+		s.browseViews()
+		s.measureCosts()
+		<-pace.C
+		s.measureRouter("router 0", 0)
+		s.saveHeapProfile(name)
+		s.measureRouter("restarted router", restarted) // for what it inherits
+		s.measureClients()
+		s.measurePage()
+	}
+	t.Logf("%d rounds", round)
+	s.trends.judge(t)
+}
+
+func startSoak(t *testing.T) *soak {
+	start := func(routers int) (*world, string) {
+		w := newWorld(t)
+		w.routerFlags = []string{"--pprof"}
+		certificate, key := selfSigned(t, w)
+		w.start(setup{routers: routers, realm: "http: {}", tls: &v1alpha1.RouterTLS{CertFile: certificate, KeyFile: key}})
+		return w, certificate
+	}
+	w, certificate := start(3)
+	control, _ := start(1)
+	base, err := os.ReadFile(filepath.Join(w.dir, "documents.yaml"))
+	must(t, err)
+	s := &soak{world: w, control: control, documents: string(base), trends: trends{}, driver: w.securePeer(0, "realm1", "driver")}
+	t.Cleanup(s.driver.Close)
+	s.startForgetfulCallee()
+	env := w.trusting(certificate, 1, 2)
+	s.clients = w.startSoakClients(env)
+	command := []string{built(t, wampProgram), "ui", "--browser=false"}
+	for _, replica := range w.replicas {
+		command = append(command, "--admin", replica.Admin)
+	}
+	s.ui = startProcess(t, "wamp ui", command, env...)
+	s.ui.prints("\n")
+	s.page = openBrowser(t, strings.Fields(s.ui.output())[0])
+	return s
+}
+
+// startForgetfulCallee connects a callee to router 0 that answers no call and, like Autobahn|JS, gets no INTERRUPT.
+func (s *soak) startForgetfulCallee() {
+	conn, err := (&transport.Dialer{TLS: anyCertificate}).Dial(s.t.Context(), s.secureAddress(0), wamp.JSON)
+	must(s.t, err)
+	s.t.Cleanup(conn.Abort)
+	for _, request := range []string{`[1,"realm1",{"roles":{"callee":{}}}]`, `[64,1,{"match":"prefix"},"com.forgetful."]`} {
+		must(s.t, conn.SendEncoded([]byte(request)))
+		_, err := conn.ReadMessage()
+		must(s.t, err)
+	}
+	go func() {
+		for {
+			if _, err := conn.ReadMessage(); err != nil {
+				return
+			}
+		}
+	}()
+}
+
+// restart replaces the control and a router, whose number it returns. Every third one is killed.
+func (s *soak) restart(round int) int {
+	must(s.t, s.control.routers[0].Kill())
+	s.control.startRouter(0)
+	i := 1 + round%2
+	if round%3 == 2 {
+		must(s.t, s.routers[i].Kill())
+	} else {
+		must(s.t, s.routers[i].Terminate(patience))
+	}
+	s.startRouter(i)
+	must(s.t, s.awaitReady(i))
+	must(s.t, s.control.awaitReady(0))
+	return i
+}
+
+func answerNothing(context.Context, *client.Invocation) (any, error) { return nil, nil }
+
+// visit makes clients with new names work at each router, and leave without tidying up. The first three join the round's
+// realm, and the next three serve its WampService.
+func (s *soak) visit(round string) {
+	ctx, cancel := context.WithTimeout(s.t.Context(), patience)
+	defer cancel()
+	for i := range namesPerRound {
+		name := fmt.Sprintf("%s_%d", round, i)
+		realm := "realm1"
+		uri := "com.visitor." + name
+		switch i / len(s.routers) {
+		case 0:
+			realm = round
+		case 1:
+			uri = "com." + round + ".work"
+		}
+		c := s.securePeer(i%len(s.routers), realm, name)
+		defer c.Close()
+		_, err := c.Register(ctx, uri, answerNothing, client.Options{"invoke": "first"})
+		must(s.t, err)
+		_, err = c.Subscribe(ctx, uri, func(*client.Event) {})
+		must(s.t, err)
+		_, err = c.Call(ctx, uri, insisting)
+		must(s.t, err)
+		must(s.t, c.Publish(ctx, "com.news"))
+		if _, err := c.Call(ctx, "com.missing."+name); err == nil {
+			s.t.Fatal("a procedure without a callee has answered")
+		}
+	}
+}
+
+// useClients makes each client use new names, give up a call, and answer one over HTTP.
+func (s *soak) useClients(round string) {
+	web := http.Client{Transport: &http.Transport{TLSClientConfig: anyCertificate}, Timeout: patience}
+	defer web.CloseIdleConnections()
+	for language := range s.clients {
+		for i := range namesPerRound {
+			s.ask(language, "use", fmt.Sprintf("%s_%d", round, i))
+		}
+		var failure string
+		must(s.t, s.ask(language, "forget", round).Decode(&failure))
+		if failure != wamp.ErrTimeout {
+			s.t.Fatalf("the forgotten call of %s ended with %q", language, failure)
+		}
+		url := fmt.Sprintf("https://%s/realm1/call/com.%s.echo.%s?stream=true", s.replicas[0].Address, language, round)
+		response, err := web.Post(url, "application/json", strings.NewReader(`["hello"]`))
+		if body := s.body(response, err); !strings.Contains(body, "hello") {
+			s.t.Fatalf("%s answered %s", url, body)
+		}
+	}
+}
+
+// ask calls a procedure of the program soak.
+func (s *soak) ask(language, procedure string, args ...any) *client.Result {
+	s.t.Helper()
+	result, err := s.driver.Call(s.t.Context(), "com."+language+"."+procedure, append(args, insisting)...)
+	if err != nil {
+		s.t.Fatalf("%s of %s: %v", procedure, language, err)
+	}
+	return result
+}
+
+// browseViews opens each view of the page, and stays at one that shows no history.
+func (s *soak) browseViews() {
+	for _, view := range []string{"", "calls", "events", "realm", "procedures"} {
+		s.page.execute("location.hash = '#/" + view + "'")
+		time.Sleep(200 * time.Millisecond) // a glance
+	}
+	eventually(s.t, "the page to list the procedures", func() bool { return strings.Contains(s.page.texts("body")[0], "com.forgetful.") })
+}
+
+// body returns the body of a successful response.
+func (s *soak) body(response *http.Response, err error) string {
+	s.t.Helper()
+	must(s.t, err)
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if err != nil || response.StatusCode != http.StatusOK {
+		s.t.Fatalf("%s: %s, %s, %v", response.Request.URL, response.Status, body, err)
+	}
+	return string(body)
+}

@@ -18,8 +18,11 @@ const (
 	RecentFor = 15 * time.Minute
 	// SlowRoundTrip is the round trip above which a ping is late. A majority has to answer within 0.8 s.
 	SlowRoundTrip = 500 * time.Millisecond
-	// SlowAfter is how long all pings must have been late for a link to be slow.
+	// SlowAfter is how long pings must have been late, all of them or again and again, for a link to be slow.
 	SlowAfter = 10 * time.Second
+	// lateAgainWithin is how soon a late answer must follow another one. A router that is short of CPU answers in time
+	// between its pauses, and so does a narrow link between large messages.
+	lateAgainWithin = 6 * time.Second
 	// keptFor is how long a router without a link is remembered.
 	keptFor = time.Hour
 )
@@ -73,6 +76,8 @@ type peerState struct {
 	uncounted Reason
 	// lastPrompt is when a ping was last answered in time, or the link came up.
 	lastPrompt time.Time
+	// firstLate and lastLate span the latest series of late answers, each within lateAgainWithin of the one before.
+	firstLate, lastLate time.Time
 }
 
 // Linked records that a link has come up. The end of the previous link to that member must have been recorded.
@@ -133,9 +138,30 @@ func (t *Tracker) Answered(replica string, roundTrip time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	p := t.peers[replica]
-	if p != nil && roundTrip <= SlowRoundTrip {
-		p.lastPrompt = time.Now()
+	if p == nil {
+		return
 	}
+	now := time.Now()
+	if roundTrip <= SlowRoundTrip {
+		p.lastPrompt = now
+		return
+	}
+	if now.Sub(p.lastLate) > lateAgainWithin {
+		p.firstLate = now
+	}
+	p.lastLate = now
+}
+
+// slowSince returns the value of Peer.SlowSince.
+func (p *peerState) slowSince() time.Time {
+	since := p.lastPrompt
+	if time.Since(p.lastLate) <= lateAgainWithin && p.firstLate.Before(since) {
+		since = p.firstLate
+	}
+	if !p.brokeAt.IsZero() || time.Since(since) <= SlowAfter {
+		return time.Time{}
+	}
+	return since
 }
 
 // Peers returns the routers that are linked or were recently, sorted by name. It forgets the others.
@@ -146,11 +172,7 @@ func (t *Tracker) Peers() []Peer {
 	var all []Peer
 	for _, replica := range slices.Sorted(maps.Keys(t.peers)) {
 		p := t.peers[replica]
-		peer := Peer{Replica: replica, Total: p.total, Latest: p.latest, Losses: p.losses}
-		if p.brokeAt.IsZero() && time.Since(p.lastPrompt) > SlowAfter {
-			peer.SlowSince = p.lastPrompt
-		}
-		all = append(all, peer)
+		all = append(all, Peer{Replica: replica, Total: p.total, Latest: p.latest, Losses: p.losses, SlowSince: p.slowSince()})
 	}
 	return all
 }

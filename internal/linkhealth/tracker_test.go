@@ -48,3 +48,24 @@ func TestOnlyUnannouncedRestartsAreLosses(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestLinkIsSlowWhileLateAnswersRecur(t *testing.T) {
+	for lateEvery, want := range map[int]bool{1: true, 5: true, 7: false} {
+		synctest.Test(t, func(t *testing.T) {
+			var tracker Tracker
+			tracker.Linked("a", "a.1")
+			for second := range 30 {
+				roundTrip := SlowRoundTrip
+				if second < 20 && second%lateEvery == 0 {
+					roundTrip++
+				}
+				tracker.Answered("a", roundTrip)
+				slow := !tracker.Peers()[0].SlowSince.IsZero()
+				if second == 15 && slow != want || (second < 10 || second > 25) && slow {
+					t.Errorf("one in %d is late: after %d s the link is slow: %t", lateEvery, second, slow)
+				}
+				time.Sleep(time.Second)
+			}
+		})
+	}
+}

@@ -89,7 +89,7 @@ func LinkNotices(links []LinkTrouble, now time.Time) []Problem {
 			slow = append(slow, Problem{
 				Reason:  LinkSlow,
 				Summary: name + " is slow",
-				Text: fmt.Sprintf("A round trip takes more than %v, which delays calls and events. "+
+				Text: fmt.Sprintf("Round trips keep taking more than %v, which delays calls and events. "+
 					"Check the delay and the bandwidth of the network, and the CPU of both routers.", linkhealth.SlowRoundTrip),
 				Since: l.SlowSince,
 			})

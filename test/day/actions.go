@@ -117,7 +117,7 @@ func (d *day) expectStop(service string) {
 
 // jobPause returns how long a job may rest in a handover. undeclared applies if routers wait for long work.
 func (d *day) jobPause(service string, undeclared time.Duration) time.Duration {
-	if service == orders && !d.Programs.OldRouter {
+	if service == orders {
 		return declaredPause
 	}
 	return undeclared
@@ -197,6 +197,7 @@ func (d *day) crashRouter(i int) {
 	f.kill = true
 	f.router = true
 	must(d.routers.processes[i].Kill())
+	defer d.watchStatus(i)()
 	d.exceptions.wait = leaseTakeOver + routerTakeOver
 	for _, service := range services {
 		d.exceptions.allowJobPause(service, d.exceptions.wait)

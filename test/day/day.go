@@ -128,10 +128,6 @@ func (d *day) run(ctx context.Context, plan []scenario) error {
 	if err != nil {
 		return err
 	}
-	if d.Programs.OldRouter {
-		d.original.removeDuringHandover()
-		d.original.removeQueues()
-	}
 	d.ctx = ctx
 	d.manifest = d.original
 	d.journal = newJournal(log)

@@ -112,22 +112,6 @@ func readManifest(path string) (*manifest, error) {
 	return m, nil
 }
 
-// removeDuringHandover suits the manifest to routers that refuse this field in a file that is not the operator's.
-func (m *manifest) removeDuringHandover() {
-	for _, service := range m.Services {
-		for i := range service.Procedures {
-			service.Procedures[i].DuringHandover = ""
-		}
-	}
-}
-
-// removeQueues suits the manifest to routers before 0.8.0, which refuse the field queue in the same way.
-func (m *manifest) removeQueues() {
-	for _, service := range m.Services {
-		service.Queue = nil
-	}
-}
-
 func (m *manifest) clone() *manifest {
 	c := &manifest{Cluster: *m.Cluster.DeepCopy(), Realm: *m.Realm.DeepCopy(), Services: map[string]*v1alpha1.WampServiceSpec{}}
 	for name, spec := range m.Services {

@@ -19,8 +19,6 @@ type Programs struct {
 	Python string
 	// Packages is a folder that BuildPackages has filled.
 	Packages string
-	// OldRouter reports that Router is of an earlier release. The day then declares no long work.
-	OldRouter bool
 }
 
 // BuildPackages fills dir with the packages of the checkout at source, with its shop's orders, and with the shop's stock

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/test/internal/diagnosis"
 )
 
 // namedWithin is how soon the reports have to agree with what clients have seen.
@@ -40,6 +42,8 @@ type reports struct {
 		Problems, Notices []problem
 		Findings          []string
 	}
+	// blame is what the status says about routers and links.
+	blame  diagnosis.Status
 	events struct{ Items []incident }
 	page   pageData
 }
@@ -50,6 +54,10 @@ func (d *day) readReports(p *page) (*reports, error) {
 	r.checkFails = err != nil
 	if invalid := json.Unmarshal([]byte(status), &r.status); invalid != nil {
 		return nil, errors.Join(err, invalid)
+	}
+	r.blame, err = diagnosis.Parse(status, nil)
+	if err != nil {
+		return nil, err
 	}
 	events, err := d.wamp("events", "-o", "json")
 	if err != nil {
@@ -219,5 +227,5 @@ func (r *reports) checkNoAlarmSince(began time.Time, withoutStandby []string) er
 			return fmt.Errorf("events has a failure in a clean step: %s", i.Summary)
 		}
 	}
-	return nil
+	return r.blame.CheckHealthySince(began)
 }

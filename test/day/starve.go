@@ -47,13 +47,6 @@ func ranOutOfTime(o *operation) bool {
 func (d *day) starve(hits func(*operation) bool, starved ...int) {
 	d.stir()
 	f := d.exceptions.addFault(d.journal.now(), hits)
-	if d.Programs.OldRouter { // routers before 0.8.0 end terms and stop rotations, as if one of them were lost
-		f.router = true
-		f.hits = func(*operation) bool { return true }
-		for _, service := range services {
-			d.withoutJob(service)
-		}
-	}
 	d.journal.notef("starve the routers %v", starved)
 	signal := func(s syscall.Signal, routers ...int) {
 		for _, i := range routers {
@@ -62,6 +55,7 @@ func (d *day) starve(hits func(*operation) bool, starved ...int) {
 			}
 		}
 	}
+	defer d.watchStatus(starved...)()
 	defer signal(syscall.SIGCONT, starved...)
 	signal(syscall.SIGSTOP, starved...)
 	for round := 0; d.journal.now() < f.during.From+starvation; round++ {

@@ -47,7 +47,7 @@ func (m mixture) build(ctx context.Context, dir string) (day.Programs, error) {
 	err := errors.Join(err1, err2)
 	p := day.Programs{
 		Repo: root, Router: filepath.Join(programs, "wamp-router"), Wamp: filepath.Join(programs, "wamp"),
-		Python: *python, Packages: filepath.Join(dir, "current"), OldRouter: m.routers,
+		Python: *python, Packages: filepath.Join(dir, "current"),
 	}
 	if err == nil && m.routers {
 		p.Router, err = previous.Router(ctx, root)

@@ -45,6 +45,7 @@ const (
 	powerTakeover       = "power"
 	powerFailed         = "power-failed"
 	powerReplaced       = "power-replaced"
+	mtuTakeover         = "mtu"
 	serviceAnswer       = "service-node"
 	serviceFailed       = "service-node-failed"
 	serviceEndpoints    = "service-node-endpoints"
@@ -109,6 +110,7 @@ var Budgets = []Budget{
 	{powerTakeover, "s", 2, "all processes of a node are killed and its network is cut, until the standby of a callee there answers at the routers of the other node"},
 	{powerFailed, "calls", 12, "calls that failed then, of 400 a second between clients of the other routers, 12 at a time: those whose turn was dealt on the node"},
 	{powerReplaced, "s", 60, "... the node is declared out of service, until three routers are ready and agree, without it"},
+	{mtuTakeover, "s", 20, "the node of the active instance's router gets a wrong MTU, until the standby answers a call of 3 kB"},
 	{serviceAnswer, "s", 5, "a node dies with a router, the sessions of both callees and the leading operator: the longest time without an answer for a caller of the examples, through the Service"},
 	{serviceFailed, "calls", 0, "calls of these callers that failed"},
 	{serviceEndpoints, "s", 4, "... until the router of that node is out of the Service"},

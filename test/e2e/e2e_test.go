@@ -118,6 +118,11 @@ func withExamples(t *testing.T, b *bench) {
 		b.main().whole(t, ctx, 3, time.Minute)
 		b.main().calleesBack(t, ctx)
 	})
+	b.local(t, "A node gets a wrong MTU", func(t *testing.T, ctx context.Context) {
+		wrongMTU(t, ctx, b.exampleSite(t, ctx))
+		b.main().whole(t, ctx, 3, 2*time.Minute)
+		b.main().calleesBack(t, ctx)
+	})
 	b.local(t, "Restore from a backup", func(t *testing.T, ctx context.Context) { restore(t, ctx, b.exampleSite(t, ctx)) })
 }
 

@@ -1,0 +1,87 @@
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/test/internal/diagnosis"
+)
+
+// wrongMTU makes the node of the active instance's router drop the large packets that it gets. Heartbeats still arrive. Each
+// client stays at its router, so only the routers can bring the service back.
+func wrongMTU(t *testing.T, ctx context.Context, s *site) {
+	s.Step("The node of the active instance's router gets a wrong MTU")
+	p := newPlugin(t, ctx, s)
+	there, here := s.spread(t, ctx, 1)
+	routers := s.addressed(t, ctx, "realm1")
+	dial := func(router, instance string) *client.Client {
+		c, err := client.Dial(ctx, client.Config{Addresses: []string{routers.URL(router)}, Realm: routers.Realm, Instance: instance})
+		must(t, err)
+		t.Cleanup(c.Close)
+		return c
+	}
+	serve := func(router, instance string) {
+		answer := func(context.Context, *client.Invocation) (any, error) { return instance, nil }
+		_, err := dial(router, instance).Register(ctx, exampleProcedure, answer, client.Options{"invoke": "first"})
+		must(t, err)
+	}
+	s.exampleCallees(t, ctx, 0)
+	caller := dial(here[0], "")
+	serve(there[0], "active")
+	s.awaitLargeCall(t, ctx, caller, "active")
+	serve(here[1], "standby")
+	s.exampleCallees(t, ctx, 2)
+	s.awaitLargeCall(t, ctx, caller, "active")
+
+	repair := func() { s.setMTU(t, context.WithoutCancel(ctx), 1500, 65535) }
+	t.Cleanup(repair)
+	began := time.Now()
+	s.setMTU(t, ctx, 1300, 1)
+	s.awaitLargeCall(t, ctx, caller, "standby")
+	s.took(t, mtuTakeover, time.Since(began))
+
+	repair()
+	s.whole(t, ctx, 3, 2*time.Minute)
+	s.endpoints(t, ctx, 3)
+	s.operatorsReady(t, ctx)
+	s.awaitLargeCall(t, ctx, caller, "standby")
+	status, err := diagnosis.Parse(p.say(t, ctx, "status", s.cluster, "-o", "json"), nil)
+	must(t, err)
+	must(t, status.Since(began).CheckNames(diagnosis.Fault{here[0], there[0]}))
+}
+
+// setMTU sets the MTU of the further node, of which neither its pods nor the other node learn. A veth pair passes a batch of
+// segments whatever their size, so the MTU has its effect only with one segment in a batch.
+func (s *site) setMTU(t *testing.T, ctx context.Context, mtu, segments int) {
+	t.Helper()
+	for _, command := range []string{
+		fmt.Sprintf("enter ip link set %s gso_max_segs %d", further, segments),
+		fmt.Sprintf("enter ip -n %s link set eth0 mtu %d", further, mtu),
+	} {
+		s.Command("go run ./hack/kube " + command)
+		_, err := s.Cluster.Kube(ctx, strings.Fields(command)...)
+		must(t, err)
+	}
+}
+
+// awaitLargeCall makes calls of 3 kB until an instance answers one.
+func (s *site) awaitLargeCall(t *testing.T, ctx context.Context, caller *client.Client, instance string) {
+	t.Helper()
+	s.eventually(t, ctx, time.Minute, "an answer of "+instance+" to a call of 3 kB", func() (bool, string) {
+		ctx, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+		var answered string
+		result, err := caller.Call(ctx, exampleProcedure, strings.Repeat("x", 3000))
+		if err == nil {
+			err = result.Decode(&answered)
+		}
+		if err != nil {
+			return false, err.Error()
+		}
+		return answered == instance, answered + " answers"
+	})
+}

@@ -2,7 +2,6 @@ package realms
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -28,8 +27,8 @@ type logouts struct {
 	last atomic.Pointer[KillMark]
 
 	mu sync.Mutex
-	// sessions has the open sessions that a cookie has admitted.
-	sessions map[principalKey][]*handler
+	// sessions has the open sessions that a cookie has admitted. Thousands of guests can share one authid.
+	sessions map[principalKey]map[*handler]struct{}
 }
 
 // KillMark is a place in the sequence of kills that this router has got. The sequence is linked only forward, so a kill
@@ -66,14 +65,17 @@ func (r *Set) AddCookieSession(s *session.Session, since *KillMark) {
 
 func (l *logouts) init() {
 	l.last.Store(&KillMark{})
-	l.sessions = map[principalKey][]*handler{}
+	l.sessions = map[principalKey]map[*handler]struct{}{}
 }
 
 func (l *logouts) add(h *handler) {
 	key := principalKey{h.realm.Name, h.session.Identity.AuthID}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.sessions[key] = append(l.sessions[key], h)
+	if l.sessions[key] == nil {
+		l.sessions[key] = map[*handler]struct{}{}
+	}
+	l.sessions[key][h] = struct{}{}
 }
 
 // remove undoes add, if that was called.
@@ -81,9 +83,8 @@ func (l *logouts) remove(h *handler) {
 	key := principalKey{h.realm.Name, h.session.Identity.AuthID}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if left := slices.DeleteFunc(l.sessions[key], func(other *handler) bool { return other == h }); len(left) > 0 {
-		l.sessions[key] = left
-	} else {
+	delete(l.sessions[key], h)
+	if len(l.sessions[key]) == 0 {
 		delete(l.sessions, key)
 	}
 }
@@ -100,8 +101,8 @@ func (l *logouts) apply(realm string, kill broker.Eviction) {
 	defer l.mu.Unlock()
 	l.last.Load().next.Store(mark)
 	l.last.Store(mark)
-	end := func(sessions []*handler) {
-		for _, h := range sessions {
+	end := func(sessions map[*handler]struct{}) {
+		for h := range sessions {
 			if kill.Selects(h.session) && kill.Killer != h.session.ID {
 				go h.logOut(kill)
 			}

@@ -1,8 +1,12 @@
 package router
 
-// reservedDescriptors is how many file descriptors clients cannot take. Probes, links, files, refusals of further clients
-// and the event loop need them.
-const reservedDescriptors = 256
+// reservedDescriptors returns how many of the process's file descriptors clients cannot take. Probes, links, files and
+// refusals of further clients need the smaller reserve. The larger one also covers the event loop's second descriptors
+// during a burst of refusals, but would cost a process with a low limit many of its clients.
+func reservedDescriptors(files int) int {
+	const smaller, larger = 128, 256
+	return min(max(files/16, smaller), larger, files/2)
+}
 
 // limitConnections keeps limits.connections below the process's limit of open files. Without a free descriptor, /healthz
 // and new clients would hang, and no other router could link to this one.
@@ -11,7 +15,7 @@ func (r *Router) limitConnections() {
 	if !limited {
 		return
 	}
-	most := files - min(reservedDescriptors, files/2)
+	most := files - reservedDescriptors(files)
 	if configured := r.cfg.Limits.MaxConnections; configured > 0 && configured <= most {
 		return
 	}

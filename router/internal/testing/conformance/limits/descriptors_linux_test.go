@@ -16,7 +16,8 @@ import (
 
 const (
 	fewFilesChild = "ROUTER_TEST_FEW_FILES"
-	fewFiles      = 256
+	fewFiles      = 320
+	reservedFiles = 128
 )
 
 func init() {
@@ -47,8 +48,8 @@ func TestClientsLeaveDescriptorsForProbes(t *testing.T) {
 		}
 		joined++
 	}
-	if joined != fewFiles/2 {
-		t.Errorf("%d clients joined, want %d", joined, fewFiles/2)
+	if joined != fewFiles-reservedFiles {
+		t.Errorf("%d clients joined, want %d", joined, fewFiles-reservedFiles)
 	}
 	for range fewFiles { // refusals take descriptors too
 		conn, err := net.Dial("tcp", address)

@@ -15,7 +15,8 @@ import (
 // kernel, and so works through relays and sidecars.
 //
 // A router before 0.9.0 sends no pings, and its answers to ours are late if ours wait behind a backlog. Only the kernel can
-// rule that out, and only on a direct link.
+// rule that out, and only on a direct link. Its answers are also late while its reader waits for a lock, so it gets the time of
+// a slow router unless the kernel is retransmitting.
 
 const (
 	// pingInterval is the interval between pings. More of them would take idle replicas above 10 kB/s.
@@ -58,16 +59,17 @@ func (w *readWatch) observe(s *stream, other *readWatch, slow bool) {
 	}
 }
 
-// exceeded reports whether the connection is dead.
-func (w *readWatch) exceeded(s *stream, limit time.Duration) bool {
-	if w.slow {
-		limit += slowPatience
-	}
+// exceeded reports whether the connection is dead. onlyAnswers is whether the other side sends no pings of its own.
+func (w *readWatch) exceeded(s *stream, limit time.Duration, onlyAnswers bool) bool {
 	if w.overdue < limit {
 		return false
 	}
-	// The reader may be waiting for a processor, or for the rest of a TLS record.
 	state, ok := s.tcpState()
+	mayBeBusy := w.slow || onlyAnswers && state.Timeouts == 0
+	if mayBeBusy && w.overdue < limit+slowPatience {
+		return false
+	}
+	// The reader may be waiting for a processor, or for the rest of a TLS record.
 	return !ok || state.SinceData > longestIdle
 }
 
@@ -87,9 +89,9 @@ func (d *deadConnections) check(l *Link, timeout time.Duration, slow bool) error
 	}
 	limit := deadAfter + timeout - member.BreakAfter
 	switch {
-	case d.control.exceeded(l.control, limit):
+	case d.control.exceeded(l.control, limit, false):
 		return errControlDead
-	case d.calls.exceeded(l.calls, limit):
+	case d.calls.exceeded(l.calls, limit, !l.calls.peerPings):
 		return errCallsDead
 	}
 	return nil

@@ -41,6 +41,8 @@ func pinging(l *Link, handler Handler) Handler {
 func TestDeadConnectionIsToldFromASlowOne(t *testing.T) {
 	const never = time.Minute
 	backlogged := socket.TCPState{SinceData: never, WindowOpen: true, InFlight: true, Unsent: true}
+	retransmitting := backlogged
+	retransmitting.Timeouts = 1
 	idle := socket.TCPState{SinceData: never, WindowOpen: true}
 	for name, test := range map[string]struct {
 		oldPeer, relayed, throttled bool
@@ -53,8 +55,8 @@ func TestDeadConnectionIsToldFromASlowOne(t *testing.T) {
 		"throttled peer":            {throttled: true, want: deadAfter + slowPatience},
 		"longer timeout":            {timeout: 5 * time.Second, want: 8200 * time.Millisecond},
 		"data waits in the kernel":  {kernel: &stateConn{}, want: never},
-		"old peer, pings dropped":   {oldPeer: true, kernel: &stateConn{state: backlogged}, want: deadAfter},
-		"old peer, answers dropped": {oldPeer: true, kernel: &stateConn{state: idle, acknowledged: true}, want: deadAfter},
+		"old peer, pings dropped":   {oldPeer: true, kernel: &stateConn{state: retransmitting}, want: deadAfter},
+		"old peer, answers dropped": {oldPeer: true, kernel: &stateConn{state: idle, acknowledged: true}, want: deadAfter + slowPatience},
 		"old peer, narrow path":     {oldPeer: true, kernel: &stateConn{state: backlogged, acknowledged: true}, want: never},
 		"old peer, full window":     {oldPeer: true, kernel: &stateConn{state: socket.TCPState{SinceData: never}}, want: never},
 		"old peer, relayed":         {oldPeer: true, relayed: true, kernel: &stateConn{state: idle}, want: never},
@@ -113,6 +115,28 @@ func TestBusyReaderBreaksNoLink(t *testing.T) {
 		time.Sleep(2 * writeWait)
 		if busy.isClosed() || handled.Load() < 2 {
 			t.Errorf("link closed: %t, frames handled: %d", busy.isClosed(), handled.Load())
+		}
+	})
+}
+
+// A reader that has queued a frame flushes it after its batch, in which it may wait for a lock.
+func TestPingsDoNotWaitForABlockedSender(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		peer, busy := linkPair(func(c net.Conn) net.Conn { return c })
+		var running sync.WaitGroup
+		for _, l := range []*Link{peer, busy} {
+			l.calls.peerPings = true
+			running.Go(func() { _ = l.Run(pinging(l, quiet(func(time.Time) {}))) })
+		}
+		defer running.Wait()
+		defer busy.Close(ErrClosed)
+		synctest.Wait()
+
+		var neverFlushed backlog.Via
+		busy.SendFrame(&neverFlushed, 1, func(dst []byte) ([]byte, error) { return append(dst, 1), nil })
+		time.Sleep(2 * deadAfter)
+		if peer.isClosed() {
+			t.Errorf("the link ended with %q", peer.Reason())
 		}
 	})
 }

@@ -115,6 +115,8 @@ func (l *Link) monitor(user *Handler, silences chan bool) error {
 			if user.Ping != nil && (large || now.Sub(lastPing) > pingInterval-CheckInterval/2) {
 				user.Ping(&via, large)
 				via.Flush()
+				// Another sender may have promised the flush, and be waiting for a lock.
+				l.calls.Flush(true)
 				lastPing = now
 			}
 		}

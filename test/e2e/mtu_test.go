@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -11,7 +10,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/internal/diagnosis"
 )
 
-// wrongMTU makes the node of the active instance's router drop the large packets that it gets. Heartbeats still arrive. Each
+// furtherNft begins a command for the firewall of the further node.
+const furtherNft = "nsenter --net=/run/netns/" + further + " -- nft "
+
+// wrongMTU makes the node of the active instance's router drop large packets. Heartbeats still arrive. Each
 // client stays at its router, so only the routers can bring the service back.
 func wrongMTU(t *testing.T, ctx context.Context, s *site) {
 	s.Step("The node of the active instance's router gets a wrong MTU")
@@ -37,10 +39,10 @@ func wrongMTU(t *testing.T, ctx context.Context, s *site) {
 	s.exampleCallees(t, ctx, 2)
 	s.awaitLargeCall(t, ctx, caller, "active")
 
-	repair := func() { s.setMTU(t, context.WithoutCancel(ctx), 1500, 65535) }
+	repair := func() { s.repairMTU(t, context.WithoutCancel(ctx)) }
 	t.Cleanup(repair)
 	began := time.Now()
-	s.setMTU(t, ctx, 1300, 1)
+	s.breakMTU(t, ctx)
 	s.awaitLargeCall(t, ctx, caller, "standby")
 	s.took(t, mtuTakeover, time.Since(began))
 
@@ -54,18 +56,33 @@ func wrongMTU(t *testing.T, ctx context.Context, s *site) {
 	must(t, status.Since(began).CheckNames(diagnosis.Fault{here[0], there[0]}))
 }
 
-// setMTU sets the MTU of the further node, of which neither its pods nor the other node learn. A veth pair passes a batch of
-// segments whatever their size, so the MTU has its effect only with one segment in a batch.
-func (s *site) setMTU(t *testing.T, ctx context.Context, mtu, segments int) {
+// breakMTU lowers the MTU of the further node, of which neither its pods nor the other node learn.
+func (s *site) breakMTU(t *testing.T, ctx context.Context) {
 	t.Helper()
-	for _, command := range []string{
-		fmt.Sprintf("enter ip link set %s gso_max_segs %d", further, segments),
-		fmt.Sprintf("enter ip -n %s link set eth0 mtu %d", further, mtu),
-	} {
-		s.Command("go run ./hack/kube " + command)
-		_, err := s.Cluster.Kube(ctx, strings.Fields(command)...)
-		must(t, err)
-	}
+	// A pod that learned the MTU by ICMP would announce smaller segments, and its next connections would work.
+	s.inSandbox(t, ctx, furtherNft+"add table inet blackhole_mtu")
+	s.inSandbox(t, ctx, furtherNft+"add chain inet blackhole_mtu out { type filter hook output priority 0 ; }")
+	s.inSandbox(t, ctx, furtherNft+"add rule inet blackhole_mtu out icmp type destination-unreachable icmp code frag-needed drop")
+	s.inSandbox(t, ctx, furtherNft+"add rule inet blackhole_mtu out icmpv6 type packet-too-big drop")
+	// A veth pair passes a batch of segments whatever their size.
+	s.inSandbox(t, ctx, "ip link set "+further+" gso_max_segs 1")
+	s.inSandbox(t, ctx, "ip -n "+further+" link set eth0 mtu 1300")
+}
+
+// repairMTU reverts breakMTU. It may be called again.
+func (s *site) repairMTU(t *testing.T, ctx context.Context) {
+	t.Helper()
+	s.inSandbox(t, ctx, "ip -n "+further+" link set eth0 mtu 1500")
+	s.inSandbox(t, ctx, "ip link set "+further+" gso_max_segs 65535")
+	s.inSandbox(t, ctx, furtherNft+"add table inet blackhole_mtu ; delete table inet blackhole_mtu")
+}
+
+// inSandbox runs a command, without a shell, in the network that joins the nodes.
+func (s *site) inSandbox(t *testing.T, ctx context.Context, command string) {
+	t.Helper()
+	s.Command("go run ./hack/kube enter " + command)
+	_, err := s.Cluster.Kube(ctx, strings.Fields("enter "+command)...)
+	must(t, err)
 }
 
 // awaitLargeCall makes calls of 3 kB until an instance answers one.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/linkhealth"
+	"github.com/wamp-operator/wamp-operator/internal/services"
 	"github.com/wamp-operator/wamp-operator/internal/testing/servicestates"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
@@ -32,6 +33,40 @@ func TestPageAgreesWithTheView(t *testing.T) {
 			t.Errorf("the state is %q", row.State)
 		}
 	})
+}
+
+func TestProcedureIsScaledToZero(t *testing.T) {
+	service := &v1alpha1.WampService{Spec: v1alpha1.WampServiceSpec{
+		Realm: "shop", ScalesToZero: true, Procedures: []v1alpha1.ServiceProcedure{{URI: "pool.", Match: v1alpha1.MatchPrefix}},
+	}}
+	service.Name = "pool"
+	service.Default()
+	for _, test := range []struct {
+		uri, note          string
+		callees            int
+		scalesToZero, want bool
+	}{
+		{uri: "com.idle", scalesToZero: true, want: true},
+		{uri: "pool.idle", want: true},
+		{uri: "com.dead"},
+		{uri: "com.awake", scalesToZero: true, callees: 1},
+		{uri: "com.refused", scalesToZero: true, note: "not Accepted"},
+	} {
+		h := newHub(nowhere{})
+		h.served.services = map[string]*v1alpha1.WampService{service.ID(): service}
+		h.served.index = services.NewIndex([]*v1alpha1.WampService{service}, nil, v1alpha1.PartitionAvailable)
+		d := NewDeclaration(&v1alpha1.WampProcedure{Spec: v1alpha1.WampProcedureSpec{
+			Realm: "shop", URI: test.uri, Match: v1alpha1.MatchExact, ScalesToZero: test.scalesToZero,
+		}})
+		d.Note = test.note
+		h.declared[d.Key] = d
+		if test.callees > 0 {
+			h.registered[d.Key] = v1alpha1.RouterProcedureState{Callees: make([]v1alpha1.RouterCalleeState, test.callees)}
+		}
+		if got := h.procedure(d.Key).ScaledToZero; got != test.want {
+			t.Errorf("%s: ScaledToZero is %t", test.uri, got)
+		}
+	}
 }
 
 func TestBacklogOfAJobIsANotice(t *testing.T) {

@@ -109,6 +109,8 @@ type procedureView struct {
 	Service string `json:"service,omitempty"`
 	// Active is the stamp of the callee that gets all calls, or 0.
 	Active uint64 `json:"active,omitempty"`
+	// ScaledToZero reports that the procedure has no callee, needs none, and has no Note.
+	ScaledToZero bool `json:"scaledToZero,omitempty"`
 }
 
 type calleeView struct {
@@ -221,6 +223,10 @@ func (h *hub) procedure(key Key) procedureView {
 	}
 	out.Note = worst.summary
 	out.Severity = worst.severity
+	if len(state.Callees) == 0 && out.Note == "" {
+		service := h.served.services[out.Service]
+		out.ScaledToZero = declared.needsNoCallee || service != nil && service.Spec.ScalesToZero
+	}
 	return out
 }
 

@@ -65,6 +65,9 @@ type Declaration struct {
 	// Rule is the rule of its selection, or Replica if each router has a rotation of its own. It is
 	// empty if the policy alone selects the callee.
 	Rule string
+
+	// needsNoCallee is the result of view.NeedsNoCallee.
+	needsNoCallee bool
 }
 
 // Key identifies a procedure.
@@ -83,6 +86,7 @@ func (k Key) inView() view.ProcedureKey {
 // NewDeclaration returns what a WampProcedure declares. Its defaults are set.
 func NewDeclaration(p *v1alpha1.WampProcedure) Declaration {
 	d := Declaration{Key: Key{Realm: p.Spec.Realm, Match: p.Spec.Match, URI: p.Spec.URI}, Invoke: p.Spec.Invoke, Name: p.Name}
+	d.needsNoCallee = view.NeedsNoCallee(&p.Spec)
 	if p.Namespace != "" {
 		d.Name = p.Namespace + "/" + p.Name
 	}

@@ -112,6 +112,7 @@ interface ProcedureView extends Key {
   rule?: string;
   service?: string;
   active?: number;
+  scaledToZero?: boolean;
 }
 
 interface CallFigures {

@@ -134,13 +134,14 @@ function collectRows() {
     if (!procedure.declared || procedure.service) continue;
     const { realm, match, uri, invoke = "", callees } = procedure;
     const active = callees.find((callee) => callee.stamp === procedure.active);
+    const absence = procedure.scaledToZero ? "scaled to zero" : "no callee";
     single.push({
       subject: { realm, match, uri },
       key,
       name: uri || "(all URIs)",
       about: `${realm} · ${invoke} · WampProcedure`,
       severity: procedure.severity,
-      state: procedure.note ?? (callees.length ? "healthy" : "no callee"),
+      state: procedure.note ?? (callees.length ? "healthy" : absence),
       active: activeText(invoke, callees.length, active && briefNameOf(active)),
       instances: callees.length,
     });

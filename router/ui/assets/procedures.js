@@ -290,7 +290,8 @@ function row() {
       if (!r.p.declared) cells[1] = "n/a";
       for (const [i, cell] of figures.entries()) setText(cell, cells[i]);
       figures[1].classList.toggle("bad", !/^(0%|n\/a)?$/.test(cells[1]));
-      setText(said, note(r.p));
+      setText(said, r.p.scaledToZero ? "scaled to zero" : note(r.p));
+      said.classList.toggle("quiet", Boolean(r.p.scaledToZero));
       said.classList.toggle("warning", r.p.severity === "warning" && r.p.callees.length > 0);
     },
   };
@@ -326,6 +327,7 @@ function fitting(callees, active) {
 
 /** @param {ProcedureView} p */
 function note(p) {
+  if (p.scaledToZero) return "";
   if (!p.callees.length) return p.note && !/^(no callee|not Redundant)/.test(p.note) ? `no callee, ${p.note}` : "no callee";
   return p.note ?? "";
 }

@@ -260,10 +260,7 @@ func (r *poolRun) usedCapacity(selects func(arrival) bool) float64 {
 	var used, available time.Duration
 	for number, c := range r.calls {
 		if c.outcome == succeeded && c.worker.healthy() && selects(r.arrivals[number]) {
-			freed := c.ran.to + r.overhead()
-			if r.callers[r.arrivals[number].caller] == c.worker.replica {
-				freed -= r.roundTrip // its credit has not crossed the network
-			}
+			freed := c.ran.to + r.excusedTransit(number)
 			used += max(0, min(freed, r.steady.to)-max(c.ran.from, r.steady.from))
 		}
 	}
@@ -273,6 +270,17 @@ func (r *poolRun) usedCapacity(selects func(arrival) bool) float64 {
 		}
 	}
 	return float64(used) / float64(available)
+}
+
+// excusedTransit returns the time on the network that counts as work of a call. It is 0 for long calls on a fast network.
+func (r *poolRun) excusedTransit(number int) time.Duration {
+	switch {
+	case !r.uneven && r.roundTrip < ms:
+		return 0
+	case r.callers[r.arrivals[number].caller] == r.calls[number].worker.replica:
+		return r.overhead() - r.roundTrip // its credit has not crossed the network
+	}
+	return r.overhead()
 }
 
 // successes returns the part of some calls that has succeeded, without those that a broken worker got.

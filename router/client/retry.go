@@ -98,6 +98,7 @@ func (a *attempts) run(ctx context.Context) (*Result, error) {
 	}
 	backoff := firstRetryPause
 	declinedBackoff := firstDeclinedPause
+	declinedLimit := time.Until(lastRepeat) / 10 // so that a call with a near deadline still has time to run
 	for {
 		s, err := a.connect(ctx, lastRepeat)
 		if err != nil {
@@ -121,7 +122,7 @@ func (a *attempts) run(ctx context.Context) (*Result, error) {
 		}
 		if errors.Is(err, ErrNoAvailableCallee) {
 			longer := declinedBackoff - mathrand.N(declinedBackoff/5)
-			wait = max(wait, min(longer, time.Until(lastRepeat)-firstDeclinedPause))
+			wait = max(wait, min(longer, declinedLimit, time.Until(lastRepeat)-firstDeclinedPause))
 			declinedBackoff = min(4*declinedBackoff, maxDeclinedPause)
 		}
 		if !pause(ctx, wait) {

@@ -35,6 +35,8 @@ const MAX_BACKOFF = 500;
 // The pauses are longer after no callee was available, since each attempt may visit them all.
 const FIRST_DECLINED_BACKOFF = 100;
 const MAX_DECLINED_BACKOFF = 1000;
+// A longer pause takes at most this part of the call's timeout, so that the call still has time to run.
+const MAX_DECLINED_SHARE = 0.1;
 // A repeat with less time than this would turn a refusal into a timeout, which says less.
 const MIN_ATTEMPT = 100;
 // The router's timeout error tells whether the call was executed, so the package's own timer is later: by a quarter of the
@@ -100,8 +102,8 @@ class Call {
   }
 
   /**
-   * Returns the result. Without a timeout, repeats end DEFAULT_TIMEOUT after the first failure. The wait in a session that
-   * hands the call back does not count.
+   * Returns the result. Without a timeout, repeats end DEFAULT_TIMEOUT after the first failure. A move is no failure, and the
+   * wait in a session that hands the call back does not count.
    * @param {Caller} caller
    * @param {TraceOptions | undefined} trace
    */
@@ -134,6 +136,8 @@ class Call {
           if (failure && !failure.notExecuted) error.notExecuted = false; // an earlier attempt may have been executed
           failure = error;
           ending = this.#open?.request.handedBack || this.#open?.request.unsent ? session : undefined;
+          const moved = ending && 'moving' in session && session.moving;
+          if (repeat && moved && repeatUntil === Infinity) continue;
           if (repeatUntil === Infinity) repeatUntil = performance.now() + DEFAULT_TIMEOUT;
           else if (ending && this.#deadline === Infinity) repeatUntil += performance.now() - sent;
           if (!repeat || performance.now() + MIN_ATTEMPT >= repeatUntil) throw error;
@@ -187,14 +191,12 @@ class Call {
    * @param {CallError} failure
    */
   #nextPause(failure) {
-    if (failure.error === NO_AVAILABLE_CALLEE) {
-      const pause = this.#declinedBackoff * (1 - Math.random() / 5);
-      this.#declinedBackoff = Math.min(4 * this.#declinedBackoff, MAX_DECLINED_BACKOFF);
-      return pause;
-    }
     const pause = this.#backoff * (1 - Math.random() / 2);
     this.#backoff = Math.min(2 * this.#backoff, MAX_BACKOFF);
-    return pause;
+    if (failure.error !== NO_AVAILABLE_CALLEE) return pause;
+    const longer = this.#declinedBackoff * (1 - Math.random() / 5);
+    this.#declinedBackoff = Math.min(4 * this.#declinedBackoff, MAX_DECLINED_BACKOFF);
+    return Math.max(pause, Math.min(longer, this.#timeout * MAX_DECLINED_SHARE));
   }
 
   /**

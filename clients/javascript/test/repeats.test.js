@@ -72,3 +72,38 @@ test('the pauses are longer while all callees decline', async (t) => {
   peer.send(RESULT, request, {});
   await result;
 });
+
+test('the pauses leave a declined call time to run', async (t) => {
+  const { service, join } = await setUp(t);
+  const peer = await join();
+  const now = Math.ceil(performance.now());
+  t.mock.method(performance, 'now', () => now);
+  const result = service.call('com.p', [], { timeout: 2000 });
+  let [, request] = await peer.expect(CALL);
+  const timers = t.mock.method(globalThis, 'setTimeout');
+  for (let n = 0; n < 2; n++) {
+    peer.send(ERROR, CALL, request, {}, 'wamp.error.no_available_callee', [], REFUSED);
+    [, request] = await peer.expect(CALL);
+  }
+  peer.send(RESULT, request, {});
+  await result;
+  assert.ok(timers.mock.calls.some((call) => call.arguments[1] === 200));
+});
+
+test('a move does not start the time for repeats', async (t) => {
+  const { service, join, welcome } = await setUp(t);
+  const old = await join();
+  const result = service.call('com.p', [], { idempotent: true, timeout: null });
+  const [, first] = await old.expect(CALL);
+  old.send(EVENT, 2 ** 53, 1, { topic: 'wamp.session.on_stop' });
+  const next = await welcome();
+  await old.answer('wamp.session.prepare_move');
+  const move = await old.expect(CALL, 'wamp.session.move');
+  old.send(ERROR, CALL, first, { x_handed_back: true }, 'wamp.error.unavailable', [], REFUSED);
+  old.send(RESULT, move[1], {});
+  const [, second] = await next.expect(CALL);
+  const later = performance.now() + 11_000;
+  t.mock.method(performance, 'now', () => later);
+  next.send(ERROR, CALL, second, {}, 'wamp.error.canceled');
+  await Promise.all([result, next.answer('com.p')]);
+});

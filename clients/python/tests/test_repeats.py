@@ -65,3 +65,42 @@ class RepeatTest(RouterTest):
             await soon(call)
         for pause, most in zip(patched.sleep.await_args_list, [0.1, 0.4, 1, 1, 1], strict=True):
             self.assertTrue(0.8 * most <= pause.args[0] <= most, pause)
+
+    async def test_pauses_leave_a_declined_call_time_to_run(self) -> None:
+        peer = await self.join()
+        await soon(self.service.ready())
+        with (
+            mock.patch("wamp_service._calls.asyncio", wraps=asyncio, sleep=mock.AsyncMock()) as patched,
+            mock.patch("wamp_service._calls.time") as clock,
+        ):
+            clock.monotonic.return_value = 0
+            patched.get_running_loop.return_value = mock.Mock()  # no timer ends an attempt
+            call = asyncio.create_task(self.service.call("com.p", timeout=2))
+            for _ in range(3):
+                peer.send(ERROR, CALL, (await peer.expect(CALL))[1], {}, "wamp.error.no_available_callee", [], REFUSED)
+            peer.send(RESULT, (await peer.expect(CALL))[1], {})
+            await soon(call)
+        self.assertLessEqual(patched.sleep.await_args.args[0], 0.2)
+
+    async def test_move_does_not_start_the_time_for_repeats(self) -> None:
+        old = await self.join()
+        self.addCleanup(old.drop)
+        with mock.patch("wamp_service._calls.time") as clock:
+            clock.monotonic.return_value = 0
+            call = asyncio.create_task(self.service.call("com.p", idempotent=True, timeout=None))
+            request = (await old.expect(CALL))[1]
+            old.send(EVENT, 1 << 53, 1, {"topic": "wamp.session.on_stop"})
+            new = await self.welcome()
+            old.send(RESULT, (await old.expect_call("wamp.session.prepare_move"))[1], {})
+            move = await old.expect_call("wamp.session.move")
+            old.send(ERROR, CALL, request, {"x_handed_back": True}, "wamp.error.unavailable", [], REFUSED)
+            old.send(RESULT, move[1], {})
+            request = (await new.expect(CALL))[1]
+            clock.monotonic.return_value = 60
+            new.send(ERROR, CALL, request, {}, "wamp.error.canceled")
+            old.drop()
+            repeat = asyncio.create_task(new.expect(CALL))
+            await asyncio.wait([call, repeat], return_when=asyncio.FIRST_COMPLETED)
+            self.assertFalse(call.done())
+            new.send(RESULT, (await repeat)[1], {})
+            await soon(call)

@@ -36,6 +36,8 @@ _MAX_BACKOFF = 0.5
 # The pauses are longer after no callee was available, since each attempt may visit them all.
 _FIRST_DECLINED_BACKOFF = 0.1
 _MAX_DECLINED_BACKOFF = 1.0
+# A longer pause takes at most this part of the call's timeout, so that the call still has time to run.
+_MAX_DECLINED_SHARE = 0.1
 # A repeat with less time than this would turn a refusal into a timeout, which says less.
 _MIN_ATTEMPT = 0.1
 # The router's timeout error tells whether the call was executed, so the package's own timer is later: by a quarter of
@@ -104,7 +106,7 @@ class Call:
     ) -> Any:
         """Without a timeout, repeats end DEFAULT_TIMEOUT after the first failure.
 
-        The wait in a session that hands the call back does not count.
+        A move is no failure, and the wait in a session that hands the call back does not count.
         """
         self._deadline = None if self._timeout is None else time.monotonic() + self._timeout
         repeat_until = self._deadline
@@ -124,6 +126,8 @@ class Call:
                 if failure and not failure.not_executed:  # an earlier attempt may have been executed
                     error.not_executed = False
                 failure = error
+                if repeat and not repeat_until and self._ending and self._ending.moving:
+                    continue
                 if repeat_until and self._ending and self._deadline is None:
                     repeat_until += time.monotonic() - sent
                 repeat_until = repeat_until or time.monotonic() + DEFAULT_TIMEOUT
@@ -134,12 +138,12 @@ class Call:
 
     def _next_pause(self, failure: CallError) -> float:
         """Returns the seconds between a failed attempt and the next one."""
+        pause = self._backoff * random.uniform(0.5, 1)
+        self._backoff = min(2 * self._backoff, _MAX_BACKOFF)
         if failure.error == NO_AVAILABLE_CALLEE:
-            pause = self._declined_backoff * random.uniform(0.8, 1)
+            longer = self._declined_backoff * random.uniform(0.8, 1)
+            pause = max(pause, min(longer, (self._timeout or math.inf) * _MAX_DECLINED_SHARE))
             self._declined_backoff = min(4 * self._declined_backoff, _MAX_DECLINED_BACKOFF)
-        else:
-            pause = self._backoff * random.uniform(0.5, 1)
-            self._backoff = min(2 * self._backoff, _MAX_BACKOFF)
         return pause
 
     def _may_repeat(self, error: CallError, abilities: Mapping[str, Any]) -> bool:

@@ -226,6 +226,27 @@ func TestCallPausesLongerWhenAllWorkersDecline(t *testing.T) {
 	})
 }
 
+// After a pause of a second, the worker would begin the call too late.
+func TestPausesLeaveADeclinedCallTimeToRun(t *testing.T) {
+	t.Parallel()
+	documents := routertest.OpenRealm + routertest.Service("jobs", "invoke: roundrobin, reroute: true")
+	routertest.Run(t, routertest.Config{Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+		caller := dial(t, virtual(c, 0))
+		worker := dial(t, virtual(c, 0))
+		free := time.Now().Add(600 * time.Millisecond)
+		register(t, worker, "jobs.work", func(context.Context, *client.Invocation) (any, error) {
+			if time.Now().Before(free) {
+				return nil, client.ErrUnavailable
+			}
+			time.Sleep(350 * time.Millisecond)
+			return nil, nil
+		})
+		if _, err := caller.Call(t.Context(), "jobs.work", client.CallOptions{Retry: true, Timeout: 1500 * time.Millisecond}); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 // This is the recipe of docs/scaling.md. All workers are at the router that stops, each time.
 func TestWorkersThatLimitThemselvesLoseNoStream(t *testing.T) {
 	t.Parallel()

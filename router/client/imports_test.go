@@ -18,6 +18,7 @@ func TestImports(t *testing.T) {
 		own + "internal/base/sizelimit",
 		own + "internal/base/abilities", own + "internal/base/refusals", own + "internal/base/move",
 		own + "internal/base/contract", own + "internal/base/longcalls", own + "client/internal/inside",
+		"github.com/wamp-operator/wamp-operator/internal/reread",
 		"github.com/gobwas/httphead", "github.com/gobwas/ws", "github.com/philhofer/fwd", "github.com/tinylib/msgp/msgp", "github.com/x448/float16",
 		"golang.org/x/crypto", "golang.org/x/net/idna", "golang.org/x/sys", "golang.org/x/text",
 	}

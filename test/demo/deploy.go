@@ -47,10 +47,12 @@ func (d *Demo) Deploy(ctx context.Context, namespace string, helmArgs ...string)
 		"upgrade", "--install", Release, "charts/wamp-operator", "--kube-context", current, "--namespace", namespace, "--create-namespace",
 		"--reset-then-reuse-values", "--wait", "--timeout=3m",
 	}, d.Images.values(), helmArgs)
+
 	if keepsDeletedValues(helmArgs) {
 		d.Text("Helm keeps the values that you have deleted from your file. If the file has all your values,\n" +
 			"use HELM_FLAGS='--reset-values --values FILE'.")
 	}
+
 	d.Command("helm " + strings.Join(args, " "))
 	if _, err := c.Helm(ctx, args...); err != nil {
 		pods, _ := c.Kubectl(ctx, "get", "pods", "-n", namespace)

@@ -163,10 +163,16 @@ func (m *Machine) removeList(p *Peer) {
 	}
 }
 
+// maxSortedRemoval is the largest removal that has a fixed order, which makes simulations reproducible. Sorting the
+// registrations of a fleet would be a large part of their removal.
+const maxSortedRemoval = 4096
+
 // FindKeys finds the registrations to remove. It may be called without the lock of the machine.
 func (d *Removal) FindKeys(t *registry.Table) {
 	d.keys = t.RegistrationKeys(d.of)
-	slices.SortFunc(d.keys, registry.CompareKeys)
+	if len(d.keys) <= maxSortedRemoval {
+		slices.SortFunc(d.keys, registry.CompareKeys)
+	}
 }
 
 // ContinueRemoval removes a part of the registrations, and reports whether there are more. If the
@@ -183,7 +189,7 @@ func (m *Machine) ContinueRemoval(d *Removal) (more bool) {
 func (m *Machine) removeBatch(d *Removal) {
 	n := min(m.MaxStepSize, len(d.keys))
 	for batch := d.keys[:n]; len(batch) > 0; {
-		same := 1 // the keys are sorted, so those of a procedure are adjacent
+		same := 1 // the keys of a procedure are adjacent
 		for same < len(batch) && batch[same].Procedure() == batch[0].Procedure() {
 			same++
 		}

@@ -107,7 +107,7 @@ func (t *Table) Registrations(who *Member) []Record {
 	return collect(t, who, (*Procedure).Record)
 }
 
-// RegistrationKeys returns the keys of Registrations.
+// RegistrationKeys returns the keys of Registrations. Those of one procedure are adjacent.
 func (t *Table) RegistrationKeys(who *Member) []RecordKey {
 	return collect(t, who, func(p *Procedure, e *Entry) RecordKey { return p.Record(e).Key })
 }

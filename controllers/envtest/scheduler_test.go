@@ -86,7 +86,10 @@ func advancePods(ctx context.Context, pods []corev1.Pod) (routers []corev1.Pod) 
 		case pod.Status.Phase != corev1.PodRunning:
 			pod.Status.Phase = corev1.PodRunning
 			pod.Status.PodIP = "127.0.0.1"
-			pod.Status.Conditions = append(pod.Status.Conditions, corev1.PodCondition{Type: corev1.PodReady, Status: corev1.ConditionTrue})
+			// Without ContainersReady, a router that has missed one probe on a busy machine would stay marked as lost.
+			for _, kind := range []corev1.PodConditionType{corev1.PodReady, corev1.ContainersReady} {
+				pod.Status.Conditions = append(pod.Status.Conditions, corev1.PodCondition{Type: kind, Status: corev1.ConditionTrue})
+			}
 			_ = admin.Status().Update(ctx, pod)
 		case pod.Labels[resource.LabelCluster] == "demo":
 			routers = append(routers, *pod)

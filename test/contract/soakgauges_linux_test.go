@@ -134,7 +134,7 @@ func (p *costProbe) call() {
 }
 
 func (p *costProbe) publish() {
-	must(p.t, p.client.Publish(p.ctx, "com.news", client.Options{"exclude_me": false, "eligible": []uint64{uint64(p.client.Session().ID)}}))
+	must(p.t, p.client.Publish(p.ctx, "com.news", client.Options{"exclude_me": false, "eligible": []uint64{p.client.Session().ID}}))
 	select {
 	case <-p.events:
 	case <-p.ctx.Done():

@@ -45,8 +45,20 @@ func (r *Router) applyNow(docs *config.Documents, err error) {
 		r.log.Error("documents are invalid, the previous ones stay in use", "error", err, "hash", now.Hash)
 	}
 	r.served.Store(&now)
+	if !r.hasReadDocuments() {
+		close(r.documentsRead)
+	}
 	r.admin.Changed(admin.ProcedureKey{})
 	r.recorder.DeclarationsChanged()
+}
+
+func (r *Router) hasReadDocuments() bool {
+	select {
+	case <-r.documentsRead:
+		return true
+	default:
+		return false
+	}
 }
 
 // maxWarnings bounds the warnings about served documents in the state.

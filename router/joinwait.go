@@ -8,6 +8,8 @@ import (
 // Readiness keeps most clients away from a router that starts, but one that knows the address can connect at once.
 // Without the lists of the other routers, its events would miss their subscribers. So log-ins wait until the router has
 // joined. A router that cannot join admits clients after joinWait, and serves them alone.
+//
+// Log-ins also wait until the documents are read. They would get no_such_realm, after which Autobahn|JS never reconnects.
 
 const (
 	// joinWait is for how long after the start log-ins wait at most.
@@ -28,7 +30,7 @@ func (r *Router) endJoinWait() {
 
 // awaitJoined implements login.Config.AwaitJoined. It leaves half of the time until the deadline for the log-in itself.
 func (r *Router) awaitJoined(ctx context.Context) {
-	if r.joined.Load() {
+	if r.joined.Load() && r.hasReadDocuments() {
 		return
 	}
 	deadline, limited := ctx.Deadline()
@@ -37,8 +39,10 @@ func (r *Router) awaitJoined(ctx context.Context) {
 		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)/2)
 		defer cancel()
 	}
-	select {
-	case <-r.joinWaitOver:
-	case <-ctx.Done():
+	for _, over := range []chan struct{}{r.joinWaitOver, r.documentsRead} {
+		select {
+		case <-over:
+		case <-ctx.Done():
+		}
 	}
 }

@@ -114,10 +114,12 @@ type Router struct {
 	joined   atomic.Bool // the replica has joined the others at some time
 	// joinWaitOver is closed when log-ins no longer wait for that; see joinwait.go.
 	joinWaitOver chan struct{}
-	loaded       atomic.Bool // documents were applied at least once
-	quorum       atomic.Int64
-	draining     atomic.Bool // the replica is to stop
-	stopped      atomic.Bool // drainDelay is over
+	// documentsRead is closed when the first documents are served, or have proved invalid.
+	documentsRead chan struct{}
+	loaded        atomic.Bool // documents were applied at least once
+	quorum        atomic.Int64
+	draining      atomic.Bool // the replica is to stop
+	stopped       atomic.Bool // drainDelay is over
 
 	ctx    context.Context // ends in Close
 	cancel context.CancelFunc
@@ -163,6 +165,7 @@ func Start(cfg Config) (*Router, error) {
 	})
 	r.recorder.Past.Realms = r.realms
 	r.joinWaitOver = make(chan struct{})
+	r.documentsRead = make(chan struct{})
 	r.logins = login.New(r.ctx, login.Config{
 		Realms: r.realms, Log: events, Origins: cfg.Configuration.WebSocket.AllowedOrigins,
 		AwaitJoined: r.awaitJoined, AuthenticatorWait: cfg.AuthenticatorWait, PromptRefusals: cfg.PromptRefusals,

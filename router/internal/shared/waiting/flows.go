@@ -1,7 +1,6 @@
 package waiting
 
 import (
-	"container/heap"
 	"container/list"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
@@ -193,7 +192,7 @@ func (q *Queue) endTurn(c *Call, t *ticket) {
 		part.turn = q.policy.turns
 		l.rotation.order.MoveToBack(part.element)
 		if part.account != nil {
-			heap.Fix(&l.rotation.byTime, part.index)
+			l.rotation.byTime.fix(part.index)
 		}
 	}
 	if a := c.policy.member.part.account; a != nil {

@@ -2,7 +2,6 @@ package waiting
 
 import (
 	"cmp"
-	"container/heap"
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
@@ -108,7 +107,7 @@ func (a *flowAccount) hold(places int) {
 		l.serve(&a.account)
 	}
 	for _, part := range a.parts {
-		heap.Fix(&part.rotation.byTime, part.index)
+		part.rotation.byTime.fix(part.index)
 	}
 	if !a.active() {
 		l.idle.add(a)

@@ -1,7 +1,6 @@
 package waiting
 
 import (
-	"container/heap"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
@@ -75,7 +74,7 @@ func (q *Queue) wakeWithin(d time.Duration) {
 	deadline := q.m.now.Add(d)
 	if q.deadline.IsZero() || deadline.Before(q.deadline) {
 		q.deadline = deadline
-		heap.Fix(&q.m.deadlines, q.index)
+		q.m.deadlines.fix(q.index)
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 // A firewall that forgets one connection, or a path that drops large packets, stops one connection of a link while the
 // other one keeps the link alive. The receiver detects that. Heartbeats and pings leave neither connection idle, so a
 // connection is dead if its reader waits in vain for seconds while the other connection delivers. Any byte counts, so a
-// backlog on a narrow path is no evidence. Neither is a reader that is busy, and thereby fills the window. This needs no
+// backlog on a narrow path is not evidence. Neither is a reader that is busy, and thereby fills the window. This needs no
 // kernel, and so works through relays and sidecars.
 //
 // A router before 0.9.0 sends no pings, and its answers to ours are late if ours wait behind a backlog. Only the kernel can

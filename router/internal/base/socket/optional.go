@@ -1,6 +1,6 @@
 package socket
 
-// Controller is a net.Conn that has a descriptor, but is no syscall.Conn.
+// Controller is a net.Conn that has a descriptor, but does not implement syscall.Conn.
 type Controller interface {
 	// Control calls f with the descriptor, unless the connection is closed.
 	Control(f func(fd uintptr))

@@ -130,7 +130,7 @@ func (r *callResponse) wantLast(kind, text string) {
 	}
 }
 
-// wantJSON expects a response that is no stream.
+// wantJSON expects a response that is not a stream.
 func (r *callResponse) wantJSON(status int, text string) {
 	r.t.Helper()
 	body, err := io.ReadAll(r.body)

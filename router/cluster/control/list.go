@@ -9,6 +9,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/shrink"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -19,9 +20,10 @@ type ownList struct {
 	Version uint64
 	// records contains everything except registrations, which are in the table (see
 	// registrationOf).
-	records  map[registry.RecordKey]registry.Record
-	sessions map[wamp.ID]*sessionKeys
-	table    *registry.Table // has the ids of the registrations
+	records     map[registry.RecordKey]registry.Record
+	recordsPeak shrink.Peak
+	sessions    map[wamp.ID]*sessionKeys
+	table       *registry.Table // has the ids of the registrations
 
 	// Flushed is the version that was sent last. add and remove are the changes since then.
 	Flushed uint64
@@ -82,10 +84,10 @@ func (l *ownList) drop(k registry.RecordKey) {
 	case registry.RegistrationRecord:
 		delete(of.registrations, l.table.IDOf(k.Procedure()))
 	case registry.SessionRecord:
-		delete(l.records, k)
+		shrink.Delete(&l.records, k, &l.recordsPeak)
 		return
 	default:
-		delete(l.records, k)
+		shrink.Delete(&l.records, k, &l.recordsPeak)
 		delete(of.others, k)
 	}
 	if len(of.registrations)+len(of.others) == 0 {
@@ -349,7 +351,7 @@ func (m *Machine) removeCopy(p *Peer, k registry.RecordKey, lost bool) {
 
 func (m *Machine) removeCopiedRecord(p *Peer, e *registry.Record, lost bool) {
 	if e.Key.Kind != registry.RegistrationRecord {
-		delete(p.records, e.Key)
+		shrink.Delete(&p.records, e.Key, &p.recordsPeak)
 	}
 	m.removeRecord(p.Member, e, lost)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/shrink"
 )
 
 // Peer is the state of another member, as this one knows it.
@@ -36,9 +37,10 @@ type Peer struct {
 
 	// Version and records are the copy of its list. Synced reports that the copy has been complete
 	// since the current links came up.
-	Version uint64
-	records map[registry.RecordKey]registry.Record
-	Synced  bool
+	Version     uint64
+	records     map[registry.RecordKey]registry.Record
+	recordsPeak shrink.Peak
+	Synced      bool
 	// versionProbe is the number of the probe that shows whether a change up to gossipVersion was
 	// lost. It is 0 if there is none.
 	versionProbe, gossipVersion uint64

@@ -4,6 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/base/shrink"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -26,8 +27,9 @@ const (
 
 // names are the names that are held.
 type names struct {
-	mu   sync.RWMutex
-	held map[wamp.ID]heldName
+	mu       sync.RWMutex
+	held     map[wamp.ID]heldName
+	heldPeak shrink.Peak
 	// displaced are the ids of the held names that do not have their hash, by that hash.
 	displaced map[wamp.ID]map[ProcedureKey]wamp.ID
 	// anyDisplaced reports whether displaced has entries, so that calls need no lock otherwise.
@@ -75,7 +77,7 @@ func (t *Table) Release(id wamp.ID) {
 		n.held[id] = name
 		return
 	}
-	delete(n.held, id)
+	shrink.Delete(&n.held, id, &n.heldPeak)
 	hash := name.key.Hash()
 	if hash == id {
 		return

@@ -1,0 +1,28 @@
+// Package shrink frees the memory of maps that a burst has grown. A Go map keeps the room of its largest size.
+package shrink
+
+import "maps"
+
+const (
+	// smallMap is the size up to which a map is never copied, so that ordinary churn allocates nothing.
+	smallMap = 1024
+	// sparseness is how many times larger a map must have been. The deletions since then pay for the copy.
+	sparseness = 8
+)
+
+// Peak is the largest size that one map has had since it was made. The zero value suits any map.
+type Peak int
+
+// Delete removes a key from *m, and replaces *m with a smaller copy when few entries are left.
+// The caller must not be iterating over *m, or hold another reference to that map.
+func Delete[K comparable, V any](m *map[K]V, key K, peak *Peak) {
+	*peak = max(*peak, Peak(len(*m)))
+	delete(*m, key)
+	if *peak <= smallMap || len(*m)*sparseness > int(*peak) {
+		return
+	}
+	smaller := make(map[K]V, len(*m)) // maps.Clone would keep the room
+	maps.Copy(smaller, *m)
+	*m = smaller
+	*peak = Peak(len(smaller))
+}

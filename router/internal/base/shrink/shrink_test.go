@@ -1,0 +1,59 @@
+package shrink
+
+import (
+	"runtime"
+	"testing"
+)
+
+func liveHeap() int64 {
+	runtime.GC()
+	var stats runtime.MemStats
+	runtime.ReadMemStats(&stats)
+	return int64(stats.HeapAlloc)
+}
+
+func TestDeleteFreesTheRoomOfABurst(t *testing.T) {
+	const burst = 200_000
+	for _, left := range []int{0, 1, 2000} {
+		before := liveHeap()
+		m := map[int]int{}
+		for key := range burst {
+			m[key] = key + 1
+		}
+		grown := liveHeap() - before
+		var peak Peak
+		for key := left; key < burst; key++ {
+			Delete(&m, key, &peak)
+		}
+		kept := liveHeap() - before
+		if kept > grown/4 {
+			t.Errorf("%d entries keep %d of %d bytes", left, kept, grown)
+		}
+		if len(m) != left {
+			t.Errorf("the map has %d entries, want %d", len(m), left)
+		}
+		for key := range left {
+			if m[key] != key+1 {
+				t.Fatalf("key %d has the value %d, want %d", key, m[key], key+1)
+			}
+		}
+	}
+}
+
+func TestChurnAfterABurstAllocatesNothing(t *testing.T) {
+	m := map[int]int{}
+	var peak Peak
+	churn := func(size int) {
+		for key := range size {
+			m[key] = key
+		}
+		for key := range size {
+			Delete(&m, key, &peak)
+		}
+	}
+	churn(10 * smallMap)
+	allocations := testing.AllocsPerRun(100, func() { churn(smallMap) })
+	if allocations != 0 {
+		t.Errorf("filling and emptying a small map takes %v allocations", allocations)
+	}
+}

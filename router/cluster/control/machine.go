@@ -250,6 +250,9 @@ func (m *Machine) EndStep() {
 
 // Tick handles the passing of time. It must be called every few tens of milliseconds.
 func (m *Machine) Tick() {
+	if m.effectiveSize() != m.size.effective {
+		m.updateQuorum()
+	}
 	m.slotsChanged = true
 	m.flushHeld()
 	m.checkMajority()

@@ -3,6 +3,8 @@ package control
 import (
 	"strconv"
 	"strings"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
 // A cluster in Majority mode grows and shrinks by one replica at a time, and its replicas learn of the new size at
@@ -18,11 +20,16 @@ import (
 // A replica keeps to its own size n only if more than half of n replicas have announced no larger one. Otherwise it takes
 // the largest. Either way, a majority of n takes more than half of n replicas whose size is at most n. The operator
 // adds replica n+2 only when there are fewer of these (controllers/internal/scaling).
+//
+// A peer supports the size n only while it answers. Its link is no evidence: after a pause of this replica, in which the
+// cluster may have grown, a broken link still stands for linkTimeout.
 
 // clusterSize is what Table.Quorum is derived from.
 type clusterSize struct {
 	// configured is the argument of SetQuorum.
 	configured int
+	// effective is the result of effectiveSize at the last updateQuorum.
+	effective int
 	// namePrefix precedes the number in the name of a replica. It is empty if replicas have no numbers.
 	namePrefix string
 }
@@ -60,12 +67,13 @@ func (m *Machine) effectiveSize() int {
 	own := m.size.configured
 	largest := own
 	notLarger := 1
+	recent := registry.MonotonicNanos(m.Now.Add(-registry.LeaseDuration))
 	for _, p := range m.Peers {
 		switch {
 		case !p.Live() || p.size == 0:
 		case p.size > own:
 			largest = max(largest, p.size)
-		case p.Linked:
+		case p.Linked && max(p.LastConfirmed.Load(), p.LastLinkCheck.Load()) > recent:
 			notLarger++
 		}
 	}
@@ -79,6 +87,7 @@ func (m *Machine) effectiveSize() int {
 // count.
 func (m *Machine) updateQuorum() {
 	size := m.effectiveSize()
+	m.size.effective = size
 	if m.Table.Counted.Load() != int64(size) {
 		m.Table.Counted.Store(0) // calls read it after the flags, which change now
 	}

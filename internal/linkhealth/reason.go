@@ -21,6 +21,8 @@ const (
 	Reset Reason = "Reset"
 	// Other is any other error, such as a malformed frame.
 	Other Reason = "Other"
+	// Planned means that the link's relay has stopped as announced. Such an end is never counted.
+	Planned Reason = ""
 )
 
 // The errors of a link that this router has given up.

@@ -8,6 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
 	"github.com/wamp-operator/wamp-operator/router/cluster/link"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
@@ -30,11 +31,27 @@ func (n *Node) onPing(l *nodeLink, f *wire.Frame) {
 	peer.SendOn(l, f.Via, ping)
 }
 
+// relayOf returns the member that relays a new link, or nil.
+func (n *Node) relayOf(l *link.Link) *registry.Member {
+	if l.Direct() {
+		return nil
+	}
+	for _, m := range n.table.AllMembers() {
+		if m.Replica == l.RelayedBy && m.Connected.Load() {
+			return m
+		}
+	}
+	return nil
+}
+
 // recordEnd records why a link has ended, once.
 func (n *Node) recordEnd(l *nodeLink, err error) {
 	reason := linkhealth.ReasonOf(err)
 	if errors.Is(err, link.ErrClosed) { // the other side has replaced the link
 		reason = linkhealth.Reset
+	}
+	if reason == linkhealth.Reset && !l.Direct() && l.relay != nil && l.relay.Draining.Load() {
+		reason = linkhealth.Planned
 	}
 	l.endRecorded.Do(func() { n.linkHealth.Broke(l.Replica, string(l.To), reason) })
 }

@@ -15,7 +15,7 @@ import (
 
 // serveLink uses a link until it breaks.
 func (n *Node) serveLink(l *link.Link) {
-	used := &nodeLink{Link: l, table: n.table}
+	used := &nodeLink{Link: l, table: n.table, relay: n.relayOf(l)}
 	used.events = events.NewLink(used)
 	m := n.useLink(used)
 	n.linkHealth.Linked(l.Replica, string(l.To))
@@ -69,6 +69,8 @@ type nodeLink struct {
 	*link.Link
 	table  *registry.Table
 	events *events.Link
+	// relay is the member through which the link was opened, or nil.
+	relay *registry.Member
 	// endRecorded makes the next link to the member wait until the end of this one is recorded.
 	endRecorded sync.Once
 }

@@ -98,6 +98,25 @@ func TestRoutersThatEndAreNoBreaks(t *testing.T) {
 	})
 }
 
+func TestPlannedStopOfARelayIsNoBreak(t *testing.T) {
+	setup{routers: 3}.run(t, func(w *world) {
+		awaitRelay := func() {
+			time.Sleep(15 * time.Second)
+			w.Eventually("the link is relayed", func() bool { return w.relayOf(0, 1) == "r2" })
+		}
+		w.Net.Split([]string{w.IP(0)}, []string{w.IP(1)})
+		awaitRelay()
+		w.Restart(2)
+		awaitRelay()
+		w.expectNotices("The link between r0 and r1 broke 1 time: .*")
+
+		w.Kill(2)
+		w.Start(2)
+		awaitRelay()
+		w.expectNotices("The link between r0 and r1 broke 2 times: .*")
+	})
+}
+
 // With such a round trip, no router has a mandate, although all links stay up.
 func TestLongDelayIsNamed(t *testing.T) {
 	setup{routers: 2, majority: true}.run(t, func(w *world) {

@@ -176,7 +176,6 @@ func Start(cfg Config) (*Router, error) {
 		URIs: r.realms.Limits.URIs, Ended: events.Ended, Authorizers: r.realms.Authorizers, Memory: r.memory,
 	}
 	r.warnOfSandbox()
-	r.limitConnections()
 	if err := r.start(); err != nil {
 		r.Close()
 		return nil, err

@@ -40,6 +40,7 @@ type overLimit string
 const (
 	overTotal   overLimit = "This router has reached its limit of connections. Try again later."
 	overAddress overLimit = "This router has reached its limit of connections from your address."
+	overFiles   overLimit = "This router has reached its limit of connections, because it may open no more files. Try again later."
 )
 
 func (o overLimit) Error() string { return string(o) }
@@ -53,6 +54,11 @@ func (s *Server) admit(nc net.Conn) {
 		return
 	}
 	a := &pendingConn{nc: nc, remote: nc.RemoteAddr(), local: nc.LocalAddr().Network() == "unix"}
+	if s.freeDescriptors(nc) < reservedDescriptors {
+		s.Stats.RefusedFull.Add(1)
+		s.refuseWithReason(a, overFiles)
+		return
+	}
 	if err := s.countConn(); err != nil {
 		s.Stats.RefusedFull.Add(1)
 		s.refuseWithReason(a, err)
@@ -160,7 +166,7 @@ func (s *Server) refuse(a *pendingConn, err error) {
 // refuseWithReason refuses a connection above the limit. Called with mu held.
 func (s *Server) refuseWithReason(a *pendingConn, err error) {
 	s.Stats.Refused.Add(1)
-	if s.refusing.Add(1) > maxRefusals {
+	if s.refusing.Add(1) > maxRefusals || s.freeDescriptors(a.nc) < reservedDescriptors/2 {
 		s.refusing.Add(-1)
 		_ = a.nc.Close()
 		return

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/eventloop"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
 )
 
 // Server accepts WebSocket and RawSocket connections, and long-poll sessions if they are enabled.
@@ -55,11 +56,14 @@ type Server struct {
 	addresses   map[netip.Prefix]int      // number of connections of each network, when they are limited
 	polls       map[string]*poll          // long-poll sessions by their ids
 	refusing    atomic.Int64              // connections that are being refused
+
+	descriptorLimit int // of the process
 }
 
 func (s *Server) init() {
 	s.start.Do(func() {
 		s.cfg = s.Config.withDefaults()
+		s.descriptorLimit = socket.DescriptorLimit()
 		s.watcher = newWatcher(s.cfg.sweepInterval())
 		s.watcher.setMemory(s.cfg.Memory)
 		s.listeners, s.handshaking = map[net.Listener]struct{}{}, map[net.Conn]*pendingConn{}

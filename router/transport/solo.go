@@ -45,7 +45,7 @@ func (l *looped) chooseReader(messages int) {
 
 func (l *looped) beginSolo() {
 	l.streak = 0
-	if !l.stream.raw.BeginSolo(l.large) {
+	if l.server.nearDescriptorLimit() || !l.stream.raw.BeginSolo(l.large) { // it takes a second descriptor
 		return
 	}
 	r := &soloReader{}

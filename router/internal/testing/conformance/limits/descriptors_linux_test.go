@@ -17,7 +17,8 @@ import (
 const (
 	fewFilesChild = "ROUTER_TEST_FEW_FILES"
 	fewFiles      = 320
-	reservedFiles = 128
+	// ownFiles bounds what a lone router has open by itself, together with its reserve.
+	ownFiles = 48
 )
 
 func init() {
@@ -48,8 +49,8 @@ func TestClientsLeaveDescriptorsForProbes(t *testing.T) {
 		}
 		joined++
 	}
-	if joined != fewFiles-reservedFiles {
-		t.Errorf("%d clients joined, want %d", joined, fewFiles-reservedFiles)
+	if joined < fewFiles-ownFiles {
+		t.Errorf("%d clients joined, want at least %d", joined, fewFiles-ownFiles)
 	}
 	for range fewFiles { // refusals take descriptors too
 		conn, err := net.Dial("tcp", address)

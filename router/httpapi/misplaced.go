@@ -22,6 +22,7 @@ const (
 	inBody    = "ignoring a field of an HTTP request: an option selects receivers only in the field options of the body"
 	inKwargs  = "sending a keyword argument of an HTTP request as data: an option selects receivers only in the field options of the body"
 	inWebhook = "sending an option of an HTTP request as data: the body of a webhook selects no receivers"
+	notStream = "ignoring a query parameter of an HTTP request: only stream=true asks for a stream"
 )
 
 // maxMisplaced is how many names of options a realm logs with each of these lines. Clients choose the names.
@@ -40,14 +41,19 @@ func (q *request) selectsReceivers(name string) bool {
 
 // logMisplacedOptions logs the misplaced options of an authenticated call or publication.
 func (q *request) logMisplacedOptions(in *input) {
-	check := func(line, name string) {
-		if !q.selectsReceivers(name) {
-			return
-		}
+	logOnce := func(line, name string) {
 		name = strings.Clone(clientlog.Truncate(name))
 		if q.realm.misplaced.add(line, name) {
 			cmp.Or(q.server.cfg.Sessions.Logger, slog.Default()).Warn(line,
 				"realm", q.realm.Name, "option", name, q.operation.field, strings.Clone(clientlog.Truncate(in.uri)))
+		}
+	}
+	if q.results == nil && q.streamValue() != "false" {
+		logOnce(notStream, streamParameter)
+	}
+	check := func(line, name string) {
+		if q.selectsReceivers(name) {
+			logOnce(line, name)
 		}
 	}
 	checkAll := func(line string, options wamp.Value) {

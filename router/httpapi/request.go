@@ -86,12 +86,7 @@ func (q *request) serve() {
 		q.refuse(http.StatusBadRequest, wamp.ErrInvalidArgument, why)
 		return
 	}
-	streamed, err := q.asksForStream()
-	if err != nil {
-		q.refuse(http.StatusBadRequest, wamp.ErrInvalidArgument, err.Error())
-		return
-	}
-	q.open(streamed)
+	q.open(q.asksForStream())
 	defer q.close()
 	in := q.read(credentials)
 	if in == nil {

@@ -3,8 +3,8 @@ package httpapi
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
@@ -38,20 +38,17 @@ const (
 func (s *Server) RefuseStreamedCalls() { s.beginRefusing() }
 
 // asksForStream reports whether the request is a streamed call.
-func (q *request) asksForStream() (bool, error) {
-	if q.operation.action != auth.Call || q.r.URL.RawQuery == "" {
-		return false, nil
+func (q *request) asksForStream() bool { return q.streamValue() == "true" }
+
+// streamValue returns the values of a call's streamParameter, or "false" if there is none. Other values than true and false
+// are logged and not refused, since a program may use that name for a purpose of its own.
+func (q *request) streamValue() string {
+	if q.operation.action == auth.Call && q.r.URL.RawQuery != "" {
+		if values, given := q.r.URL.Query()[streamParameter]; given {
+			return strings.Join(values, ",")
+		}
 	}
-	values := q.r.URL.Query()[streamParameter]
-	switch {
-	case len(values) == 0:
-		return false, nil
-	case len(values) > 1:
-		return false, fmt.Errorf("the query parameter %s is repeated: write it once", streamParameter)
-	case values[0] != "true" && values[0] != "false":
-		return false, fmt.Errorf("the query parameter %s is %.20q: write true or false", streamParameter, values[0])
-	}
-	return values[0] == "true", nil
+	return "false"
 }
 
 // streamCall makes a streamed call, and reports whether it ended in a result.

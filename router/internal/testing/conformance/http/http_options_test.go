@@ -35,6 +35,8 @@ func TestMisplacedOptionIsLoggedOnce(t *testing.T) {
 			{"publish/com.news", `{"kwargs": {"options": {"exclude_authid": ["ann"]}}}`, "exclude_authid"},
 			{"publish", `{"topic": "com.news", "eligible_authrole": ["staff"]}`, "eligible_authrole"},
 			{"call/wamp.session.count?rkey=7", "", "rkey"},
+			{"call/wamp.session.count?stream=false", "", ""},
+			{"call/wamp.session.count?stream=True", "", "stream"},
 			{"publish/com.news?excluded=1", `{"kwargs": {"options": 1}, "options": {"eligible_authid": ["ann"]}}`, ""},
 		} {
 			for range 2 {

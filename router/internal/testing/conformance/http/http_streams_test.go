@@ -172,15 +172,12 @@ func TestOnlyTheQueryAsksForAStream(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, streaming(""), func(t *testing.T, c *routertest.Cluster) {
 		g := newGenerator(t, c)
-		for _, query := range []string{"", "?stream=false", "?other=true"} {
+		for _, query := range []string{"", "?stream=false", "?other=true", "?stream", "?stream=1", "?stream=orders", "?stream=true&stream=false"} {
 			pending := g.request(query, "")
 			invocation := g.invocations.Next(t)
 			g.item(invocation, "dropped")
 			g.Yield(invocation, "all")
 			(<-pending).wantJSON(http.StatusOK, `{"args":["all"]}`)
-		}
-		for _, query := range []string{"?stream", "?stream=1", "?stream=true&stream=false"} {
-			(<-g.request(query, "")).wantJSON(http.StatusBadRequest, "the query parameter stream")
 		}
 		web := &suite.Web{T: t, Client: *c.HTTP(), Base: "http://" + c.Address(0) + "/realm1/"}
 		document := web.Send(http.MethodGet, "openapi.json", "").Text

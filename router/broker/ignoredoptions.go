@@ -50,7 +50,9 @@ func noteOn(key string, value wamp.Value, rules *auth.Realm) (optionNote, bool) 
 		note.message = "publish option is null and matches no subscriber"
 		return note, eligible && value.IsNull()
 	case value.IsNull():
-		return note, false
+		note.level = slog.LevelInfo // some libraries send null for each option that the program has not set
+		note.message = "publish option is null and does not restrict who gets the event"
+		return note, strings.HasPrefix(key, "eligible")
 	case !isAttribute:
 		note.message = "ignoring unknown publish option; subscribers are selected by eligible, exclude, eligible_NAME and exclude_NAME"
 		return note, isMisspeltAudience(key)
@@ -92,13 +94,27 @@ func (n *optionNotes) take(note optionNote) bool {
 
 // logOptionNotes logs the notes about the options of a publication, each once for the realm.
 func (c *Client) logOptionNotes(topic string, given wamp.Dict) {
-	b := c.broker
 	rules := c.session.Access.Load()
 	for key, value := range given.All() {
-		if note, needed := noteOn(key, value, rules); needed && b.optionNotes.take(note) {
-			b.log.Log(context.Background(), note.level, note.message, "realm", b.name, "option", strings.Clone(note.option),
-				"topic", strings.Clone(topic), "session", c.session.ID, "authid", c.session.Identity.AuthID)
+		if note, needed := noteOn(key, value, rules); needed {
+			c.logNote(topic, note)
 		}
+	}
+}
+
+// LogIgnoredKeyword logs an unknown keyword argument of wamp.session.add_testament, once for the realm.
+func (c *Client) LogIgnoredKeyword(topic, keyword string) {
+	c.logNote(topic, optionNote{
+		option: keyword[:min(len(keyword), maxNotedName)], level: slog.LevelWarn,
+		message: "ignoring unknown keyword argument of a testament; subscribers are selected in publish_options",
+	})
+}
+
+func (c *Client) logNote(topic string, note optionNote) {
+	b := c.broker
+	if b.optionNotes.take(note) {
+		b.log.Log(context.Background(), note.level, note.message, "realm", b.name, "option", strings.Clone(note.option),
+			"topic", strings.Clone(topic), "session", c.session.ID, "authid", c.session.Identity.AuthID)
 	}
 }
 

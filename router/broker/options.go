@@ -67,6 +67,7 @@ type options struct {
 	transparent bool      // the older form of passthru
 	byAttribute bool      // an option names an attribute, whatever its value
 	misspelt    bool      // see isMisspeltAudience
+	nullList    bool      // an option that would list the eligible subscribers is null
 	audience    *audience // nil: everyone
 	// publisher of a retained event that must not be sent to the publisher itself. It is set by the
 	// publisher's replica.
@@ -134,6 +135,7 @@ func parseOptions(d wamp.Dict) (o options, err error) {
 			o.byAttribute = true
 		}
 		if value.IsNull() { // not given
+			o.nullList = o.nullList || strings.HasPrefix(key, "eligible")
 			continue
 		}
 		var err error

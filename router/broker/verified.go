@@ -44,7 +44,7 @@ func (o *options) verify(given wamp.Dict, rules *auth.Realm) (malformed error) {
 
 // verifyAudience is verify for an event of the client, which is refused if there is an error.
 func (c *Client) verifyAudience(topic string, o *options, given wamp.Dict) error {
-	if !o.byAttribute && !o.misspelt {
+	if !o.byAttribute && !o.misspelt && !o.nullList {
 		return nil
 	}
 	c.logOptionNotes(topic, given)

@@ -55,6 +55,13 @@ func (m *Meta) addTestament(a *arguments) (result, error) {
 	if refusal := client.AddTestament(topic, payload, options, scope); refusal != nil {
 		return result{}, refusal
 	}
+	for keyword := range a.dict.All() {
+		switch keyword {
+		case "topic", "args", "kwargs", "publish_options", "scope":
+		default:
+			client.LogIgnoredKeyword(topic, keyword)
+		}
+	}
 	if m.crossbar() {
 		return single(client.LastTestament()), nil
 	}

@@ -35,6 +35,21 @@ func TestAudienceOfTheWrongTypeIsRefused(t *testing.T) {
 	})
 }
 
+func TestMisplacedOptionsOfATestamentAreLoggedOnce(t *testing.T) {
+	logger, logged := recordLog(t)
+	run(t, routertest.Config{Logger: logger}, func(t *testing.T, c *routertest.Cluster) {
+		backend := c.Join(0)
+		for keyword, want := range map[string]int{"publish_options": 0, "publishOptions": 1, "options": 1} {
+			for range 2 {
+				must(backend.CallWith("wamp.session.add_testament", []any{"open.t"}, dict{keyword: dict{"eligible_authid": []any{"ann"}}, "scope": "destroyed"}))
+			}
+			if got := strings.Count(logged(), " option="+keyword+" "); got != want || strings.Contains(logged(), "option=scope") {
+				t.Errorf("%s: want %d lines, and the router has logged:\n%s", keyword, want, logged())
+			}
+		}
+	})
+}
+
 func TestDoubtfulAudienceIsLoggedOnce(t *testing.T) {
 	logger, logged := recordLog(t)
 	run(t, routertest.Config{Replicas: 2, Logger: logger}, func(t *testing.T, c *routertest.Cluster) {
@@ -61,7 +76,10 @@ func TestDoubtfulAudienceIsLoggedOnce(t *testing.T) {
 			{"eligible_tenant", ann, 0, 0},
 			{"eligible_tenant", nil, 1, 0},
 			{"eligible_authid", ann, 0, 0},
-			{"eligible_authrole", nil, 0, 2},
+			{"eligible_authrole", nil, 1, 2},
+			{"eligible", nil, 1, 2},
+			{"eligible_room", nil, 1, 2},
+			{"exclude_authid", nil, 0, 2},
 			{"exclude_me", false, 0, 2},
 			{"expires", 1, 0, 2},
 		} {

@@ -20,7 +20,7 @@ const (
 	// firstRetryPause and maxRetryPause bound the back-off between two attempts of a call.
 	firstRetryPause = 20 * time.Millisecond
 	maxRetryPause   = 500 * time.Millisecond
-	// firstDeclinedPause and maxDeclinedPause bound it after no callee was available, since each attempt may visit them all.
+	// firstDeclinedPause and maxDeclinedPause bound it after refusals.BackOff, since each attempt visits all callees.
 	firstDeclinedPause = 100 * time.Millisecond
 	maxDeclinedPause   = time.Second
 	// maxTimeoutGrace bounds how long a call waits beyond its Timeout for the router's error.
@@ -120,7 +120,7 @@ func (a *attempts) run(ctx context.Context) (*Result, error) {
 		if time.Until(lastRepeat) < wait+firstRetryPause {
 			return nil, err
 		}
-		if errors.Is(err, ErrNoAvailableCallee) {
+		if answer, ok := errors.AsType[*Error](err); ok && answer.backOff {
 			longer := declinedBackoff - mathrand.N(declinedBackoff/5)
 			wait = max(wait, min(longer, declinedLimit, time.Until(lastRepeat)-firstDeclinedPause))
 			declinedBackoff = min(4*declinedBackoff, maxDeclinedPause)

@@ -1,9 +1,7 @@
 // Makes calls, and repeats them where that is safe.
 'use strict';
 const { checkOptions, checkUri, encodeArguments, isDuration } = require('./checks');
-const {
-  CANCELED, CallError, NO_AVAILABLE_CALLEE, PAYLOAD_SIZE_EXCEEDED, SessionLostError, TIMEOUT, notConnected, text,
-} = require('./errors');
+const { CANCELED, CallError, PAYLOAD_SIZE_EXCEEDED, SessionLostError, TIMEOUT, notConnected, text } = require('./errors');
 const { Flag, waitAny } = require('./flag');
 const { CALL } = require('./messages');
 const { platform } = require('./node/index');
@@ -32,7 +30,7 @@ const OPTIONS = ['kwargs', 'idempotent', 'timeout', 'transactionHash', 'signal',
 const DEFAULT_TIMEOUT = 10_000;
 const FIRST_BACKOFF = 20;
 const MAX_BACKOFF = 500;
-// The pauses are longer after no callee was available, since each attempt may visit them all.
+// The pauses are longer if the router asks for that with x_back_off, since each attempt visits all callees.
 const FIRST_DECLINED_BACKOFF = 100;
 const MAX_DECLINED_BACKOFF = 1000;
 // A longer pause takes at most this part of the call's timeout, so that the call still has time to run.
@@ -59,6 +57,8 @@ class Call {
   #routingKey;
   #discloseMe;
   #deadline = Infinity;
+  /** The last refusal asks for a longer pause. */
+  #backsOff = false;
   #backoff = FIRST_BACKOFF;
   #declinedBackoff = FIRST_DECLINED_BACKOFF;
   /** A call that has delivered a partial result is never repeated: the caller would get that result twice. */
@@ -135,6 +135,7 @@ class Call {
           const repeat = this.#mayRepeat(error, session.abilities.x_marks_refusals === true);
           if (failure && !failure.notExecuted) error.notExecuted = false; // an earlier attempt may have been executed
           failure = error;
+          this.#backsOff = this.#open?.request.errorDetails?.x_back_off === true;
           ending = this.#open?.request.handedBack || this.#open?.request.unsent ? session : undefined;
           const moved = ending && 'moving' in session && session.moving;
           if (repeat && moved && repeatUntil === Infinity) continue;
@@ -145,7 +146,7 @@ class Call {
           this.#open = undefined;
           deadlines.delete(this);
         }
-        if (!ending) await waitAny([this.canceled], Math.min(this.#nextPause(failure), repeatUntil - performance.now() - MIN_ATTEMPT));
+        if (!ending) await waitAny([this.canceled], Math.min(this.#nextPause(), repeatUntil - performance.now() - MIN_ATTEMPT));
       }
     } finally {
       requests.done();
@@ -186,14 +187,11 @@ class Call {
     this.#open?.session.setBehind(this.#open.request, behind);
   }
 
-  /**
-   * Returns the milliseconds between a failed attempt and the next one.
-   * @param {CallError} failure
-   */
-  #nextPause(failure) {
+  /** Returns the milliseconds between a failed attempt and the next one. */
+  #nextPause() {
     const pause = this.#backoff * (1 - Math.random() / 2);
     this.#backoff = Math.min(2 * this.#backoff, MAX_BACKOFF);
-    if (failure.error !== NO_AVAILABLE_CALLEE) return pause;
+    if (!this.#backsOff) return pause;
     const longer = this.#declinedBackoff * (1 - Math.random() / 5);
     this.#declinedBackoff = Math.min(4 * this.#declinedBackoff, MAX_DECLINED_BACKOFF);
     return Math.max(pause, Math.min(longer, this.#timeout * MAX_DECLINED_SHARE));

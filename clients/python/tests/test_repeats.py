@@ -7,6 +7,11 @@ from unittest import mock
 from .router import CALL, ERROR, EVENT, GOODBYE, RESULT, Peer, RouterTest, soon
 
 REFUSED = {"refused_by_router": True}
+BACK_OFF = {"x_back_off": True}
+
+
+async def decline(peer: Peer, details: dict[str, bool]) -> None:
+    peer.send(ERROR, CALL, (await peer.expect(CALL))[1], details, "wamp.error.no_available_callee", [], REFUSED)
 
 
 class RepeatTest(RouterTest):
@@ -60,11 +65,21 @@ class RepeatTest(RouterTest):
         with mock.patch("wamp_service._calls.asyncio", wraps=asyncio, sleep=mock.AsyncMock()) as patched:
             call = asyncio.create_task(self.service.call("com.p", timeout=600))
             for _ in range(5):
-                peer.send(ERROR, CALL, (await peer.expect(CALL))[1], {}, "wamp.error.no_available_callee", [], REFUSED)
+                await decline(peer, BACK_OFF)
             peer.send(RESULT, (await peer.expect(CALL))[1], {})
             await soon(call)
         for pause, most in zip(patched.sleep.await_args_list, [0.1, 0.4, 1, 1, 1], strict=True):
             self.assertTrue(0.8 * most <= pause.args[0] <= most, pause)
+
+    async def test_pauses_stay_short_unless_the_router_asks_for_longer_ones(self) -> None:
+        peer = await self.join()
+        await soon(self.service.ready())
+        with mock.patch("wamp_service._calls.asyncio", wraps=asyncio, sleep=mock.AsyncMock()) as patched:
+            call = asyncio.create_task(self.service.call("com.p", timeout=600))
+            await decline(peer, {})
+            peer.send(RESULT, (await peer.expect(CALL))[1], {})
+            await soon(call)
+        self.assertLessEqual(patched.sleep.await_args.args[0], 0.02)
 
     async def test_pauses_leave_a_declined_call_time_to_run(self) -> None:
         peer = await self.join()
@@ -77,7 +92,7 @@ class RepeatTest(RouterTest):
             patched.get_running_loop.return_value = mock.Mock()  # no timer ends an attempt
             call = asyncio.create_task(self.service.call("com.p", timeout=2))
             for _ in range(3):
-                peer.send(ERROR, CALL, (await peer.expect(CALL))[1], {}, "wamp.error.no_available_callee", [], REFUSED)
+                await decline(peer, BACK_OFF)
             peer.send(RESULT, (await peer.expect(CALL))[1], {})
             await soon(call)
         self.assertLessEqual(patched.sleep.await_args.args[0], 0.2)

@@ -12,15 +12,7 @@ from autobahn.wamp.types import CallResult
 
 from . import _json, _traces
 from ._connection import Connection
-from ._errors import (
-    CANCELED,
-    NO_AVAILABLE_CALLEE,
-    PAYLOAD_SIZE_EXCEEDED,
-    TIMEOUT,
-    CallError,
-    PayloadError,
-    SessionLostError,
-)
+from ._errors import CANCELED, PAYLOAD_SIZE_EXCEEDED, TIMEOUT, CallError, PayloadError, SessionLostError
 from ._json import Message
 from ._local import LocalSession
 from ._options import CallOptions, take_options
@@ -33,7 +25,7 @@ DEFAULT_TIMEOUT = 10.0
 FINAL_REFUSAL = "final_refusal"
 _FIRST_BACKOFF = 0.02
 _MAX_BACKOFF = 0.5
-# The pauses are longer after no callee was available, since each attempt may visit them all.
+# The pauses are longer if the router asks for that with x_back_off, since each attempt visits all callees.
 _FIRST_DECLINED_BACKOFF = 0.1
 _MAX_DECLINED_BACKOFF = 1.0
 # A longer pause takes at most this part of the call's timeout, so that the call still has time to run.
@@ -78,6 +70,7 @@ class Call:
         self._timer: asyncio.TimerHandle | None = None  # ends the open attempt
         self._open: tuple[Session | LocalSession, Request] | None = None  # the attempt that is under way
         self._ending: Session | None = None  # the session that has handed the last attempt back
+        self._backs_off = False  # the last refusal asks for a longer pause
         self._backoff = _FIRST_BACKOFF
         self._declined_backoff = _FIRST_DECLINED_BACKOFF
 
@@ -134,13 +127,13 @@ class Call:
                 if not repeat or time.monotonic() + _MIN_ATTEMPT >= repeat_until:
                     raise
             if not self._ending:
-                await asyncio.sleep(min(self._next_pause(failure), repeat_until - time.monotonic() - _MIN_ATTEMPT))
+                await asyncio.sleep(min(self._next_pause(), repeat_until - time.monotonic() - _MIN_ATTEMPT))
 
-    def _next_pause(self, failure: CallError) -> float:
+    def _next_pause(self) -> float:
         """Returns the seconds between a failed attempt and the next one."""
         pause = self._backoff * random.uniform(0.5, 1)
         self._backoff = min(2 * self._backoff, _MAX_BACKOFF)
-        if failure.error == NO_AVAILABLE_CALLEE:
+        if self._backs_off:
             longer = self._declined_backoff * random.uniform(0.8, 1)
             pause = max(pause, min(longer, (self._timeout or math.inf) * _MAX_DECLINED_SHARE))
             self._declined_backoff = min(4 * self._declined_backoff, _MAX_DECLINED_BACKOFF)
@@ -165,6 +158,7 @@ class Call:
             try:
                 return value_of(await request.answer)
             except CallError as error:
+                self._backs_off = (request.error_details or {}).get("x_back_off") is True
                 if isinstance(session, Session) and session.has_handed_back(request, error):
                     self._ending = session
                 raise

@@ -203,33 +203,47 @@ func TestCallerWithoutTheFeatureKeepsItsWaitingCalls(t *testing.T) {
 	})
 }
 
-func TestCallPausesLongerWhenAllWorkersDecline(t *testing.T) {
+// Workers without a declared limit may decline because they are busy. Longer pauses would leave them idle, and fail a batch.
+func TestCallPausesLongerWhenAllWorkersDeclineBelowTheirLimit(t *testing.T) {
 	t.Parallel()
-	documents := routertest.OpenRealm + routertest.Service("jobs", "invoke: roundrobin, reroute: true")
-	routertest.Run(t, routertest.Config{Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
-		attempts := make(chan time.Time, 100)
-		register(t, dial(t, virtual(c, 0)), "jobs.work", func(context.Context, *client.Invocation) (any, error) {
-			attempts <- time.Now()
-			return nil, client.ErrUnavailable
+	for name, test := range map[string]struct {
+		limit       string
+		least, most int // attempts
+	}{
+		"concurrency":         {limit: ", concurrency: 2", least: 11, most: 17},
+		"instanceConcurrency": {limit: ", instanceConcurrency: 2", least: 11, most: 17},
+		"no limit":            {least: 22, most: 45},
+	} {
+		t.Run(name, func(t *testing.T) {
+			documents := routertest.OpenRealm + routertest.Service("jobs", "invoke: roundrobin, reroute: true"+test.limit)
+			routertest.Run(t, routertest.Config{Replicas: 2, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+				attempts := make(chan time.Time, 100)
+				register(t, dial(t, virtual(c, 0)), "jobs.work", func(context.Context, *client.Invocation) (any, error) {
+					attempts <- time.Now()
+					return nil, client.ErrUnavailable
+				})
+				for router := range c.Size() {
+					_, err := dial(t, virtual(c, router)).Call(t.Context(), "jobs.work", client.CallOptions{Retry: true})
+					if !errors.Is(err, client.ErrNoAvailableCallee) || len(attempts) < test.least || len(attempts) > test.most {
+						t.Fatalf("got %v after %d attempts, want no_available_callee after %d to %d", err, len(attempts), test.least, test.most)
+					}
+					for previous := <-attempts; len(attempts) > 0; {
+						next := <-attempts
+						if pause := next.Sub(previous); pause > time.Second+50*time.Millisecond {
+							t.Errorf("the client has paused for %v", pause)
+						}
+						previous = next
+					}
+				}
+			})
 		})
-		_, err := dial(t, virtual(c, 0)).Call(t.Context(), "jobs.work", client.CallOptions{Retry: true})
-		if !errors.Is(err, client.ErrNoAvailableCallee) || len(attempts) < 11 || len(attempts) > 15 {
-			t.Fatalf("got %v after %d attempts, want no_available_callee after 11 to 15", err, len(attempts))
-		}
-		for previous := <-attempts; len(attempts) > 0; {
-			next := <-attempts
-			if pause := next.Sub(previous); pause > time.Second+10*time.Millisecond {
-				t.Errorf("the client has paused for %v", pause)
-			}
-			previous = next
-		}
-	})
+	}
 }
 
 // After a pause of a second, the worker would begin the call too late.
 func TestPausesLeaveADeclinedCallTimeToRun(t *testing.T) {
 	t.Parallel()
-	documents := routertest.OpenRealm + routertest.Service("jobs", "invoke: roundrobin, reroute: true")
+	documents := routertest.OpenRealm + routertest.Service("jobs", "invoke: roundrobin, reroute: true, concurrency: 2")
 	routertest.Run(t, routertest.Config{Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
 		caller := dial(t, virtual(c, 0))
 		worker := dial(t, virtual(c, 0))

@@ -109,9 +109,19 @@ func (r *rollout) play() {
 	}
 }
 
+// redirects returns how often a worker may get a call of one caller after a later one. Each session of a caller begins with
+// a burst, in which a pool redirects the calls that find their worker busy. P7 excepts those.
+func (r *rollout) redirects() int {
+	if r.workers == 1 || strings.Contains(r.service, "invoke: first") {
+		return 0
+	}
+	return 1 + r.cluster.Size()
+}
+
 func (r *rollout) startWorker(worker int) {
 	var mu sync.Mutex
 	latest := map[int]int{}
+	overtaken := map[int]int{}
 	callee := dial(r.t, virtual(r.cluster, worker+2, worker+1, worker))
 	register(r.t, callee, "jobs.work", func(_ context.Context, call *client.Invocation) (any, error) {
 		var caller, n int
@@ -120,7 +130,10 @@ func (r *rollout) startWorker(worker int) {
 		}
 		mu.Lock()
 		if n <= latest[caller] {
-			r.t.Errorf("worker %d got call %d of caller %d after call %d", worker, n, caller, latest[caller])
+			overtaken[caller]++
+			if overtaken[caller] > r.redirects() {
+				r.t.Errorf("worker %d got call %d of caller %d after call %d", worker, n, caller, latest[caller])
+			}
 		}
 		latest[caller] = n
 		mu.Unlock()

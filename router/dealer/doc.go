@@ -1,7 +1,7 @@
 // Package dealer handles REGISTER, UNREGISTER, CALL, CANCEL, YIELD and ERROR for the sessions of one
 // replica. It passes registrations and calls to the cluster, and sends what the cluster decides as
-// REGISTERED, INVOCATION, INTERRUPT, RESULT and ERROR. The callee of a call is chosen in
-// router/cluster.
+// REGISTERED, INVOCATION, INTERRUPT, RESULT and ERROR. The dealer does not choose the callee of a call:
+// the five invocation policies are in router/cluster/registry/policies.go.
 //
 // This package is importable only for compatibility: its released names keep working.
 //

@@ -4,6 +4,8 @@
 //
 // This package is importable only for compatibility: its released names keep working.
 //
+// The five invocation policies (single, first, last, roundrobin and random) are in policies.go.
+//
 // A [CalleeList] never changes: control builds a new one and replaces it atomically. So a call chooses among the
 // callees of one moment, in the order of their stamps, and replicas with the same list choose the same callee. A list
 // may be outdated, so the callee's own replica checks each call again before it is delivered. What changes more

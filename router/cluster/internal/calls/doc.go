@@ -4,6 +4,8 @@
 // here. It reads the registry and never waits for a step of control. It has no goroutine: its code runs on the
 // reader of a client or a link, or from a timer.
 //
+// The five invocation policies are in router/cluster/registry/policies.go. This package decides which router applies them.
+//
 // # Paths
 //
 // Every router has the same list of callees. So for most policies the caller's router chooses the callee

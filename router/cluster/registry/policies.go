@@ -1,0 +1,108 @@
+package registry
+
+import "slices"
+
+// pickByPolicy applies one of the five invocation policies to the callees that s allows. The list must not be empty.
+// Its callees are in the order in which they registered.
+//
+//	single      the only callee
+//	first       the callee that registered first
+//	last        the callee that registered last
+//	roundrobin  each callee in turn
+//	random      any callee, with equal probability
+//
+// For roundrobin, cursor is the stamp of the callee that got the previous turn. The owner of the procedure keeps the
+// cursor, so the whole cluster has one rotation (Router.deal in package calls).
+//
+// Where an election has made one callee the active one, [CalleeList.Choose] returns that callee without asking the
+// policy. The election ranks the candidates of first and last in the same order (package election).
+func (v *CalleeList) pickByPolicy(cursor uint64, s *Skip) *Entry {
+	switch v.Invoke {
+	case Single:
+		return v.pickSingle(s)
+	case Last:
+		return v.pickLast(s)
+	case RoundRobin:
+		return v.pickFrom(v.after(cursor), s)
+	case Random:
+		return v.pickRandom(s)
+	default: // First
+		return v.pickFrom(0, s)
+	}
+}
+
+// pickSingle returns the only callee. After a split of the cluster there can be several for a moment. The call then
+// goes to the callee that stays; see [CalleeList.Survivor].
+func (v *CalleeList) pickSingle(s *Skip) *Entry {
+	if v.latestStays {
+		return v.pickLast(s)
+	}
+	return v.pickFrom(0, s)
+}
+
+// pickLast returns the last callee of the list that may get the call, or nil.
+func (v *CalleeList) pickLast(s *Skip) *Entry {
+	for i := len(v.Entries) - 1; i >= 0; i-- {
+		if e := &v.Entries[i]; s.allows(e) {
+			return e
+		}
+	}
+	return nil
+}
+
+// pickFrom returns the next callee from the index start on that may get the call, or nil. The end of the list is
+// followed by its beginning.
+func (v *CalleeList) pickFrom(start int, s *Skip) *Entry {
+	n := len(v.Entries)
+	for i := range n {
+		if e := &v.Entries[(start+i)%n]; s.allows(e) {
+			return e
+		}
+	}
+	return nil
+}
+
+// after returns the index of the callee whose turn comes after the one with this stamp: the one with
+// the next larger stamp, or the length of the list. So no callee is skipped or repeated when others
+// register or leave.
+func (v *CalleeList) after(cursor uint64) int {
+	at, _ := slices.BinarySearchFunc(v.Entries, cursor+1, func(e Entry, stamp uint64) int {
+		if e.Stamp < stamp {
+			return -1
+		}
+		return 1
+	})
+	return at
+}
+
+// pickRandom returns any callee that may get the call, or nil. With a declared selection, that is the next
+// such callee after a random place in the list.
+func (v *CalleeList) pickRandom(s *Skip) *Entry {
+	if v.Selection != ByPolicy {
+		return v.pickFrom(s.Random(len(v.Entries)), s)
+	}
+	return v.pickEvenly(s)
+}
+
+// pickEvenly returns one of the callees that may get the call, each with the same probability, or nil. It first draws
+// from the whole list, so that a few skipped callees do not cost a pass over all.
+func (v *CalleeList) pickEvenly(s *Skip) *Entry {
+	for range 1 + len(v.Entries)/4 {
+		e := &v.Entries[s.Random(len(v.Entries))]
+		if s.allows(e) {
+			return e
+		}
+	}
+	var chosen *Entry
+	allowed := 0
+	for i := range v.Entries {
+		if !s.allows(&v.Entries[i]) {
+			continue
+		}
+		allowed++
+		if allowed == 1 || s.Random(allowed) == 0 { // reservoir sampling
+			chosen = &v.Entries[i]
+		}
+	}
+	return chosen
+}

@@ -2,7 +2,7 @@
 // the packages cluster, realm and procedure; resource and snapshot are the pure functions that
 // they rest on, routerstate is what they hear from the routers.
 //
-// This package is importable only for compatibility: its released names keep working.
+// This package is not a public API. Its released names keep working.
 //
 // In memory the operator has the objects of its own kinds, its own objects of other kinds, the metadata of namespaces,
 // and the callees that routers report. Several replicas can run, of which one is the leader (leader.go). An operator

@@ -1,7 +1,7 @@
 // Package attachment has what realms, procedures and services have in common as things attached to a
 // cluster: how it is found out what became of them, and what wakes their reconcilers.
 //
-// This package is importable only for compatibility: its released names keep working.
+// This package is not a public API. Its released names keep working.
 package attachment
 
 import (

@@ -1,7 +1,7 @@
 // Package cluster reconciles a WampCluster: the objects that it owns, the snapshot that its
 // routers serve, and its status.
 //
-// This package is importable only for compatibility: its released names keep working.
+// This package is not a public API. Its released names keep working.
 //
 // One pass is a list of phases over a scope. Status is computed at the end, whatever happened
 // before, by one pure function a condition, and written once if it is different.

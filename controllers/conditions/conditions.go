@@ -1,7 +1,7 @@
 // Package conditions builds the conditions of a status. A condition is decided by a pure function
 // and put in here; only a change of its status moves its time of transition.
 //
-// This package is importable only for compatibility: its released names keep working.
+// This package is not a public API. Its released names keep working.
 package conditions
 
 import (

@@ -1,6 +1,6 @@
 // Package index declares the fields by which the cache finds objects.
 //
-// This package is importable only for compatibility: its released names keep working.
+// This package is not a public API. Its released names keep working.
 package index
 
 import (

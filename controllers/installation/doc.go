@@ -2,7 +2,7 @@
 // WampRealms and WampProcedures of the chart's values, Check is what `helm test` asks. Both are short
 // programs against the API server; neither takes part in what the operator does afterwards.
 //
-// This package is importable only for compatibility: its released names keep working.
+// This package is not a public API. Its released names keep working.
 package installation
 
 import (

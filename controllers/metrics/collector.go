@@ -1,7 +1,7 @@
 // Package metrics shows to Prometheus what the operator knows of its clusters, besides what
 // controller-runtime shows of every controller.
 //
-// This package is importable only for compatibility: its released names keep working.
+// This package is not a public API. Its released names keep working.
 //
 // What must hold: the number of series of a cluster has a bound that neither its procedures nor its
 // routers move; the series of a deleted cluster go with it; and collecting them costs the API server

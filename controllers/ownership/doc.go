@@ -1,6 +1,6 @@
 // Package ownership keeps two operators out of one namespace.
 //
-// This package is importable only for compatibility: its released names keep working.
+// This package is not a public API. Its released names keep working.
 //
 // What must hold: at any time at most one operator writes to a namespace. Each namespace has a Lease that
 // names its operator, which renews it. An operator that finds the Lease of another one writes nothing there

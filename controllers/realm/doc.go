@@ -1,5 +1,5 @@
 // Package realm reconciles a WampRealm: it writes nothing but its status, which says what became
 // of the declaration.
 //
-// This package is importable only for compatibility: its released names keep working.
+// This package is not a public API. Its released names keep working.
 package realm

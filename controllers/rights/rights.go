@@ -1,6 +1,6 @@
 // Package rights finds out whether the operator may work: its role can go, with a namespace or with another release.
 //
-// This package is importable only for compatibility: its released names keep working.
+// This package is not a public API. Its released names keep working.
 package rights
 
 import (

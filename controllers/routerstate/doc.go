@@ -1,7 +1,7 @@
 // Package routerstate reads the state streams of router pods and merges them into one state of each
 // cluster: which replica serves what, and which callees a procedure has. It also reads their load.
 //
-// This package is importable only for compatibility: its released names keep working.
+// This package is not a public API. Its released names keep working.
 //
 // One goroutine for each router keeps its stream open, and connects again when it breaks. Changes are
 // passed to subscribers; nothing is polled.

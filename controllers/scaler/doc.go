@@ -1,7 +1,7 @@
 // Package scaler serves KEDA's external push scaler, so that a ScaledObject can scale callees by the
 // calls of their procedure or service. docs/scaling.md describes it for users.
 //
-// This package is importable only for compatibility: its released names keep working.
+// This package is not a public API. Its released names keep working.
 //
 // The operator that leads serves it, since that one has the state of the routers. It names itself in
 // the EndpointSlice of the scaler's Service (endpoint.go), so KEDA reaches the leader whatever other

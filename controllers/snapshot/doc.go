@@ -1,7 +1,7 @@
 // Package snapshot decides which realms and procedures a cluster serves, compiles them into the
 // documents that its routers read, and remembers what was published.
 //
-// This package is importable only for compatibility: its released names keep working.
+// This package is not a public API. Its released names keep working.
 //
 // What must hold: the same objects give the same snapshot, byte for byte; an object that is
 // refused changes nothing for the others; and of two objects that say something about the same

@@ -6,5 +6,5 @@
 // /v1/activity, /v1/realms and /v1/realm: counters and turns, sessions and topics. The router
 // adds /v1/problems, /v1/declarations, /v1/calls, /v1/ended, /v1/history and /v1/series as [Config.Reports].
 //
-// This package is importable only for compatibility: its released names keep working.
+// This package is not a public API. Its released names keep working.
 package admin

@@ -2,5 +2,5 @@
 // its keys and its peers. It fills in defaults, and reports each problem with file and line. Changed
 // files are read again while the router runs.
 //
-// This package is importable only for compatibility: its released names keep working.
+// This package is not a public API. Its released names keep working.
 package config

@@ -3,7 +3,7 @@
 // REGISTERED, INVOCATION, INTERRUPT, RESULT and ERROR. The dealer does not choose the callee of a call:
 // the five invocation policies are in router/cluster/registry/policies.go.
 //
-// This package is importable only for compatibility: its released names keep working.
+// This package is not a public API. Its released names keep working.
 //
 // A [Client] has two sides (client.go). The files caller*.go have the calls that a session makes, beginning with
 // callerSide.Call. The files callee*.go have its registrations and invocations, beginning with calleeSide.Deliver. The

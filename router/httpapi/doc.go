@@ -1,7 +1,7 @@
 // Package httpapi serves realms to HTTP clients: calls and publications as single requests, and events as
 // streams, without a WAMP session.
 //
-// This package is importable only for compatibility: its released names keep working.
+// This package is not a public API. Its released names keep working.
 //
 // A request gets a [session.Session] of its own that no list contains and that costs the cluster nothing.
 // Dealer and broker treat it like that of a client, so permissions, disclosure, timeouts, held and repeated

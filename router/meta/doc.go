@@ -2,7 +2,7 @@
 // advanced profile, "Meta API"). Its procedures list sessions, registrations and subscriptions, and can
 // end them. Its events report changes.
 //
-// This package is importable only for compatibility: its released names keep working.
+// This package is not a public API. Its released names keep working.
 //
 // Procedures are answered from this replica's copy of the cluster's state, so every replica gives the
 // same answer. The replica of a session executes the commands for it. Each replica publishes changes to

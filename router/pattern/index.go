@@ -2,7 +2,7 @@
 // finds the prefix and wildcard patterns that match a URI. Its cost does not depend on the number of
 // patterns.
 //
-// This package is importable only for compatibility: its released names keep working.
+// This package is not a public API. Its released names keep working.
 package pattern
 
 import (

@@ -8,5 +8,5 @@
 //
 // All names come from clients. The page writes them as text.
 //
-// This package is importable only for compatibility: its released names keep working.
+// This package is not a public API. Its released names keep working.
 package ui

@@ -3,7 +3,7 @@
 // WriteOCI an OCI layout of one image for several architectures. No container tool is involved, and the
 // same input gives the same bytes, hence the same digest.
 //
-// This package is importable only for compatibility: its released names keep working.
+// This package is not a public API. Its released names keep working.
 package archive
 
 import (

@@ -1,6 +1,6 @@
 // Package times computes with the durations that routers report.
 //
-// This package is importable only for compatibility: its released names keep working.
+// This package is not a public API. Its released names keep working.
 package times
 
 import (

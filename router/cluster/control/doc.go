@@ -3,7 +3,7 @@
 // a request or the time. It leaves an [Output] that the caller must act on. So a simulation can run
 // whole clusters of machines on its own clock.
 //
-// This package is importable only for compatibility: its released names keep working.
+// This package is not a public API. Its released names keep working.
 //
 // # Registrations
 //

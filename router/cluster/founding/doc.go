@@ -2,7 +2,7 @@
 // existing dealer. If there is none, enough replicas must have started to found one together. The
 // decision depends only on what is known about the others, and does no I/O.
 //
-// This package is importable only for compatibility: its released names keep working.
+// This package is not a public API. Its released names keep working.
 //
 // The aim is one dealer, whatever DNS answers. A group that founds one has more than half of the expected replicas,
 // or half of them including number 0. Any two such groups share a replica, and so learn of each other through its

@@ -2,7 +2,7 @@
 // replica knows them. Package control writes it. Calls, events and lookups read it without a shared
 // lock. It also decides whether this replica may act as the owner of a slot.
 //
-// This package is importable only for compatibility: its released names keep working.
+// This package is not a public API. Its released names keep working.
 //
 // The five invocation policies (single, first, last, roundrobin and random) are in policies.go.
 //

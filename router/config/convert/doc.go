@@ -1,5 +1,5 @@
 // Package convert turns configurations of Crossbar.io, nexus and Bondy into the resources of this project. What has no
 // counterpart becomes a comment, at the place where a reader looks for it.
 //
-// This package is importable only for compatibility: its released names keep working.
+// This package is not a public API. Its released names keep working.
 package convert

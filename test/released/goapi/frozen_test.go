@@ -13,7 +13,7 @@ import (
 )
 
 // compatibilityNote is part of the package comment of each importable package that is not for users.
-const compatibilityNote = "This package is importable only for compatibility"
+const compatibilityNote = "This package is not a public API. Its released names keep working."
 
 // forUsers reports whether a package may gain exported names. All other importable packages are frozen.
 func forUsers(importPath string) bool {

@@ -71,7 +71,7 @@ type Broker struct {
 	lines      [reasons]loglimit.Limit // of the log
 
 	malformedLines loglimit.Limit // see refuseOptions
-	optionNotes    optionNotes
+	optionNotes    loglimit.Once
 }
 
 // New returns the broker of a realm.

@@ -5,22 +5,16 @@ import (
 	"log/slog"
 	"regexp"
 	"strings"
-	"sync"
-	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/loglimit"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // WAMP requires a router to ignore the options that it does not know. An event whose publisher has misspelt its audience
 // therefore reaches all subscribers, and only the log can report that.
 
-const (
-	// maxOptionNotes is how many notes a realm remembers, and maxNotedName how many bytes of an option's name.
-	maxOptionNotes = 256
-	maxNotedName   = 128
-)
+// maxNotedName is how many bytes of an option's name are logged.
+const maxNotedName = 128
 
 // audienceLike matches the names that begin like eligible or exclude, in any case and with the usual typing errors.
 var audienceLike = regexp.MustCompile(`(?i)^(x?_)?(el+[ie]?g|ex[ck]?lu|excul)`)
@@ -66,32 +60,6 @@ func noteOn(key string, value wamp.Value, rules *auth.Realm) (optionNote, bool) 
 	return note, true
 }
 
-// optionNotes has the notes that a realm has logged.
-type optionNotes struct {
-	mu     sync.Mutex
-	logged map[optionNote]bool
-	lines  loglimit.Limit
-}
-
-// take reports whether a note is to be logged now. A full set begins anew, so that a client with ever new names cannot
-// silence the notes about others.
-func (n *optionNotes) take(note optionNote) bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.logged[note] {
-		return false
-	}
-	if ok, _ := n.lines.Take(time.Now()); !ok {
-		return false
-	}
-	if n.logged == nil || len(n.logged) == maxOptionNotes {
-		n.logged = map[optionNote]bool{}
-	}
-	note.option = strings.Clone(note.option)
-	n.logged[note] = true
-	return true
-}
-
 // logOptionNotes logs the notes about the options of a publication, each once for the realm.
 func (c *Client) logOptionNotes(topic string, given wamp.Dict) {
 	rules := c.session.Access.Load()
@@ -112,7 +80,7 @@ func (c *Client) LogIgnoredKeyword(topic, keyword string) {
 
 func (c *Client) logNote(topic string, note optionNote) {
 	b := c.broker
-	if b.optionNotes.take(note) {
+	if b.optionNotes.First(note.message, note.option) {
 		b.log.Log(context.Background(), note.level, note.message, "realm", b.name, "option", strings.Clone(note.option),
 			"topic", strings.Clone(topic), "session", c.session.ID, "authid", c.session.Identity.AuthID)
 	}
@@ -125,10 +93,8 @@ func (c *Client) refuseOptions(m *wamp.Message, acknowledge bool, invalid error)
 		return
 	}
 	b := c.broker
-	if ok, leftOut := b.malformedLines.Take(time.Now()); ok {
-		b.log.Warn("publication refused", "realm", b.name, "topic", clipped(m.URI), "session", c.session.ID,
-			"error", clipped(invalid.Error()), "leftOut", leftOut)
-	}
+	b.malformedLines.Warn(b.log, "publication refused", "realm", b.name, "topic", clipped(m.URI), "session", c.session.ID,
+		"error", clipped(invalid.Error()))
 }
 
 // clipped returns a copy of a client's text that is short enough for a log line.

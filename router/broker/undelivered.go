@@ -5,7 +5,6 @@ import (
 	"errors"
 	"log/slog"
 	"strings"
-	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/transport"
@@ -37,18 +36,11 @@ func (b *Broker) line(level slog.Level, r Reason, message, topic string, s *sess
 	if !b.log.Enabled(context.Background(), level) {
 		return
 	}
-	ok, leftOut := b.lines[r].Take(time.Now())
-	if !ok {
-		return
-	}
 	attributes := []any{
 		"realm", b.name, "topic", strings.Clone(topic), "reason", r.String(), "session", s.ID, "serialization", s.Format().String(),
 	}
 	if err != nil {
 		attributes = append(attributes, "error", err)
 	}
-	if leftOut > 0 {
-		attributes = append(attributes, "leftOut", leftOut)
-	}
-	b.log.Log(context.Background(), level, message, attributes...)
+	b.lines[r].Log(b.log, level, message, attributes...)
 }

@@ -101,16 +101,11 @@ func (cl *callerSide) flag(key string, value wamp.Value, flag cluster.CallFlags)
 
 // logIgnoredOption logs, once for each realm and option, a CALL that asks for certain callees or for all of them.
 func (cl *callerSide) logIgnoredOption(option, procedure string) {
+	const message = "ignoring an unsupported option of CALL: the invocation policy chooses one callee"
 	l := &cl.dealer.log
-	_, known := l.ignored.Load(option)
-	if known || l.logger == nil {
+	if l.logger == nil || !l.ignored.First(message, option) {
 		return
 	}
-	option = strings.Clone(option)
-	_, logged := l.ignored.LoadOrStore(option, true)
-	if logged {
-		return
-	}
-	l.logger.Warn("ignoring an unsupported option of CALL: the invocation policy chooses one callee",
-		"realm", cl.dealer.name, "option", option, "procedure", strings.Clone(clientlog.Truncate(procedure)), "session", uint64(cl.session.ID))
+	l.logger.Warn(message, "realm", cl.dealer.name, "option", strings.Clone(option),
+		"procedure", strings.Clone(clientlog.Truncate(procedure)), "session", uint64(cl.session.ID))
 }

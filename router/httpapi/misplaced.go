@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"log/slog"
 	"regexp"
-	"slices"
 	"strings"
-	"sync"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/clientlog"
@@ -25,9 +23,6 @@ const (
 	notStream = "ignoring a query parameter of an HTTP request: only stream=true asks for a stream"
 )
 
-// maxMisplaced is how many names of options a realm logs with each of these lines. Clients choose the names.
-const maxMisplaced = 64
-
 // audienceOption matches eligible, exclude_authid, eligibleAuthid and their like, but not excluded.
 var audienceOption = regexp.MustCompile(`^(eligible|exclude)($|[^a-z])`)
 
@@ -43,7 +38,7 @@ func (q *request) selectsReceivers(name string) bool {
 func (q *request) logMisplacedOptions(in *input) {
 	logOnce := func(line, name string) {
 		name = strings.Clone(clientlog.Truncate(name))
-		if q.realm.misplaced.add(line, name) {
+		if q.realm.misplaced.First(line, name) {
 			cmp.Or(q.server.cfg.Sessions.Logger, slog.Default()).Warn(line,
 				"realm", q.realm.Name, "option", name, q.operation.field, strings.Clone(clientlog.Truncate(in.uri)))
 		}
@@ -85,25 +80,4 @@ func (q *request) logMisplacedOptions(in *input) {
 			checkAll(inKwargs, value)
 		}
 	}
-}
-
-// misplacedOptions holds the names that a realm has logged.
-type misplacedOptions struct {
-	mu     sync.Mutex
-	byLine *map[string][]string // a pointer keeps Realm comparable
-}
-
-// add reports whether a line is to be logged for a name.
-func (m *misplacedOptions) add(line, name string) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.byLine == nil {
-		m.byLine = &map[string][]string{}
-	}
-	logged := *m.byLine
-	if len(logged[line]) == maxMisplaced || slices.Contains(logged[line], name) {
-		return false
-	}
-	logged[line] = append(logged[line], name)
-	return true
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/broker"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/loglimit"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -28,7 +29,7 @@ type Realm struct {
 	procedures  atomic.Pointer[[]Procedure]
 	open        atomic.Int64
 	admitted    admitted
-	misplaced   misplacedOptions
+	misplaced   loglimit.Once
 	uploads     uploads
 	uploadsOnce sync.Once
 }

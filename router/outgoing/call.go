@@ -52,7 +52,7 @@ func (c *callee) call(ctx context.Context, call *message) answer {
 	case ctx.Err() != nil:
 		return failure(wamp.ErrCanceled, "the call was canceled; the HTTP service may have received it")
 	case a.err != nil:
-		warn(c.log, &c.lines, "request to HTTP service failed", "error", a.String())
+		c.lines.Warn(c.log, "request to HTTP service failed", "error", a.String())
 		return spec.failureOf(a)
 	}
 	result := spec.format.answer(a, body.content)

@@ -2,13 +2,10 @@ package outgoing
 
 import (
 	"io"
-	"log/slog"
 	"net/http"
 	"slices"
 	"strconv"
 	"time"
-
-	"github.com/wamp-operator/wamp-operator/router/internal/base/loglimit"
 )
 
 const (
@@ -45,7 +42,7 @@ func (w *webhook) deliver(e *event) {
 		expires := e.at.Add(spec.maxAge)
 		if !time.Now().Before(expires) {
 			w.expired.Add(1)
-			warn(w.log, &w.lines, "event dropped: not delivered within maxAge", "topic", e.uri, "publication", e.publication)
+			w.lines.Warn(w.log, "event dropped: not delivered within maxAge", "topic", e.uri, "publication", e.publication)
 			return
 		}
 		if gone := w.gone.Load(); gone != nil && gone.url == spec.url && time.Now().Before(gone.until) && !w.draining.Load() {
@@ -66,7 +63,7 @@ func (w *webhook) deliver(e *event) {
 			return
 		case a.status == http.StatusGone, rejected == maxRejections:
 			w.rejected.Add(1)
-			warn(w.log, &w.lines, "event dropped: rejected by the receiver", "topic", e.uri, "publication", e.publication, "status", a.status)
+			w.lines.Warn(w.log, "event dropped: rejected by the receiver", "topic", e.uri, "publication", e.publication, "status", a.status)
 			return
 		case w.ctx.Err() != nil:
 			return
@@ -75,7 +72,7 @@ func (w *webhook) deliver(e *event) {
 		if w.draining.Load() {
 			d = min(d, maxDrainPause)
 		}
-		warn(w.log, &w.lines, "webhook request failed", "error", a.String(), "retryIn", d.Round(time.Millisecond), "queued", w.queued.Load())
+		w.lines.Warn(w.log, "webhook request failed", "error", a.String(), "retryIn", d.Round(time.Millisecond), "queued", w.queued.Load())
 		pause(w.ctx, d, changed)
 	}
 }
@@ -98,13 +95,6 @@ func discardBody(response *http.Response) error {
 
 func (w *webhook) logOverflows() {
 	if total := w.overflowed.Load(); w.overflowsLogged.Swap(total) < total {
-		warn(w.log, &w.lines, "events dropped: the queue is full (queueLength, limits.memory)", "total", total)
-	}
-}
-
-// warn logs a line unless there are too many.
-func warn(log *slog.Logger, limit *loglimit.Limit, text string, attributes ...any) {
-	if ok, leftOut := limit.Take(time.Now()); ok {
-		log.Warn(text, append(attributes, "leftOut", leftOut)...)
+		w.lines.Warn(w.log, "events dropped: the queue is full (queueLength, limits.memory)", "total", total)
 	}
 }

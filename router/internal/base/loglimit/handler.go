@@ -25,7 +25,7 @@ func (h limitedHandler) Handle(ctx context.Context, record slog.Record) error {
 		return h.Handler.Handle(ctx, record)
 	}
 	limit, _ := h.limits.LoadOrStore(record.Message, new(Limit))
-	ok, leftOut := limit.(*Limit).Take(record.Time)
+	ok, leftOut := limit.(*Limit).take(record.Time)
 	if !ok {
 		return nil
 	}

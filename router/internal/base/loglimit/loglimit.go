@@ -2,6 +2,8 @@
 package loglimit
 
 import (
+	"context"
+	"log/slog"
 	"sync"
 	"time"
 )
@@ -18,8 +20,29 @@ type Limit struct {
 	leftOut int
 }
 
-// Take reports whether a line may be logged at now, and how many were left out since the last one.
-func (l *Limit) Take(now time.Time) (ok bool, leftOut int) {
+// Log writes a line unless the limit is reached. The first line after a gap has the attribute leftOut, the number of
+// lines that were not written. A nil logger writes nothing.
+func (l *Limit) Log(log *slog.Logger, level slog.Level, message string, attributes ...any) {
+	if log == nil {
+		return
+	}
+	ok, leftOut := l.take(time.Now())
+	if !ok {
+		return
+	}
+	if leftOut > 0 {
+		attributes = append(attributes, "leftOut", leftOut)
+	}
+	log.Log(context.Background(), level, message, attributes...)
+}
+
+// Warn is Log at the level of warnings.
+func (l *Limit) Warn(log *slog.Logger, message string, attributes ...any) {
+	l.Log(log, slog.LevelWarn, message, attributes...)
+}
+
+// take reports whether a line may be logged at now, and how many were left out since the last one.
+func (l *Limit) take(now time.Time) (ok bool, leftOut int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if now.Sub(l.second) >= time.Second {

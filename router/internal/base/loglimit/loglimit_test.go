@@ -1,7 +1,11 @@
 package loglimit
 
 import (
+	"log/slog"
+	"strconv"
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -9,13 +13,56 @@ func TestLimit(t *testing.T) {
 	var l Limit
 	now := time.Now()
 	for i := range 3 * PerSecond {
-		if ok, leftOut := l.Take(now); ok != (i < PerSecond) || leftOut != 0 {
+		if ok, leftOut := l.take(now); ok != (i < PerSecond) || leftOut != 0 {
 			t.Fatalf("line %d: %v, %d left out", i, ok, leftOut)
 		}
 	}
 	for _, want := range []int{2 * PerSecond, 0} {
-		if ok, leftOut := l.Take(now.Add(time.Second)); !ok || leftOut != want {
+		if ok, leftOut := l.take(now.Add(time.Second)); !ok || leftOut != want {
 			t.Errorf("a second later: %v, %d left out, want %d", ok, leftOut, want)
 		}
 	}
+}
+
+func TestLogCountsTheLinesThatItLeavesOut(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var l Limit
+		var out strings.Builder
+		log := slog.New(slog.NewTextHandler(&out, nil))
+		for range PerSecond + 3 {
+			l.Warn(log, "refused", "realm", "shop")
+		}
+		if strings.Count(out.String(), "level=WARN msg=refused realm=shop\n") != PerSecond {
+			t.Errorf("the first second has:\n%s", &out)
+		}
+		time.Sleep(time.Second)
+		l.Log(log, slog.LevelInfo, "refused")
+		if !strings.HasSuffix(out.String(), "level=INFO msg=refused leftOut=3\n") {
+			t.Errorf("the next second has:\n%s", &out)
+		}
+	})
+}
+
+func TestOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var o Once
+		if !o.First("ignored", "a") || o.First("ignored", "a") || !o.First("refused", "a") {
+			t.Error("a line is not logged exactly once for each message and name")
+		}
+		logged := 0
+		for i := range maxRemembered {
+			if o.First("ignored", strconv.Itoa(i)) {
+				logged++
+			}
+		}
+		if logged != PerSecond-2 {
+			t.Errorf("%d further lines in the same second", logged)
+		}
+		for i := PerSecond; i < 3*maxRemembered; i++ {
+			time.Sleep(time.Second)
+			if !o.First("ignored", strconv.Itoa(i)) || len(*o.logged) > maxRemembered {
+				t.Fatalf("name %d is not logged, or %d names are remembered", i, len(*o.logged))
+			}
+		}
+	})
 }

@@ -62,8 +62,8 @@ func (g *Gate) loggedIn(s *session.Session, hello *session.Hello, served bool, m
 	case errors.As(err, &refused) && errors.Is(refused.Cause, auth.ErrUnreachable):
 		g.Realms.Calls.LoginFailed(hello.Realm, key.method, hello.AuthID, refused.URI, describeUnreachable(refused.Cause))
 	}
-	log, leftOut := g.logins.count(key, time.Now())
-	if !log {
+	g.logins.count(key)
+	if key.result == loginOK {
 		return
 	}
 	attributes := []any{
@@ -76,7 +76,7 @@ func (g *Gate) loggedIn(s *session.Session, hello *session.Hello, served bool, m
 	if delay > 0 {
 		attributes = append(attributes, slog.Duration("delayed", delay))
 	}
-	g.Log.Event("authentication failed", leftOut, attributes...)
+	g.Log.Event(&g.logins.measure, "authentication failed", attributes...)
 }
 
 // describeUnreachable returns the detail of a log-in that got no answer from its authenticator.
@@ -126,18 +126,14 @@ func loginReason(err error) string {
 	return wamp.ErrAuthenticationFailed
 }
 
-// count counts a result. It reports whether to log it, and how many results were not logged before.
-func (l *logins) count(key login, now time.Time) (log bool, leftOut int) {
+// count counts a result.
+func (l *logins) count(key login) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.counts == nil {
 		l.counts = map[login]uint64{}
 	}
 	l.counts[key]++
-	if key.result == loginOK {
-		return false, 0
-	}
-	return l.measure.Take(now)
 }
 
 // each calls f for each count.

@@ -168,9 +168,7 @@ func (g *Gate) refuse(realm string, err error) *session.Refusal {
 		refused = &auth.Refusal{URI: wamp.ErrAuthenticationFailed, Message: "the router cannot check the credentials at the moment", Cause: err}
 	}
 	if refused.Cause != nil {
-		if ok, leftOut := g.undecided.Take(time.Now()); ok {
-			g.Log.Warn("cannot decide on an authentication", "realm", realm, "error", refused.Cause, "leftOut", leftOut)
-		}
+		g.undecided.Warn(g.Log.Logger, "cannot decide on an authentication", "realm", realm, "error", refused.Cause)
 	}
 	return &session.Refusal{URI: refused.URI, Message: refused.Message, Args: refused.Args, Kwargs: refused.Kwargs, Temporary: refused.Temporary, Logged: true}
 }

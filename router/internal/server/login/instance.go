@@ -2,7 +2,6 @@ package login
 
 import (
 	"strings"
-	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -34,9 +33,7 @@ func (g *Gate) claimedInstance(realm string, a *auth.Attempt) string {
 		if name, ok := claim.(string); ok && validInstance(name) {
 			return strings.Clone(name)
 		}
-		if ok, leftOut := g.unnamed.Take(time.Now()); ok {
-			g.Log.Warn("instance is ignored: it "+instanceRule, "realm", realm, "session", a.Session, "leftOut", leftOut)
-		}
+		g.unnamed.Warn(g.Log.Logger, "instance is ignored: it "+instanceRule, "realm", realm, "session", a.Session)
 	}
 	return ""
 }

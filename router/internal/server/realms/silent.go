@@ -2,7 +2,6 @@ package realms
 
 import (
 	"sync/atomic"
-	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/liveness"
@@ -83,9 +82,7 @@ func (c watchedCallee) SetUnreachable(unreachable bool) {
 		message = "callee is unreachable"
 		r.silent.unreachable.Add(1)
 	}
-	if ok, leftOut := r.silent.logged.Take(time.Now()); ok {
-		r.Log.Event(message, leftOut, "realm", s.Realm, "session", uint64(s.ID), "authid", clientlog.Truncate(s.Identity.AuthID))
-	}
+	r.Log.Event(&r.silent.logged, message, "realm", s.Realm, "session", uint64(s.ID), "authid", clientlog.Truncate(s.Identity.AuthID))
 }
 
 func (c watchedCallee) Working() bool {

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"context"
 	"log/slog"
 	"time"
 
@@ -86,7 +85,7 @@ func (r *Recorder) logIncidents(final bool) {
 		current := lineFor(incident)
 		if !known || current.severity != line.severity || current.takeOver != line.takeOver || over && current != line {
 			line = current
-			l.write(incident, now)
+			l.write(incident)
 		}
 		lines[keyOfEvent(&incident.Events[0])] = line
 		if due := incident.Ended.Add(overAfter); !over && (l.due.IsZero() || due.Before(l.due)) {
@@ -112,20 +111,12 @@ func keyOfEvent(e *incidents.Event) incidentKey {
 	return incidentKey{e.At.UnixNano(), e.Kind, e.Subject, e.ID}
 }
 
-func (l *incidentLog) write(incident *incidents.Incident, now time.Time) {
-	ok, leftOut := l.limit.Take(now)
-	if !ok {
-		return
-	}
+func (l *incidentLog) write(incident *incidents.Incident) {
 	level := slog.LevelInfo
 	if incident.Severity == incidents.Failure {
 		level = slog.LevelWarn
 	}
 	summary := incident.LocalSummary()
 	summary = summary[:min(len(summary), maxLoggedSummary)]
-	attributes := []any{"severity", string(incident.Severity), "summary", summary, "began", incident.Began}
-	if leftOut > 0 {
-		attributes = append(attributes, "leftOut", leftOut)
-	}
-	l.logger.Log(context.Background(), level, "incident", attributes...)
+	l.limit.Log(l.logger, level, "incident", "severity", string(incident.Severity), "summary", summary, "began", incident.Began)
 }

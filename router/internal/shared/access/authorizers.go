@@ -94,10 +94,7 @@ func (z *Authorizers) Ask(ctx context.Context, session Asker, q *Question) *Answ
 	}
 	a.By, a.Err, a.clears, a.options = q.By, err, clears, q.keptOptions()
 	if err != nil && ctx.Err() == nil && !errors.Is(err, opencalls.ErrUnwanted) {
-		if ok, leftOut := z.lines.Take(time.Now()); ok {
-			z.log.Warn("authorizer gives no answer, the request is refused",
-				"realm", q.By.Realm, "procedure", q.By.Procedure, "error", err, "leftOut", leftOut)
-		}
+		z.lines.Warn(z.log, "authorizer gives no answer, the request is refused", "realm", q.By.Realm, "procedure", q.By.Procedure, "error", err)
 	}
 	return &a
 }

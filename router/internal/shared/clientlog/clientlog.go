@@ -2,11 +2,9 @@
 package clientlog
 
 import (
-	"context"
 	"log/slog"
 	"net"
 	"strings"
-	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/loglimit"
@@ -24,41 +22,28 @@ type Log struct {
 	endings, refusals, renewals loglimit.Limit
 }
 
-// Event logs an event that concerns a client, and how many before it were left out.
-func (l *Log) Event(message string, leftOut int, attributes ...any) {
-	if leftOut > 0 {
-		attributes = append(attributes, slog.Int("leftOut", leftOut))
-	}
-	l.Log(context.Background(), l.Level, message, attributes...)
+// Event logs an event that concerns a client, within the limit for its kind.
+func (l *Log) Event(limit *loglimit.Limit, message string, attributes ...any) {
+	limit.Log(l.Logger, l.Level, message, attributes...)
 }
 
 // Ended logs that the router ended a session, or refused a client without one.
 func (l *Log) Ended(e session.Ending) {
-	ok, leftOut := l.endings.Take(time.Now())
-	if !ok {
-		return
-	}
 	if e.Session == 0 {
-		l.Event("client refused", leftOut, "peer", address(e.Peer), "reason", Truncate(e.Reason), "message", Truncate(e.Message))
+		l.Event(&l.endings, "client refused", "peer", address(e.Peer), "reason", Truncate(e.Reason), "message", Truncate(e.Message))
 		return
 	}
-	l.Event("session ended by the router", leftOut, "peer", address(e.Peer), "realm", e.Realm, "session", uint64(e.Session),
+	l.Event(&l.endings, "session ended by the router", "peer", address(e.Peer), "realm", e.Realm, "session", uint64(e.Session),
 		"authid", Truncate(e.AuthID), "reason", Truncate(e.Reason), "message", Truncate(e.Message))
 }
 
 // Refused logs that the transport refused a client.
 func (l *Log) Refused(remote net.Addr, why string) {
-	if ok, leftOut := l.refusals.Take(time.Now()); ok {
-		l.Event("connection refused", leftOut, "peer", address(remote), "message", Truncate(why))
-	}
+	l.Event(&l.refusals, "connection refused", "peer", address(remote), "message", Truncate(why))
 }
 
 // RenewalFailed logs why the router has not accepted a session's new token.
 func (l *Log) RenewalFailed(s *session.Session, refusal *auth.Refusal) {
-	ok, leftOut := l.renewals.Take(time.Now())
-	if !ok {
-		return
-	}
 	attributes := []any{
 		"peer", address(s.Info().Peer), "realm", s.Realm, "session", uint64(s.ID), "authid", Truncate(s.Identity.AuthID),
 		"reason", refusal.URI, "error", Truncate(refusal.Message),
@@ -66,7 +51,7 @@ func (l *Log) RenewalFailed(s *session.Session, refusal *auth.Refusal) {
 	if refusal.Cause != nil {
 		attributes = append(attributes, "cause", Truncate(refusal.Cause.Error()))
 	}
-	l.Event("token renewal failed", leftOut, attributes...)
+	l.Event(&l.renewals, "token renewal failed", attributes...)
 }
 
 // address returns a client's address in the format of the session meta API.

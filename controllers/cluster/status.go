@@ -20,6 +20,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/internal/oldcrd"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
+	"github.com/wamp-operator/wamp-operator/internal/versions"
 )
 
 // status is the status of a cluster as observed; a pure function.
@@ -70,14 +71,14 @@ func routerVersions(o observation, stored string) string {
 	if o.listening() {
 		return stored
 	}
-	var versions []string
+	var reported []string
 	for _, pod := range o.pods {
 		if state := o.view.Replicas[pod.name].State; state != nil && state.Version != "" {
-			versions = append(versions, state.Version)
+			reported = append(reported, state.Version)
 		}
 	}
-	slices.Sort(versions)
-	return strings.Join(slices.Compact(versions), ",")
+	slices.SortFunc(reported, versions.Compare)
+	return strings.Join(slices.Compact(reported), ",")
 }
 
 // emitEvents emits the events of a pass.

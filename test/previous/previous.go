@@ -16,9 +16,9 @@ import (
 
 const (
 	// Commit is what upgrades are tested from.
-	Commit = "f17d5eba3ebc74384b4520aac719a388d8042e39"
+	Commit = "89fe80b3f01a4d9613248af7820a951fbf53e57d"
 	// Tag is the tag of its images: the appVersion of its chart.
-	Tag = "0.8.0"
+	Tag = "0.9.0"
 )
 
 // Image is an image of that version, and the file that has it.

@@ -23,12 +23,12 @@
 //
 // The folder is named after the chart's version. Two releases have 0.1.0: v0.1.0 is commit fdbd8fa, and
 // v0.1.0+b61ebd5 is the later one. v0.3.0 is commit 3c1fcba, v0.4.0 is 06eabda1, v0.5.0 is 7e3660bf,
-// v0.6.0 is 59266c52, v0.7.0 is 7fde2f04, and v0.8.0 is f17d5eba.
+// v0.6.0 is 59266c52, v0.7.0 is 7fde2f04, v0.8.0 is f17d5eba, and v0.9.0 is 89fe80b3.
 //
 // Whatever stands there has to be there still, unchanged, and nothing that was valid may be refused.
 // Additions are free, except for exported Go names outside the packages for users (see the package goapi).
 // The files of a release are never edited. A release adds its own, from the commit that is released, and
 // then raises the version in Chart.yaml:
 //
-//	go test -C test -count=1 ./released ./released/goapi -run TestInterfaces -args -write v0.9.0
+//	go test -C test -count=1 ./released ./released/goapi -run TestInterfaces -args -write v0.10.0
 package released

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/versions"
 )
 
 // Versions are those of everything that is part of it.
@@ -56,7 +57,7 @@ func (v *Versions) Write(w io.Writer) error {
 		if len(c.Versions) == 0 {
 			rows = append(rows, []string{"routers", c.Namespace + "/" + c.Name, "", "none"})
 		}
-		for _, version := range slices.Sorted(maps.Keys(c.Versions)) {
+		for _, version := range slices.SortedFunc(maps.Keys(c.Versions), versions.Compare) {
 			rows = append(rows, []string{"routers", c.Namespace + "/" + c.Name, version, plural(c.Versions[version], "router")})
 		}
 	}

@@ -30,6 +30,7 @@ var releases = []release{
 	{"v0.6.0", "59266c52a40a83c8c1936e94052adca7d2678a4a"},
 	{"v0.7.0", "7fde2f0474fa66db299d53f8b836b3b9c5d4c38e"},
 	{"v0.8.0", "f17d5eba3ebc74384b4520aac719a388d8042e39"},
+	{"v0.9.0", "89fe80b3f01a4d9613248af7820a951fbf53e57d"},
 }
 
 // suitePatterns match the folders of a release that have black-box tests. The tests of the examples are in interop.

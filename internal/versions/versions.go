@@ -1,0 +1,31 @@
+// Package versions orders the versions that programs report.
+package versions
+
+import (
+	"cmp"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/version"
+)
+
+// Compare orders semantic versions by their numbers, so that v0.9.0 precedes v0.10.0. Other texts come first, in
+// alphabetical order.
+func Compare(a, b string) int {
+	first, second := parse(a), parse(b)
+	switch {
+	case first.LessThan(second):
+		return -1
+	case second.LessThan(first):
+		return 1
+	default:
+		return strings.Compare(a, b)
+	}
+}
+
+// lowest precedes every other semantic version.
+var lowest = version.MustParseSemantic("0.0.0-0")
+
+func parse(text string) *version.Version {
+	parsed, _ := version.ParseSemantic(text) // nil for any other text
+	return cmp.Or(parsed, lowest)
+}

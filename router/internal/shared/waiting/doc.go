@@ -1,33 +1,88 @@
 // Package waiting decides when a call that could not be delivered is sent, and in which order.
 //
-// A call waits at its caller's router, in the [Queue] of its procedure, so it survives the loss of any
-// other router. The queues of a realm form a [Machine]. The machine does no I/O, reads no clock, takes no
-// lock and starts no goroutine. Its driver, calls/queues.go, passes inputs to it, calls
-// [Machine.Step], and sets one timer for [Machine.Deadline]. Outputs go through [Router] and [Request].
+// # The problem
+//
+// A call cannot be delivered while its procedure has no callee, or while all callees are full. The callers of one callee
+// are connected to several routers, and no router sees all of their calls. Still, the oldest call should go first, each
+// caller's calls must keep their order, and no callee should idle while a call waits. One queue for the whole cluster
+// would do that, but all payloads would pass through one router, and would be lost with that router.
+//
+// So a call waits at its caller's router, and only small messages cross the cluster. The caller's router decides which of
+// its calls is next. The callee's router decides which router is next.
+//
+// # Words
+//
+// At the caller's router:
+//
+//   - A [Queue] has the waiting calls of one procedure. The queues of a realm form a [Machine].
+//   - A lane has the calls of a queue that wait for the same thing, such as any callee, or the callee of their key. If the
+//     first call of a lane cannot be sent, none can.
+//   - A flow has the calls of a queue that count as one under queue.fairness, such as those of a tenant.
+//   - A [Ticket] asks for room at one callee. It says how many calls wait, and how long the oldest has waited.
+//
+// At the callee's router:
+//
+//   - A place is the room for one call at a callee. A callee with a concurrency of 4 has four places.
+//   - An [Arbiter] divides the places of one callee among the routers.
+//   - A claim is the latest ticket of one router, as the arbiter keeps it.
+//   - A [Credit] answers a ticket. It reserves places for some calls of that router.
+//
+// Only with queue.share: Time (ledger.go):
+//
+//   - Rivals compete for the same places: the flows of a queue, the routers at an arbiter, or the procedures of a session.
+//   - A rival's stake is how many places it holds, whether it waits for more, and how many shares it is due.
+//   - A rival's account has its stake and its level. The level is the time for which the rival has held places, divided
+//     by its shares.
+//   - A ledger has the accounts of rivals that compete with each other.
+//
+// # The way of one call
+//
+// A caller at router C calls a procedure whose only callee is at router A, and is full.
+//
+//  1. Package calls sends the call without asking for room, and A returns it. C adds it to the procedure's queue
+//     ([Machine.Add]). A call that finds other calls waiting is added at once.
+//  2. The next step routes the call ([Queue.route]). The callee has no room, so the call enters a lane in the state
+//     [ForRoom], and the queue sends a ticket to A.
+//  3. The callee's arbiter stores the ticket as the claim of C, beside those of other routers ([Arbiter.Ask]).
+//  4. The callee answers a call, which frees a place. The arbiter reserves the place for the claim with the oldest call,
+//     and sends that router a credit ([Arbiter.Grant]).
+//  5. When C gets the credit ([Machine.Credit]), its queue sends the first call of the lanes that wait for this callee.
+//     The function compare in call.go defines "first", which is normally the oldest call. At A, the call takes the reserved
+//     place ([Arbiter.Admit]).
+//  6. C sends another ticket, which settles the credit: it returns unused places, and asks for the calls that still wait.
+//
+// So a call gets its turn when its router has the oldest claim, and the call is the first at that router.
+//
+// A call leaves without a credit only if both hold: the queue has no ticket for its callee ([Queue.Blocked]), and the
+// call has not waited for room or in a large backlog before ([Call.NeedsCredit]). Tickets and credits can be lost with a
+// link. Therefore tickets are repeated, and the arbiter forgets those that are not.
+//
+// A call without any callee waits in the state [ForCallee], and is routed again when the callees change. Only time in that
+// state without a reachable callee counts for the hold. CANCEL, the timeout and the end of the caller's session end a call
+// in any state. A procedure has a queue only while calls wait, a callee is known to be full, or a flow is charged for a
+// running call.
+//
+// # Overload
+//
+// With spec.queue (policy.go), a queue refuses calls that have waited too long at a concurrency limit (timeout.go).
+// Further fields change who is next in steps 4 and 5:
+//
+//   - With fairness, the flows of a queue take turns (flows.go), and an arbiter serves routers in proportion to their flows
+//     instead of by age (weights.go).
+//   - With instanceConcurrency, an [InstanceArbiter] divides the places of a session among the arbiters of its procedures.
+//   - With share: Time, a free place goes to the rival that holds the fewest places, and among those to the one with the
+//     lowest level (ledger.go).
+//
+// A procedure without these fields has none of that state.
+//
+// # The machine and its driver
+//
+// The machine does no I/O, reads no clock, takes no lock and starts no goroutine. Its driver, calls/queues.go, passes
+// inputs to it, calls [Machine.Step], and sets one timer for [Machine.Deadline]. Outputs go through [Router] and [Request].
 // They are calls and not a list, because the result of one delivery decides the next one.
 //
 // The machine has no rule of selection. It asks the [Request], and calls/choose.go answers for calls
 // that wait and for those that do not.
-//
-// call.go has the states of a call. Only time in [ForCallee] without a reachable callee counts for the hold. CANCEL,
-// the timeout and the end of the caller's session end a call in any state. A procedure has a queue only while calls
-// wait, a callee is known to be full, or a flow is charged for a running call.
-//
-// # Order in a queue
-//
-// A queue divides its calls into lanes by what they wait for, and sends the first call of all lanes that can
-// proceed. The function compare in call.go defines "first", and lists the rules that depend on it.
-//
-// # Room: tickets and credits
-//
-// A queue whose call finds a callee full takes a ticket for that callee, and sends it to the [Arbiter] at
-// the callee's router. When the callee has room, the arbiter reserves it for the router with the oldest
-// call and sends a [Credit]. The queue sends calls for the credit, and then a ticket that settles it. So
-// payloads do not travel back and forth, and no router starves. Tickets and credits can be lost with a
-// link. Therefore tickets are repeated, and the arbiter forgets those that are not.
-//
-// A call leaves without a credit only if both hold: the queue has no ticket for its callee ([Queue.Blocked]), and the
-// call has not waited for room or in a large backlog before ([Call.NeedsCredit]).
 //
 // # Order: bars and recalls
 //
@@ -42,14 +97,6 @@
 // WAMP orders the calls of one caller to one callee across procedures. A chain links such calls in
 // different queues (chains.go). While a pattern has no callee, each called URI has a queue of its own. All
 // of them hand their calls to the pattern's queue before that sends one ([Queue.gather]).
-//
-// # Overload
-//
-// With spec.queue (policy.go), a queue refuses calls that have waited too long at a concurrency limit (timeout.go). With
-// fairness, its flows take turns (flows.go), and arbiters weigh routers by their flows instead of by age (weights.go).
-// With instanceConcurrency, an [InstanceArbiter] divides the room of a session among the arbiters of its procedures.
-// With share: Time, all three divide time instead of calls (ledger.go).
-// A procedure without these fields has none of that state.
 //
 // # Work
 //

@@ -97,7 +97,8 @@ func (d *deadConnections) check(l *Link, timeout time.Duration, slow bool) error
 	return nil
 }
 
-// answerIsDue reports whether pings are known to wait neither for a full window, nor behind a backlog that moves.
+// answerIsDue reports whether the kernel rules out the two harmless causes of a late answer to a ping: the peer's receive
+// window is full, or the ping is queued behind other data that the peer is still acknowledging.
 func (d *deadConnections) answerIsDue(l *Link) bool {
 	state, ok := l.calls.tcpState()
 	if !ok || !l.Direct() {

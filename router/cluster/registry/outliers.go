@@ -11,7 +11,7 @@ type OutlierDetection struct {
 	Base, Most time.Duration
 }
 
-// ejections selects the ejections that calls observe.
+// ejections selects the ejected callees that calls avoid. The other ejected callees get calls like healthy ones.
 type ejections uint8
 
 const (

@@ -90,8 +90,9 @@ func overlap(a, b grant) (string, bool) {
 	return strings.Join(shared, "."), true
 }
 
-// warnOfNarrowedWildcards names the wildcards of a role from which a prefix takes actions away, which no permission can
-// prevent. WampRealm.NarrowedPermissions has the reverse.
+// warnOfNarrowedWildcards warns where a prefix of a role overlaps a wildcard that allows more actions. Bondy adds both
+// grants up, but here the prefix alone decides on the shared URIs, and no permission can express the sum.
+// WampRealm.NarrowedPermissions reports the opposite case, in which a wildcard allows less than a prefix.
 func warnOfNarrowedWildcards(r *realm, role string, sums []grant) {
 	prefixes := slices.DeleteFunc(slices.Clone(sums), func(g grant) bool { return g.match != v1alpha1.PatternPrefix })
 	slices.SortStableFunc(prefixes, func(a, b grant) int { return len(b.uri) - len(a.uri) })

@@ -46,7 +46,7 @@ type instance struct {
 
 	mu sync.Mutex
 	waiting.InstanceArbiter[*arbiter]
-	// sharingTime has those of its arbiters that have sharesTime.
+	// sharingTime has the arbiters of this instance whose procedures declare queue.share: Time.
 	sharingTime map[*arbiter]bool
 }
 

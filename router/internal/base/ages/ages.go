@@ -15,7 +15,8 @@ import (
 const (
 	// maxRuns bounds the size of a list. The youngest calls of a longer one lose their age.
 	maxRuns = 4096
-	// precision is the inverse of the part of its age that a call may lose by sharing a run.
+	// precision bounds the error of an age. All calls of a run get the age of the youngest, so a call can lose up to
+	// 1/precision of its age.
 	precision = 200
 	// life is how long a list can be used.
 	life = 10 * time.Second
@@ -80,9 +81,10 @@ func Decode(encoded []byte, now time.Time) (List, error) {
 	return List{runs: m.Runs, received: now}, nil
 }
 
-// Take returns when the next call of the successor began, or the zero time for a new call. It drops the entries before the
-// one that it uses, whose calls the client has given up. A new call empties the list. So no call of a session is older
-// than an earlier one, which it would overtake.
+// Take returns when the successor's next call was first made at the stopping router, or the zero time for a new call.
+//
+// A call must not inherit an age above that of an earlier call of its session, which it would then overtake. So Take
+// drops the entries before the one that matches, whose calls the client has given up, and a new call empties the list.
 func (l *List) Take(uri string, now time.Time) time.Time {
 	at := slices.IndexFunc(l.runs, func(r run) bool { return r.Calls > 0 && string(r.URI) == uri })
 	if at < 0 || now.Sub(l.received) > life {

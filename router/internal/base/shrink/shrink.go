@@ -6,7 +6,8 @@ import "maps"
 const (
 	// smallMap is the size up to which a map is never copied, so that ordinary churn allocates nothing.
 	smallMap = 1024
-	// sparseness is how many times larger a map must have been. The deletions since then pay for the copy.
+	// sparseness is the ratio of a map's peak size to its present size at which the map is copied. A copy then follows
+	// many deletions, so its cost for each deletion is constant.
 	sparseness = 8
 )
 

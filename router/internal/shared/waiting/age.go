@@ -86,7 +86,8 @@ func (m *Machine) begin(c *Call, q *Queue) {
 	}
 	c.lead = c.Position - m.timeline.rank(c.Position, c.Since, m.now)
 	if q.usesHold && len(q.unrouted) > 0 {
-		// It has lacked a callee like the calls here. With a whole hold, it would keep those behind it beyond theirs.
+		// The inherited call goes before calls that have used a part of their hold, and only the first call of a lane is
+		// checked for the end of its hold. So it counts as having waited for a callee too, or those calls would fail late.
 		c.absent = max(c.absent, min(m.now.Sub(c.Since), q.unrouted[0].first().HoldUsed()))
 	}
 }

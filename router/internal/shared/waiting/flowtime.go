@@ -16,7 +16,7 @@ const forgetAtOnce = 2
 // ledgerKey identifies the callees that some flows compete for. Time at other callees says nothing about their shares.
 type ledgerKey struct {
 	group int
-	// stamp is that of the callee of their keys, or 0.
+	// stamp identifies the one callee to which the selection keys of the calls lead. It is 0 if any callee may take them.
 	stamp uint64
 }
 

@@ -42,11 +42,12 @@ func (s stake) active() bool { return s.waits || s.places > 0 }
 // account has the time for which one rival has held places.
 type account struct {
 	stake
-	// used is the seconds of all its places up to the time at, for each share.
+	// used is the rival's level at the time at: the seconds for which it has held places, divided by its weight.
 	used float64
 	at   time.Time
-	// began is the value of used when it was last served, and served counts those times.
-	began  float64
+	// began is the value of used when the rival last got a place.
+	began float64
+	// served is how often the rival has got places.
 	served int
 }
 

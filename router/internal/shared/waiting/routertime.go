@@ -103,7 +103,8 @@ func (a *Arbiter[R]) precedesByTime(i, j, free int, parts []int) bool {
 	return cmp.Or(cmp.Compare(classI, classJ), cmp.Compare(levelI, levelJ)) < 0
 }
 
-// chargeTime begins to charge a claim for the places of its new credit.
+// chargeTime adds the places that a new credit reserves to the account of the claim's router. So the router pays for them
+// from now on, although its calls have yet to arrive.
 func (a *Arbiter[R]) chargeTime(c *claim[R]) {
 	c.account.places += c.reserved
 	a.ledger.serve(&c.account.account)

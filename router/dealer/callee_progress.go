@@ -82,10 +82,7 @@ func (cl *calleeSide) deliverPiece(d *cluster.Delivery) (found bool, err error) 
 		err = cl.invokeNext(id, inv, payload, d.Flags)
 	}
 	if err != nil && isRefusal(err) { // the callee will not get the rest
-		sendInterrupt(cl.session, id, "killnowait", wamp.ErrCanceled)
-		inv.dropCopy()
-		inv.span.End(wamp.ErrCanceled)
-		cl.endInvocation(id)
+		cl.killInvocation(id, inv, wamp.ErrCanceled)
 	}
 	cl.unlock(nil)
 	if err != nil && isRefusal(err) {

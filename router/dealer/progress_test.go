@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/latency"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -132,5 +133,28 @@ func TestUnsayablePieceOfAWaitingCall(t *testing.T) {
 	}
 	if _, open := p.callee.OpenCalls(); open != 1 || len(waits) != 1 {
 		t.Errorf("%d invocations are open or wait, want only the first call's", open)
+	}
+}
+
+// A call that ends because its callee cannot get a further piece counts for that callee, like any interrupted call.
+func TestCallWithAnUnsayablePieceIsInTheFiguresOfItsCallee(t *testing.T) {
+	p := newPair(t, nil)
+	p.callee.dealer.SetDeclared([]Declared{{Match: cluster.Exact, URI: uri}})
+	p.callee.ApplyDeclared()
+	var caller answers
+	first := delivery(&caller)
+	first.Flags = cluster.Progress
+	if err := p.callee.Deliver(first); err != nil {
+		t.Fatal(err)
+	}
+	broken := wamp.Payload{Format: wamp.JSON, Args: []byte(`[1`)}
+	if err := p.callee.Continue(&cluster.Delivery{Caller: &caller, Payload: broken}); err != nil {
+		t.Fatal(err)
+	}
+	p.expect(t, "", "INVOCATION INTERRUPT")
+	var served latency.Counts
+	p.callee.Served(id).Times.AddTo(&served)
+	if served.Count != 1 || len(caller) != 1 {
+		t.Errorf("the callee's figures have %d calls and the caller has %d answers, want one of each", served.Count, len(caller))
 	}
 }

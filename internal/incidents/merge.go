@@ -432,10 +432,7 @@ func (g *eventGroup) incident(uncounted []string) Incident {
 	if g.departed && g.callers.Failed > 0 {
 		out.Severity = Failure
 	}
-	out.changes = slices.Concat(manifestClauses(agreed), routerClauses(agreed), subjectClauses(agreed, out.Subjects), problemClauses(agreed))
-	if len(out.changes) == 0 {
-		out.changes = []string{agreed[0].statement()}
-	}
+	out.changes = changeClauses(agreed, out.Subjects)
 	out.Summary = strings.Join(slices.Concat(out.changes, g.callerClauses(uncounted)), "; ")
 
 	out.Omitted = max(0, len(g.events)-maxEvents)

@@ -2,6 +2,7 @@ package incidents
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -33,6 +34,10 @@ func session(seconds float64, kind Kind, subject view.Subject, name, router stri
 
 func move(seconds float64, subject view.Subject, from, to string, cause v1alpha1.ActiveCause) Change {
 	return Change{At: at(seconds), Kind: Moved, Subject: subject, From: from, Instance: to, Cause: cause, ID: to}
+}
+
+func crash(seconds float64, session string) Change {
+	return Change{At: at(seconds), Kind: SessionEnded, ID: session, Ending: Crashed}
 }
 
 // seenBy returns the histories of routers that saw the same changes. Their clocks are a second apart.
@@ -97,7 +102,20 @@ func TestMerge(t *testing.T) {
 		"flapping is one incident": {
 			seenBy("r1 r2",
 				move(0, orders, "o1", "o2", v1alpha1.CauseEjected), move(4, orders, "o2", "o1", v1alpha1.CauseEjected), move(8, orders, "o1", "o2", v1alpha1.CauseEjected)),
-			[]string{"failure: orders moved 3 times, last from o1 to o2"},
+			[]string{"failure: orders moved 3 times, last from o1 to o2 (the instance failed its calls)"},
+		},
+		"a crash soon after a switchover, while the lease lasts": {
+			seenBy("r1", move(0, orders, "o1", "o2", v1alpha1.CauseSwitchover), session(2, InstanceLeft, orders, "o2", "r1"), crash(2, "o2 at r1")),
+			[]string{"failure: orders moved from o1 to o2 (switchover); o2 left orders at r1 without GOODBYE"},
+		},
+		"a crash soon after a switchover, with its take-over": {
+			seenBy("r1", move(0, orders, "o1", "o2", v1alpha1.CauseSwitchover), session(2, InstanceLeft, orders, "o2", "r1"), crash(2, "o2 at r1"),
+				move(7, orders, "o2", "o1", v1alpha1.CauseCalleeLeft)),
+			[]string{"failure: orders moved 2 times, last from o2 to o1 (the instance crashed or lost its connection)"},
+		},
+		"a failback soon after a take-over": {
+			seenBy("r1", move(0, orders, "o1", "o2", v1alpha1.CauseUnreachable), move(5, orders, "o2", "o1", v1alpha1.CauseFailback)),
+			[]string{"failure: orders moved 2 times, last from o2 to o1; o2 took over orders from o1 (the instance went silent)"},
 		},
 		"the view of a router that was cut off is not in the summary": {
 			append(
@@ -110,6 +128,42 @@ func TestMerge(t *testing.T) {
 	} {
 		if got := summaries(c.histories); !slices.Equal(got, c.want) {
 			t.Errorf("%s:\ngot  %q\nwant %q", name, got, c.want)
+		}
+	}
+}
+
+// Among any three changes of a service, the summary of a failure has words for a failure.
+func TestSummaryNamesWhatMadeTheFailure(t *testing.T) {
+	leaves := func(ending Ending) func(float64, string) []Change {
+		return func(seconds float64, name string) []Change {
+			return []Change{instance(seconds, InstanceLeft, orders, name), {At: at(seconds), Kind: SessionEnded, ID: name, Ending: ending}}
+		}
+	}
+	moves := func(kind Kind, cause v1alpha1.ActiveCause) func(float64, string) []Change {
+		return func(seconds float64, name string) []Change {
+			change := move(seconds, orders, "other", name, cause)
+			change.Kind = kind
+			return []Change{change}
+		}
+	}
+	happens := func(kind Kind) func(float64, string) []Change {
+		return func(seconds float64, name string) []Change { return []Change{instance(seconds, kind, orders, name)} }
+	}
+	steps := []func(float64, string) []Change{
+		leaves(Stopped), leaves(Crashed), happens(InstanceJoined), happens(OutageBegan), happens(OutageEnded),
+		moves(Moved, v1alpha1.CauseSwitchover), moves(Moved, v1alpha1.CauseUnreachable),
+		moves(LeaseMoved, v1alpha1.CauseSwitchover), moves(LeaseMoved, v1alpha1.CauseUnreachable),
+	}
+	failure := regexp.MustCompile(`lost|no instance|without GOODBYE|went silent`)
+	for _, first := range steps {
+		for _, second := range steps {
+			for _, third := range steps {
+				for _, incident := range Merge(seenBy("r1", slices.Concat(first(0, "a"), second(2, "b"), third(4, "c"))...)) {
+					if incident.Severity == Failure && !failure.MatchString(incident.LocalSummary()) {
+						t.Errorf("%q names no failure", incident.LocalSummary())
+					}
+				}
+			}
 		}
 	}
 }

@@ -155,58 +155,85 @@ func routerPredicate(events []*Event) string {
 	return "joined"
 }
 
-// subjectClauses states what has happened to services and procedures, the worst first.
-func subjectClauses(events []*Event, subjects []view.Subject) []string {
+// changeClauses states what has changed. The clauses condense the events, and can leave out the very one that makes the
+// incident a failure, such as a crash after a switchover. The first such event is then added.
+func changeClauses(events []*Event, subjects []view.Subject) []string {
+	ofSubjects, namesFailure := subjectClauses(events, subjects)
+	out := slices.Concat(manifestClauses(events), routerClauses(events), ofSubjects, problemClauses(events))
+	failures := slices.DeleteFunc(slices.Clone(events), func(e *Event) bool { return !e.isFailure() })
+	isNamed := func(e *Event) bool { return e.Kind == RouterLost || slices.Contains(out, e.statement()) }
+	if len(failures) > 0 && !namesFailure && !slices.ContainsFunc(failures, isNamed) {
+		out = append(out, failures[0].statement())
+	}
+	if len(out) == 0 {
+		return []string{events[0].statement()}
+	}
+	return out
+}
+
+// predicate is what a summary says about a subject.
+type predicate struct {
+	text string
+	// namesFailure reports that the text names an event that makes the incident a failure.
+	namesFailure bool
+}
+
+// subjectClauses states what has happened to services and procedures, the worst first. It also reports whether a clause
+// names a failure.
+func subjectClauses(events []*Event, subjects []view.Subject) (out []string, namesFailure bool) {
 	bySubject := map[view.Subject][]*Event{}
 	for _, e := range events {
 		bySubject[e.Subject] = append(bySubject[e.Subject], e)
 	}
 	routerLost := len(ofKind(events, RouterLost)) > 0
 	var outages, moves, instances clauses
-	incomplete := map[string]bool{} // by predicate
+	incomplete := map[string]bool{} // by the text of a predicate
+	failing := map[string]bool{}    // likewise
 	for _, subject := range subjects {
 		own := bySubject[subject]
 		into := &outages
-		predicate := outagePredicate(own)
-		if predicate == "" {
+		said := outagePredicate(own)
+		if said.text == "" {
 			into = &moves
-			predicate = movePredicate(own, routerLost)
+			said = movePredicate(own, routerLost)
 		}
-		if predicate == "" {
+		if said.text == "" {
 			into = &instances
-			predicate = instancePredicate(own)
+			said = instancePredicate(own)
 		}
-		if predicate == "" {
+		if said.text == "" {
 			continue
 		}
-		into.add(NameOf(subject), predicate)
-		incomplete[predicate] = incomplete[predicate] || slices.ContainsFunc(own, func(e *Event) bool { return e.More })
+		into.add(NameOf(subject), said.text)
+		incomplete[said.text] = incomplete[said.text] || slices.ContainsFunc(own, func(e *Event) bool { return e.More })
+		failing[said.text] = failing[said.text] || said.namesFailure
 	}
-	var out []string
 	omitted := 0
 	for _, found := range []*clauses{&outages, &moves, &instances} {
-		for _, predicate := range found.predicates {
-			names := found.names[predicate]
+		for _, text := range found.predicates {
+			names := found.names[text]
 			switch {
 			case len(out) == maxClauses:
 				omitted += len(names)
-			case incomplete[predicate]:
-				out = append(out, names[0]+" and many other procedures "+predicate)
+				continue
+			case incomplete[text]:
+				out = append(out, names[0]+" and many other procedures "+text)
 			default:
-				out = append(out, enumerate(names)+" "+predicate)
+				out = append(out, enumerate(names)+" "+text)
 			}
+			namesFailure = namesFailure || failing[text]
 		}
 	}
 	if omitted > 0 {
 		out = append(out, fmt.Sprintf("%d more changed", omitted))
 	}
-	return out
+	return out, namesFailure
 }
 
-func outagePredicate(events []*Event) string {
+func outagePredicate(events []*Event) predicate {
 	outages := ofKind(events, OutageBegan)
 	if len(outages) == 0 {
-		return ""
+		return predicate{}
 	}
 	var total time.Duration
 	var began time.Time // of the current outage
@@ -221,38 +248,39 @@ func outagePredicate(events []*Event) string {
 	}
 	switch {
 	case !began.IsZero() && outages[len(outages)-1].Ending == Stopped:
-		return "stopped all instances"
+		return predicate{text: "stopped all instances"}
 	case !began.IsZero():
-		return "lost all instances"
+		return predicate{text: "lost all instances", namesFailure: true}
 	}
 	text := "had no instance for " + duration(total)
 	if len(outages) > 1 {
 		text = fmt.Sprintf("had no instance %d times, for %s in all", len(outages), duration(total))
 	}
-	if move := movePredicate(events[slices.Index(events, outages[len(outages)-1]):], true); move != "" {
-		text += ", then " + move
+	if move := movePredicate(events[slices.Index(events, outages[len(outages)-1]):], true); move.text != "" {
+		text += ", then " + move.text
 	}
-	return text
+	return predicate{text: text, namesFailure: slices.ContainsFunc(outages, (*Event).isFailure)}
 }
 
-// movePredicate names the cause of a move, unless the summary begins with a lost router.
-func movePredicate(events []*Event, routerLost bool) string {
+// movePredicate names the cause of the last move, unless the summary begins with a lost router. Of several moves, it names
+// only the cause of a failure.
+func movePredicate(events []*Event, routerLost bool) predicate {
 	moves := ofKind(events, Moved)
 	if len(moves) == 0 {
-		return ""
+		return predicate{}
 	}
 	last := moves[len(moves)-1]
-	text := fmt.Sprintf("from %s to %s", last.From, last.Instance)
+	text := fmt.Sprintf("moved from %s to %s", last.From, last.Instance)
 	if len(moves) > 1 {
-		return fmt.Sprintf("moved %d times, last %s", len(moves), text)
+		text = fmt.Sprintf("moved %d times, last from %s to %s", len(moves), last.From, last.Instance)
 	}
-	if !routerLost && last.why() != "" {
-		text += " (" + last.why() + ")"
+	if routerLost || last.why() == "" || len(moves) > 1 && !last.isFailure() {
+		return predicate{text: text}
 	}
-	return "moved " + text
+	return predicate{text: text + " (" + last.why() + ")", namesFailure: last.isFailure()}
 }
 
-func instancePredicate(events []*Event) string {
+func instancePredicate(events []*Event) predicate {
 	var names []string
 	balance := map[string]int{}
 	endings := map[string]Ending{}
@@ -273,7 +301,9 @@ func instancePredicate(events []*Event) string {
 		}
 	}
 	var found clauses
+	namesCrash := false
 	for _, name := range names {
+		namesCrash = namesCrash || balance[name] <= 0 && endings[name] == Crashed
 		switch {
 		case balance[name] < 0 && endings[name] == Stopped:
 			found.add(name, "retired")
@@ -296,7 +326,7 @@ func instancePredicate(events []*Event) string {
 	if leases := ofKind(events, LeaseMoved); len(leases) > 0 {
 		parts = append(parts, "passed the lease to "+leases[len(leases)-1].Instance)
 	}
-	return strings.Join(parts, ", ")
+	return predicate{text: strings.Join(parts, ", "), namesFailure: namesCrash}
 }
 
 // manifestClauses states which manifests have changed.

@@ -32,7 +32,7 @@ func TestLoginsAreLoggedInMeasure(t *testing.T) {
 		time.Sleep(time.Second)
 		fail("later")
 		c.Eventually("the line after the storm", func() bool { return log.Has("authentication failed", "realm=later", "leftOut=90") })
-		if n := c.Metrics().Sum("wamp_router_authentications_total", `result="denied"`); n != 101 {
+		if n := c.Metrics().Sum("authentications_total", `result="denied"`); n != 101 {
 			t.Errorf("%v failures are counted, want 101", n)
 		}
 	})

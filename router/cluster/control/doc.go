@@ -42,7 +42,8 @@
 // epoch steps down, lists are exchanged, and of two callees of a single procedure one is revoked (rivals.go). With the
 // partition policy Majority, a member decides only while more than half of the replicas have confirmed its heartbeats
 // within the last 0.8 s. That is its mandate, which released names such as HasLease call a lease. The others replace it
-// when a majority has been without links to it for longer than that (majority.go, registry/lease.go).
+// when a majority has been without links to it for longer than that (majority.go, registry/lease.go). Package majority
+// decides which replicas count, also while their number changes (quorum.go).
 //
 // # Invariants
 //

@@ -6,32 +6,76 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
+
+// newFirstOfThree returns the machine of r0, with the size three and links to r1 and r2.
+func newFirstOfThree() *Machine {
+	m := New(registry.NewMember("r0.1", "r0"), registry.New(), slog.New(slog.DiscardHandler), rand.Int64N)
+	m.Now = time.Now()
+	m.SetNamePrefix("r")
+	m.SetQuorum(3)
+	m.LinkUp("r1.1", "r1")
+	m.LinkUp("r2.1", "r2")
+	return m
+}
+
+func confirm(m *Machine, peers ...*Peer) {
+	for _, p := range peers {
+		p.LastConfirmed.Store(registry.MonotonicNanos(m.Now))
+	}
+}
+
+func expectMandate(t *testing.T, m *Machine, when string, want bool) {
+	t.Helper()
+	got := m.Table.HasLease(m.Now)
+	if got != want {
+		t.Errorf("%s, HasLease is %t", when, got)
+	}
+}
 
 // The cluster may have grown while r0 and r1 were paused. Their links to r2 then stand for another linkTimeout.
 func TestSizeOfASilentPeerDoesNotCount(t *testing.T) {
 	t.Parallel()
-	m := New(registry.NewMember("r0.1", "r0"), registry.New(), slog.New(slog.DiscardHandler), rand.Int64N)
-	m.Now = time.Now()
-	m.SetQuorum(3)
-	m.LinkUp("r1.1", "r1")
-	m.LinkUp("r2.1", "r2")
-	m.onSize(m.Peer("r1.1"), 4)
+	m := newFirstOfThree()
+	r1 := m.Peer("r1.1")
 	r2 := m.Peer("r2.1")
+	m.onSize(r1, 4)
 	m.onSize(r2, 3)
-	expect := func(when string, want int64) {
-		t.Helper()
-		m.Tick()
-		if got := m.Table.Quorum.Load(); got != want {
-			t.Errorf("the size %s is %d, want %d", when, got, want)
-		}
-	}
-
-	r2.LastConfirmed.Store(registry.MonotonicNanos(m.Now))
-	expect("while r2 confirms heartbeats", 3)
+	confirm(m, r1, r2)
+	expectMandate(t, m, "while r2 confirms heartbeats", true)
 	m.Now = m.Now.Add(registry.LeaseDuration)
-	expect("after the pause", 4)
-	r2.LastLinkCheck.Store(registry.MonotonicNanos(m.Now))
-	expect("after r2 has answered a link check", 3)
+	confirm(m, r1)
+	expectMandate(t, m, "after the pause", false)
+	confirm(m, r2)
+	expectMandate(t, m, "after r2 has answered", true)
+}
+
+func TestPeerCountsOnceItHasReadItsDocuments(t *testing.T) {
+	t.Parallel()
+	for name, news := range map[string]Message{
+		"with Majority":  &electionNews{Replicas: 3},
+		"with Available": &stateChange{State: Ready},
+	} {
+		m := newFirstOfThree()
+		confirm(m, m.Peer("r1.1"))
+		expectMandate(t, m, "before r1 has documents", false)
+		m.Receive("r1.1", []Message{news})
+		expectMandate(t, m, "after r1 has read documents "+name, true)
+	}
+}
+
+func TestPeersThatTheSizeLeavesOutDoNotCount(t *testing.T) {
+	t.Parallel()
+	m := newFirstOfThree()
+	for _, replica := range []string{"r3", "r4"} {
+		id := member.ID(replica + ".1")
+		m.LinkUp(id, replica)
+		m.onSize(m.Peer(id), 3)
+		confirm(m, m.Peer(id))
+	}
+	expectMandate(t, m, "with r3 and r4", false)
+	m.SetNamePrefix("")
+	expectMandate(t, m, "without numbers", true)
 }

@@ -74,6 +74,9 @@ type Core struct {
 	// inOrder counts the goroutines that hold sessions or wait for it.
 	inOrder atomic.Int32
 
+	// grewAt is a time after the last announcement of a larger size was queued on all links, by registry.MonotonicNanos.
+	grewAt atomic.Int64
+
 	mu sync.Mutex
 	// links has the link in use for exactly those members that the machine takes for linked.
 	links map[member.ID]Link

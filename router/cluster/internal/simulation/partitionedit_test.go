@@ -36,7 +36,7 @@ func TestHolderKeepsItsLeaseWhileOnlyItsRouterNeedsAMajority(t *testing.T) {
 	}
 	first := renew()
 
-	s.holder.step(func(m *control.Machine) { m.SetQuorum(3) })
+	s.holder.core.SetQuorum(3)
 	declare(true, s.holder)
 	for i := range 20 {
 		answer := renew()

@@ -3,8 +3,6 @@ package simulation
 import (
 	"testing"
 	"time"
-
-	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 )
 
 // TestSimulationOfShrinking takes a cluster with Majority from three routers to one, with any values of linkTimeout.
@@ -36,7 +34,7 @@ func newShrinkingScene(seed uint64, options []simOption) *starvedScene {
 // resize lets each router read a number of routers as soon as it runs, and waits for those that are not frozen.
 func (s *starvedScene) resize(routers int) {
 	for _, n := range s.net.live() {
-		n.later(s.net.between(0, 500*time.Millisecond), func() { n.step(func(m *control.Machine) { m.SetQuorum(routers) }) })
+		n.later(s.net.between(0, 500*time.Millisecond), func() { n.core.SetQuorum(routers) })
 	}
 	s.pass(3 * time.Second)
 }

@@ -291,7 +291,7 @@ func (w *simEdits) Declare(documents string, lag time.Duration, loaded func()) {
 				w.routers[n].edit = edit
 				if w.routers[n].quorum != quorum {
 					w.routers[n].quorum = quorum
-					n.step(func(m *control.Machine) { m.SetQuorum(quorum) })
+					n.core.SetQuorum(quorum)
 				}
 				n.step(func(m *control.Machine) { m.SetDeclared(declared) })
 				w.routers[n].declare(declared)

@@ -32,7 +32,8 @@ type simLink struct {
 	from, to *simNode
 	member   *registry.Member // of to, as from knows it
 	pair     *simPair
-	rev      *simLink // the other side
+	rev      *simLink  // the other side
+	upSince  time.Time // by the clock of from
 	control  simConnection
 	frames   simConnection
 
@@ -346,6 +347,7 @@ func (n *simNode) use(l *simLink) {
 	}
 	n.net.note("%s has a link to %s, via %v", n.id, l.to.id, l.pair.via != nil)
 	n.links[l.to.id] = l
+	l.upSince = n.Now()
 	l.member, _ = n.core.LinkUp(l.to.id, l.to.replica, l)
 	if l.to.dead || l.rev.closed || !l.pair.broken.IsZero() { // it may have been severed before it was in use
 		l.noticeAt(maxTime(l.pair.broken, n.net.now.Add(l.pair.slow)))

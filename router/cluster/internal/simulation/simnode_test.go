@@ -296,7 +296,7 @@ func (s *simNet) startAs(replica string, id member.ID) *simNode {
 		n.step(func(m *control.Machine) { m.SetDeclared(s.declare) })
 	}
 	if s.quorum > 0 {
-		n.step(func(m *control.Machine) { m.SetQuorum(s.quorum) })
+		n.core.SetQuorum(s.quorum)
 	}
 	var tick func()
 	tick = func() {

@@ -68,7 +68,11 @@ func (l *simLink) beat() {
 	late := time.Duration(registry.MonotonicNanos(now)-l.member.LastConfirmed.Load()) > simCheckLinkAfter
 	if late && l.from.m.Table.Quorum.Load() != 0 {
 		answered := func() { l.member.LastLinkCheck.Store(registry.MonotonicNanos(now)) }
-		l.deliver(&l.frames, simBeatSize, nil, func() { l.rev.deliver(&l.rev.frames, simBeatSize, nil, answered) })
+		l.deliver(&l.frames, simBeatSize, nil, func() {
+			if l.to.core.AnswersLinkCheck(l.rev.member, l.rev.upSince) {
+				l.rev.deliver(&l.rev.frames, simBeatSize, nil, answered)
+			}
+		})
 	}
 	b := &l.beats
 	if now.Sub(b.sent) < link.HeartbeatInterval-link.CheckInterval/2 {

@@ -126,7 +126,7 @@ func (s *starvedScene) addRouter() {
 		}
 		quorum := s.net.quorum
 		for _, n := range s.net.nodes {
-			n.later(s.net.between(0, time.Second), func() { n.step(func(m *control.Machine) { m.SetQuorum(quorum) }) })
+			n.later(s.net.between(0, time.Second), func() { n.core.SetQuorum(quorum) })
 		}
 		s.net.after(3*time.Second, s.addRouter)
 	}

@@ -91,4 +91,7 @@ const (
 	// The search of package tenure must find these flaws.
 	VoteWhileSuspended   // a new vote counts for a holder that no majority backs
 	ShrinkWhileSuspended // a smaller number of routers applies to a holder that no majority backs
+
+	// The simulation of changes of size must find this flaw.
+	EarlyLinkCheck // the answer to a link check overtakes the announcement of a larger size
 )

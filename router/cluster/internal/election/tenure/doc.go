@@ -33,12 +33,13 @@
 //     when that vote arrived, which their later answers can show. The term ends when the votes that stand are no majority,
 //     or when votes that could back a new term have not counted for 6 s.
 //  7. Electorate. A holder also needs a majority of its electorate, a number of routers that grows with the cluster at once.
-//     It shrinks with the cluster only while a majority of it backs the holder, as in ordinary scaling.
+//     It shrinks with the cluster only while a majority of it backs the holder, as in ordinary scaling. During a suspension
+//     it also grows with the sizes of the voters.
 //
 // # Why P8 holds
 //
 // Take one procedure with strict elections. All tenures and leases with it in their scope overlap, whichever declarations
-// each router has. During scaling, control/quorum.go makes any two majorities intersect.
+// each router has. Any two majorities intersect, also during scaling; see majority.Side.
 //
 // One holder: by rule 3, two sessions that get calls at once are both backed by a majority, so some router backs both. By
 // rules 2 and 5, it voted for the later tenure only after the earlier one had ended, or its link had been broken for 1 s.

@@ -1,0 +1,31 @@
+package core
+
+import (
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
+)
+
+// SetQuorum is [control.Machine.SetQuorum] as a step.
+func (c *Core) SetQuorum(replicas int) {
+	grows := false
+	c.Step(func(m *control.Machine) {
+		grows = int64(replicas) > c.Table.Quorum.Load()
+		m.SetQuorum(replicas)
+	})
+	if grows {
+		c.grewAt.Store(registry.MonotonicNanos(c.driver.Now()))
+	}
+}
+
+// AnswersLinkCheck reports whether this router may answer a link check of a member, whose link came up at upSince.
+//
+// The answer travels on the connection for calls. It could overtake the announcement of a larger size, and so back a
+// holder in a size that this router has left. The announcement has arrived once the member has confirmed a later heartbeat.
+// On a later link it is ahead of every vote.
+func (c *Core) AnswersLinkCheck(from *registry.Member, upSince time.Time) bool {
+	informedAt := max(from.LastConfirmed.Load(), registry.MonotonicNanos(upSince))
+	return informedAt > c.grewAt.Load() || c.Table.Flaw.Is(flaw.EarlyLinkCheck)
+}

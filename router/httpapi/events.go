@@ -108,7 +108,9 @@ func (q *request) events(*input) {
 func (q *request) beginStream() {
 	h := q.w.Header()
 	h.Set("Content-Type", "text/event-stream")
-	h.Set("X-Accel-Buffering", "no") // nginx would wait for more
+	// Without these, nginx and proxies that compress would wait for more.
+	h.Set("X-Accel-Buffering", "no")
+	h.Set("Cache-Control", "no-store, no-transform")
 	q.w.WriteHeader(http.StatusOK)
 }
 
@@ -168,9 +170,9 @@ func (q *request) sendWaiting() bool {
 	return ok
 }
 
-// write writes a part of a stream, without flushing it.
+// write writes whole events of a stream, without flushing them.
 func (q *request) write(text []byte) bool {
-	return q.output.write(q.ctx, text)
+	return q.output.writeASCII(q.ctx, text)
 }
 
 // positionOf returns the position of an event id. The id has the publication, its time in microseconds since 1970 and,

@@ -23,9 +23,9 @@ import (
 const (
 	// streamParameter is the query parameter that asks for a streamed call.
 	streamParameter = "stream"
-	// statusWait is how long a response waits for the first result. Then it begins anyway, because nginx and other proxies
-	// give up after a minute of silence.
-	statusWait = 50 * time.Second
+	// statusWait is how long a response waits for the first result. Then it begins anyway, because HAProxy's stock
+	// configuration gives up after 50 s of silence, and nginx after 60 s. The error of a timeout of 45 s still has its status.
+	statusWait = 46 * time.Second
 	// stoppingCheck is how often a stopping router checks whether a streamed call is to end. One check is not enough:
 	// a call can return to its queue, and duringHandover spares young streams.
 	stoppingCheck = 250 * time.Millisecond
@@ -167,7 +167,7 @@ func (c *streamedCall) abort() {
 		c.output.breakConnection()
 	case c.began:
 		a := &answer{error: wamp.ErrCanceled, payload: wamp.MustPayload(wamp.JSON, []any{cause.Error()}, nil)}
-		c.output.write(c.r.Context(), lastEvent(a))
+		c.output.writeASCII(c.r.Context(), lastEvent(a))
 		c.output.flush(c.r.Context())
 	case errors.Is(cause, errStopped):
 		c.refuse(http.StatusServiceUnavailable, wamp.ErrCanceled, cause.Error())

@@ -144,7 +144,8 @@ func TestStreamedCallHasAllResultsInOrder(t *testing.T) {
 	routertest.Everywhere(t, streaming(""), func(t *testing.T, c *routertest.Cluster) {
 		g := newGenerator(t, c)
 		r, invocation := g.begin("")
-		if r.Header.Get("Content-Type") != "text/event-stream" || r.Header.Get("X-Accel-Buffering") != "no" {
+		if r.Header.Get("Content-Type") != "text/event-stream" || r.Header.Get("X-Accel-Buffering") != "no" ||
+			r.Header.Get("Cache-Control") != "no-store, no-transform" {
 			t.Errorf("the headers are %v", r.Header)
 		}
 		item := func(i int) string {
@@ -237,8 +238,50 @@ func TestResultCannotForgeAnEvent(t *testing.T) {
 	})
 }
 
-// nginx gives up after a minute of silence, before the first item as well as later.
-func TestQuietStreamIsNeverSilentForAMinute(t *testing.T) {
+func TestOnlyStreamsAreEscaped(t *testing.T) {
+	t.Parallel()
+	const (
+		text    = "é\u0085\u2028語😀"
+		escaped = `\u00e9\u0085\u2028\u8a9e\ud83d\ude00`
+	)
+	routertest.Run(t, streaming(""), func(t *testing.T, c *routertest.Cluster) {
+		g := newGenerator(t, c)
+		r, invocation := g.begin("")
+		g.item(invocation, map[string]any{text: text})
+		r.wantEvent("progress", `{"args":[{"`+escaped+`":"`+escaped+`"}]}`)
+		g.Yield(invocation, text)
+		r.wantLast("result", `{"args":["`+escaped+`"]}`)
+
+		r, invocation = g.begin("")
+		g.Fail(invocation, "com.example.épuisé")
+		r.wantLast("error", `"com.example.\u00e9puis\u00e9"`)
+
+		pending := g.request("", "")
+		g.Yield(g.invocations.Next(t), "é語😀")
+		(<-pending).wantJSON(http.StatusOK, `{"args":["é語😀"]}`)
+	})
+}
+
+func TestEscapesDoNotCountAsBacklog(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, withSmallBuffers(), func(t *testing.T, c *routertest.Cluster) {
+		g := newGenerator(t, c)
+		r, invocation := g.begin("")
+		const items, letters = 8, 50_000 // below the limit in UTF-8, and above twice the limit in ASCII
+		for range items {
+			g.item(invocation, strings.Repeat("é", letters))
+		}
+		g.Yield(invocation, "done")
+		time.Sleep(100 * time.Millisecond)
+		for range items {
+			r.wantEvent("progress", `["`+strings.Repeat(`\u00e9`, letters)+`"]`)
+		}
+		r.wantLast("result", "done")
+	})
+}
+
+// HAProxy's stock configuration gives up after 50 s of silence, before the first item as well as later.
+func TestQuietStreamIsNeverSilentForLong(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Documents: realmWithHTTP}, func(t *testing.T, c *routertest.Cluster) {
 		g := newGenerator(t, c)
@@ -250,7 +293,7 @@ func TestQuietStreamIsNeverSilentForAMinute(t *testing.T) {
 		last := time.Now()
 		r := <-g.request("?stream=true", "")
 		for range 10 {
-			if text := r.next(); text != ":\n\n" || time.Since(last) >= time.Minute {
+			if text := r.next(); text != ":\n\n" || time.Since(last) > 47*time.Second {
 				t.Fatalf("%q came after %v", text, time.Since(last))
 			}
 			last = time.Now()

@@ -1,0 +1,76 @@
+package httpapi
+
+import (
+	"context"
+	"encoding/binary"
+	"encoding/hex"
+	"unicode/utf16"
+	"unicode/utf8"
+)
+
+// Server-sent events are written in ASCII, with JSON's escapes for all other characters. The standard prescribes UTF-8, but
+// Python's requests assumes Latin-1, and httpx ends a line at U+0085, U+2028 and U+2029, so that a user's text could add
+// an event. A charset in the content type would break the pages that compare that header exactly.
+//
+// Events wait in UTF-8, and are escaped piece by piece as they are written. So the escapes, which can triple the size of
+// a text, do not count against a client's backlog, and cost the sender's goroutine nothing.
+
+const (
+	// escapedChunk is the size from which escaped text is written.
+	escapedChunk = 16 << 10
+	// longestEscape is the size of a surrogate pair.
+	longestEscape = len(`\ud83d\ude00`)
+	// maxGrowth is the most bytes of an escape for each byte of valid UTF-8.
+	maxGrowth = 3
+)
+
+// writeASCII is write for whole events, in which only JSON strings have characters outside ASCII.
+func (o *output) writeASCII(ctx context.Context, text []byte) bool {
+	if isASCII(text) {
+		return o.write(ctx, text)
+	}
+	chunk := make([]byte, 0, min(maxGrowth*len(text), escapedChunk+longestEscape))
+	for len(text) > 0 {
+		chunk, text = escapeChunk(chunk[:0], text)
+		if !o.write(ctx, chunk) {
+			return false
+		}
+		o.torn = len(text) > 0
+	}
+	return true
+}
+
+// isASCII reports whether text has only ASCII. It reads whole words, since every byte of every stream passes here.
+func isASCII(text []byte) bool {
+	const highBits = 0x8080808080808080
+	word := binary.LittleEndian.Uint64
+	var seen uint64
+	for len(text) >= 32 {
+		seen |= word(text) | word(text[8:]) | word(text[16:]) | word(text[24:])
+		text = text[32:]
+	}
+	for _, c := range text {
+		seen |= uint64(c)
+	}
+	return seen&highBits == 0
+}
+
+// escapeChunk appends text in ASCII until chunk has reached escapedChunk, and also returns the rest of text.
+func escapeChunk(chunk, text []byte) (filled, rest []byte) {
+	for len(text) > 0 && len(chunk) < escapedChunk {
+		if text[0] < utf8.RuneSelf {
+			chunk = append(chunk, text[0])
+			text = text[1:]
+			continue
+		}
+		r, size := utf8.DecodeRune(text)
+		text = text[size:]
+		var units [2]uint16
+		for _, unit := range utf16.AppendRune(units[:0], r) {
+			var code [2]byte
+			binary.BigEndian.PutUint16(code[:], unit)
+			chunk = hex.AppendEncode(append(chunk, `\u`...), code[:])
+		}
+	}
+	return chunk, text
+}

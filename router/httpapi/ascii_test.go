@@ -1,0 +1,48 @@
+package httpapi
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+	"testing"
+	"unicode"
+	"unicode/utf8"
+)
+
+func TestIsASCIISeesEveryByte(t *testing.T) {
+	for size := range 100 {
+		text := bytes.Repeat([]byte{unicode.MaxASCII}, size)
+		if !isASCII(text) {
+			t.Errorf("%d bytes of ASCII are refused", size)
+		}
+		for i := range text {
+			text[i] = utf8.RuneSelf
+			if isASCII(text) {
+				t.Errorf("byte %d of %d is overlooked", i, size)
+			}
+			text[i] = 0
+		}
+	}
+}
+
+func TestEveryCharacterSurvivesItsEscape(t *testing.T) {
+	var want []byte
+	for r := ' '; r <= unicode.MaxRune; r++ {
+		if utf8.ValidRune(r) && r != '"' && r != '\\' {
+			want = utf8.AppendRune(want, r)
+		}
+	}
+	escaped := []byte{'"'}
+	for rest := want; len(rest) > 0; {
+		var chunk []byte
+		chunk, rest = escapeChunk(nil, rest)
+		if len(chunk) > escapedChunk+longestEscape || slices.Max(chunk) > unicode.MaxASCII {
+			t.Fatalf("a chunk has %d bytes, up to %#x", len(chunk), slices.Max(chunk))
+		}
+		escaped = append(escaped, chunk...)
+	}
+	var got string
+	if err := json.Unmarshal(append(escaped, '"'), &got); err != nil || got != string(want) {
+		t.Errorf("the text has changed: %v", err)
+	}
+}

@@ -28,6 +28,8 @@ type Service struct {
 	ready   chan struct{}
 	// anchors are the procedures in the order of their declaration.
 	anchors anchors
+	// served is set when the jobs have returned for good.
+	served atomic.Bool
 	// unregistered is set when the service begins to unregister.
 	unregistered atomic.Bool
 	// readings has the *Subscription of each loop over Events as a key.
@@ -155,7 +157,7 @@ func (s *Service) Main() {
 
 // Run connects, registers all procedures, and then runs the jobs whenever this instance is active. When ctx ends, it lets the
 // jobs finish, releases the lease, serves on until a standby has taken over, unregisters, waits for running handlers and
-// open calls, and returns nil.
+// open calls, and returns nil. A stop that lasts 5 s logs what it waits for.
 //
 // A registration or subscription that the router refuses or revokes is logged and requested again. Run returns an error only
 // for an invalid configuration, URI or option, and if the client is closed. A service runs only once.
@@ -175,7 +177,13 @@ func (s *Service) Run(ctx context.Context) error {
 		return errors.New("a job needs a procedure, which names the WampService whose lease it takes")
 	}
 	s.client.running.Go(s.client.connectAndRun)
+	var explaining sync.WaitGroup
+	defer explaining.Wait()
+	stopped := make(chan struct{})
+	defer close(stopped)
+	explaining.Go(func() { s.explainSlowStop(ctx, stopped) })
 	err := s.serve(ctx)
+	s.served.Store(true)
 	s.finish(context.WithoutCancel(ctx))
 	return err
 }

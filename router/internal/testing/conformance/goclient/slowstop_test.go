@@ -1,0 +1,91 @@
+package goclient_test
+
+import (
+	"context"
+	"log/slog"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+)
+
+// stopLog passes on what each line of a log says that a stop waits for.
+type stopLog chan string
+
+func (l stopLog) Write(line []byte) (int, error) {
+	if _, awaited, found := strings.Cut(string(line), "waiting_for="); found {
+		l <- strings.Trim(awaited, "\"\n")
+	}
+	return len(line), nil
+}
+
+func TestSlowStopLogsWhatItWaitsFor(t *testing.T) {
+	defer slog.SetDefault(slog.Default())
+	routertest.Run(t, billing, func(t *testing.T, c *routertest.Cluster) {
+		log := make(stopLog, 10)
+		slog.SetDefault(slog.New(slog.NewTextHandler(log, nil)))
+		begun := make(chan string, 10)
+		service := newService(c, "one", 0)
+		for uri, takes := range map[string]time.Duration{"com.billing.short": 13 * time.Second, "com.billing.long": 28 * time.Second} {
+			service.Procedure(uri, func(context.Context, *client.Invocation) (any, error) {
+				begun <- "call"
+				time.Sleep(takes)
+				return nil, nil
+			})
+		}
+		service.Job(func(ctx context.Context, _ *client.Lease) error {
+			begun <- "job"
+			<-ctx.Done()
+			time.Sleep(7 * time.Second)
+			return nil
+		})
+		stop := startService(t, service)
+		expectEvents(t, begun, "job")
+		caller := dial(t, virtual(c, 1))
+		for _, uri := range []string{"com.billing.short", "com.billing.long", "com.billing.long"} {
+			caller.Go(t.Context(), func(*client.Result, error) {}, uri)
+			expectEvents(t, begun, "call")
+		}
+
+		go stop()
+		for i, want := range []string{"the jobs", "the handlers of com.billing.long, com.billing.short", "the handlers of com.billing.long"} {
+			time.Sleep(5*time.Second - time.Millisecond)
+			if len(log) > 0 {
+				t.Fatalf("line %d is early: %s", i+1, <-log)
+			}
+			time.Sleep(time.Millisecond)
+			synctest.Wait()
+			if len(log) != 1 {
+				t.Fatalf("got %d lines, want %q", len(log), want)
+			}
+			expectEvents(t, log, want)
+		}
+		time.Sleep(time.Minute)
+		if len(log) > 0 {
+			t.Errorf("a further line: %s", <-log)
+		}
+	})
+}
+
+// The packages for Python and JavaScript collect the items for such a caller. A Go handler's cost no memory.
+func TestPlainCallDropsProgress(t *testing.T) {
+	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		callee := dial(t, virtual(c, 0))
+		item := strings.Repeat("x", 1<<20)
+		register(t, callee, "export", func(ctx context.Context, call *client.Invocation) (any, error) {
+			for range 400 {
+				if err := call.Progress(ctx, item); err != nil {
+					return nil, err
+				}
+			}
+			return "done", nil
+		})
+		result, err := callee.Call(t.Context(), "export")
+		if err != nil || len(result.Args()) != 1 || result.Args()[0] != "done" {
+			t.Errorf("the call ends with %v", err)
+		}
+	})
+}

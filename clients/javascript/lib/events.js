@@ -136,7 +136,7 @@ class Subscription {
     const source = /** @type {const} */ ({ kind: 'CONSUMER', connection });
     const { declaration } = this;
     this.#delivering = true;
-    handlers.add();
+    handlers.add(declaration.uri);
     while (this.#queue.length > 0) {
       await platform.nextTurn(); // a backlog must not block renewals of the lease
       if (this.#queue.length === 0) break; // end has dropped it
@@ -151,7 +151,7 @@ class Subscription {
       }
     }
     this.#delivering = false;
-    handlers.done();
+    handlers.done(declaration.uri);
   }
 
   #useRoom() {

@@ -57,6 +57,14 @@ function payload(args, kwargs, onLoss) {
 }
 
 /**
+ * Returns the bytes that an item adds to an array, with its comma. It throws PayloadError.
+ * @param {unknown} item
+ */
+function itemSize(item) {
+  return byteLength(programFields([item], () => {})); // losses are reported when the array is sent
+}
+
+/**
  * Returns a value for JSON.stringify, in which binary data is a string. It copies only the parts that have to change.
  * @param {any} value
  * @param {string | number} key
@@ -167,4 +175,4 @@ function decode(text) {
   });
 }
 
-module.exports = { decode, encode, fields, payload, programFields };
+module.exports = { decode, encode, fields, itemSize, payload, programFields };

@@ -26,7 +26,6 @@ class LocalSession {
   #request = new Request(CALL, 1);
   #procedure;
   #details;
-  #maxMessageSize;
 
   /**
    * @param {Procedure} procedure
@@ -36,7 +35,7 @@ class LocalSession {
   constructor(procedure, details, maxMessageSize) {
     this.#procedure = procedure;
     this.#details = details;
-    this.#maxMessageSize = maxMessageSize;
+    this.maxMessageSize = maxMessageSize;
   }
 
   /**
@@ -49,7 +48,7 @@ class LocalSession {
     const request = this.#request;
     request.onAnswer = onAnswer;
     try {
-      const [, , options, , ...payload] = decode(encode(type, request.id, rest, this.#maxMessageSize));
+      const [, , options, , ...payload] = decode(encode(type, request.id, rest, this.maxMessageSize));
       this.#procedure.begin(this, [INVOCATION, request.id, 0, { ...options, ...this.#details }, ...payload]);
     } catch (error) {
       request.reject(error instanceof PayloadError ? error.forCaller() : error);
@@ -70,7 +69,7 @@ class LocalSession {
    * @param {string} rest
    */
   send(type, request, rest) {
-    const data = encode(type, request, rest, this.#maxMessageSize);
+    const data = encode(type, request, rest, this.maxMessageSize);
     const message = decode(data);
     if (type === ERROR) this.#request.reject(new CallError(message[4], message[5], message[6]));
     else if (message[2].progress) this.#request.onAnswer?.(message, data);

@@ -5,17 +5,18 @@ const { isUri } = require('./checks');
 const { ApplicationError, CANCELED, CallError, PayloadError, text, trace } = require('./errors');
 const { waitAny } = require('./flag');
 const { isStream, itemsOf } = require('./iterables');
-const { fields, payload } = require('./json');
+const { encode, fields, itemSize, payload } = require('./json');
 const { ERROR, REGISTER, UNREGISTER, YIELD } = require('./messages');
 const { runHooks, sender } = require('./middleware');
 const { platform } = require('./node/index');
+const { byteLength } = require('./node/values');
 const { ArgumentError, validate, validateResult } = require('./schemas');
 const { handling } = require('./traces');
 const { Throttle } = require('./warnings');
 
 /** @import { Handler, Hook, Incoming, Invocation, Kwargs, Logger, ProcedureOptions } from '..' */
 /** @import { Connection } from './connection' */
-/** @import { Counter } from './flag' */
+/** @import { RunningHandlers } from './stopping' */
 /** @import { OnLoss } from './json' */
 /** @import { LocalSession } from './local' */
 /** @import { Request, Session } from './session' */
@@ -23,7 +24,7 @@ const { Throttle } = require('./warnings');
 /** @import { Losses } from './warnings' */
 /** @typedef {Handler<any, Kwargs, unknown, Required<Invocation>>} CalledHandler */
 /** @typedef {{uri: string, match: string, handler: CalledHandler, options: ProcedureOptions, hooks?: Hook[]}} ProcedureDeclaration */
-/** @typedef {{connection: Connection, handlers: Counter, logger: Logger, losses: Losses, maxBacklog: number}} Owner */
+/** @typedef {{connection: Connection, handlers: RunningHandlers, logger: Logger, losses: Losses, maxBacklog: number}} Owner */
 
 const RUNTIME_ERROR = 'wamp.error.runtime_error';
 // A generator is paused while more bytes than this wait to be sent.
@@ -113,7 +114,7 @@ class Procedure {
     });
     const finish = () => {
       session.forget(request);
-      this.#owner.handlers.done();
+      this.#owner.handlers.done(this.uri);
     };
     const fail = (/** @type {unknown} */ error) => {
       this.#fail(session, request, error, invocation);
@@ -125,7 +126,7 @@ class Procedure {
       : () => this.#answer(session, request, args ?? [], kwargs ?? {}, invocation);
     /** @type {Source} */
     const source = { kind: 'SERVER', connection: this.#owner.connection, errorUri: (error) => errorUri(error, invocation) };
-    this.#owner.handlers.add();
+    this.#owner.handlers.add(this.uri);
     /** @type {Promise<void>} */ (handling(this.uri, source, details, scope, answer)).then(finish, fail);
   }
 
@@ -144,12 +145,12 @@ class Procedure {
     let running = 0;
     const handle = async () => {
       running++;
-      handlers.add();
+      handlers.add(this.uri);
       try {
         return await this.#answer(session, request, args, kwargs, invocation);
       } finally {
         running--;
-        handlers.done();
+        handlers.done(this.uri);
       }
     };
     try {
@@ -257,7 +258,7 @@ function errorUri(error, invocation) {
 }
 
 /**
- * Sends each item as a partial result. A caller that takes none gets an array of all items.
+ * Sends each item as a partial result. A caller that takes none gets an array of all items, if that fits.
  * @param {Session | LocalSession} session
  * @param {number} request
  * @param {AsyncIterable<any> | Iterable<any>} items
@@ -266,10 +267,18 @@ function errorUri(error, invocation) {
  */
 async function stream(session, request, items, { details, signal }, onLoss) {
   const collected = [];
+  let size = 0; // of collected in JSON. It is an estimate, because an item can change after it was yielded
   for await (const item of itemsOf(items, signal)) {
     signal.throwIfAborted();
-    if (details.receive_progress) session.send(YIELD, request, `,{"progress":true}${toPayload(item, onLoss)}`);
-    else collected.push(item);
+    if (details.receive_progress) {
+      session.send(YIELD, request, `,{"progress":true}${toPayload(item, onLoss)}`);
+    } else {
+      collected.push(item);
+      size += itemSize(item);
+    }
+    if (size > session.maxMessageSize) { // encode throws PayloadError, unless items have shrunk
+      size = byteLength(encode(YIELD, request, toPayload(collected, onLoss), session.maxMessageSize));
+    }
     while (session.backlog > MAX_BACKLOG && !signal.aborted) await waitAny([], BACKLOG_POLL);
     if ('protectLease' in session) await session.protectLease();
     await platform.nextTurn(); // a generator that never waits must not block renewals of the lease

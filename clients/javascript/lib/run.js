@@ -11,6 +11,7 @@ const { LocalSession } = require('./local');
 const { CALL } = require('./messages');
 const { Publisher } = require('./publications');
 const { scopes } = require('./scope');
+const { RunningHandlers, explainSlowStop } = require('./stopping');
 const { sending } = require('./traces');
 
 /** @import { Hook, Job, State } from '..' */
@@ -47,7 +48,7 @@ class Run {
   ready = new Flag();
   stopping = new Flag();
   /** The running handlers of procedures and events. */
-  handlers = new Counter();
+  handlers = new RunningHandlers();
   /** The open calls, streams and publications, and the readers of jobs. */
   requests = new Counter();
   deadlines = new Deadlines();
@@ -67,6 +68,8 @@ class Run {
   #previous;
   /** The same run, until it has stopped. @type {Run | undefined} */
   #unfinished;
+  /** Set by a stop, also if there are no jobs. */
+  #jobsReturned = false;
   /** True from the moment at which a stopping service begins to unregister. */
   #unregistered = false;
   /** Jobs and handlers have finished, and new calls are refused. */
@@ -198,8 +201,10 @@ class Run {
     }
     this.#served.begin();
     const connecting = this.connection.run();
+    void explainSlowStop(this.stopping, this.#closed, () => this.#awaited(), this.logger);
     // Calls are served until the jobs have returned, because no standby takes over before then.
     await (this.#jobs?.run() ?? waitAny([this.stopping]));
+    this.#jobsReturned = true;
     await this.#handOver();
     await this.#finishHandlers();
     this.#closed.set();
@@ -211,6 +216,12 @@ class Run {
     await earlier;
     this.active = false;
     this.#report('stopped');
+  }
+
+  /** Describes what a stop waits for, or returns '' if no code of the program is running. */
+  #awaited() {
+    if (this.#jobs && !this.#jobsReturned) return 'the jobs';
+    return this.handlers.busy ? `the handlers of ${this.handlers.uris.join(', ')}` : '';
   }
 
   /** Serves on until a standby has taken over. Without one, the router answers at once. */

@@ -133,3 +133,39 @@ test('run logs the signal at which it stops', async (t) => {
   await running;
   assert.ok(log.includes('stopping: received SIGTERM'));
 });
+
+test('a stop that lasts 5 s logs the handlers that it waits for', async (t) => {
+  const { service, join, log } = await setUp(t);
+  const running = new Set();
+  async function retire([name]) {
+    running.add(name);
+    await Promise.race([service.stop(), until(() => !running.has(name))]);
+  }
+  service.procedure('com.retire', retire);
+  service.subscribe('com.news', retire);
+  const peer = await join();
+  await peer.acceptSubscription(5);
+  await peer.acceptRegistration();
+  await service.ready();
+  const setInterval = t.mock.method(globalThis, 'setInterval');
+  peer.send(EVENT, 5, 1, {}, ['event']);
+  await peer.expect(UNREGISTER);
+  peer.sendTogether([INVOCATION, 1, 1, {}, ['first']], [INVOCATION, 2, 1, {}, ['second']]);
+  await until(() => running.size === 3);
+  const { arguments: [check], result: timer } = setInterval.mock.calls.find((call) => call.arguments[1] === 5000);
+  clearInterval(timer);
+  check();
+  check();
+  running.delete('event');
+  running.delete('first');
+  await peer.expect(YIELD);
+  await until(() => {
+    check();
+    return log.at(-1).endsWith('of com.retire');
+  });
+  running.clear();
+  assert.deepEqual(log.filter((line) => line.startsWith('still')), [
+    'still stopping: waiting for the handlers of com.news, com.retire',
+    'still stopping: waiting for the handlers of com.retire',
+  ]);
+});

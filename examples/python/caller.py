@@ -16,4 +16,5 @@ async def main() -> None:
         await asyncio.sleep(0.5)
 
 
-service.run(main)
+if __name__ == "__main__":
+    service.run(main)

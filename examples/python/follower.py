@@ -10,4 +10,5 @@ async def on_greeting(*args: object) -> None:
     print("event", *args, flush=True)
 
 
-service.run()
+if __name__ == "__main__":
+    service.run()

@@ -21,5 +21,6 @@ async def background_job(lease: Lease) -> None:  # runs in the active instance a
         print(service.instance, "is standby", flush=True)
 
 
-print(service.instance, "is standby", flush=True)
-service.run()
+if __name__ == "__main__":
+    print(service.instance, "is standby", flush=True)
+    service.run()

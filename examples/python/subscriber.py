@@ -10,4 +10,5 @@ async def on_greeting(name: str, instance: str) -> None:
     print(instance, "greets", name, flush=True)
 
 
-service.run()
+if __name__ == "__main__":
+    service.run()

@@ -21,7 +21,7 @@ func TestCodeIsAnExcerptOfTheExamples(t *testing.T) {
 	for _, pattern := range []string{
 		"../examples/*.sh", "../examples/*/*.py", "../examples/*/*.js", "../examples/*/*.html", "../examples/go/*/*.go",
 		"../examples/shop/orders/*.py", "../test/contract/testdata/described/*.mts", "../clients/python/tests/test_traces.py",
-		"../test/contract/testdata/database/*.py",
+		"../test/contract/testdata/database/*.py", "../clients/python/tests/starting.py",
 		"../test/chaos/ledger/*.py", "../test/contract/testdata/fastapi/*.py", "../test/contract/testdata/typescript/*.mts",
 	} {
 		files, _ := filepath.Glob(pattern)

@@ -4,6 +4,7 @@ With a second argument, the program has a handler of SIGTERM before it calls run
 """
 
 import concurrent.futures
+import importlib
 import itertools
 import multiprocessing
 import os
@@ -71,6 +72,14 @@ def in_pool(work: Callable[[], Any], context: Any = fork) -> Any:
         return pool.apply(work)
 
 
+def in_closed_pool_of_multiprocess() -> Any:
+    with importlib.import_module("multiprocess").get_context("fork").Pool(2) as pool:
+        result = pool.apply(int)
+        pool.close()
+        pool.join()
+    return result
+
+
 def in_executor(work: Callable[[], Any]) -> Any:
     with concurrent.futures.ProcessPoolExecutor(2, fork) as executor:
         return executor.submit(work).result()
@@ -95,6 +104,7 @@ async def on_the_loop() -> int | None:
 SCENARIOS: dict[str, Callable[[], Any]] = {
     "pools": lambda: [in_pool(int) for _ in range(5)],
     "default start method": lambda: in_pool(int, multiprocessing),
+    "multiprocess": lambda: [in_closed_pool_of_multiprocess() for _ in range(5)],
     "broken executor": break_executor,
     "at once": terminate_at_once,
     "on the loop": on_the_loop,

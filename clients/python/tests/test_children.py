@@ -1,5 +1,6 @@
 import asyncio
 import contextlib
+import importlib.util
 import os
 import signal
 import sys
@@ -63,6 +64,12 @@ class ChildrenTest(RouterTest):
         for request, (scenario, result) in enumerate(results.items(), 1):
             self.peer.send(INVOCATION, request, 1, {}, [scenario])
             self.assertEqual((await self.peer.expect(YIELD))[3], [result], scenario)
+
+    @unittest.skipUnless(importlib.util.find_spec("multiprocess"), "needs multiprocess")
+    async def test_closed_pool_of_multiprocess_ends(self) -> None:
+        await self.start_worker()
+        self.peer.send(INVOCATION, 1, 1, {}, ["multiprocess"])
+        self.assertEqual((await self.peer.expect(YIELD))[3], [[0] * 5])
 
     async def test_terminate_runs_the_handler_from_before_run(self) -> None:
         await self.start_worker("with a handler")

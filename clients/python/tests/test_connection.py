@@ -4,7 +4,7 @@ from unittest import mock
 from wamp_service._session import Session
 from wamp_service._transport import Protocol
 
-from .router import RouterTest, soon
+from .router import INVOCATION, YIELD, RouterTest, soon
 
 
 class ConnectionTest(RouterTest):
@@ -29,3 +29,19 @@ class ConnectionTest(RouterTest):
                 timeout = await soon(timeouts.get())
                 connecting = asyncio.get_running_loop().time() - began  # at least what the package adds
                 self.assertTrue(want <= timeout <= want + connecting, f"{abilities}: {timeout} s")
+
+    async def test_large_messages_arrive_without_autobahns_slow_mask(self) -> None:
+        self.service.procedure("com.p")(lambda size: "é" + "x" * size)
+        peer = await self.join()
+        await peer.accept_registration()
+        envelope = len('[70,1,{},["é"]]'.encode())
+        with (
+            mock.patch("wamp_service._transport._NATIVE_MASKER", False),
+            mock.patch.object(Protocol, "sendFrame", autospec=True, side_effect=Protocol.sendFrame) as send_frame,
+        ):
+            for size in [*range(124, 133), *range(65534, 65538)]:  # around each change of a frame's form
+                send_frame.reset_mock()
+                peer.send(INVOCATION, 1, 1, {}, [size - envelope])
+                self.assertEqual((await peer.expect(YIELD))[3], ["é" + "x" * (size - envelope)])
+                texts = [call for call in send_frame.call_args_list if call.kwargs["opcode"] == 1]
+                self.assertEqual(len(texts), 1 if size < 128 else 0, size)

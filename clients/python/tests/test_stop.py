@@ -1,10 +1,25 @@
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable
 from typing import Any
+from unittest import mock
 
-from wamp_service import ApplicationError, CallError
+from wamp_service import ApplicationError, CallError, Lease
 
-from .router import CALL, GOODBYE, INVOCATION, RESULT, UNREGISTER, UNREGISTERED, YIELD, RouterTest, soon
+from .router import (
+    CALL,
+    EVENT,
+    GOODBYE,
+    INVOCATION,
+    RESULT,
+    SUBSCRIBE,
+    SUBSCRIBED,
+    UNREGISTER,
+    UNREGISTERED,
+    YIELD,
+    RouterTest,
+    soon,
+)
+from .test_jobs import grant
 
 
 class StopTest(RouterTest):
@@ -113,3 +128,47 @@ class StopTest(RouterTest):
         await soon(self.service.stop())
         with self.assertRaisesRegex(CallError, "not_connected: no"):
             await call
+
+    async def test_slow_stop_logs_the_handlers_that_it_waits_for(self) -> None:
+        releases = {"call": asyncio.Event(), "event": asyncio.Event()}
+
+        async def retire(kind: str) -> None:
+            stopping = asyncio.create_task(self.service.stop())
+            await releases[kind].wait()
+            stopping.cancel()
+
+        self.service.procedure("com.retire")(retire)
+        self.service.subscribe("com.news")(retire)
+        with mock.patch("wamp_service._run._STOP_CHECK", 0.001):
+            peer = await self.join()
+            peer.send(SUBSCRIBED, (await peer.expect(SUBSCRIBE))[1], 5)
+            await peer.accept_registration()
+            await soon(self.service.ready())
+            peer.send(EVENT, 5, 1, {}, ["event"])
+            await self.until(lambda: self.service.stopping)
+            for request in 1, 2:
+                peer.send(INVOCATION, request, 1, {}, ["call"])
+            both = "still stopping: waiting for the handlers of com.news, com.retire"
+            await self.until(lambda: both in self.log)
+            await asyncio.sleep(0.02)  # further checks
+            releases["event"].set()
+            await self.until(lambda: "still stopping: waiting for the handlers of com.retire" in self.log)
+            releases["call"].set()
+        self.assertEqual(self.log.count(both), 1)
+
+    async def test_slow_stop_logs_that_it_waits_for_a_job(self) -> None:
+        release = asyncio.Event()
+
+        async def job(_: Lease) -> None:
+            stopping = asyncio.create_task(self.service.stop())
+            await release.wait()
+            stopping.cancel()
+
+        self.service.procedure("com.p")(print)
+        self.service.job(job)
+        with mock.patch("wamp_service._run._STOP_CHECK", 0.001):
+            peer = await self.join()
+            await peer.accept_registration()
+            await grant(peer)
+            await self.until(lambda: "still stopping: waiting for the jobs" in self.log)
+            release.set()

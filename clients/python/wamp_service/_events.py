@@ -85,7 +85,7 @@ class EventHandler(Inbox):
     def on_arrival(self) -> None:
         if self.queue and not self.delivering and not self.declaration.ended:
             self.delivering = True
-            self._runtime.spawn(self._deliver()).add_done_callback(self._on_done)
+            self._runtime.spawn(self.uri, self._deliver()).add_done_callback(self._on_done)
 
     def on_refused(self, error: CallError) -> None:
         if self.declaration.on_refused:

@@ -25,7 +25,7 @@ class LocalSession:
         self.interrupts: dict[int, Callable[[bool], object]] = {}
         self._begin = begin
         self._term = term
-        self._max_message_size = max_message_size
+        self.max_message_size = max_message_size
         self._request = Request(_json.CALL, _REQUEST, asyncio.get_running_loop().create_future(), None)
         self._writable = asyncio.Event()
         self._writable.set()
@@ -34,7 +34,7 @@ class LocalSession:
         """Starts the handler for a CALL."""
         self._request.on_answer = on_answer
         try:
-            call = _json.decode(_json.encode(kind, _REQUEST, rest, self._max_message_size))
+            call = _json.decode(_json.encode(kind, _REQUEST, rest, self.max_message_size))
         except PayloadError as error:
             self._request.answer.set_exception(error.for_caller())
         else:
@@ -50,7 +50,7 @@ class LocalSession:
         answer = self._request.answer
         if answer.done():
             return False
-        data = _json.encode(kind, request, rest, self._max_message_size)
+        data = _json.encode(kind, request, rest, self.max_message_size)
         msg = _json.decode(data)
         if kind == _json.ERROR:
             answer.set_exception(CallError(msg[4], *_json.arguments(msg, 5)))

@@ -256,7 +256,7 @@ class _Protocol(Protocol):
     def isOpen(self) -> bool:
         return True
 
-    def sendMessage(self, payload: bytes) -> None:
+    def sendMessage(self, payload: bytes, isBinary: bool = False) -> None:
         self._router.receive(self._sender, _json.decode(payload))
 
     async def wait_for_silence(self, timeout: float) -> None:

@@ -4,11 +4,13 @@ import asyncio
 import logging
 import os
 import signal
+import sys
 import threading
 import time
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Any, Protocol
 
+from ._interrupts import run_resuming
 from ._tasks import cancel, log, wait_any
 from ._threads import lasting_threads
 
@@ -28,15 +30,76 @@ class Startable(Protocol):
     async def stop(self) -> None: ...
 
 
+class _Signals:
+    """Turns SIGINT and SIGTERM into a stop."""
+
+    def __init__(self) -> None:
+        self.stop = asyncio.Event()
+        self._received = False
+        # What SIGINT does while the program has no handler of its own. None of these raises KeyboardInterrupt.
+        self._own_handlers: list[Any] = []
+        self._interrupt: KeyboardInterrupt | None = None  # the first one that has ended a task
+
+    def install(self) -> None:
+        loop = asyncio.get_running_loop()
+        numbers = (signal.SIGINT, signal.SIGTERM)
+
+        def on_signal(received: int, *_: object) -> None:
+            self._received = True
+            for number in numbers:
+                signal.signal(number, signal.SIG_DFL)
+            loop.call_soon_threadsafe(log.info, "stopping: received %s", signal.Signals(received).name)
+            loop.call_soon_threadsafe(self.stop.set)
+
+        original = signal.getsignal(signal.SIGTERM)
+        for number in numbers:
+            try:
+                loop.add_signal_handler(number, on_signal, number)
+            except NotImplementedError:  # Windows
+                signal.signal(number, on_signal)
+        self._own_handlers = [signal.getsignal(signal.SIGINT), signal.SIG_DFL]
+        if hasattr(os, "fork"):
+            _prepare_for_forks(original)
+
+    def on_interrupt(self, interrupt: KeyboardInterrupt) -> bool:
+        """Begins a stop, unless the program handles SIGINT itself, and reports whether it did.
+
+        A child's error can arrive before the event loop has seen the signal, so this does not ask for one.
+        """
+        if signal.getsignal(signal.SIGINT) not in self._own_handlers:
+            return False
+        self._interrupt = self._interrupt or interrupt
+        self.stop.set()
+        return True
+
+    def raise_own_interrupt(self) -> None:
+        """Raises a KeyboardInterrupt that no signal explains. The program has raised it in order to end."""
+        if self._interrupt and not self._received:
+            raise self._interrupt
+
+
 def run_until_signal(services: Sequence[Startable], stopping: Stopping, main: Main | None) -> None:
+    _refuse_import_by_child()
     if not log.hasHandlers():
         logging.basicConfig(format="%(asctime)s %(levelname)s %(message)s")
         log.setLevel(logging.INFO)
+    signals = _Signals()
     try:
-        asyncio.run(_run(services, stopping, main))
+        run_resuming(_run(services, stopping, main, signals), signals.on_interrupt)
+        signals.raise_own_interrupt()
     finally:
         if threading.current_thread() is threading.main_thread() and lasting_threads():
             threading.Thread(target=_log_lasting_threads, name="wamp-exit", daemon=True).start()
+
+
+def _refuse_import_by_child() -> None:
+    """Unless it is forked, a child of multiprocessing imports the main program. It must not become an instance."""
+    multiprocessing = sys.modules.get("multiprocessing")
+    if multiprocessing and getattr(multiprocessing.current_process(), "_inheriting", False):
+        raise RuntimeError(
+            "run was called while a child process of multiprocessing imported the program; "
+            'put the call under if __name__ == "__main__":'
+        )
 
 
 def _log_lasting_threads() -> None:
@@ -53,10 +116,10 @@ def _name_of(thread: threading.Thread) -> str:
     return thread.name
 
 
-async def _run(services: Sequence[Startable], stopping: Stopping, main: Main | None) -> None:
-    stop = asyncio.Event()
+async def _run(services: Sequence[Startable], stopping: Stopping, main: Main | None, signals: _Signals) -> None:
+    stop = signals.stop
     if threading.current_thread() is threading.main_thread():  # no other thread gets signals
-        _handle_signals(stop)
+        signals.install()
     program = None
     try:
         for service in services:
@@ -75,26 +138,6 @@ async def _run(services: Sequence[Startable], stopping: Stopping, main: Main | N
         await cancel(program)
         if not program.cancelled():
             program.result()
-
-
-def _handle_signals(stop: asyncio.Event) -> None:
-    loop = asyncio.get_running_loop()
-    signals = (signal.SIGINT, signal.SIGTERM)
-
-    def on_signal(received: int, *_: object) -> None:
-        for number in signals:
-            signal.signal(number, signal.SIG_DFL)
-        loop.call_soon_threadsafe(log.info, "stopping: received %s", signal.Signals(received).name)
-        loop.call_soon_threadsafe(stop.set)
-
-    original = signal.getsignal(signal.SIGTERM)
-    for number in signals:
-        try:
-            loop.add_signal_handler(number, on_signal, number)
-        except NotImplementedError:  # Windows
-            signal.signal(number, on_signal)
-    if hasattr(os, "fork"):
-        _prepare_for_forks(original)
 
 
 def _prepare_for_forks(original: Any) -> None:

@@ -159,12 +159,12 @@ class Procedure:
         invocation = Invocation(procedure, details.get("_term", 0), details.get("transaction_hash"), details)
         execution = _Execution(invocation, self._runtime.grace_period)
         task = asyncio.create_task(self._answer(session, msg, execution))
-        self._runtime.running.add(task)  # spawn would add a second callback to each call
+        self._runtime.running[task] = self.uri  # spawn would add a second callback to each call
         execution.task = task
         session.interrupts[request] = execution.interrupt
 
         def on_done(_: object) -> None:
-            self._runtime.running.discard(task)
+            del self._runtime.running[task]
             if execution.timer:
                 execution.timer.cancel()
             del session.interrupts[request]
@@ -281,9 +281,10 @@ class Procedure:
 async def _stream(
     session: Session | LocalSession, request: int, invocation: Invocation, items: AsyncGenerator[Any, Any]
 ) -> bytes:
-    """Sends each item as a partial result. A caller that takes none gets a list of all items."""
+    """Sends each item as a partial result. A caller that takes none gets a list of all items, if that fits."""
     progressive = invocation.details.get("receive_progress")
     collected = []
+    size = 0  # of collected in JSON. It is an estimate, because an item can change after it was yielded
     async with contextlib.aclosing(items):
         if invocation.canceled:  # the session ended while the handler was preparing the generator
             raise asyncio.CancelledError
@@ -294,6 +295,9 @@ async def _stream(
                 session.send(_json.YIELD, request, b',{"progress":true}' + _payload(item))
             else:
                 collected.append(item)
+                size += len(_json.fields(item))
+                if size > session.max_message_size:  # encode raises PayloadError, unless items have shrunk
+                    size = len(_json.encode(_json.YIELD, request, _payload(collected), session.max_message_size))
             await session.wait_until_writable()
             await asyncio.sleep(0)  # a generator that never waits must not block renewals of the lease
     return b",{}" if progressive else b",{}" + _payload(collected)

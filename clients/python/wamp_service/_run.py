@@ -32,6 +32,8 @@ _MAX_BACKOFF = 2.0
 _MAX_STEP_BACKOFF = 30.0
 # A stopped service refuses a call after this pause, so that a loop of calls cannot block the event loop.
 _STOPPED_PAUSE = 0.1
+# A stopping service checks this often what it waits for.
+_STOP_CHECK = 5.0
 
 
 @dataclass
@@ -92,6 +94,7 @@ class Run:
         self._jobs: Jobs | None = None
         self._requests = 0  # the open calls, streams and publications
         self._requests_ended = asyncio.Event()  # set when the last one ends after _closed
+        self._jobs_returned = False  # set by a stop, also if there are no jobs
         self._unregistered = False  # from the moment at which a stopping service begins to unregister
         self._closed = False  # jobs and handlers have finished, and new calls are refused
 
@@ -186,9 +189,11 @@ class Run:
     async def _run(self) -> None:
         self.status.set("connecting")
         connecting = asyncio.create_task(self.connection.run())
+        explaining = asyncio.create_task(self._explain_slow_stop())
         try:
             # Calls are served until the jobs have returned, because no standby takes over before then.
             await (self._jobs.run() if self._jobs else self.stopping.wait())
+            self._jobs_returned = True
             await self._hand_over()
             await self._finish_handlers()
             self._closed = True
@@ -198,13 +203,31 @@ class Run:
             await asyncio.gather(self.connection.leave(), *self.readers)
         finally:
             self._closed = True
-            await cancel(connecting, *self.readers)
+            await cancel(connecting, explaining, *self.readers)
             self.runtime.threads.close()
             self.status.set("stopped")
         await self._wait_for_handlers()
         await asyncio.sleep(0)  # the listeners begin, and may call stop
         if self.status.running:
             await asyncio.wait(self.status.running)
+
+    async def _explain_slow_stop(self) -> None:
+        """Logs what a stop waits for, and again when that changes. A handler that awaits stop would hang silently."""
+        await self.stopping.wait()
+        logged = ""
+        while True:
+            await asyncio.sleep(_STOP_CHECK)
+            awaited = self._awaited()
+            if awaited and awaited != logged:
+                log.warning("still stopping: waiting for %s", awaited)
+            logged = awaited
+
+    def _awaited(self) -> str:
+        """Describes what a stop waits for, or returns "" if no code of the program is running."""
+        if self._jobs and not self._jobs_returned:
+            return "the jobs"
+        uris = sorted(set(self.runtime.running.values()))
+        return f"the handlers of {', '.join(uris)}" if uris else ""
 
     async def _hand_over(self) -> None:
         """Serves on until a standby has taken over. Without one, the router answers at once."""

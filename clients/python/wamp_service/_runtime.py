@@ -23,10 +23,11 @@ class Runtime:
     # Gets the errors that no caller sees, after they were logged. The test client raises them, so call it from a
     # coroutine that returns next: assertRaises closes the coroutines in a traceback.
     on_failure: Callable[[Exception], None] = lambda _: None
-    running: set[asyncio.Task[None]] = field(default_factory=set)  # a stopping service waits for these
+    # A stopping service waits for these tasks. Each has the URI of its procedure or topic.
+    running: dict[asyncio.Task[None], str] = field(default_factory=dict)
 
-    def spawn(self, coroutine: Coroutine[Any, Any, None]) -> "asyncio.Task[None]":
+    def spawn(self, uri: str, coroutine: Coroutine[Any, Any, None]) -> "asyncio.Task[None]":
         task = asyncio.create_task(coroutine)
-        self.running.add(task)
-        task.add_done_callback(self.running.discard)
+        self.running[task] = uri
+        task.add_done_callback(self.running.pop)
         return task

@@ -1,12 +1,14 @@
 """Autobahn's WebSocket transport, with detection of a dead router."""
 
 import asyncio
+import functools
 import os
 from collections.abc import Callable
 from typing import Any
 
 from autobahn.asyncio.websocket import WampWebSocketClientFactory, WampWebSocketClientProtocol
 from autobahn.wamp.serializer import JsonSerializer
+from autobahn.websocket.xormasker import create_xor_masker
 
 from ._settings import Settings
 from ._tasks import wait_any
@@ -18,6 +20,14 @@ _CHECKS = 8
 _MAX_UNREAD = 1 << 20
 _READ_PING = b"read"
 _READ_WAIT = 1.0
+# Unless it has native code, Autobahn masks a message byte by byte. From this size on, _text_frame does that.
+_LARGE = 128
+_NATIVE_MASKER = type(create_xor_masker(b"mask", _LARGE)).__module__ != "autobahn.websocket.xormasker"
+# The first byte of a frame that has a whole text message, and the second one's marks (RFC 6455, section 5.2).
+_WHOLE_TEXT = 0x81
+_MASKED = 0x80
+_LENGTH_IN_2_BYTES = 126
+_LENGTH_IN_8_BYTES = 127
 
 
 class Protocol(WampWebSocketClientProtocol):
@@ -59,6 +69,12 @@ class Protocol(WampWebSocketClientProtocol):
     def send(self, msg: Any) -> None:
         self.on_send()
         super().send(msg)
+
+    def sendMessage(self, payload: bytes, isBinary: bool = False) -> None:
+        if _NATIVE_MASKER or len(payload) < _LARGE or isBinary or not self.isOpen():
+            super().sendMessage(payload, isBinary)
+        else:
+            self.sendData(_text_frame(payload))
 
     def data_received(self, data: bytes) -> None:
         self._quiet = 0
@@ -106,6 +122,25 @@ class Protocol(WampWebSocketClientProtocol):
             self._quiet = self._quiet + 1 if self._reading else 0
             if self._quiet == 2 or not self._reading:  # without reading, only a write reveals a closed connection
                 self.sendPing()
+
+
+def _text_frame(payload: bytes) -> bytes:
+    """Returns the masked frame for a message of at least 126 bytes."""
+    size = len(payload)
+    if size < 1 << 16:
+        head = bytes([_WHOLE_TEXT, _MASKED | _LENGTH_IN_2_BYTES]) + size.to_bytes(2, "big")
+    else:
+        head = bytes([_WHOLE_TEXT, _MASKED | _LENGTH_IN_8_BYTES]) + size.to_bytes(8, "big")
+    mask = os.urandom(4)
+    masked = bytearray(payload)
+    for offset, key in enumerate(mask):
+        masked[offset::4] = masked[offset::4].translate(_xor_table(key))
+    return b"".join((head, mask, masked))
+
+
+@functools.cache
+def _xor_table(key: int) -> bytes:
+    return bytes(value ^ key for value in range(256))
 
 
 async def dial(address: str, settings: Settings, session: Any) -> Protocol:

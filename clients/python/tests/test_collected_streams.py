@@ -1,0 +1,73 @@
+"""A plain call of a stream gets a list of its items, if that fits into a message."""
+
+import itertools
+from collections.abc import AsyncIterator, Iterator
+from typing import Any
+
+from .router import ERROR, INVOCATION, YIELD, RouterTest
+
+LIMIT = 1000
+TOO_LARGE = "wamp.error.payload_size_exceeded"
+
+
+class CollectedStreamsTest(RouterTest):
+    async def serve(self, handler: Any) -> None:
+        self.service.procedure("com.p")(handler)
+        await self.join(x_max_message_size=LIMIT)
+        await self.peer.accept_registration()
+
+    async def test_generator_is_closed_once_the_limit_is_passed(self) -> None:
+        closed_after = []
+
+        def items(item: Any) -> Iterator[Any]:
+            count = 0
+            try:
+                while count < 2 * LIMIT:
+                    count += 1
+                    yield item
+            finally:
+                closed_after.append(count)
+
+        async def async_items(item: Any) -> AsyncIterator[Any]:
+            source: Any = items(item)
+            try:
+                for each in source:
+                    yield each
+            finally:
+                source.close()
+
+        await self.serve(lambda is_async, item: async_items(item) if is_async else items(item))
+        sizes: list[tuple[Any, int]] = [
+            (0, 2),
+            ("x" * 97, 100),
+            ("語" * 99, 300),
+            ({"a": None}, 11),
+            ("x" * 2000, 2003),
+        ]
+        for request, (is_async, (item, size)) in enumerate(itertools.product([False, True], sizes), 1):
+            self.peer.send(INVOCATION, request, 1, {}, [is_async, item])
+            self.assertEqual((await self.peer.expect(ERROR))[4], TOO_LARGE)
+            self.assertEqual(closed_after.pop(), LIMIT // size + 1, (is_async, item))
+
+    async def test_list_that_just_fits_is_sent(self) -> None:
+        def items(size: int) -> Iterator[str]:
+            yield "a"
+            yield "x" * size
+
+        await self.serve(items)
+        most = LIMIT - len('[70,1,{},[["a",""]]]')
+        self.peer.send(INVOCATION, 1, 1, {}, [most])
+        self.assertEqual((await self.peer.expect(YIELD))[3], [["a", "x" * most]])
+        self.peer.send(INVOCATION, 2, 1, {}, [most + 1])
+        self.assertEqual((await self.peer.expect(ERROR))[4], TOO_LARGE)
+
+    async def test_items_count_with_their_latest_content(self) -> None:
+        def items() -> Iterator[list[str]]:
+            for _ in range(10):
+                item = ["x" * (LIMIT // 2)]
+                yield item
+                item.clear()
+
+        await self.serve(items)
+        self.peer.send(INVOCATION, 1, 1, {})
+        self.assertEqual((await self.peer.expect(YIELD))[3], [[[]] * 10])

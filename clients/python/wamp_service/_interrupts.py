@@ -1,0 +1,46 @@
+"""Keeps a child's KeyboardInterrupt from ending the event loop.
+
+Ctrl-C reaches all processes of a terminal. A child that was spawned, or comes from a fork server, gets a
+KeyboardInterrupt, which its executor raises again in whatever waits for the result. If any task ends with that error,
+asyncio leaves the event loop, and asyncio.run cancels all other tasks. So this module runs the loop itself, and can
+enter it again. The task that has failed stays failed.
+"""
+
+import asyncio
+from collections.abc import Callable, Coroutine
+from typing import Any
+
+from ._tasks import running_loop
+
+
+def run_resuming(main: Coroutine[Any, Any, None], resumes: Callable[[KeyboardInterrupt], bool]) -> None:
+    """Does what asyncio.run does, but goes on after each KeyboardInterrupt for which resumes returns true."""
+    if running_loop():  # asyncio.run refuses that, unless a library such as nest_asyncio has replaced it
+        asyncio.run(main)
+        return
+    loop = asyncio.new_event_loop()
+    try:
+        asyncio.set_event_loop(loop)
+        task = loop.create_task(main)
+        while not task.done():
+            try:
+                loop.run_until_complete(task)
+            except KeyboardInterrupt as interrupt:
+                if task.done() or not resumes(interrupt):
+                    raise
+    finally:
+        _close(loop)
+
+
+def _close(loop: asyncio.AbstractEventLoop) -> None:
+    try:
+        tasks = asyncio.all_tasks(loop)
+        for task in tasks:
+            task.cancel()
+        if tasks:
+            loop.run_until_complete(asyncio.wait(tasks))  # asyncio logs their errors, since nothing retrieves them
+        loop.run_until_complete(loop.shutdown_asyncgens())
+        loop.run_until_complete(loop.shutdown_default_executor())
+    finally:
+        asyncio.set_event_loop(None)
+        loop.close()

@@ -8,17 +8,20 @@ CLIENTS_CONDA := python=3.11 autobahn=25.12.2 pynacl base58 ecdsa argon2-cffi pa
 # The package's extras, and the frameworks in which the tests run it.
 CLIENTS_CONDA += pydantic=2.14.1 opentelemetry-sdk=1.44.0 fastapi-core=0.136.3 httpx=0.28.1 pytest=9.1.1 flask=3.1.3 gunicorn=25.3.0 daphne=4.2.1
 CLIENTS_CONDA += gevent=25.9.1 eventlet=0.40.4 django=5.2.9 psycopg=3.3.3 postgresql=18.6 uvicorn=0.54.0
-CLIENTS_ENV = $(WAMP_CACHE)/clients/$(shell echo '$(CLIENTS_CONDA)' | cksum | cut -d ' ' -f 1)
+CLIENTS_ENV = $(call conda_env,$(CLIENTS_CONDA))
 CLIENTS_DEBIAN := python3-autobahn python3-argon2 python3-nacl python3-passlib python3-pip python3-setuptools python3-wheel
+# The tests read streams with requests, and through HAProxy.
+CLIENTS_DEBIAN += python3-requests haproxy
 OLDEST_PYTHON ?= /usr/bin/python3
-CLIENTS_MODULES := clients/node_modules/.package-lock.json $(patsubst %,test/contract/%/node_modules/.package-lock.json,oldest node20)
+HAPROXY ?= $(or $(shell command -v haproxy),/usr/sbin/haproxy)
+CLIENTS_MODULES := clients/node_modules/.package-lock.json $(patsubst %,test/contract/%/node_modules/.package-lock.json,oldest node20 express)
 
 PYTHON_SOURCES := clients/python/wamp_service clients/python/tests $(wildcard test/contract/programs/*.py) test/chaos/ledger/service.py examples/python \
 	examples/shop/orders $(wildcard test/day/programs/*.py)
-JAVASCRIPT_SOURCES := clients/javascript test/contract/programs test/chaos/ledger examples/javascript examples/shop/page examples/shop/front test/day/programs
+JAVASCRIPT_SOURCES := clients/javascript test/contract/programs test/contract/express test/chaos/ledger examples/javascript examples/shop/page examples/shop/front test/day/programs
 
 CONTRACT = cd test && $(GO_TEST) -timeout 1h ./contract
-CONTRACT_FLAGS = -router '$(CURDIR)/bin/wamp-router' -python-oldest '$(OLDEST_PYTHON)' -python-newest '$(CLIENTS_ENV)/bin/python'
+CONTRACT_FLAGS = -router '$(CURDIR)/bin/wamp-router' -python-oldest '$(OLDEST_PYTHON)' -python-newest '$(CLIENTS_ENV)/bin/python' -haproxy '$(HAPROXY)'
 CONTRACT_RUN ?= .
 
 # The parts run side by side, because the tests often wait and each linter uses one processor.
@@ -36,7 +39,7 @@ test-clients-long: clients-tools tested-programs chromium test/contract/framewor
 	@export CHROMIUM="$(CHROMIUM)" && $(CONTRACT) -count=$(call scaled,3) -parallel 6 \
 		-run '$(if $(filter .,$(CONTRACT_RUN)),$(call share_of_tests,test/contract),$(CONTRACT_RUN))' -args $(CONTRACT_FLAGS) -long
 
-# Read streams over HTTP in Chromium and through nginx, during rollouts of routers and workers.
+# Read streams over HTTP in Chromium and through nginx, during rollouts of routers and workers, and quiet ones through HAProxy.
 .PHONY: test-streams
 test-streams: clients-tools tested-programs chromium $(CURDIR)/bin/bench/nginx
 	@export CHROMIUM="$(CHROMIUM)" && $(CONTRACT) -count=1 -v -run TestHTTPStreams -args $(CONTRACT_FLAGS) -nginx '$(CURDIR)/bin/bench/nginx'
@@ -60,6 +63,20 @@ test-clients-unit: clients-tools
 	cd examples/shop/orders && LEDGER=:memory: PYTHONPATH='$(CURDIR)/clients/python' '$(CLIENTS_ENV)/bin/python' -B -m unittest
 	node --test --test-reporter=dot clients/javascript/test/*.test.js
 
+# The oldest and the newest supported Python, each with the newest Autobahn that conda-forge has for it.
+PYTHON_CONDA_oldest := python=3.10 autobahn=24.4.2 pydantic=2.13.3 multiprocess=0.70.19
+PYTHON_CONDA_newest := python=3.14 autobahn=25.12.2 pydantic=2.13.5 multiprocess=0.70.19
+
+# Run the Python package's tests on both, and those with child processes for each start method.
+.PHONY: test-pythons test-python-oldest test-python-newest
+test-pythons: test-python-oldest test-python-newest
+test-python-oldest test-python-newest: PYTHON_ENV = $(call conda_env,$(PYTHON_CONDA_$*))
+test-python-oldest test-python-newest: test-python-%:
+	@$(call conda_install,$(PYTHON_CONDA_$*))
+	cd clients/python && START_METHOD=spawn '$(PYTHON_ENV)/bin/python' -B -m unittest
+	cd clients/python && START_METHOD=forkserver '$(PYTHON_ENV)/bin/python' -B -m unittest tests.test_start_methods
+	cd clients/python && START_METHOD=fork '$(PYTHON_ENV)/bin/python' -B -m unittest tests.test_start_methods
+
 # Run Ruff, mypy, ESLint and tsc on the packages and the programs that use them.
 .PHONY: lint-clients
 lint-clients: clients-tools
@@ -72,10 +89,15 @@ lint-clients: clients-tools
 .PHONY: clients-tools
 clients-tools: $(CLIENTS_MODULES)
 	@touch clients/node_modules/go.mod # a package of npm has Go files, which ./... must not match
-	@'$(OLDEST_PYTHON)' -c 'import setuptools, autobahn, argon2, nacl, passlib, pip, wheel' 2>/dev/null || hack/apt-install $(CLIENTS_DEBIAN)
-	@[ -e '$(CLIENTS_ENV)/complete' ] && exit 0; \
-	conda=$$(command -v micromamba || command -v conda) || { echo "Install micromamba or conda, for: $(CLIENTS_CONDA)"; exit 1; }; \
-	echo "Installing from conda-forge: $(CLIENTS_CONDA)"; \
-	rm -rf '$(CLIENTS_ENV)' && \
-	"$$conda" create --quiet --yes --prefix '$(CLIENTS_ENV)' --override-channels --channel conda-forge $(CLIENTS_CONDA) && \
-	touch '$(CLIENTS_ENV)/complete'
+	@'$(OLDEST_PYTHON)' -c 'import setuptools, autobahn, argon2, nacl, passlib, pip, wheel, requests' 2>/dev/null && [ -x '$(HAPROXY)' ] || \
+		hack/apt-install $(CLIENTS_DEBIAN)
+	@$(call conda_install,$(CLIENTS_CONDA))
+
+# conda_env returns the folder of the environment with the packages $(1), and conda_install creates it once.
+conda_env = $(WAMP_CACHE)/clients/$(shell echo '$(1)' | cksum | cut -d ' ' -f 1)
+conda_install = prefix='$(call conda_env,$(1))'; [ -e "$$prefix/complete" ] && exit 0; \
+	conda=$$(command -v micromamba || command -v conda) || { echo "Install micromamba or conda, for: $(1)"; exit 1; }; \
+	echo "Installing from conda-forge: $(1)"; \
+	rm -rf "$$prefix" && \
+	"$$conda" create --quiet --yes --prefix "$$prefix" --override-channels --channel conda-forge $(1) && \
+	touch "$$prefix/complete"

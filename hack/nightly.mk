@@ -30,7 +30,7 @@ fresh = 'seeds OF=$(1) MINUTES=$(2) FIRST=$(NIGHTLY_SEED)$(if $(3), $(3))'
 NIGHTLY_seeds = $(call fresh,sim,30) $(call fresh,oracle,17) $(call fresh,rollouts,3) $(call fresh,overload,10) $(call fresh,starts,5) $(call fresh,search-claims,5) \
 	$(call fresh,test-mixed,10) $(call fresh,properties,7) fuzz
 NIGHTLY_days = $(call fresh,day,30,DAY_FLAGS=-parallel=2) 'day FIRST=$(NIGHTLY_SEED) PREVIOUS=compare DAY_FLAGS=-parallel=4' \
-	'day-matrix SEEDS=$(call scaled,3)' test-streams 'soak SOAKTIME=$(call scaled,30)m'
+	'day-matrix SEEDS=$(call scaled,3)' test-streams test-pythons 'soak SOAKTIME=$(call scaled,30)m'
 NIGHTLY_long = test-race-long test-flaws 'search SEARCH_SEEDS=$(call scaled,500)' test-growth \
 	'flood FLOODTIME=$(call scaled,120)s FLOODSEED=$(NIGHTLY_SEED)' test-chaos chaos interop-previous
 NIGHTLY_pods = e2e-long

@@ -6,7 +6,6 @@ import (
 	"net"
 	"os"
 	"regexp"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -14,10 +13,12 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/testing/testport"
 )
 
-var nginxProgram = flag.String("nginx", "", "the program nginx; without it, TestHTTPStreams is skipped")
+var (
+	nginxProgram   = flag.String("nginx", "", "the program nginx; without it, TestHTTPStreams is skipped")
+	haproxyProgram = flag.String("haproxy", "/usr/sbin/haproxy", "the program haproxy")
+)
 
 const streamingTenants = `- name: worker
     permissions: [{uri: com.model., match: prefix, allow: [register]}]
@@ -100,6 +101,7 @@ func TestHTTPStreams(t *testing.T) {
 		p.execute("read('acme', [65, 0]); read('globex', [0, 65])") // nginx waits for 60 s
 		p.awaitStreams(1, 1)
 	})
+	t.Run("QuietBehindHAProxy", quietBehindHAProxy)
 }
 
 // openStreamingPage starts routers behind nginx, and opens testdata/streams from there.
@@ -116,19 +118,13 @@ func openStreamingPage(t *testing.T, routers int) (*world, *page) {
 	w.write("manual.js", string(code[1]))
 	must(t, os.CopyFS(w.dir, os.DirFS("testdata/streams")))
 
-	ports, err := testport.List(1)
-	must(t, err)
-	address := net.JoinHostPort(w.ip, strconv.Itoa(ports[0]))
+	address := net.JoinHostPort(w.ip, w.freePort())
 	var servers strings.Builder
 	for _, replica := range w.replicas {
 		fmt.Fprintf(&servers, "server %s; ", replica.Address)
 	}
 	file := w.write("nginx.conf", fmt.Sprintf(nginxConfiguration, w.dir, &servers, address))
-	nginx := startProcess(t, "nginx", []string{*nginxProgram, "-p", w.dir, "-e", "stderr", "-c", file})
-	eventually(t, "nginx", func() bool {
-		conn, err := net.Dial("tcp", address)
-		return err == nil && conn.Close() == nil || !nginx.running()
-	})
+	startProcess(t, "nginx", []string{*nginxProgram, "-p", w.dir, "-e", "stderr", "-c", file}).awaitListening(address)
 	return w, openBrowser(t, "http://"+address+"/")
 }
 

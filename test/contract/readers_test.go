@@ -1,0 +1,167 @@
+package contract
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testport"
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// haproxyConfiguration has the timeouts of Debian's haproxy.cfg.
+const haproxyConfiguration = `defaults
+  mode http
+  timeout connect 5000
+  timeout client 50000
+  timeout server 50000
+listen routers
+  bind %s
+  server router %s
+`
+
+// streamedTexts are in several scripts. The last one would add an event for a reader that knows Unicode's line breaks.
+var streamedTexts = []string{
+	"plain\n\ntext", "café", "Привет", "مرحبا", "नमस्ते", "こんにちは", "✅ 😀", `\é\u00e9`, strings.Repeat("語x😀", 5000),
+	"a\u2028\u2028event: result\u2029data: {}\u2029\u0085b\v\f\x1c",
+}
+
+// The usual HTTP clients get each item and event unchanged, and while the stream is open, also through the usual proxies.
+func TestStreamReaders(t *testing.T) {
+	t.Parallel()
+	if *pythonNewest == "" {
+		t.Skip("no interpreter is given; make test-clients installs one")
+	}
+	w := newWorld(t)
+	w.start(setup{realm: "http: {}"})
+	ways := map[string]string{"direct": w.replicas[0].Address, "haproxy": w.startHAProxy(), "express": w.startExpress()}
+	readers := map[string][]string{
+		"requests": {*pythonOldest, "-B", "programs/reader.py", "requests"},
+		"httpx":    {*pythonNewest, "-B", "programs/reader.py", "httpx"},
+		"fetch":    {"node", "programs/reader.js"},
+	}
+	peer := w.peer(0)
+	for way, address := range ways {
+		for name, command := range readers {
+			uri := "com." + way + "." + name
+			read := func(t *testing.T, method, path string) *process {
+				return startProcess(t, name, append(slices.Clone(command), method, "http://"+address+"/realm1/"+path), "no_proxy=*")
+			}
+			t.Run(way+"/"+name+"/call", func(t *testing.T) {
+				allRead := make(chan struct{})
+				_, err := peer.Register(t.Context(), uri, streamTexts(allRead))
+				must(t, err)
+				reader := read(t, "POST", "call/"+uri+"?stream=true")
+				reader.wantTexts("progress", streamedTexts...)
+				close(allRead)
+				reader.wantTexts("result", streamedTexts[1])
+			})
+			t.Run(way+"/"+name+"/events", func(t *testing.T) {
+				reader := read(t, "GET", "events/"+uri)
+				reader.first("open", "")
+				for _, text := range streamedTexts {
+					must(t, peer.Publish(t.Context(), uri, text))
+				}
+				reader.wantTexts("message", streamedTexts...)
+			})
+		}
+	}
+}
+
+// streamTexts returns a handler that sends streamedTexts, and its result when end is closed.
+func streamTexts(end <-chan struct{}) client.Handler {
+	return func(ctx context.Context, call *client.Invocation) (any, error) {
+		for _, text := range streamedTexts {
+			if err := call.Progress(ctx, text); err != nil {
+				return nil, err
+			}
+		}
+		select {
+		case <-end:
+			return streamedTexts[1], nil
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// quietBehindHAProxy reads two streams that are silent for longer than HAProxy waits, before and after their first item.
+func quietBehindHAProxy(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.start(setup{realm: "http: {}"})
+	address := w.startHAProxy()
+	peer := w.peer(0)
+	const silence = 55 * time.Second
+	var readers []*process
+	for i, before := range []time.Duration{silence, 0} {
+		uri := fmt.Sprint("com.quiet", i)
+		_, err := peer.Register(t.Context(), uri, func(ctx context.Context, call *client.Invocation) (any, error) {
+			time.Sleep(before)
+			err := call.Progress(ctx, "item")
+			time.Sleep(silence - before)
+			return "done", err
+		})
+		must(t, err)
+		url := "http://" + address + "/realm1/call/" + uri + "?stream=true"
+		readers = append(readers, startProcess(t, uri, []string{"node", "programs/reader.js", "POST", url}))
+	}
+	for _, reader := range readers {
+		reader.wantTexts("progress", "item")
+		reader.wantTexts("result", "done")
+	}
+}
+
+// wantTexts waits until a reader has printed events of a kind, each with one of the texts as its only argument.
+func (p *process) wantTexts(kind string, texts ...string) {
+	p.t.Helper()
+	for i, want := range texts {
+		var data struct{ Args []string }
+		must(p.t, json.Unmarshal(p.nth(i+1, kind, "").Result, &data))
+		if !slices.Equal(data.Args, []string{want}) {
+			p.t.Fatalf("%s %d is %.60q, want %.60q", kind, i+1, data.Args, want)
+		}
+	}
+}
+
+// startHAProxy starts HAProxy in front of the first router, and returns its address.
+func (w *world) startHAProxy() string {
+	w.t.Helper()
+	address := net.JoinHostPort(w.ip, w.freePort())
+	file := w.write("haproxy.cfg", fmt.Sprintf(haproxyConfiguration, address, w.replicas[0].Address))
+	startProcess(w.t, "haproxy", []string{*haproxyProgram, "-db", "-f", file}).awaitListening(address)
+	return address
+}
+
+// startExpress starts Express with compression in front of the first router, and returns its address.
+func (w *world) startExpress() string {
+	w.t.Helper()
+	port := w.freePort()
+	address := net.JoinHostPort(w.ip, port)
+	startProcess(w.t, "express", []string{"node", "express/server.js", "http://" + w.replicas[0].Address, w.ip, port}).awaitListening(address)
+	return address
+}
+
+func (w *world) freePort() string {
+	w.t.Helper()
+	ports, err := testport.List(1)
+	must(w.t, err)
+	return strconv.Itoa(ports[0])
+}
+
+func (p *process) awaitListening(address string) {
+	p.t.Helper()
+	eventually(p.t, p.name+" to listen", func() bool {
+		if !p.running() {
+			p.t.Fatalf("%s has exited", p.name)
+		}
+		conn, err := net.Dial("tcp", address)
+		return err == nil && conn.Close() == nil
+	})
+}

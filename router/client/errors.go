@@ -61,8 +61,6 @@ type Error struct {
 	blamesCallee bool
 	// noLease is set if a REGISTER has ended in this error, and the session can have no lease of the procedure.
 	noLease bool
-	// backOff is set if a call has ended in this error, and the router asks for longer pauses between its repeats.
-	backOff bool
 }
 
 // Is reports whether target is an [*Error] with the same URI, or is [ErrNotExecuted] and the call was not executed.
@@ -111,7 +109,6 @@ func (s *session) answerError(m *wamp.Message) error {
 		return err
 	}
 	e.blamesCallee = blamesCallee(e.URI)
-	e.backOff, _ = m.Dict.Bool(refusals.BackOff)
 	markable := s.abilities.MarksRefusals && refusals.HasURI(e.URI) || s.abilities.MarksTimeouts && e.URI == wamp.ErrTimeout
 	e.notExecuted = markable && e.Kwargs[refusals.Mark] == true
 	return err

@@ -20,9 +20,6 @@ const (
 	// firstRetryPause and maxRetryPause bound the back-off between two attempts of a call.
 	firstRetryPause = 20 * time.Millisecond
 	maxRetryPause   = 500 * time.Millisecond
-	// firstDeclinedPause and maxDeclinedPause bound it after refusals.BackOff, since each attempt visits all callees.
-	firstDeclinedPause = 100 * time.Millisecond
-	maxDeclinedPause   = time.Second
 	// maxTimeoutGrace bounds how long a call waits beyond its Timeout for the router's error.
 	maxTimeoutGrace = time.Second
 )
@@ -97,8 +94,6 @@ func (a *attempts) run(ctx context.Context) (*Result, error) {
 		lastRepeat = time.Now().Add(defaultRetryTime)
 	}
 	backoff := firstRetryPause
-	declinedBackoff := firstDeclinedPause
-	declinedLimit := time.Until(lastRepeat) / 10 // so that a call with a near deadline still has time to run
 	for {
 		s, err := a.connect(ctx, lastRepeat)
 		if err != nil {
@@ -119,11 +114,6 @@ func (a *attempts) run(ctx context.Context) (*Result, error) {
 		wait := backoff/2 + mathrand.N(backoff/2)
 		if time.Until(lastRepeat) < wait+firstRetryPause {
 			return nil, err
-		}
-		if answer, ok := errors.AsType[*Error](err); ok && answer.backOff {
-			longer := declinedBackoff - mathrand.N(declinedBackoff/5)
-			wait = max(wait, min(longer, declinedLimit, time.Until(lastRepeat)-firstDeclinedPause))
-			declinedBackoff = min(4*declinedBackoff, maxDeclinedPause)
 		}
 		if !pause(ctx, wait) {
 			return nil, ctx.Err()

@@ -30,11 +30,6 @@ const OPTIONS = ['kwargs', 'idempotent', 'timeout', 'transactionHash', 'signal',
 const DEFAULT_TIMEOUT = 10_000;
 const FIRST_BACKOFF = 20;
 const MAX_BACKOFF = 500;
-// The pauses are longer if the router asks for that with x_back_off, since each attempt visits all callees.
-const FIRST_DECLINED_BACKOFF = 100;
-const MAX_DECLINED_BACKOFF = 1000;
-// A longer pause takes at most this part of the call's timeout, so that the call still has time to run.
-const MAX_DECLINED_SHARE = 0.1;
 // A repeat with less time than this would turn a refusal into a timeout, which says less.
 const MIN_ATTEMPT = 100;
 // The router's timeout error tells whether the call was executed, so the package's own timer is later: by a quarter of the
@@ -57,10 +52,7 @@ class Call {
   #routingKey;
   #discloseMe;
   #deadline = Infinity;
-  /** The last refusal asks for a longer pause. */
-  #backsOff = false;
   #backoff = FIRST_BACKOFF;
-  #declinedBackoff = FIRST_DECLINED_BACKOFF;
   /** A call that has delivered a partial result is never repeated: the caller would get that result twice. */
   #progressed = false;
   /** The attempt that is under way. @type {{session: Session | LocalSession, request: Request} | undefined} */
@@ -135,7 +127,6 @@ class Call {
           const repeat = this.#mayRepeat(error, session.abilities.x_marks_refusals === true);
           if (failure && !failure.notExecuted) error.notExecuted = false; // an earlier attempt may have been executed
           failure = error;
-          this.#backsOff = this.#open?.request.errorDetails?.x_back_off === true;
           ending = this.#open?.request.handedBack || this.#open?.request.unsent ? session : undefined;
           const moved = ending && 'moving' in session && session.moving;
           if (repeat && moved && repeatUntil === Infinity) continue;
@@ -191,10 +182,7 @@ class Call {
   #nextPause() {
     const pause = this.#backoff * (1 - Math.random() / 2);
     this.#backoff = Math.min(2 * this.#backoff, MAX_BACKOFF);
-    if (!this.#backsOff) return pause;
-    const longer = this.#declinedBackoff * (1 - Math.random() / 5);
-    this.#declinedBackoff = Math.min(4 * this.#declinedBackoff, MAX_DECLINED_BACKOFF);
-    return Math.max(pause, Math.min(longer, this.#timeout * MAX_DECLINED_SHARE));
+    return pause;
   }
 
   /**

@@ -58,48 +58,16 @@ test('GOODBYE repeats calls in order and before new ones', async (t) => {
   await answerInOrder(next, 0);
 });
 
-test('the pauses are longer while all callees decline', async (t) => {
-  const { service, join } = await setUp(t);
-  const peer = await join();
-  const result = service.call('com.p', [], { timeout });
-  let [, request] = await peer.expect(CALL);
-  for (const least of [75, 300]) {
-    const refused = performance.now();
-    peer.send(ERROR, CALL, request, { x_back_off: true }, 'wamp.error.no_available_callee', [], REFUSED);
-    [, request] = await peer.expect(CALL);
-    assert.ok(performance.now() - refused >= least);
-  }
-  peer.send(RESULT, request, {});
-  await result;
-});
-
-test('the pauses stay short unless the router asks for longer ones', async (t) => {
+test('the pauses stay short although a router asks for longer ones', async (t) => {
   const { service, join } = await setUp(t);
   const peer = await join();
   const result = service.call('com.p', [], { timeout });
   const [, request] = await peer.expect(CALL);
   t.mock.method(Math, 'random', () => 0);
   const timers = t.mock.method(globalThis, 'setTimeout');
-  peer.send(ERROR, CALL, request, {}, 'wamp.error.no_available_callee', [], REFUSED);
+  peer.send(ERROR, CALL, request, { x_back_off: true }, 'wamp.error.no_available_callee', [], REFUSED);
   await Promise.all([result, peer.answer('com.p')]);
   assert.ok(timers.mock.calls.some((call) => call.arguments[1] === 20));
-});
-
-test('the pauses leave a declined call time to run', async (t) => {
-  const { service, join } = await setUp(t);
-  const peer = await join();
-  const now = Math.ceil(performance.now());
-  t.mock.method(performance, 'now', () => now);
-  const result = service.call('com.p', [], { timeout: 2000 });
-  let [, request] = await peer.expect(CALL);
-  const timers = t.mock.method(globalThis, 'setTimeout');
-  for (let n = 0; n < 2; n++) {
-    peer.send(ERROR, CALL, request, { x_back_off: true }, 'wamp.error.no_available_callee', [], REFUSED);
-    [, request] = await peer.expect(CALL);
-  }
-  peer.send(RESULT, request, {});
-  await result;
-  assert.ok(timers.mock.calls.some((call) => call.arguments[1] === 200));
 });
 
 test('a move does not start the time for repeats', async (t) => {

@@ -7,11 +7,6 @@ from unittest import mock
 from .router import CALL, ERROR, EVENT, GOODBYE, RESULT, Peer, RouterTest, soon
 
 REFUSED = {"refused_by_router": True}
-BACK_OFF = {"x_back_off": True}
-
-
-async def decline(peer: Peer, details: dict[str, bool]) -> None:
-    peer.send(ERROR, CALL, (await peer.expect(CALL))[1], details, "wamp.error.no_available_callee", [], REFUSED)
 
 
 class RepeatTest(RouterTest):
@@ -59,43 +54,19 @@ class RepeatTest(RouterTest):
         old.send(GOODBYE, {}, "wamp.close.drained")
         await self.answer_in_order(await self.welcome(), 0)
 
-    async def test_pauses_grow_to_a_second_while_all_callees_decline(self) -> None:
+    async def test_pauses_stay_short_although_a_router_asks_for_longer_ones(self) -> None:
         peer = await self.join()
         await soon(self.service.ready())
+        limits = [0.02, 0.04, 0.08, 0.16, 0.32, 0.5, 0.5]
         with mock.patch("wamp_service._calls.asyncio", wraps=asyncio, sleep=mock.AsyncMock()) as patched:
             call = asyncio.create_task(self.service.call("com.p", timeout=600))
-            for _ in range(5):
-                await decline(peer, BACK_OFF)
+            for _ in limits:
+                request = (await peer.expect(CALL))[1]
+                peer.send(ERROR, CALL, request, {"x_back_off": True}, "wamp.error.no_available_callee", [], REFUSED)
             peer.send(RESULT, (await peer.expect(CALL))[1], {})
             await soon(call)
-        for pause, most in zip(patched.sleep.await_args_list, [0.1, 0.4, 1, 1, 1], strict=True):
-            self.assertTrue(0.8 * most <= pause.args[0] <= most, pause)
-
-    async def test_pauses_stay_short_unless_the_router_asks_for_longer_ones(self) -> None:
-        peer = await self.join()
-        await soon(self.service.ready())
-        with mock.patch("wamp_service._calls.asyncio", wraps=asyncio, sleep=mock.AsyncMock()) as patched:
-            call = asyncio.create_task(self.service.call("com.p", timeout=600))
-            await decline(peer, {})
-            peer.send(RESULT, (await peer.expect(CALL))[1], {})
-            await soon(call)
-        self.assertLessEqual(patched.sleep.await_args.args[0], 0.02)
-
-    async def test_pauses_leave_a_declined_call_time_to_run(self) -> None:
-        peer = await self.join()
-        await soon(self.service.ready())
-        with (
-            mock.patch("wamp_service._calls.asyncio", wraps=asyncio, sleep=mock.AsyncMock()) as patched,
-            mock.patch("wamp_service._calls.time") as clock,
-        ):
-            clock.monotonic.return_value = 0
-            patched.get_running_loop.return_value = mock.Mock()  # no timer ends an attempt
-            call = asyncio.create_task(self.service.call("com.p", timeout=2))
-            for _ in range(3):
-                await decline(peer, BACK_OFF)
-            peer.send(RESULT, (await peer.expect(CALL))[1], {})
-            await soon(call)
-        self.assertLessEqual(patched.sleep.await_args.args[0], 0.2)
+        for pause, most in zip(patched.sleep.await_args_list, limits, strict=True):
+            self.assertTrue(most / 2 <= pause.args[0] <= most, pause)
 
     async def test_move_does_not_start_the_time_for_repeats(self) -> None:
         old = await self.join()

@@ -25,11 +25,6 @@ DEFAULT_TIMEOUT = 10.0
 FINAL_REFUSAL = "final_refusal"
 _FIRST_BACKOFF = 0.02
 _MAX_BACKOFF = 0.5
-# The pauses are longer if the router asks for that with x_back_off, since each attempt visits all callees.
-_FIRST_DECLINED_BACKOFF = 0.1
-_MAX_DECLINED_BACKOFF = 1.0
-# A longer pause takes at most this part of the call's timeout, so that the call still has time to run.
-_MAX_DECLINED_SHARE = 0.1
 # A repeat with less time than this would turn a refusal into a timeout, which says less.
 _MIN_ATTEMPT = 0.1
 # The router's timeout error tells whether the call was executed, so the package's own timer is later: by a quarter of
@@ -70,9 +65,7 @@ class Call:
         self._timer: asyncio.TimerHandle | None = None  # ends the open attempt
         self._open: tuple[Session | LocalSession, Request] | None = None  # the attempt that is under way
         self._ending: Session | None = None  # the session that has handed the last attempt back
-        self._backs_off = False  # the last refusal asks for a longer pause
         self._backoff = _FIRST_BACKOFF
-        self._declined_backoff = _FIRST_DECLINED_BACKOFF
 
     async def perform(self, connection: Connection, local: Callable[[str], LocalSession | None]) -> Any:
         """Returns the result. An attempt goes to the routers unless local returns a session for its URI."""
@@ -133,10 +126,6 @@ class Call:
         """Returns the seconds between a failed attempt and the next one."""
         pause = self._backoff * random.uniform(0.5, 1)
         self._backoff = min(2 * self._backoff, _MAX_BACKOFF)
-        if self._backs_off:
-            longer = self._declined_backoff * random.uniform(0.8, 1)
-            pause = max(pause, min(longer, (self._timeout or math.inf) * _MAX_DECLINED_SHARE))
-            self._declined_backoff = min(4 * self._declined_backoff, _MAX_DECLINED_BACKOFF)
         return pause
 
     def _may_repeat(self, error: CallError, abilities: Mapping[str, Any]) -> bool:
@@ -158,7 +147,6 @@ class Call:
             try:
                 return value_of(await request.answer)
             except CallError as error:
-                self._backs_off = (request.error_details or {}).get("x_back_off") is True
                 if isinstance(session, Session) and session.has_handed_back(request, error):
                     self._ending = session
                 raise

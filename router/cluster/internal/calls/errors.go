@@ -71,28 +71,9 @@ func (x *Router) failDrained(r *routing) {
 	r.fail(wamp.ErrNoAvailableCallee, fmt.Sprintf("every instance that has registered %q is drained (spec.traffic)", x.procedureName(r)))
 }
 
-// backOffDetails has refusals.BackOff. It is never modified.
-var backOffDetails = wamp.MustDict(wamp.MessagePack, map[string]any{refusals.BackOff: true})
-
 // failNoneAvailable answers a call because all callees have refused it.
 func (x *Router) failNoneAvailable(r *routing) {
-	const uri = wamp.ErrNoAvailableCallee
-	text := fmt.Sprintf("every callee of %q answered that it is not available", x.procedureName(r))
-	if r.lost > 0 || !declaresConcurrency(x.table, r.procedure) {
-		r.fail(uri, text)
-		return
-	}
-	r.caller.Answer(&Answer{Via: r.via, Error: uri, Details: backOffDetails, Payload: refusals.Payload(uri, text)})
-}
-
-// declaresConcurrency reports whether a procedure has a declared limit of concurrency.
-func declaresConcurrency(table *registry.Table, procedure wamp.ID) bool {
-	p, ok := table.Procedures.Get(procedure)
-	if !ok {
-		return false
-	}
-	d := table.Declaration(p.Key)
-	return d != nil && (d.Concurrency > 0 || d.Pool.InstanceConcurrency > 0)
+	r.fail(wamp.ErrNoAvailableCallee, fmt.Sprintf("every callee of %q answered that it is not available", x.procedureName(r)))
 }
 
 // failTimeout answers a call that has waited too long.

@@ -24,10 +24,6 @@ const (
 	CrossbarOverloaded = "crossbar.error.max_concurrency_reached"
 	// SessionEnds is the text for a call that is refused because the router ends the session of its caller.
 	SessionEnds = "the call was not executed because the router ends this session: repeat it in the next one"
-	// BackOff is the entry of ERROR.Details that asks for longer pauses between the repeats of a call. Its value is true.
-	// It is set if all callees have declined although the procedure has a declared limit of concurrency. Without a limit,
-	// callees may decline because they are busy, and longer pauses would leave them idle while calls run out of time.
-	BackOff = "x_back_off"
 	// causeKey is the keyword argument that has the URI of a refusal which a callee has passed on.
 	causeKey = "cause"
 )

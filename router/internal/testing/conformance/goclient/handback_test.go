@@ -203,39 +203,28 @@ func TestCallerWithoutTheFeatureKeepsItsWaitingCalls(t *testing.T) {
 	})
 }
 
-// Workers without a declared limit may decline because they are busy. Longer pauses would leave them idle, and fail a batch.
-func TestCallPausesLongerWhenAllWorkersDeclineBelowTheirLimit(t *testing.T) {
+// Workers may decline below their declared limit because they are busy. Long pauses would leave them idle, and fail a batch.
+func TestPausesStayShortWhenAllWorkersDecline(t *testing.T) {
 	t.Parallel()
-	for name, test := range map[string]struct {
-		limit       string
-		least, most int // attempts
-	}{
-		"concurrency":         {limit: ", concurrency: 2", least: 11, most: 17},
-		"instanceConcurrency": {limit: ", instanceConcurrency: 2", least: 11, most: 17},
-		"no limit":            {least: 22, most: 45},
-	} {
-		t.Run(name, func(t *testing.T) {
-			documents := routertest.OpenRealm + routertest.Service("jobs", "invoke: roundrobin, reroute: true"+test.limit)
-			routertest.Run(t, routertest.Config{Replicas: 2, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
-				attempts := make(chan time.Time, 100)
-				register(t, dial(t, virtual(c, 0)), "jobs.work", func(context.Context, *client.Invocation) (any, error) {
-					attempts <- time.Now()
-					return nil, client.ErrUnavailable
-				})
-				for router := range c.Size() {
-					_, err := dial(t, virtual(c, router)).Call(t.Context(), "jobs.work", client.CallOptions{Retry: true})
-					if !errors.Is(err, client.ErrNoAvailableCallee) || len(attempts) < test.least || len(attempts) > test.most {
-						t.Fatalf("got %v after %d attempts, want no_available_callee after %d to %d", err, len(attempts), test.least, test.most)
-					}
-					for previous := <-attempts; len(attempts) > 0; {
-						next := <-attempts
-						if pause := next.Sub(previous); pause > time.Second+50*time.Millisecond {
-							t.Errorf("the client has paused for %v", pause)
-						}
-						previous = next
-					}
-				}
+	for _, limit := range []string{"", ", concurrency: 2", ", instanceConcurrency: 2"} {
+		documents := routertest.OpenRealm + routertest.Service("jobs", "invoke: roundrobin, reroute: true"+limit)
+		routertest.Run(t, routertest.Config{Replicas: 2, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+			var attempts atomic.Int32
+			register(t, dial(t, virtual(c, 0)), "jobs.work", func(context.Context, *client.Invocation) (any, error) {
+				attempts.Add(1)
+				return nil, client.ErrUnavailable
 			})
+			for router := range c.Size() {
+				_, err := dial(t, virtual(c, router)).Call(t.Context(), "jobs.work", client.CallOptions{Retry: true})
+				if n := attempts.Swap(0); !errors.Is(err, client.ErrNoAvailableCallee) || n < 22 || n > 45 {
+					t.Errorf("%q: got %v after %d attempts, want no_available_callee after 22 to 45", limit, err, n)
+				}
+				caller := c.Join(router)
+				if refusal := wamptest.Receive(t, caller.StartCall("jobs.work")); !refusal.Dict.Empty() {
+					t.Errorf("%q: the refusal has details, on which released clients may pause longer", limit)
+				}
+				attempts.Store(0)
+			}
 		})
 	}
 }

@@ -363,7 +363,7 @@ export class Service<out Api = any> {
   onState(listener: StateListener): () => void;
   /**
    * Runs a step in the present session and in each new one, until the returned function is called. A step that fails is
-   * logged and repeated.
+   * logged and repeated. The calls that a move repeats wait up to 1 s for the steps.
    */
   onSession(step: () => unknown): () => void;
 

@@ -46,8 +46,9 @@ func (c *Client) Call(ctx context.Context, procedure string, args ...any) (_ *Re
 
 // Go calls a procedure without waiting for its result, which done gets, or the error. It is for programs with many
 // calls in flight, and costs less than Call in a goroutine of its own. Go waits only while the client is not
-// connected, or the connection takes no more. Progressive results are for Call alone. A call with [CallOptions] takes a
-// goroutine, and is not ordered with other calls. All others keep their order, also when the client leaves a stopping router.
+// connected, earlier calls have yet to be repeated, or the connection takes no more. Progressive results are for Call alone.
+// A call with [CallOptions] takes a goroutine, and is not ordered with other calls. All others of a procedure keep their order,
+// also when the client leaves a stopping router.
 func (c *Client) Go(ctx context.Context, done func(*Result, error), procedure string, args ...any) {
 	what, err := sortedForCall(args)
 	if err != nil {
@@ -59,6 +60,7 @@ func (c *Client) Go(ctx context.Context, done func(*Result, error), procedure st
 		done = endingSpan(c.startSending(ctx, Operation{URI: procedure}, &what), done)
 	}
 	if what.call != nil {
+		what.ofOnConnect = c.inOnConnect()
 		go c.finishWithOptions(ctx, done, procedure, what)
 		return
 	}
@@ -96,6 +98,7 @@ type waiter struct {
 	ready    chan struct{}
 	progress Progress
 	policy   repeatPolicy
+	uri      string
 	// bind is called with the id of REGISTERED or SUBSCRIBED, before anything else is read.
 	bind func(id wamp.ID)
 
@@ -140,7 +143,7 @@ func (w *waiter) answered(s *session, request wamp.ID, m *wamp.Message, err erro
 	}
 	var position *repeat
 	if s.handsBack(m, err, w.policy) {
-		position = s.addRepeat(request)
+		position = s.addRepeat(request, w.uri)
 		err = errGone
 	}
 	w.mu.Lock()
@@ -225,7 +228,7 @@ func (s *session) cancel(call wamp.ID) {
 // ask makes a request and waits for its answer. Requests that no router has begun are made again.
 func (c *Client) ask(ctx context.Context, o order, what *content, bind func(*session, wamp.ID)) (*waiter, error) {
 	for {
-		s, err := c.sessionFor(ctx, ctx, what)
+		s, err := c.sessionFor(ctx, ctx, o, what)
 		if err != nil {
 			return nil, err
 		}
@@ -245,6 +248,7 @@ func (s *session) ask(ctx context.Context, o order, what *content, bind func(*se
 		w = &waiter{ready: make(chan struct{}, 1), progress: what.progress}
 	}
 	w.policy = what.policy
+	w.uri = o.uri
 	if bind != nil {
 		w.bind = func(id wamp.ID) { bind(s, id) }
 	}
@@ -356,7 +360,7 @@ func (a *async) watched(s *session) {
 func (a *async) start() {
 	o := order{what: wamp.Call, uri: a.procedure}
 	for {
-		s, err := a.c.sessionFor(a.ctx, a.ctx, &a.what)
+		s, err := a.c.sessionFor(a.ctx, a.ctx, o, &a.what)
 		if err == nil {
 			if a.ctx.Done() != nil {
 				a.watched(s)
@@ -396,7 +400,7 @@ func (a *async) answered(s *session, request wamp.ID, m *wamp.Message, err error
 	}
 	switch {
 	case s.handsBack(m, err, a.what.policy):
-		a.what.repeat = s.addRepeat(request)
+		a.what.repeat = s.addRepeat(request, a.procedure)
 		go a.start()
 		return true
 	case err != nil:

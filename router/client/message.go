@@ -216,6 +216,8 @@ type content struct {
 	policy  repeatPolicy
 	// repeat is set from when a session has handed the call back until it is sent again.
 	repeat *repeat
+	// ofOnConnect marks a call that Config.OnConnect has made with Go, and that another goroutine sends.
+	ofOnConnect bool
 }
 
 // sortedForCall is sorted for the arguments of a call.

@@ -33,7 +33,7 @@ func (c *Client) Publish(ctx context.Context, topic string, args ...any) (err er
 		return err
 	}
 	for {
-		s, err := c.sessionFor(ctx, ctx, &what)
+		s, err := c.sessionFor(ctx, ctx, o, &what)
 		if err != nil {
 			return err
 		}

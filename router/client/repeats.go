@@ -13,7 +13,7 @@ import (
 // A router that ends a session hands back the calls that have reached no callee: with an ERROR, or by leaving them
 // without an answer at GOODBYE. The goroutine that reads the connection lists each as a repeat of that session. The next
 // session gives the repeats their turns, one at a time and in the order of their request ids. New calls and events wait
-// until that is over (P7).
+// until that is over (P7), unless the session has a hold.
 
 // repeatPolicy selects the calls that are repeated in the next session.
 type repeatPolicy uint8
@@ -30,6 +30,7 @@ const (
 type repeat struct {
 	from    *session
 	request wamp.ID
+	uri     string
 	// turn gets the next session when the earlier repeats have been sent.
 	turn chan *session
 	done chan struct{}
@@ -54,13 +55,13 @@ func (s *session) handsBack(m *wamp.Message, err error, policy repeatPolicy) boo
 
 // addRepeat lists a call that the session has handed back. It returns nil if the next session has already taken the list.
 // The call is then repeated like a new one.
-func (s *session) addRepeat(request wamp.ID) *repeat {
+func (s *session) addRepeat(request wamp.ID, uri string) *repeat {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.repeatsTaken {
 		return nil
 	}
-	r := &repeat{from: s, request: request, turn: make(chan *session, 1), done: make(chan struct{})}
+	r := &repeat{from: s, request: request, uri: uri, turn: make(chan *session, 1), done: make(chan struct{})}
 	s.repeats = append(s.repeats, r)
 	return r
 }
@@ -87,11 +88,19 @@ func (s *session) takeRepeats() []*repeat {
 
 // replace makes requests go to the session next, beginning with the repeats of old.
 func (c *Client) replace(old, next *session) {
+	next.hold = c.holdAfter(old)
 	next.repeated = make(chan struct{})
 	next.repeating.Store(true)
 	c.use(next)
 	go func() {
-		for _, r := range old.takeRepeats() {
+		repeats := old.takeRepeats()
+		if next.hold != nil {
+			next.hold.list(repeats)
+		}
+		for _, r := range repeats {
+			if next.hold != nil {
+				next.hold.await(r.request)
+			}
 			r.turn <- next
 			<-r.done
 		}
@@ -102,7 +111,7 @@ func (c *Client) replace(old, next *session) {
 
 // sessionFor returns the session for a call or an event, when all that must precede it has been sent. connecting limits
 // the wait for a connection, and must end with ctx. Unless there is an error, session.ship or endRepeat must follow.
-func (c *Client) sessionFor(ctx, connecting context.Context, what *content) (*session, error) {
+func (c *Client) sessionFor(ctx, connecting context.Context, o order, what *content) (*session, error) {
 	if what.repeat != nil {
 		s, err := what.repeat.awaitTurn(ctx, connecting)
 		if err != nil {
@@ -114,13 +123,33 @@ func (c *Client) sessionFor(ctx, connecting context.Context, what *content) (*se
 	if err != nil || !s.repeating.Load() {
 		return s, err
 	}
+	return s, s.awaitRepeats(ctx, o, what)
+}
+
+// awaitRepeats returns when a new request may be sent in a session that has repeats.
+func (s *session) awaitRepeats(ctx context.Context, o order, what *content) error {
+	if s.hold != nil {
+		if err := s.c.await(ctx, s.hold.listed); err != nil {
+			return err
+		}
+		if o.what != wamp.Call || !s.hold.uris[o.uri] || what.ofOnConnect || s.c.inOnConnect() {
+			return nil
+		}
+		stop := s.hold.limit(ctx, wamp.MaxID)
+		defer stop()
+	}
+	return s.c.await(ctx, s.repeated)
+}
+
+// await waits until done is closed. It returns an error if ctx ends first, or the client is closed.
+func (c *Client) await(ctx context.Context, done <-chan struct{}) error {
 	select {
-	case <-s.repeated:
-		return s, nil
+	case <-done:
+		return nil
 	case <-ctx.Done():
-		return nil, ctx.Err()
+		return ctx.Err()
 	case <-c.ctx.Done():
-		return nil, ErrClosed
+		return ErrClosed
 	}
 }
 
@@ -131,8 +160,13 @@ func (r *repeat) awaitTurn(ctx, connecting context.Context) (*session, error) {
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	if _, err := c.joined(connecting); err != nil {
+	next, err := c.joined(connecting)
+	if err != nil {
 		return nil, err
+	}
+	if next.hold != nil {
+		stop := next.hold.limit(ctx, r.request)
+		defer stop()
 	}
 	select {
 	case s := <-r.turn:
@@ -150,7 +184,7 @@ func (s *session) shipRepeat(ctx context.Context, o order, what *content, r rece
 	what.repeat = nil // beforehand, since the answer may come before ship returns
 	id, err := s.ship(ctx, o, what, r)
 	if errors.Is(err, errGone) {
-		what.repeat = s.addRepeat(wamp.MaxID) // behind the repeats that this session has sent
+		what.repeat = s.addRepeat(wamp.MaxID, o.uri) // behind the repeats that this session has sent
 	}
 	return id, err
 }

@@ -130,7 +130,7 @@ func (a *attempts) connect(ctx context.Context, lastRepeat time.Time) (*session,
 		connecting, cancel = context.WithDeadlineCause(ctx, lastRepeat, errCallTimeout)
 		defer cancel()
 	}
-	s, err := a.c.sessionFor(ctx, connecting, &a.what)
+	s, err := a.c.sessionFor(ctx, connecting, order{what: wamp.Call, uri: a.procedure}, &a.what)
 	if errors.Is(err, context.DeadlineExceeded) && errors.Is(context.Cause(connecting), errCallTimeout) {
 		return nil, timeoutError("not connected to a router")
 	}

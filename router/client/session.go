@@ -49,6 +49,8 @@ type session struct {
 	// repeating is set while the session sends the repeats of the previous one. repeated is closed after that.
 	repeating atomic.Bool
 	repeated  chan struct{}
+	// hold is nil unless the repeats wait for the preparation of this session. It is set before requests go to the session.
+	hold *hold
 
 	mu      sync.Mutex
 	last    wamp.ID

@@ -117,6 +117,9 @@ class Call {
         const patience = repeatUntil < Infinity ? repeatUntil - performance.now() : DEFAULT_TIMEOUT;
         const atOnce = caller.localSession(this.uri) ?? (ending ? undefined : connection.atOnce);
         const session = atOnce ?? (await connection.wait(patience, this.canceled, ticket, ending));
+        if (session && 'hold' in session && session.hold.delays(this.uri, Boolean(ending))) {
+          await session.hold.wait(this.uri, this.#deadline, this.canceled);
+        }
         if (this.canceled.isSet) throw this.reason;
         if (!session) throw failure ?? notConnected(connection.failure, connection.refusal);
         const sent = failure ? performance.now() : 0;

@@ -5,6 +5,7 @@
 // The successor joins first. The router answers prepare_move when the old session has no lease and only Overlap invocations, and
 // move when its calls and events have reached their receivers. New requests wait for that answer, and so keep their order.
 // The router hands back the calls that still wait for a callee. Their older tickets put them before the new requests.
+// They then wait for the preparation of the successor: see hold.js.
 'use strict';
 const { text } = require('./errors');
 const { Flag, waitAny } = require('./flag');
@@ -227,10 +228,12 @@ class Connection {
     this.#settings.logger.info(`connected to ${session.address}`);
     this.#logged.clear();
     this.#refusals.clear();
+    if (this.#session?.moving) session.hold.begin();
     this.#session = session;
     this.line.wake();
     const moving = this.#move(session);
     await this.#serve(session).catch((error) => session.end(text(error)));
+    session.hold.end();
     await waitAny([session.retired]);
     if (session.ended.isSet) this.#fail(session.address, session.cause);
     const successor = await moving;

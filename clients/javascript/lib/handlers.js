@@ -123,7 +123,7 @@ class Handlers {
     let backoff = FIRST_STEP_BACKOFF;
     while (this.#declared.steps.has(step) && !session.retired.isSet && !stopping.isSet) {
       try {
-        await step.run.call(null);
+        await session.hold.runExempt(() => step.run.call(null));
         return;
       } catch (error) {
         logger.error(`a step of onSession failed; next attempt in ${backoff / 1000} s: ${trace(error)}`);
@@ -144,6 +144,7 @@ class Handlers {
     let announced = false;
     /** @type {Refusals} */
     const refusals = new WeakMap();
+    if (this.#declared.steps.size + this.procedures.size + this.#topics.size === 0) session.hold.end(); // before any call meets it
     while (!stopping.isSet && !session.retired.isSet) {
       const missing = this.#missing(session); // it reads session.revoked
       session.revoked.clear();
@@ -187,7 +188,8 @@ class Handlers {
     if (this.#answered === session || session.retired.isSet) return;
     this.#answered = session;
     this.#onAnswered();
-    for (const step of [...this.#declared.steps]) void this.#runStep(step, session);
+    const steps = [...this.#declared.steps].map((step) => this.#runStep(step, session));
+    void Promise.all(steps).then(() => session.hold.end());
   }
 
   /**

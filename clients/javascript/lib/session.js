@@ -5,6 +5,7 @@
 'use strict';
 const { CallError, NO_AVAILABLE_CALLEE, NoTokenError, PayloadError, SessionLostError, TIMEOUT, UNAVAILABLE, text } = require('./errors');
 const { Flag } = require('./flag');
+const { Hold } = require('./hold');
 const { decode, encode } = require('./json');
 const messages = require('./messages');
 const { platform } = require('./node/index');
@@ -89,6 +90,8 @@ class Session {
   invited = new Flag();
   /** The last step of the move has begun, so the router would refuse a new request. */
   moving = false;
+  /** It begins only in the session that follows a move. */
+  hold = new Hold();
   /** The program has used this session through Autobahn. */
   shared = false;
   /** The router has removed an entry of callees or subscribers. */

@@ -104,6 +104,8 @@ class Call:
             session = at_once or await connection.wait(patience, ticket, self._ending)
             if not session:
                 raise failure or connection.not_connected()
+            if isinstance(session, Session) and session.hold.delays(self.uri, self._ending is not None):
+                await session.hold.wait(self.uri, self._deadline)
             sent = time.monotonic()
             try:
                 return await self._attempt(session, options)

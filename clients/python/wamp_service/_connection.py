@@ -4,6 +4,7 @@ One session is current: it gets all new requests, and has the registrations, sub
 stops announces that to a session with open calls. The connection then moves: it opens a successor at another router,
 and makes it current when the old router agrees. The old session stays open for the answers to its calls.
 Its router hands back those that still wait for a callee, and their older tickets put them before new requests.
+They then wait for the preparation of the successor: see _hold.
 """
 
 import asyncio
@@ -256,14 +257,17 @@ class Connection:
         log.info("connected to %s", session.address)
         self._logged.clear()
         self._refusals.clear()
+        if self._session and self._session.moving:
+            session.hold.begin()
         self._session = session
         self._successor = None
-        self._wake()
         work = [self._serve(session), self._move(session), renew_token(session, self._settings.login)]
         tasks = [asyncio.create_task(coroutine) for coroutine in work]
+        self._wake()  # afterwards, so that serve can end a needless hold before any call meets it
         try:
             await session.retired.wait()
         finally:
+            session.hold.end()
             await cancel(*tasks)
 
     async def _move(self, old: Session) -> None:

@@ -264,6 +264,9 @@ class Run:
         refusals: dict[Procedure | Topic, str] = {}  # the URI of each handler's last refusal
         stepping = None
         announced = False
+        prepares = self._declarations.steps or self._procedures or self.subscriptions.topic_count
+        if self.stopping.is_set() or not prepares:
+            session.hold.end()
         try:
             while not self.stopping.is_set():
                 missing = self._missing(session)  # it reads session.revoked
@@ -276,7 +279,7 @@ class Run:
                 self._offer(session, refusals)
                 if not stepping:
                     self.status.set("ready")
-                    stepping = asyncio.create_task(self._run_steps())
+                    stepping = asyncio.create_task(self._run_steps(session))
                     self.steps.add(stepping)
                     stepping.add_done_callback(self.steps.discard)
                 if not self._missing(session):
@@ -300,13 +303,15 @@ class Run:
             if stepping and stepping in self.steps:
                 stepping.cancel()  # not awaited: a step in a thread must not delay the next session
 
-    async def _run_steps(self) -> None:
+    async def _run_steps(self, session: Session) -> None:
         """Runs the steps of on_session in their order, and repeats one that fails."""
+        session.hold.exempt_context()
         for step in self._declarations.steps:
             backoff = _FIRST_BACKOFF
             while not self.stopping.is_set() and not await self._try_step(step):
                 await wait_any(self.stopping, timeout=backoff)
                 backoff = min(2 * backoff, _MAX_STEP_BACKOFF)
+        session.hold.end()
 
     async def _try_step(self, step: Callable[[], Any]) -> bool:
         try:

@@ -248,7 +248,7 @@ class Service:
     def on_session(self, step: Step) -> Step:
         """Runs step() in each new session, after its registrations and subscriptions. A step that fails is repeated.
 
-        An async step is canceled when its session ends.
+        An async step is canceled when its session ends. The calls that a move repeats wait up to 1 s for the steps.
         """
         self._wamp_service.check_not_started()
         self._wamp_service.declared.steps.append(step)

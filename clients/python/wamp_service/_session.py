@@ -17,6 +17,7 @@ from autobahn.wamp.types import ComponentConfig
 
 from . import _json
 from ._errors import AUTHENTICATION_FAILED, TIMEOUT, UNAVAILABLE, CallError, PayloadError, SessionLostError
+from ._hold import Hold
 from ._json import Message
 from ._login import TokenFunction, fetch_token
 from ._settings import Settings
@@ -81,6 +82,7 @@ class Session(ApplicationSession):
         self.joined = asyncio.Event()
         self.router_stops = asyncio.Event()  # the router has asked the session to move
         self.moving = False  # the last step of the move has begun
+        self.hold = Hold()  # it begins only in the session that follows a move
         self.retired = asyncio.Event()  # the session has moved or ended, and takes no more requests
         self.ended = asyncio.Event()
         self.refusal: str | None = None  # the URI with which the router has refused the log-in

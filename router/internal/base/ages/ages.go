@@ -1,7 +1,7 @@
 // Package ages lets the calls that a move hands back keep their age, so that they do not start last in their queue again.
 //
 // The stopping router lists the URI and the age of each such call, and sends the list to the router of the successor. The
-// first calls of the successor inherit these ages, as long as their URIs follow the list. The client never sees the list.
+// first calls of the successor with these URIs inherit the ages, in the order of the list. The client never sees the list.
 // So it gets only the positions that it has given up: each once, for the same URI, and for a short time.
 package ages
 
@@ -83,17 +83,24 @@ func Decode(encoded []byte, now time.Time) (List, error) {
 
 // Take returns when the successor's next call was first made at the stopping router, or the zero time for a new call.
 //
-// A call must not inherit an age above that of an earlier call of its session, which it would then overtake. So Take
-// drops the entries before the one that matches, whose calls the client has given up, and a new call empties the list.
+// A call must not inherit an age above that of an earlier call with its URI, which it would then overtake. So Take drops
+// the entries before the one that matches, whose calls the client has given up. A new call leaves the list as it is, since
+// a client may prepare its session with calls before it sends the repeats.
 func (l *List) Take(uri string, now time.Time) time.Time {
-	at := slices.IndexFunc(l.runs, func(r run) bool { return r.Calls > 0 && string(r.URI) == uri })
-	if at < 0 || now.Sub(l.received) > life {
+	if now.Sub(l.received) > life {
 		l.runs = nil
+	}
+	at := slices.IndexFunc(l.runs, func(r run) bool { return r.Calls > 0 && string(r.URI) == uri })
+	if at < 0 {
 		return time.Time{}
 	}
 	l.runs = l.runs[at:]
+	since := l.received.Add(-l.runs[0].Age)
 	l.runs[0].Calls--
-	return l.received.Add(-l.runs[0].Age)
+	if l.runs[0].Calls == 0 {
+		l.runs = l.runs[1:]
+	}
+	return since
 }
 
 // Empty reports whether Take will return no further age.

@@ -33,7 +33,7 @@ func TestSuccessorGetsOnlyThePositionsOfItsPredecessor(t *testing.T) {
 		{"all calls, and one more", "aabaa", 0, []int{9, 9, 5, 2, 0}},
 		{"the first calls were canceled", "baa", 0, []int{5, 2, 0}},
 		{"another order", "aaab", 0, []int{9, 9, 2, 0}},
-		{"a new call comes first", "ca", 0, []int{0, 0}},
+		{"new calls of another procedure come between", "cacabac", 0, []int{0, 9, 0, 9, 5, 2, 0}},
 		{"too late", "a", life + 1, []int{0}},
 	} {
 		ago := func(seconds time.Duration) time.Time { return sent.Add(-seconds * time.Second) }
@@ -47,6 +47,16 @@ func TestSuccessorGetsOnlyThePositionsOfItsPredecessor(t *testing.T) {
 		if !slices.Equal(got, test.want) {
 			t.Errorf("%s: got the ages %v, want %v", test.name, got, test.want)
 		}
+	}
+}
+
+func TestListEndsWithItsLastCallOrItsLife(t *testing.T) {
+	used := transfer(t, []Call{{"a", sent}})
+	used.Take("a", received)
+	unused := transfer(t, []Call{{"a", sent}})
+	unused.Take("b", received.Add(life+1))
+	if !used.Empty() || !unused.Empty() {
+		t.Errorf("the used list is empty: %t, and the expired one: %t", used.Empty(), unused.Empty())
 	}
 }
 

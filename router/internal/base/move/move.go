@@ -22,7 +22,8 @@
 //
 // With [RepeatFeature], waiting calls do not delay step 4. Step 5 hands back those that have reached no callee: each gets
 // wamp.error.unavailable with [HandedBackKey] before the result. The client repeats them in the successor, in the order in
-// which it made them and before any new call. They keep their age in the queue: see package ages.
+// which it made them and before any new call of their URIs. It may first spend a moment on preparing the successor, also
+// with calls. The repeats keep their age in the queue: see package ages.
 //
 // Without the feature, only a call whose wait spec.queue ends before the router stops does not delay step 4. Step 5 waits
 // a second for such calls, and then refuses them as not executed.

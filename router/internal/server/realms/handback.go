@@ -64,7 +64,7 @@ func (h *handler) receiveAges() {
 	})
 }
 
-// call passes a CALL to the dealer. The first calls of a successor are the repeats of those that were handed back.
+// call passes a CALL to the dealer. The first calls of a successor include the repeats of those that were handed back.
 func (h *handler) call(m *wamp.Message) {
 	s := h.succession
 	if s == nil || s.repeated || strings.HasPrefix(m.URI, "wamp.") {

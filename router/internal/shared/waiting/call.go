@@ -45,7 +45,7 @@ type Call struct {
 	Redelivery bool
 	// Since is when it first waited. It cannot serve as an order: a call that was refused begins to wait after later ones.
 	// It is set before the first Machine.Add only for a call that inherits its age (age.go). No such call is older than an
-	// earlier call of its caller.
+	// earlier call of its caller to the same URI.
 	Since time.Time
 	// Size is its size in bytes. It must not change while the call waits.
 	Size int

@@ -1,0 +1,94 @@
+// Delays the repeats of a move until their new session is prepared.
+//
+// A callee may rely on what a session does first: its registrations, its subscriptions and the steps of onSession. So the
+// repeats wait for these. Later calls of the same URIs wait behind the repeats, unless a step makes them. All other requests
+// pass, since a step may depend on them. A call that cannot wait any longer releases itself and all earlier ones, which keeps
+// their order.
+'use strict';
+const { Flag, waitAny } = require('./flag');
+const { scopes } = require('./scope');
+
+const MAX_HOLD = 1000;
+// A call waits at most this part of its remaining timeout.
+const MAX_SHARE = 0.25;
+
+/** The calls that wait in one session. None does before begin. */
+class Hold {
+  #until = -Infinity;
+  /** Those of the calls that are not released, the oldest first. @type {Set<Flag>} */
+  #turns = new Set();
+  /** The number of calls that have not left wait, by URI. @type {Map<string, number>} */
+  #uris = new Map();
+
+  get #active() {
+    return performance.now() < this.#until;
+  }
+
+  begin() {
+    this.#until = performance.now() + MAX_HOLD;
+  }
+
+  /** Releases all calls. */
+  end() {
+    this.#until = -Infinity;
+    for (const turn of this.#turns) turn.set();
+    this.#turns.clear();
+  }
+
+  /**
+   * Runs a step so that its calls pass. It uses a scope only where that matters, because the first one slows all promises down.
+   * @param {() => unknown} step
+   */
+  runExempt(step) {
+    return this.#active ? scopes.run({ ...scopes.getStore(), exemptFrom: this }, step) : step();
+  }
+
+  /**
+   * Reports whether a call has to wait.
+   * @param {string} uri
+   * @param {boolean} handedBack
+   */
+  delays(uri, handedBack) {
+    if (handedBack && this.#active) return true;
+    return Boolean(this.#uris.get(uri)) && scopes.getStore()?.exemptFrom !== this;
+  }
+
+  /**
+   * Resolves when a call may be sent, and not before the calls that began to wait earlier.
+   * @param {string} uri
+   * @param {number} deadline
+   * @param {Flag} canceled ends the wait
+   */
+  async wait(uri, deadline, canceled) {
+    const now = performance.now();
+    const patience = Math.min(this.#until - now, (deadline - now) * MAX_SHARE);
+    const turn = new Flag();
+    this.#turns.add(turn);
+    this.#count(uri, 1);
+    const timer = patience > 0 ? setTimeout(() => this.#release(turn), patience) : undefined;
+    if (!timer) this.#release(turn);
+    await waitAny([turn, canceled]);
+    clearTimeout(timer);
+    this.#turns.delete(turn);
+    void Promise.resolve().then(() => this.#count(uri, -1)); // right before its task goes on, so that no new call overtakes it
+  }
+
+  /**
+   * @param {string} uri
+   * @param {number} change
+   */
+  #count(uri, change) {
+    this.#uris.set(uri, (this.#uris.get(uri) ?? 0) + change);
+  }
+
+  /** @param {Flag} last */
+  #release(last) {
+    for (const turn of this.#turns) {
+      if (last.isSet) return;
+      this.#turns.delete(turn);
+      turn.set();
+    }
+  }
+}
+
+module.exports = { Hold };

@@ -1,0 +1,131 @@
+// What the repeats of a move wait for in their new session.
+'use strict';
+const assert = require('node:assert/strict');
+const { test } = require('node:test');
+const { CALL, ERROR, EVENT, PUBLISH, PUBLISHED, RESULT, SUBSCRIBE, SUBSCRIBED, setUp } = require('./router');
+
+/** Stops the clock. The timers with the listed delays fire only when the test says so. */
+async function begin(t) {
+  const { service, join, welcome } = await setUp(t, { silenceTimeout: 600_000 });
+  const now = Math.ceil(performance.now());
+  t.mock.method(performance, 'now', () => now);
+  const timers = { 200: [], 800: [], 1000: [] };
+  const setTimer = setTimeout;
+  t.mock.method(globalThis, 'setTimeout', (action, delay) => {
+    timers[delay]?.push(action);
+    return setTimer(action, timers[delay] ? 600_000 : delay).unref();
+  });
+  const calls = [];
+  const world = { service, join, calls, timers, moved: false };
+  /** Begins a call whose argument is its number. */
+  world.call = (uri, options) => calls.push(service.call(uri, [calls.length], { timeout: null, ...options }));
+  world.addSlowStep = () => service.onSession(() => world.moved && new Promise((resolve) => (world.endStep = resolve)));
+
+  /** Hands all calls back, and returns the successor. The URIs in during are called in the last step. */
+  world.move = async (old, ...during) => {
+    const requests = [];
+    while (requests.length < calls.length) requests.push((await old.expect(CALL))[1]);
+    old.send(EVENT, 2 ** 53, 1, { topic: 'wamp.session.on_stop' });
+    const next = await welcome();
+    await old.answer('wamp.session.prepare_move');
+    const move = await old.expect(CALL, 'wamp.session.move');
+    world.moved = true;
+    for (const uri of during) world.call(uri);
+    for (const request of requests) old.send(ERROR, CALL, request, {}, 'wamp.error.unavailable', [], { refused_by_router: true });
+    old.send(RESULT, move[1], {});
+    return next;
+  };
+
+  /** Checks that an event is the next message. */
+  world.expectSilence = async (peer) => {
+    const published = service.publish('com.t');
+    peer.send(PUBLISHED, (await peer.expect(PUBLISH))[1], 1);
+    await published;
+  };
+  return world;
+}
+
+/** Answers the next messages, which must be calls with these arguments. */
+async function answer(peer, ...args) {
+  for (const argument of args) assert.deepEqual(await peer.answer(), [argument]);
+}
+
+test('repeats follow subscriptions and registrations', async (t) => {
+  const { service, join, call, calls, move, expectSilence } = await begin(t);
+  service.subscribe('com.t', () => {});
+  service.procedure('com.q', () => {});
+  const old = await join();
+  await old.acceptSubscription(1);
+  await old.acceptRegistration();
+  call('com.p');
+  const next = await move(old);
+  const subscribe = await next.expect(SUBSCRIBE);
+  await next.acceptRegistration();
+  await expectSilence(next);
+  next.send(SUBSCRIBED, subscribe[1], 1);
+  await answer(next, 0);
+  await calls[0];
+});
+
+test('only later calls of the same URIs wait behind the repeats', async (t) => {
+  const world = await begin(t);
+  const { join, call, calls, move, expectSilence } = world;
+  world.addSlowStep();
+  const old = await join();
+  const controller = new AbortController();
+  call('com.a');
+  call('com.b');
+  call('com.a', { signal: controller.signal });
+  call('com.a');
+  const next = await move(old, 'com.b', 'com.other');
+  await answer(next, 5);
+  controller.abort();
+  await assert.rejects(calls[2], { name: 'AbortError' });
+  call('com.a');
+  await expectSilence(next);
+  world.endStep();
+  while (calls.length < 40) { // one new call in each microtask, before, during and after the release
+    call('com.a');
+    await Promise.resolve();
+  }
+  await answer(next, 0, 1, 3, 4, ...[...calls.keys()].slice(6));
+  await Promise.allSettled(calls);
+});
+
+test('the calls of a step pass', async (t) => {
+  const world = await begin(t);
+  const { service, join, call, calls, move } = world;
+  service.onSession(async () => {
+    if (!world.moved) return;
+    await service.call('com.p', ['first']);
+    await service.call('com.p', ['second']);
+  });
+  const old = await join();
+  call('com.p');
+  await answer(await move(old), 'first', 'second', 0);
+  await calls[0];
+});
+
+test('a call waits for a quarter of its time or a second, and releases the earlier ones', async (t) => {
+  const world = await begin(t);
+  const { join, call, calls, move, timers, expectSilence } = world;
+  world.addSlowStep();
+  const old = await join();
+  for (const timeout of [null, 800, null]) call('com.p', { timeout });
+  const next = await move(old);
+  await expectSilence(next);
+  timers[200].at(-1)();
+  await answer(next, 0, 1);
+  await expectSilence(next);
+  for (const fire of timers[1000]) fire();
+  await answer(next, 2);
+  await Promise.all(calls);
+});
+
+test('nothing overtakes repeats that have nothing to wait for', async (t) => {
+  const { join, call, calls, move } = await begin(t);
+  const old = await join();
+  call('com.p');
+  await answer(await move(old, 'com.other'), 0, 1);
+  await Promise.all(calls);
+});

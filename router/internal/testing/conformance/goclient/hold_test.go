@@ -1,0 +1,205 @@
+package goclient_test
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// dialMover returns a caller at the first router. It runs step in OnConnect of each session but its first.
+func (s *batchStage) dialMover(step func(caller *client.Client)) *client.Client {
+	var caller atomic.Pointer[client.Client]
+	cfg := virtual(s.Cluster, 0, 1)
+	cfg.OnConnect = func(client.Session) {
+		if c := caller.Load(); c != nil {
+			step(c)
+		}
+	}
+	c := dial(s.t, cfg)
+	time.Sleep(time.Millisecond)
+	caller.Store(c)
+	return c
+}
+
+// heldCalls is a caller whose calls of jobs.held wait for a callee until it has moved.
+type heldCalls struct {
+	*batchStage
+	caller *client.Client
+	// arrivals gets the time from the beginning of the step to each call of jobs.held.
+	arrivals chan time.Duration
+}
+
+// runHeldCalls runs a test whose caller has a step. The callee registers at the beginning of that step.
+func runHeldCalls(t *testing.T, step, test func(*heldCalls)) {
+	runBatchStage(t, "hold: 1m", 0, func(s *batchStage) {
+		h := &heldCalls{batchStage: s, arrivals: make(chan time.Duration, 100)}
+		callee := dial(s.t, virtual(s.Cluster, 1))
+		stepped := make(chan struct{})
+		h.caller = s.dialMover(func(*client.Client) {
+			defer close(stepped)
+			began := time.Now()
+			register(s.t, callee, "jobs.held", func(_ context.Context, call *client.Invocation) (any, error) {
+				s.arrived.add(&call.Message)
+				h.arrivals <- time.Since(began).Round(50 * time.Millisecond)
+				return nil, nil
+			})
+			step(h)
+		})
+		test(h)
+		<-stepped
+	})
+}
+
+// call begins a call of jobs.held that must succeed.
+func (h *heldCalls) call(ctx context.Context, args ...any) {
+	h.open.Add(1)
+	h.caller.Go(ctx, func(_ *client.Result, err error) {
+		defer h.open.Done()
+		if err != nil {
+			h.t.Error(err)
+		}
+	}, "jobs.held", args...)
+}
+
+// expectAt checks that the calls have arrived in the order of their numbers, at these milliseconds.
+func (h *heldCalls) expectAt(want ...int64) {
+	h.t.Helper()
+	h.expect(len(want))
+	var got []int64
+	for len(h.arrivals) > 0 {
+		got = append(got, (<-h.arrivals).Milliseconds())
+	}
+	if !slices.Equal(got, want) {
+		h.t.Errorf("the calls arrived after %v ms, want %v", got, want)
+	}
+}
+
+func TestRepeatsFollowOnConnectForAtMostASecond(t *testing.T) {
+	t.Parallel()
+	for takes, want := range map[time.Duration]int64{300 * time.Millisecond: 300, 5 * time.Second: 1000} {
+		runHeldCalls(t, func(*heldCalls) { time.Sleep(takes) }, func(h *heldCalls) {
+			h.call(h.t.Context(), 0)
+			h.call(h.t.Context(), 1)
+			<-h.Drain(0)
+			h.expectAt(want, want)
+		})
+	}
+}
+
+func TestOnlyLaterCallsOfTheSameProcedureWaitBehindRepeats(t *testing.T) {
+	t.Parallel()
+	step := func(h *heldCalls) {
+		h.open.Go(func() { h.call(h.t.Context(), 1) })
+		h.open.Go(func() {
+			began := time.Now()
+			publish(h.t, h.caller, "com.news", 0)
+			if _, err := h.caller.Call(h.t.Context(), "wamp.session.count"); err != nil || time.Since(began) > 50*time.Millisecond {
+				h.t.Errorf("other requests took %v: %v", time.Since(began), err)
+			}
+		})
+		time.Sleep(300 * time.Millisecond)
+	}
+	runHeldCalls(t, step, func(h *heldCalls) {
+		h.call(h.t.Context(), 0)
+		<-h.Drain(0)
+		h.expectAt(300, 300)
+	})
+}
+
+func TestCallsOfOnConnectPassRepeats(t *testing.T) {
+	t.Parallel()
+	step := func(h *heldCalls) {
+		if _, err := h.caller.Call(h.t.Context(), "jobs.held", 0); err != nil {
+			h.t.Error(err)
+		}
+		h.call(h.t.Context(), 1)
+		h.call(h.t.Context(), 2, client.CallOptions{Retry: true})
+		time.Sleep(300 * time.Millisecond)
+	}
+	runHeldCalls(t, step, func(h *heldCalls) {
+		h.call(h.t.Context(), 3)
+		<-h.Drain(0)
+		h.expectAt(0, 0, 0, 300)
+	})
+}
+
+// deadlineAfterMove is a context with 800 ms left from the moment at which its deadline is read.
+type deadlineAfterMove struct{ context.Context }
+
+func (deadlineAfterMove) Deadline() (time.Time, bool) {
+	return time.Now().Add(800 * time.Millisecond), true
+}
+
+func TestCallWithLittleTimeReleasesEarlierRepeats(t *testing.T) {
+	t.Parallel()
+	step := func(h *heldCalls) {
+		time.Sleep(400 * time.Millisecond)
+		h.open.Go(func() { h.call(deadlineAfterMove{h.t.Context()}, 3) })
+		time.Sleep(5 * time.Second)
+	}
+	runHeldCalls(t, step, func(h *heldCalls) {
+		h.call(h.t.Context(), 0)
+		h.call(deadlineAfterMove{h.t.Context()}, 1)
+		h.call(h.t.Context(), 2)
+		<-h.Drain(0)
+		h.expectAt(200, 200, 600, 600)
+	})
+}
+
+func TestRepeatsFollowSubscriptions(t *testing.T) {
+	t.Parallel()
+	runBatchStage(t, "hold: 1m", 0, func(s *batchStage) {
+		s.Net.SetDelay(5*time.Millisecond, 0)
+		caller := dial(s.t, virtual(s.Cluster, 0, 1))
+		const topics = 200 // more than the client requests at once
+		for n := range topics {
+			if _, err := caller.Subscribe(s.t.Context(), fmt.Sprint("com.news.", n), func(*client.Event) {}); err != nil {
+				s.t.Fatal(err)
+			}
+		}
+		first := caller.Session().ID
+		callee := dial(s.t, virtual(s.Cluster, 1))
+		s.open.Go(func() {
+			for id := first; id == first || id == 0; id = caller.Session().ID {
+				time.Sleep(time.Millisecond)
+			}
+			register(s.t, callee, "jobs.held", func(ctx context.Context, _ *client.Invocation) (any, error) {
+				return callee.Call(ctx, "wamp.subscription.list")
+			})
+		})
+		s.open.Go(func() {
+			var listed struct{ Exact []uint64 }
+			result, err := caller.Call(s.t.Context(), "jobs.held")
+			if err != nil || result.Decode(&listed) != nil || len(listed.Exact) != topics {
+				s.t.Errorf("the callee saw %d of %d subscriptions: %v", len(listed.Exact), topics, err)
+			}
+		})
+		<-s.Drain(0)
+	})
+}
+
+// The call of OnConnect is the first one in the new session.
+func TestRepeatsKeepTheirPositionBehindACallOfOnConnect(t *testing.T) {
+	t.Parallel()
+	runBatchStage(t, "", 3*time.Second, func(s *batchStage) {
+		other := dial(s.t, virtual(s.Cluster, 1))
+		register(s.t, other, "com.announce", echo)
+		mover := s.dialMover(func(caller *client.Client) {
+			if _, err := caller.Call(s.t.Context(), "com.announce", 0); err != nil {
+				s.t.Error(err)
+			}
+		})
+		const calls = 8
+		for n := range calls {
+			s.begin([]*client.Client{mover, other}[n%2], n)
+			time.Sleep(70 * time.Millisecond)
+		}
+		<-s.Drain(0)
+		s.expect(calls)
+	})
+}

@@ -59,7 +59,7 @@ func (m *Meta) Message(id wamp.ID, message []byte) {
 	}
 	switch o := decodeCommand(message); o.Do {
 	case doKill:
-		s.Kill(o.Reason, o.Message)
+		s.Evict(o.Reason, o.Message)
 	case doMove:
 		m.move(id)
 	case doRevoke:

@@ -89,12 +89,17 @@ func (s *Session) routersGoodbye(reason, message string) *wamp.Message {
 	if message != "" {
 		details["message"] = message
 	}
-	if s.begun != nil && reason == wamp.CloseSystemShutdown {
-		if s.answeredAll() {
-			reason = wamp.CloseDrained
-		} else {
-			details[lastRequestKey] = s.begun.last.Load()
+	switch {
+	case s.begun == nil:
+	case s.evicted.Load():
+		if reason == wamp.CloseDrained { // the client would repeat all open calls, even those that have run
+			reason = wamp.CloseKilled
 		}
+	case reason != wamp.CloseSystemShutdown:
+	case s.answeredAll():
+		reason = wamp.CloseDrained
+	default:
+		details[lastRequestKey] = s.begun.last.Load()
 	}
 	farewell := goodbye(reason)
 	if len(details) > 0 {

@@ -21,8 +21,10 @@ const (
 // Finishes reports whether each call that the router has begun is answered after its own GOODBYE, and a
 // second GOODBYE follows the last answer. The project's Go client then knows that calls without an answer
 // were never begun, and makes them again elsewhere. A client of another library expects nothing
-// after GOODBYE.
-func (s *Session) Finishes() bool { return s.finishes && s.protocol.phase.Load() == leaving }
+// after GOODBYE. It is false after Evict.
+func (s *Session) Finishes() bool {
+	return s.finishes && s.protocol.phase.Load() == leaving && !s.evicted.Load()
+}
 
 // RepeatsCalls reports whether the client is known to repeat the calls that are open at GOODBYE.
 func (s *Session) RepeatsCalls() bool { return s.finishes || s.repeatsCalls }
@@ -39,7 +41,7 @@ func (s *Session) MarksTimeouts() bool { return s.RepeatsCalls() && !s.Crossbar(
 func (s *Session) withdrawCalls(reason string) {
 	awaitsAnswers := s.finishes && reason == wamp.CloseSystemShutdown
 	handler, ok := s.handler.(contract.CallWithdrawer)
-	if ok && s.RepeatsCalls() && !awaitsAnswers {
+	if ok && s.RepeatsCalls() && !awaitsAnswers && !s.evicted.Load() {
 		handler.WithdrawCalls()
 	}
 }
@@ -54,7 +56,7 @@ type OpenCalls interface {
 // called again soon.
 func (s *Session) awaitCalls() bool {
 	h, ok := s.handler.(OpenCalls)
-	if !s.finishes || !ok || s.ctx.Err() != nil || h.OpenCalls() == 0 {
+	if !s.Finishes() || !ok || s.ctx.Err() != nil || h.OpenCalls() == 0 {
 		return false
 	}
 	now := backlog.Now()

@@ -5,7 +5,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -34,23 +37,37 @@ func (w *world) awaitWaitingCall() {
 	}
 }
 
-// A caller's session is ended while its call waits for a callee. The package repeats the call in the next session.
-func TestWaitingCallOfAnEndedSession(t *testing.T) {
+// compareEndedSession ends a caller's session while its call waits for a callee, which then registers.
+func compareEndedSession(t *testing.T, s scenario, end func(w *world, desk *client.Client)) {
+	s.documents = service("desk", "first, hold: 30s")
 	for _, file := range []string{"waiting.py", "waiting.js"} {
-		play := func(w *world) string {
+		s.play = func(w *world) string {
 			desk := w.join("desk")
 			caller := w.start(file, "caller")
 			w.awaitWaitingCall()
-			w.killOthers(desk)
+			end(w, desk)
 			_, err := desk.Register(w.ctx, "com.desk.work", answers(func(*client.Invocation) (any, error) { return "done", nil }))
 			must(w.t, err)
 			caller.exitStatus()
 			return caller.output()
 		}
-		t.Run(file, func(t *testing.T) {
-			compare(t, scenario{release: "0.8.0", documents: service("desk", "first, hold: 30s"), outcome: "done", wrongOutcome: "failed", play: play})
-		})
+		t.Run(file, func(t *testing.T) { compare(t, s) })
 	}
+}
+
+func TestWaitingCallOfAKilledSession(t *testing.T) {
+	compareEndedSession(t, scenario{release: "0.9.0", outcome: "failed", wrongOutcome: "done"}, (*world).killOthers)
+}
+
+// An administrator renames a role, which ends its sessions. The package repeats the call in the next session.
+func TestWaitingCallOfAnEndedSession(t *testing.T) {
+	compareEndedSession(t, scenario{release: "0.9.0", long: true, outcome: "done"}, func(w *world, desk *client.Client) {
+		first := desk.Session().ID
+		path := filepath.Join(w.dir, "documents.yaml")
+		renamed := strings.NewReplacer("role: all", "role: staff", "name: all", "name: staff").Replace(w.read(path))
+		must(w.t, os.Rename(w.write("renamed", renamed), path))
+		w.await(func() bool { return desk.Session().ID != first })
+	})
 }
 
 // A caller relies on a call not being repeated once a callee has got it.

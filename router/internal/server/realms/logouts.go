@@ -127,6 +127,6 @@ func (h *handler) logOut(kill broker.Eviction) {
 	spared := moving != nil && !moving.isEndedBy(kill, h)
 	m.mu.Unlock()
 	if !spared {
-		h.session.Kill(cmp.Or(kill.Reason, wamp.CloseKilled), kill.Message)
+		h.session.Evict(cmp.Or(kill.Reason, wamp.CloseKilled), kill.Message)
 	}
 }

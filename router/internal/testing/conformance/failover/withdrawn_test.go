@@ -1,6 +1,7 @@
 package failover_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -56,7 +57,7 @@ func TestEndedSessionLearnsWhichCallsNeverRan(t *testing.T) {
 					if isRefused(running) || isRefused(lost) {
 						t.Error("a call that has reached a callee is marked as not executed")
 					}
-					want := kind != "other library"
+					want := kind != "other library" && !strings.HasPrefix(ending, "killed")
 					for name, answer := range map[string]<-chan *wamptest.Message{"queued": queued, "held": held} {
 						if got := isRefused(answer); got != want {
 							t.Errorf("the %s call is marked as not executed: %t, want %t", name, got, want)
@@ -66,6 +67,33 @@ func TestEndedSessionLearnsWhichCallsNeverRan(t *testing.T) {
 			})
 		}
 	}
+}
+
+// Released packages repeat a call that is refused with the mark, that is open at wamp.close.drained, or whose id is above
+// x_last_request. The Go client also repeats those that are open at a second GOODBYE.
+func TestKilledSessionGetsNoCauseToRepeatCalls(t *testing.T) {
+	t.Parallel()
+	documents := routertest.OpenRealm + routertest.Procedure("jobs.held", "enforcement: Override, invoke: first, hold: 30s")
+	routertest.Run(t, routertest.Config{Replicas: 2, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+		killer := c.Join(1)
+		for _, reason := range []string{wamp.CloseKilled, wamp.CloseSystemShutdown, wamp.CloseDrained, "com.logout"} {
+			for _, procedure := range []string{"kill", "kill_by_authid", "kill_by_authrole", "kill_all"} {
+				caller := c.JoinWith(0, map[string]any{"authextra": map[string]any{"repeats_calls": true}})
+				held := caller.StartCall("jobs.held")
+				time.Sleep(time.Second)
+				args := map[string][]any{
+					"kill": {uint64(caller.ID)}, "kill_by_authid": {caller.Welcome["authid"]}, "kill_by_authrole": {caller.Welcome["authrole"]},
+				}
+				if _, err := killer.CallWith("wamp.session."+procedure, args[procedure], map[string]any{"reason": reason}); err != nil {
+					t.Fatal(err)
+				}
+				goodbye := caller.End()
+				if refused := isRefused(held); refused || goodbye.URI == wamp.CloseDrained || !goodbye.Dict.Empty() {
+					t.Errorf("%s with %s: refused: %t, GOODBYE: %s %q", procedure, reason, refused, goodbye.URI, goodbye.Dict.Raw)
+				}
+			}
+		}
+	})
 }
 
 // registerHanging registers a procedure whose calls are never answered.

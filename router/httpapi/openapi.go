@@ -41,16 +41,15 @@ var components = object{
 		}},
 	}})},
 	"parameters": object{"Stream": object{
-		"name": streamParameter, "in": "query", "description": "Sends progressive results as server-sent events.", "schema": object{"type": "boolean"},
+		"name": streamParameter, "in": "query", "schema": object{"type": "boolean"},
+		"description": "Answers with text/event-stream: an event of the type progress for each progressive result, and then one of the " +
+			"type result or error. Their data is a result or an error in JSON.",
 	}},
+	// An answer has one media type. With a second one, generated clients would type each result as a possible string.
 	"responses": object{
-		"Result": object{"description": "The result.", "content": object{
-			"application/json": object{"schema": object{"type": "object", "properties": object{
-				"args": list, "kwargs": object{"type": "object"},
-			}}},
-			"text/event-stream": object{"schema": object{"type": "string", "description": "With stream=true: an event of the type " +
-				"progress for each progressive result, and then one of the type result or error. Their data is a result or an error in JSON."}},
-		}},
+		"Result": content("The result.", object{"type": "object", "properties": object{
+			"args": list, "kwargs": object{"type": "object"},
+		}}),
 		"Error": content("The error of the callee or of the router.", object{"type": "object", "required": []any{"error", "args", "kwargs"}, "properties": object{
 			"error": object{"type": "string", "description": "URI"}, "args": list, "kwargs": object{"type": "object"},
 		}}),

@@ -182,10 +182,13 @@ func TestOnlyTheQueryAsksForAStream(t *testing.T) {
 		}
 		web := &suite.Web{T: t, Client: *c.HTTP(), Base: "http://" + c.Address(0) + "/realm1/"}
 		document := web.Send(http.MethodGet, "openapi.json", "").Text
-		for _, text := range []string{`"#/components/parameters/Stream"`, `"in":"query","name":"stream"`, `"text/event-stream"`} {
+		for _, text := range []string{`"#/components/parameters/Stream"`, `"in":"query","name":"stream"`} {
 			if !strings.Contains(document, text) {
 				t.Errorf("the OpenAPI document lacks %s", text)
 			}
+		}
+		if strings.Contains(document, `"text/event-stream":`) {
+			t.Error("an answer has a second media type, so generated clients type each result as a possible string")
 		}
 	})
 }

@@ -1,0 +1,49 @@
+package programs
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"testing"
+)
+
+const declaredAddition = `
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: add}
+spec: {clusterRef: {name: test}, realm: realm1, uri: com.add}
+`
+
+// components is what a generator of clients reads in a router's OpenAPI document.
+type components struct {
+	Parameters map[string]struct{ Name, In string }
+	Responses  map[string]struct{ Content map[string]any }
+}
+
+func compareOpenAPI(t *testing.T, s scenario, read func(components) string) {
+	s.release = "0.9.0"
+	s.realm = "http: {}"
+	s.documents = declaredAddition
+	s.play = func(w *world) string {
+		response, err := http.Get("http://" + w.replica.Address + "/realm1/openapi.json")
+		must(w.t, err)
+		defer response.Body.Close()
+		var document struct{ Components components }
+		must(w.t, json.NewDecoder(response.Body).Decode(&document))
+		return read(document.Components)
+	}
+	compare(t, s)
+}
+
+// Generators type a result as the union of all media types of its answer.
+func TestGeneratedClientReadsTheFieldsOfAResult(t *testing.T) {
+	s := scenario{outcome: "[application/json]", wrongOutcome: "[application/json text/event-stream]"}
+	compareOpenAPI(t, s, func(c components) string { return fmt.Sprint(slices.Sorted(maps.Keys(c.Responses["Result"].Content))) })
+}
+
+func TestGeneratedClientAsksForAStream(t *testing.T) {
+	compareOpenAPI(t, scenario{long: true, outcome: "{stream query}"}, func(c components) string { return fmt.Sprint(c.Parameters["Stream"]) })
+}

@@ -238,6 +238,7 @@ export type Hook = (incoming: Incoming, next: () => Promise<void>) => unknown;
 /**
  * A generator streams its items as partial results. So do web streams, Node.js streams and other async iterables whose fields
  * have no data, unless they have toJSON or the option returns is set. To stream any other, use `yield*` in a generator.
+ * For a plain call, a Node.js stream stays a value if it has a reader already, or was destroyed without an error.
  */
 export type Handler<Args extends any[] = any, Keywords = Kwargs, Answer = unknown, Context = Invocation> =
   (args: Args, kwargs: Keywords, invocation: Context) => Answer;

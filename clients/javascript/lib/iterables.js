@@ -6,17 +6,30 @@
  *
  * So do fields with data: callers read them from a page of a library, whose iterator would fetch all further pages. Such an
  * object can also be a stream with public state, so it causes a warning.
+ *
+ * Methods such as pause return their Node.js stream, so a handler may by accident return one that the program uses. To read it
+ * would take items from the program, and destroy it. So it stays a value, unless the caller has asked for partial results.
  * @param {any} result
  * @param {boolean} hasSchema whether the procedure has the option returns
+ * @param {boolean} takesProgress whether the caller takes partial results
  * @param {() => void} warn
  */
-function isStream(result, hasSchema, warn) {
+function isStream(result, hasSchema, takesProgress, warn) {
   if (isGenerator(result)) return true;
   if (typeof result?.[Symbol.asyncIterator] !== 'function') return false;
   if (hasSchema || typeof result.toJSON === 'function' || Array.isArray(result)) return false;
-  if (isWebStream(result) || isNodeStream(result) || !Object.values(result).some(isData)) return true;
-  warn();
-  return false;
+  const streams = isNodeStream(result) ? takesProgress || !isUsed(result) : isWebStream(result) || !Object.values(result).some(isData);
+  if (!streams) warn();
+  return streams;
+}
+
+/**
+ * Reports whether a Node.js stream has a reader, or was destroyed without an error. pipe and for await add such listeners.
+ * @param {any} stream
+ */
+function isUsed(stream) {
+  const hasReader = stream.readableFlowing === true || ['data', 'readable'].some((event) => stream.listenerCount?.(event) > 0);
+  return hasReader || (stream.destroyed === true && !stream.errored);
 }
 
 /**

@@ -175,7 +175,7 @@ class Procedure {
     /** @type {any} */
     let result = this.#handler(args, kwargs, invocation);
     if (typeof result?.then === 'function') result = await result;
-    const streams = isStream(result, Boolean(schemas.returns), this.#warnOfIterable);
+    const streams = isStream(result, Boolean(schemas.returns), Boolean(invocation.details.receive_progress), this.#warnOfIterable);
     if (streams) result = await stream(session, request, result, invocation, this.#onLoss);
     else if (schemas.returns) result = await validateResult(schemas.returns, result);
     const rest = `,{}${toPayload(result, this.#onLoss)}`;

@@ -1,7 +1,7 @@
 'use strict';
 const assert = require('node:assert/strict');
 const { EventEmitter, on, once } = require('node:events');
-const { Readable } = require('node:stream');
+const { PassThrough, Readable } = require('node:stream');
 const { test } = require('node:test');
 const { ApplicationError, Service } = require('..');
 const { TestClient } = require('../testing');
@@ -75,6 +75,43 @@ test('an async iterable is one value if it has toJSON, is an array, or has a sch
   for (const [result, options] of [[{ ...page, toJSON: () => [1] }], [Object.assign([1], page)], [page, { returns }]]) {
     assert.deepEqual(await serve(t, () => result, options).call('com.p', [], { timeout: null }), [1]);
   }
+});
+
+/** Ways in which a program uses a stream. Each returns that stream. */
+const USES = {
+  'has a listener': (feed) => feed.on('data', () => {}),
+  'is paused by its reader': (feed) => feed.on('data', () => {}).pause(),
+  'is read on demand': (feed) => feed.on('readable', () => {}),
+  'is piped': (feed) => {
+    feed.pipe(new PassThrough());
+    return feed;
+  },
+  'flows': (feed) => feed.resume(),
+  'is destroyed': (feed) => feed.destroy(),
+};
+
+for (const [state, use] of Object.entries(USES)) {
+  test(`a stream of Node.js that ${state} stays a value for a plain call`, async (t) => {
+    const feed = use(Object.assign(new PassThrough(), { name: 'feed' }));
+    const { destroyed } = feed;
+    const warnings = [];
+    const client = serve(t, () => feed, {}, (line) => warnings.push(line));
+    assert.equal((await client.call('com.p', [], { timeout: 60_000 })).name, 'feed');
+    assert.equal(feed.destroyed, destroyed);
+    assert.match(warnings[0], /com\.p.*yield\*/);
+  });
+}
+
+test('a stream of Node.js with a reader is streamed to a caller that takes partial results', async (t) => {
+  const client = serve(t, () => Readable.from(twoItems()).on('data', () => {}));
+  assert.deepEqual(await Readable.from(client.stream('com.p')).toArray(), ['a', 'b']);
+});
+
+test('a plain call gets the items of a paused stream without a reader, and the error of a destroyed one', async (t) => {
+  const call = (handler) => serve(t, handler).call('com.p', [], { timeout: null });
+  assert.deepEqual(await call(() => Readable.from(twoItems()).pause()), ['a', 'b']);
+  const broken = new PassThrough().on('error', () => {}).destroy(new ApplicationError('com.broken'));
+  await assert.rejects(call(() => broken), { error: 'com.broken' });
 });
 
 class Page {

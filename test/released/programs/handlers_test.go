@@ -3,6 +3,9 @@ package programs
 import (
 	"fmt"
 	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
 // resultOf returns a scenario's play that calls one procedure of a program.
@@ -47,4 +50,40 @@ func TestHandlerPassesAnAudienceAsWithAutobahn(t *testing.T) {
 
 func TestHandlerPassesOtherOptionsAsWithAutobahn(t *testing.T) {
 	compare(t, scenario{release: "0.8.0", long: true, play: resultOf("fourth.js", "com.acknowledged"), outcome: "published"})
+}
+
+func TestHandlerPausesAFeedThatTheProgramReads(t *testing.T) {
+	s := scenario{release: "0.9.0", long: true, outcome: "answered true, destroyed false", wrongOutcome: "answered false, destroyed true"}
+	s.play = func(w *world) string {
+		w.start("feed.js", "worker").awaitReady()
+		caller := w.join("caller")
+		timeout := patience
+		if w.released {
+			timeout = time.Second // its handler never answers
+		}
+		_, failure := caller.Call(w.ctx, "com.pause", client.CallOptions{Timeout: timeout})
+		var destroyed bool
+		w.await(func() bool {
+			result, err := caller.Call(w.ctx, "com.destroyed")
+			must(w.t, err)
+			must(w.t, result.Decode(&destroyed))
+			return destroyed || failure == nil
+		})
+		return fmt.Sprintf("answered %t, destroyed %t", failure == nil, destroyed)
+	}
+	compare(t, s)
+}
+
+func TestHandlerReturnsANewStream(t *testing.T) {
+	compare(t, scenario{release: "0.9.0", long: true, play: resultOf("feed.js", "com.letters"), outcome: "[a b]"})
+}
+
+func TestHandlerCountsTheItemsThatItStreams(t *testing.T) {
+	compare(t, scenario{release: "0.9.0", long: true, outcome: "[a b]", play: func(w *world) string {
+		w.start("feed.js", "worker").awaitReady()
+		var items []any
+		_, err := w.join("caller").Call(w.ctx, "com.counted", client.Progress(func(part *client.Result) { items = append(items, part.Args()...) }))
+		must(w.t, err)
+		return fmt.Sprint(items)
+	}})
 }

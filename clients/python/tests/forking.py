@@ -53,6 +53,22 @@ def sleep_with_own_handler(begun: Callable[[], None]) -> None:
     sleep(begun)
 
 
+def write_with_sigterm_blocked(begun: Callable[[], None]) -> None:
+    signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGTERM})
+    begun()
+    while signal.SIGTERM not in signal.sigpending():
+        time.sleep(0.02)
+    clean_up_slowly()
+
+
+def wait_for(number: signal.Signals, begun: Callable[[], None]) -> None:
+    signal.alarm(120)
+    signal.pthread_sigmask(signal.SIG_BLOCK, {number})
+    begun()
+    signal.sigwait({number})
+    clean_up_slowly()
+
+
 def terminate_at_once() -> int | None:
     child = fork.Process(target=time.sleep, args=[120])
     child.start()
@@ -111,6 +127,9 @@ SCENARIOS: dict[str, Callable[[], Any]] = {
     "sleeping": lambda: exit_code_after_terminate(sleep),
     "native code": lambda: exit_code_after_terminate(hold_the_gil),
     "own handler": lambda: exit_code_after_terminate(sleep_with_own_handler),
+    "blocked": lambda: exit_code_after_terminate(write_with_sigterm_blocked),
+    "sigwait": lambda: exit_code_after_terminate(lambda begun: wait_for(signal.SIGTERM, begun)),
+    "sigwait for another signal": lambda: exit_code_after_terminate(lambda begun: wait_for(signal.SIGUSR1, begun)),
     "grandchild": lambda: in_executor(terminate_at_once),
     "command of a child": lambda: in_executor(terminate_command),
     "waiting pool": lambda: [in_pool(wait_for_the_test), terminate_at_once()],

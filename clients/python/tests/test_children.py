@@ -71,6 +71,14 @@ class ChildrenTest(RouterTest):
         self.peer.send(INVOCATION, 1, 1, {}, ["multiprocess"])
         self.assertEqual((await self.peer.expect(YIELD))[3], [[0] * 5])
 
+    @unittest.skipUnless(sys.platform == "linux", "needs /proc")
+    async def test_terminate_spares_a_child_that_blocks_sigterm(self) -> None:
+        await self.start_worker()
+        results = {"blocked": 7, "sigwait": 7, "sigwait for another signal": -signal.SIGTERM}
+        for request, (scenario, result) in enumerate(results.items(), 1):
+            self.peer.send(INVOCATION, request, 1, {}, [scenario])
+            self.assertEqual((await self.peer.expect(YIELD))[3], [result], scenario)
+
     async def test_terminate_runs_the_handler_from_before_run(self) -> None:
         await self.start_worker("with a handler")
         self.peer.send(INVOCATION, 1, 1, {}, ["sleeping"])

@@ -7,6 +7,7 @@ the child's handler, a _Shield, ignores SIGTERM until that flag is set.
 
 A handler runs only between two bytecodes, whereas SIGTERM's default action also ends a process in native code. So
 terminate kills a child whose shield has not reacted. A child that has installed its own handler is never killed.
+Nor is one that blocks SIGTERM, which only Linux shows.
 
 This module can be imported only where processes can fork. It wraps private names of CPython. If those differ, the
 import or shield_children raises ImportError, AttributeError or NotImplementedError, and has changed nothing.
@@ -18,6 +19,7 @@ import dataclasses
 import inspect
 import mmap
 import os
+import re
 import signal
 import threading
 from multiprocessing import connection, context, popen_fork
@@ -26,6 +28,8 @@ from typing import Any
 
 # The seconds for which terminate waits before it kills a child.
 _PATIENCE = 0.1
+# How often it waits that long for a child that has not yet been scheduled to receive the signal.
+_MAX_WAITS = 10
 # The indexes of a shield's flags.
 _TERMINATED = 0  # set by the parent
 _REPLACED = 1  # set by the child while it has another handler for SIGTERM
@@ -93,10 +97,7 @@ class _ShieldedPopen(popen_fork.Popen):
     def terminate(self) -> None:
         self._shield.flags[_TERMINATED] = True
         super().terminate()
-        if not self._must_end():
-            return
-        ended = connection.wait([self.sentinel], _PATIENCE)  # unlike wait, this leaves the child for join to reap
-        if not ended and self._must_end():
+        if self._must_end() and self._is_stuck():
             self._killed = True
             self.kill()
 
@@ -107,6 +108,29 @@ class _ShieldedPopen(popen_fork.Popen):
     def _must_end(self) -> bool:
         """Reports whether SIGTERM would end the child if it had no shield."""
         return self.returncode is None and not self._shield.flags[_REPLACED] and _handlers.original == signal.SIG_DFL
+
+    def _is_stuck(self) -> bool:
+        """Waits for a terminated child, and reports whether it lives on only because its shield cannot run."""
+        for _ in range(_MAX_WAITS):
+            ended = connection.wait([self.sentinel], _PATIENCE)  # unlike wait, this leaves the child for join to reap
+            if ended or not self._must_end():
+                return False
+            sets = _sets_with_sigterm(self.pid)
+            if "SigBlk" in sets:
+                return False
+            if "ShdPnd" not in sets:  # a child in sigwait shows its mask only once it has received the signal
+                break
+        return True
+
+
+def _sets_with_sigterm(pid: int) -> set[str]:
+    """Returns which of SigBlk (blocked by the main thread) and ShdPnd (pending) contain SIGTERM. It needs Linux."""
+    try:
+        with open(f"/proc/{pid}/status", "rb") as status:
+            found = re.findall(rb"^(SigBlk|ShdPnd):\s*([0-9a-f]+)$", status.read(), re.MULTILINE)
+    except OSError:
+        return set()
+    return {name.decode() for name, mask in found if int(mask, 16) & (1 << (signal.SIGTERM - 1))}
 
 
 def shield_children(original: Any) -> None:

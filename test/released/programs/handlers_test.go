@@ -26,6 +26,14 @@ func TestHandlerKeepsItsChildWhenSystemdStopsTheUnit(t *testing.T) {
 	compare(t, scenario{release: "0.8.0", long: true, play: resultOf("forks.py", "com.stop_unit"), outcome: "0"})
 }
 
+func TestTerminatedChildSavesItsState(t *testing.T) {
+	compare(t, scenario{release: "0.9.0", long: true, play: resultOf("children.py", "com.saving"), outcome: "0", wrongOutcome: "-15"})
+}
+
+func TestHandlerTerminatesAChildInNativeCode(t *testing.T) {
+	compare(t, scenario{release: "0.9.0", long: true, play: resultOf("children.py", "com.computing"), outcome: "-15"})
+}
+
 func TestHandlerReturnsTheStreamOfALibrary(t *testing.T) {
 	compare(t, scenario{
 		release: "0.8.0", long: true, play: resultOf("iterables.js", "com.stream"),

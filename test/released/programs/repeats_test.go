@@ -1,0 +1,121 @@
+package programs
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// movedBatch is a caller that announces each of its sessions, and has four calls for a serial worker. Its router stops during
+// the first call, which ends when the new session announces itself.
+type movedBatch struct {
+	*world
+	arrived atomic.Int32
+	// announcing is set while the worker handles the announcement of the new session.
+	announcing atomic.Bool
+}
+
+// compareMovedBatch plays a movedBatch. The worker runs announce for the new session, and work for each call but the first.
+func compareMovedBatch(t *testing.T, s scenario, announce func(*movedBatch), work func(*movedBatch) error) {
+	s.release = "0.9.0"
+	s.long = true
+	s.peers = 1
+	s.documents = service("jobs", "roundrobin, concurrency: 1")
+	for _, file := range []string{"batch.py", "batch.js"} {
+		s.play = func(w *world) string {
+			b := &movedBatch{world: w}
+			worker := w.joinSecond("worker")
+			_, err := worker.Register(w.ctx, "com.announce", answers(func(*client.Invocation) (any, error) {
+				if b.arrived.Load() > 0 {
+					b.announcing.Store(true)
+					defer b.announcing.Store(false)
+					announce(b)
+				}
+				return nil, nil
+			}))
+			must(w.t, err)
+			_, err = worker.Register(w.ctx, "com.jobs.work", answers(func(call *client.Invocation) (any, error) {
+				if b.arrived.Add(1) == 1 {
+					w.await(b.announcing.Load)
+					return call.Args()[0], nil
+				}
+				return call.Args()[0], work(b)
+			}), client.Options{"invoke": "roundrobin"})
+			must(w.t, err)
+			caller := w.start(file, "caller", "ROUTERS="+w.url()+",ws://"+w.second.Address+"/ws")
+			w.awaitWaitingCall()
+			must(w.t, w.process.Signal(syscall.SIGTERM))
+			caller.exitStatus()
+			return caller.output()
+		}
+		t.Run(file, func(t *testing.T) { compare(t, s) })
+	}
+}
+
+func TestWorkerRefusesCallsOfAnUnannouncedSession(t *testing.T) {
+	announce := func(b *movedBatch) {
+		if b.released {
+			b.await(func() bool { return b.arrived.Load() == 4 })
+		}
+		time.Sleep(200 * time.Millisecond)
+	}
+	compareMovedBatch(t, scenario{outcome: "0 1 2 3", wrongOutcome: "0 refused refused refused"}, announce, func(b *movedBatch) error {
+		if b.announcing.Load() {
+			return &client.Error{URI: "com.error.unknown_session"}
+		}
+		return nil
+	})
+}
+
+func TestStepWaitsForTheBatch(t *testing.T) {
+	announce := func(b *movedBatch) { b.await(func() bool { return b.arrived.Load() == 4 }) }
+	compareMovedBatch(t, scenario{outcome: "0 1 2 3"}, announce, func(*movedBatch) error { return nil })
+}
+
+// compareDeclinedCall has a worker with a declared limit that declines a call four times. judge gets the time from the first
+// attempt to the fifth.
+func compareDeclinedCall(t *testing.T, s scenario, judge func(time.Duration) string) {
+	s.release = "0.9.0"
+	s.long = true
+	s.documents = service("desk", "roundrobin, reroute: true, concurrency: 8")
+	for _, file := range []string{"waiting.py", "waiting.js"} {
+		s.play = func(w *world) string {
+			attempts := make(chan time.Time, 5)
+			_, err := w.join("desk").Register(w.ctx, "com.desk.work", func(context.Context, *client.Invocation) (any, error) {
+				attempts <- time.Now()
+				if len(attempts) < cap(attempts) {
+					return nil, client.ErrUnavailable
+				}
+				return "done", nil
+			}, client.Options{"invoke": "roundrobin"})
+			must(w.t, err)
+			caller := w.start(file, "caller")
+			caller.exitStatus()
+			var times []time.Time
+			for len(attempts) > 0 {
+				times = append(times, <-attempts)
+			}
+			if len(times) < cap(attempts) {
+				return fmt.Sprintf("%s after %d attempts", caller.output(), len(times))
+			}
+			return caller.output() + ", " + judge(times[len(times)-1].Sub(times[0]))
+		}
+		t.Run(file, func(t *testing.T) { compare(t, s) })
+	}
+}
+
+// The four pauses take at most 0.3 s, and with the release at least 2 s.
+func TestWorkerThatDeclinesBelowItsLimitIsAskedAgainSoon(t *testing.T) {
+	s := scenario{outcome: "done, idle for long: false", wrongOutcome: "done, idle for long: true"}
+	compareDeclinedCall(t, s, func(took time.Duration) string { return fmt.Sprint("idle for long: ", took > 1900*time.Millisecond) })
+}
+
+func TestWorkerThatDeclinesIsNotFlooded(t *testing.T) {
+	s := scenario{outcome: "done, paused: true"}
+	compareDeclinedCall(t, s, func(took time.Duration) string { return fmt.Sprint("paused: ", took > 140*time.Millisecond) })
+}

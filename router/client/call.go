@@ -49,6 +49,9 @@ func (c *Client) Call(ctx context.Context, procedure string, args ...any) (_ *Re
 // connected, earlier calls have yet to be repeated, or the connection takes no more. Progressive results are for Call alone.
 // A call with [CallOptions] takes a goroutine, and is not ordered with other calls. All others of a procedure keep their order,
 // also when the client leaves a stopping router.
+//
+// Go keeps a copy of the encoded arguments until the call has ended, because a repeat needs them. So 500 open calls with the
+// same 256 KiB take 125 MiB. Call keeps no copy, and neither does Go with CallOptions.
 func (c *Client) Go(ctx context.Context, done func(*Result, error), procedure string, args ...any) {
 	what, err := sortedForCall(args)
 	if err != nil {

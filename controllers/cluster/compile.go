@@ -78,6 +78,7 @@ func (r *Reconciler) read(ctx context.Context, s *scope, routers int32) (*snapsh
 	info := snapshot.ClusterInfo{Cluster: s.cluster, Routers: routers, NamespaceLabels: func(name string) (map[string]string, bool) {
 		return r.namespaceLabels(ctx, name)
 	}}
+	info.RoutersSerial = s.memory.scale.published.Then(routers).Serial
 	info.Unsupported, info.RealmNamespaces = s.memory.unsupported.all(), r.snapshots().RealmNamespaces(s.name)
 	compiled := compileWithWinners(s, info, realms.Items, procedures.Items, services)
 	secrets, err := r.secretsOf(ctx, s, compiled)

@@ -42,6 +42,7 @@ func (r *Reconciler) publishSnapshot(ctx context.Context, s *scope) error {
 	}
 	// Recorded first: a router may report the new hash before the API server has answered.
 	r.recordPublished(s, compiled)
+	s.memory.scale.published = s.memory.scale.published.Then(s.memory.routers)
 	// Credentials first: a principal that a router knows can log in.
 	if err := r.publishCredentials(ctx, s); err != nil {
 		return err

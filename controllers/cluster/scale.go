@@ -23,10 +23,12 @@ import (
 
 // scale is what is remembered of the steps of package scaling. The cache may not show the last one yet.
 type scale struct {
-	// restored is set when size and memory.routers have been read from the StatefulSet and the snapshot.
+	// restored is set when size, published and memory.routers have been read from the StatefulSet and the snapshot.
 	restored bool
 	// size is the last one that was applied to the StatefulSet.
 	size int32
+	// published is the count of the last snapshot that may have reached the ConfigMap.
+	published scaling.Count
 	// announcing is set from a change of the count until the routers have it.
 	announcing bool
 	// informed are the pods whose routers have reported a snapshot with the count informedOf. They keep that count when
@@ -99,7 +101,8 @@ func (r *Reconciler) restoreScale(ctx context.Context, s *scope, set *appsv1.Sta
 		return err
 	}
 	if parts[0] != nil {
-		s.memory.routers = countIn([]byte(parts[0].Data[resource.SnapshotFile]))
+		s.memory.scale.published = countIn([]byte(parts[0].Data[resource.SnapshotFile]))
+		s.memory.routers = s.memory.scale.published.Routers
 	}
 	if set != nil {
 		s.memory.scale.size = sizeOf(set)
@@ -108,17 +111,17 @@ func (r *Reconciler) restoreScale(ctx context.Context, s *scope, set *appsv1.Sta
 	return nil
 }
 
-// countIn returns the count of routers in the first part of a snapshot, or 0. The WampCluster is the first document.
-func countIn(part []byte) int32 {
+// countIn returns the count of routers in the first part of a snapshot, which may have none. The WampCluster is the first document.
+func countIn(part []byte) scaling.Count {
 	const separator = "\n---\n"
 	_, documents, _ := bytes.Cut(part, []byte(separator))
 	first, _, _ := bytes.Cut(documents, []byte(separator))
 	var cluster v1alpha1.WampCluster
 	err := yaml.Unmarshal(first, &cluster)
 	if err != nil || cluster.Kind != v1alpha1.KindWampCluster || cluster.Spec.PartitionPolicy != v1alpha1.PartitionMajority {
-		return 0
+		return scaling.Count{}
 	}
-	return resource.Replicas(&cluster)
+	return scaling.Count{Routers: resource.Replicas(&cluster), Serial: scaling.SerialIn(first)}
 }
 
 func sizeOf(set *appsv1.StatefulSet) int32 {

@@ -47,3 +47,34 @@ func TestScalingWaitsForTheNewRouter(t *testing.T) {
 	w.Eventually(w.served("demo", 4, cluster, v1alpha1.ConditionProgressing)).Should(HaveField("Message", ContainSubstring("demo-4 counts when")))
 	w.Eventually(size).Should(BeEquivalentTo(5))
 }
+
+// The routers still have the first count of two, and their kubelets may yet write the count of one. So no third router
+// starts until they report the second count of two.
+func TestCountThatWasTakenBackIsAwaitedAgain(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
+	t.Parallel()
+	w := newWorld(t)
+	cluster := w.cluster("demo", 2)
+	cluster.Spec.PartitionPolicy = v1alpha1.PartitionMajority
+	w.create(cluster)
+	w.startPods("demo", 2)
+	w.Eventually(w.served("demo", 2, cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
+	first := w.snapshot("demo")
+	template := w.template("demo")
+	size := func() int32 { return *w.set("demo")().Spec.Replicas }
+	progressing := w.condition(cluster, v1alpha1.ConditionProgressing)
+
+	w.patch(cluster, `{"spec":{"replicas":1}}`)
+	w.Eventually(progressing).Should(HaveField("Message", ContainSubstring("among 1. Router demo-0 has yet to report")))
+	w.stop()
+	w.startOperator()
+	w.patch(cluster, `{"spec":{"replicas":3}}`)
+	w.Eventually(progressing).Should(HaveField("Message", ContainSubstring("among 2. Router demo-0 has yet to report")))
+	w.Expect(w.snapshot("demo")).NotTo(Equal(first))
+	w.Expect(size()).To(BeEquivalentTo(2))
+
+	w.Eventually(w.served("demo", 2, cluster, v1alpha1.ConditionProgressing)).Should(HaveField("Message", ContainSubstring("demo-2 counts when")))
+	w.Expect(w.template("demo")).To(Equal(template))
+}

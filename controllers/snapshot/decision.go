@@ -78,6 +78,9 @@ type ClusterInfo struct {
 	// Routers is how many there are or shall be, whichever is more: as long as one has to be stopped
 	// still, it counts for a majority.
 	Routers int32
+	// RoutersSerial grows with each change of Routers, so that a count that returns does not bring back an earlier hash.
+	// A snapshot without a serial has 0.
+	RoutersSerial uint64
 	// NamespaceLabels returns the labels of a namespace, and false when there is no such
 	// namespace. It is asked only where the cluster selects namespaces by label.
 	NamespaceLabels func(namespace string) (map[string]string, bool)

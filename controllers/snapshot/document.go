@@ -14,6 +14,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/scaling"
 	"github.com/wamp-operator/wamp-operator/internal/optional"
 	"github.com/wamp-operator/wamp-operator/internal/ownuris"
 )
@@ -109,8 +110,10 @@ func remark(title string, items []string) string {
 // An egress that routers would refuse is left out, which allows no host, and is the error.
 func clusterDocument(info ClusterInfo) ([]byte, error) {
 	spec := map[string]any{}
+	header := separator
 	if info.Cluster.Spec.PartitionPolicy == v1alpha1.PartitionMajority {
 		spec["replicas"], spec["partitionPolicy"] = info.Routers, v1alpha1.PartitionMajority
+		header += scaling.SerialLine(info.RoutersSerial)
 	}
 	invalid := checkEgress(info.Cluster)
 	if egress := info.Cluster.Spec.Egress; egress != nil && invalid == nil {
@@ -123,7 +126,7 @@ func clusterDocument(info ClusterInfo) ([]byte, error) {
 		return nil, invalid
 	}
 	body, err := encode(info.Cluster, v1alpha1.KindWampCluster, spec)
-	return append([]byte(separator), body...), cmp.Or(invalid, err)
+	return append([]byte(header), body...), cmp.Or(invalid, err)
 }
 
 // separator is the line before every document. No line in a document is like it: those of strings

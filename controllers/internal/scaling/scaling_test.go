@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/majority"
 )
 
 // router is a pod of the model.
@@ -47,26 +49,13 @@ func (m *model) reachable() []int {
 	return slices.DeleteFunc(m.running(), func(number int) bool { return m.routers[number].lost })
 }
 
-// decides reports whether a router takes a side for the majority, by the rule of router/cluster/control/quorum.go.
-func (m *model) decides(number int, side []int) bool {
-	count := m.routers[number].count
-	largest, notLarger := count, 0
-	for _, other := range side {
-		largest = max(largest, m.routers[other].count)
-		if m.routers[other].count <= count {
-			notLarger++
-		}
+// decides reports whether a router takes some routers for a majority.
+func (m *model) decides(number int, routers []int) bool {
+	side := majority.NewSide(int64(m.routers[number].count))
+	for _, other := range routers {
+		side.Add(majority.Voter{MinSize: int64(other + 1), Size: int64(m.routers[other].count)})
 	}
-	if 2*notLarger <= count {
-		count = largest
-	}
-	if counted := len(slices.DeleteFunc(slices.Clone(side), func(other int) bool { return other >= count })); number < count && 2*counted > count {
-		return true
-	}
-	if number >= count || count > 1 && slices.Max(side) >= count {
-		count++
-	}
-	return 2*len(side) > count
+	return side.IsMajority()
 }
 
 func (m *model) operate() Wait {
@@ -133,10 +122,10 @@ func (m *model) twoMajorities() string {
 		for i, number := range running {
 			sides[split>>i&1] = append(sides[split>>i&1], number)
 		}
-		majority := func(side []int) bool {
+		isMajority := func(side []int) bool {
 			return slices.ContainsFunc(side, func(number int) bool { return m.decides(number, side) })
 		}
-		if majority(sides[0]) && majority(sides[1]) {
+		if isMajority(sides[0]) && isMajority(sides[1]) {
 			return fmt.Sprintf("%v are two majorities", sides)
 		}
 	}
@@ -163,6 +152,8 @@ func TestSteps(t *testing.T) {
 		{name: "a new cluster", from: 0, to: 5, want: "5/5"},
 		{name: "growing", from: 1, to: 3, want: "2/1 2/2 3/2 3/3"},
 		{name: "shrinking", from: 3, to: 1, want: "2/3 2/2 2/1 1/1"},
+		{name: "from one to five", from: 1, to: 5, want: "2/1 2/2 3/2 3/3 4/3 4/4 5/4 5/5"},
+		{name: "from five to one", from: 5, to: 1, want: "4/5 4/4 3/4 3/3 2/3 2/2 2/1 1/1"},
 		{name: "to zero", from: 3, to: 0, want: "0/3 0/0"},
 		{name: "no room", from: 3, to: 6, change: func(m *model) { m.room = 3 }, want: "4/3", wait: Join},
 		{name: "pods that never ran", from: 6, to: 3, want: "3/6 3/3", change: func(m *model) {
@@ -286,5 +277,22 @@ func TestRouterThatWasLastSeenWaitingMayLackTheCount(t *testing.T) {
 	}}
 	if step := Next(state); step.Size != 4 || step.Wait != Quorum {
 		t.Errorf("the step is %+v", step)
+	}
+}
+
+// Three routers are scaled to zero and back, while the last one is still stopping.
+func TestPodThatStillStopsIsCountedBeforeASecondOneStarts(t *testing.T) {
+	stopping := Pod{Number: 2, Scheduled: true, Runs: true, Stopping: true, Current: true}
+	state := State{Size: 3, Count: 3, LastVotes: true, Pods: []Pod{stopping}}
+	var steps []string
+	for _, state.Desired = range []int{0, 3, 3, 3} {
+		step := Next(state)
+		state.Size = step.Size
+		state.Count = step.Count
+		steps = append(steps, fmt.Sprintf("%d/%d", step.Size, step.Count))
+	}
+	const want = "0/1 1/2 2/2 3/2"
+	if got := strings.Join(steps, " "); got != want {
+		t.Errorf("the steps are %q, want %q", got, want)
 	}
 }

@@ -1,0 +1,52 @@
+package cluster
+
+import (
+	"bytes"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/scaling"
+	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+)
+
+func contentWith(count scaling.Count) []byte {
+	cluster := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "apps", Name: "demo"}}
+	cluster.Spec.PartitionPolicy = v1alpha1.PartitionMajority
+	info := snapshot.ClusterInfo{Cluster: cluster, Routers: count.Routers, RoutersSerial: count.Serial}
+	return new(snapshot.Compiler).Compile(info, nil, nil).Parts[0]
+}
+
+// The operator restarts after each step, and knows only the snapshot.
+func TestCountThatReturnsIsAnotherSnapshot(t *testing.T) {
+	published := contentWith(scaling.Count{Routers: 2})
+	seen := map[string]bool{string(published): true}
+	for _, routers := range []int32{1, 2, 1, 2, 0, 2} {
+		next := countIn(published).Then(routers)
+		published = contentWith(next)
+		if seen[string(published)] || countIn(published) != next {
+			t.Fatalf("the snapshot with %+v is an earlier one, or has another count:\n%s", next, published)
+		}
+		seen[string(published)] = true
+		again := contentWith(countIn(published).Then(routers))
+		if !bytes.Equal(again, published) {
+			t.Fatalf("the same count is another snapshot:\n%s", again)
+		}
+	}
+}
+
+// An upgrade leaves the snapshot as it is, and earlier releases see only one more comment afterwards.
+func TestSerialIsOnlyAComment(t *testing.T) {
+	const (
+		comment  = "# serial of replicas: 7\n"
+		released = "apiVersion: wamp-operator.io/v1alpha1\nkind: WampCluster\nmetadata:\n  name: demo\n  namespace: apps\n" +
+			"spec:\n  partitionPolicy: Majority\n  replicas: 3\n"
+	)
+	for serial, want := range map[uint64]string{0: released, 7: comment + released} {
+		_, got, _ := bytes.Cut(contentWith(scaling.Count{Routers: 3, Serial: serial}), []byte("\n---\n"))
+		if string(got) != want {
+			t.Errorf("with the serial %d, the document is:\n%s", serial, got)
+		}
+	}
+}

@@ -1,0 +1,219 @@
+package scaling
+
+import (
+	"flag"
+	"slices"
+	"testing"
+)
+
+var searchRouters = flag.Int("search.routers", 5, "the largest cluster of the search, at most 7; with -short it is 4")
+
+// search visits every state that [Next] can lead to, under any order of these events: spec.replicas is edited; a pod is
+// created or ends; a router starts, restarts with or without documents, reads the current snapshot, or reads a late one.
+// It judges each state under every split.
+type search struct {
+	// most is the largest value of spec.replicas.
+	most int
+	// allHaveDocuments leaves out routers that start without documents.
+	allHaveDocuments bool
+	// foreignPods lets someone else add pods.
+	foreignPods bool
+	// overlooksLeftOver and withoutSerial each switch off a mechanism of the operator.
+	overlooksLeftOver, withoutSerial bool
+	// judge returns what is wrong with some routers, or "".
+	judge func(routers) string
+
+	// steps has the results of Next for each view, without their Wait.
+	steps map[view][]Step
+}
+
+// view is what limits the observations of the operator.
+type view struct {
+	size, count            uint8
+	pods, running, current routerSet
+}
+
+// run returns the number of states, and the shortest way to one that the judge objects to, or "".
+func (s *search) run() (states int, way string) {
+	s.steps = map[view][]Step{}
+	before := map[world]world{{}: {}}
+	judged := map[routers]bool{}
+	for queue := []world{{}}; len(queue) > 0; queue = queue[1:] {
+		w := queue[0]
+		if !judged[w.routers] {
+			judged[w.routers] = true
+			verdict := s.judge(w.routers)
+			if verdict != "" {
+				return len(before), wayTo(w, before) + verdict
+			}
+		}
+		visit := func(next world) {
+			_, seen := before[next]
+			if !seen {
+				before[next] = w
+				queue = append(queue, next)
+			}
+		}
+		s.afterOperator(w, visit)
+		s.afterKubernetes(w, visit)
+	}
+	return len(before), ""
+}
+
+func wayTo(w world, before map[world]world) (way string) {
+	for ; w != (world{}); w = before[w] {
+		way = w.String() + "\n" + way
+	}
+	return way
+}
+
+// afterOperator visits the results of each step. The count that a step replaces may still reach the routers that lack it.
+func (s *search) afterOperator(w world, visit func(world)) {
+	lacking := w.where(func(_, count int) bool { return count != int(w.count) })
+	for _, step := range s.stepsFrom(s.viewOf(w)) {
+		next := w
+		next.size = uint8(step.Size)
+		next.count = uint8(step.Count)
+		visit(next)
+		if next.count != w.count && lacking != 0 {
+			next.late = w.count
+			next.lateFor = lacking
+			visit(next)
+		}
+	}
+}
+
+// viewOf returns the view of a world. A router without documents may have reported the count before it restarted.
+func (s *search) viewOf(w world) view {
+	current := w.where(func(_, count int) bool { return count == int(w.count) || count == 0 })
+	if !s.withoutSerial {
+		current &^= w.lateFor
+	}
+	return view{size: w.size, count: w.count, pods: w.pods, running: w.running, current: current}
+}
+
+// troubles are the ways in which the operator can see a router that does not serve.
+var troubles = []func(*Pod){
+	func(*Pod) {}, // in a minority
+	func(p *Pod) { p.Stopping = true },
+	func(p *Pod) {
+		p.Joined = false
+		p.Lost = true
+	},
+	func(p *Pod) { *p = Pod{Number: p.Number, Scheduled: true} }, // its kubelet has not reported the start
+}
+
+// stepsFrom returns each result of Next: for any spec.replicas, and whichever routers the operator sees in trouble.
+func (s *search) stepsFrom(v view) []Step {
+	steps, known := s.steps[v]
+	if known {
+		return steps
+	}
+	state := State{Size: int(v.size), Count: int(v.count), LastVotes: true, overlooksLeftOver: s.overlooksLeftOver}
+	for serving := range v.running.subsets() {
+		for _, trouble := range troubles {
+			state.Pods = v.observe(serving, trouble)
+			for state.Desired = range s.most + 1 {
+				next := Next(state)
+				step := Step{Size: next.Size, Count: next.Count}
+				if !slices.Contains(steps, step) {
+					steps = append(steps, step)
+				}
+			}
+		}
+	}
+	s.steps[v] = steps
+	return steps
+}
+
+func (v view) observe(serving routerSet, trouble func(*Pod)) (pods []Pod) {
+	for number := range v.pods.numbers() {
+		runs := v.running.has(number)
+		p := Pod{Number: number, Scheduled: true, Runs: runs, Joined: runs, Serves: serving.has(number), Current: v.current.has(number)}
+		if !p.Serves {
+			trouble(&p)
+		}
+		pods = append(pods, p)
+	}
+	return pods
+}
+
+// afterKubernetes visits the results of each event of one pod.
+func (s *search) afterKubernetes(w world, visit func(world)) {
+	for number := range s.most {
+		if !w.pods.has(number) {
+			if number < int(w.size) || s.foreignPods && w.count != 0 {
+				next := w
+				next.pods |= only(number)
+				visit(next)
+			}
+			continue
+		}
+		visit(w.without(number))
+		visit(w.reading(number, w.count))
+		if w.lateFor.has(number) {
+			visit(w.reading(number, w.late))
+		}
+		if !s.allHaveDocuments {
+			visit(w.reading(number, 0))
+		}
+	}
+}
+
+func under(decides rule) func(routers) string {
+	return func(r routers) string { return r.twoMajorities(decides) }
+}
+
+func largestCluster(t *testing.T) int {
+	if testing.Short() {
+		return 4
+	}
+	if *searchRouters > mostRouters {
+		t.Fatalf("-search.routers is %d, and the limit is %d", *searchRouters, mostRouters)
+	}
+	return *searchRouters
+}
+
+// Beside routers of 0.9.0, two majorities may exist only where that release alone has them, which takes a router without
+// documents.
+func TestSearchFindsNoSecondMajority(t *testing.T) {
+	judge := func(r routers) string {
+		alone := r.twoMajorities(currentRule)
+		if alone != "" {
+			return alone
+		}
+		lacksDocuments := r.where(func(_, count int) bool { return count == 0 }) != 0
+		mixed := r.twoMajorities(mixedRule)
+		if mixed == "" || lacksDocuments && r.twoMajorities(releasedRule) != "" {
+			return ""
+		}
+		return "beside 0.9.0, " + mixed
+	}
+	s := search{most: largestCluster(t), judge: judge}
+	states, way := s.run()
+	t.Logf("%d states with up to %d routers", states, s.most)
+	if way != "" {
+		t.Error("\n" + way)
+	}
+}
+
+func TestSearchNoticesMissingMechanisms(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
+	for name, s := range map[string]search{
+		"two routers are left out":         {allHaveDocuments: true, overlooksLeftOver: true, judge: under(currentRule)},
+		"a voter without documents counts": {judge: under(sideRule(0))},
+		"a count is taken back":            {allHaveDocuments: true, withoutSerial: true, judge: under(currentRule)},
+		"P8 excepts pods of someone else":  {allHaveDocuments: true, foreignPods: true, judge: under(currentRule)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s.most = 5
+			states, way := s.run()
+			if way == "" {
+				t.Fatalf("not noticed in %d states", states)
+			}
+			t.Log("\n" + way)
+		})
+	}
+}

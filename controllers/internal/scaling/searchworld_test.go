@@ -1,0 +1,173 @@
+package scaling
+
+import (
+	"fmt"
+	"iter"
+	"math/bits"
+	"slices"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/internal/majority"
+)
+
+// This file has the states of the search, and the majorities in them. search_test.go has the steps between states.
+
+// mostRouters is the largest cluster that a state can hold.
+const mostRouters = 7
+
+// routerSet has a bit for each number.
+type routerSet uint8
+
+func only(number int) routerSet { return 1 << number }
+
+func (s routerSet) has(number int) bool { return s&only(number) != 0 }
+
+func (s routerSet) size() int { return bits.OnesCount8(uint8(s)) }
+
+func (s routerSet) numbers() iter.Seq[int] {
+	return func(yield func(int) bool) {
+		for number := range mostRouters {
+			if s.has(number) && !yield(number) {
+				return
+			}
+		}
+	}
+}
+
+func (s routerSet) subsets() iter.Seq[routerSet] {
+	return func(yield func(routerSet) bool) {
+		for subset := s; yield(subset) && subset != 0; {
+			subset = (subset - 1) & s
+		}
+	}
+}
+
+// routers is what decides on majorities: which routers run, and the count that each has read.
+type routers struct {
+	running routerSet
+	// counts has 0 for a router without documents, and for a number without a router.
+	counts [mostRouters]uint8
+}
+
+// where returns the running routers that match.
+func (r routers) where(matches func(number, count int) bool) (found routerSet) {
+	for number := range r.running.numbers() {
+		if matches(number, int(r.counts[number])) {
+			found |= only(number)
+		}
+	}
+	return found
+}
+
+// world is a state of the search. What the operator observes is no part of it, but is chosen anew for each step.
+type world struct {
+	routers
+	// size and count are those of the operator's last step.
+	size, count uint8
+	// pods includes the running routers.
+	pods routerSet
+	// late is an earlier count, which the kubelets of lateFor have fetched and may yet write. It is 0 if lateFor is empty.
+	late    uint8
+	lateFor routerSet
+}
+
+func (w world) String() string {
+	var pods []string
+	for number := range w.pods.numbers() {
+		pod := fmt.Sprintf("r%d is pending", number)
+		if w.running.has(number) {
+			pod = fmt.Sprintf("r%d has %d", number, w.counts[number])
+		}
+		if w.lateFor.has(number) {
+			pod += fmt.Sprintf(" and may get %d", w.late)
+		}
+		pods = append(pods, pod)
+	}
+	return fmt.Sprintf("size %d, count %d: %s", w.size, w.count, strings.Join(pods, ", "))
+}
+
+// without returns the world after the end of a pod.
+func (w world) without(number int) world {
+	w.pods &^= only(number)
+	w.running &^= only(number)
+	w.counts[number] = 0
+	w.lateFor &^= only(number)
+	if w.lateFor == 0 {
+		w.late = 0
+	}
+	return w
+}
+
+// reading returns the world after a router has started with a count, or has read it.
+func (w world) reading(number int, count uint8) world {
+	w = w.without(number)
+	w.pods |= only(number)
+	w.running |= only(number)
+	w.counts[number] = count
+	return w
+}
+
+// rule reports whether a router with documents takes a side, which includes it, for a majority.
+type rule func(r routers, self int, side routerSet) bool
+
+// sideRule returns the rule of package majority, in which a router without documents has the given size.
+func sideRule(withoutDocuments int64) rule {
+	return func(r routers, self int, supporters routerSet) bool {
+		side := majority.NewSide(int64(r.counts[self]))
+		for number := range supporters.numbers() {
+			voter := majority.Voter{MinSize: int64(number + 1), Size: int64(r.counts[number])}
+			if voter.Size == 0 {
+				voter.Size = withoutDocuments
+			}
+			side.Add(voter)
+		}
+		return side.IsMajority()
+	}
+}
+
+var currentRule = sideRule(majority.NoSize)
+
+// releasedRule is the rule of release 0.9.0. Its routers take a size from the peers that they have heard, who need not be on
+// the side. They add one to that size for all routers that it leaves out.
+func releasedRule(r routers, self int, side routerSet) bool {
+	among := func(size int) bool {
+		counted := side & (only(size) - 1)
+		switch {
+		case self >= size:
+			return 2*side.size() > size+1
+		case size > 1 && counted != side:
+			return 2*side.size() > size+1 || 2*counted.size() > size
+		}
+		return 2*side.size() > size
+	}
+	own := int(r.counts[self])
+	largest := own
+	for number := range side.numbers() {
+		largest = max(largest, int(r.counts[number]))
+	}
+	notLarger := r.where(func(_, count int) bool { return count != 0 && count <= own })
+	return among(largest) || 2*notLarger.size() > own && among(own)
+}
+
+// mixedRule lets each router be of either release.
+func mixedRule(r routers, self int, side routerSet) bool {
+	return currentRule(r, self, side) || releasedRule(r, self, side)
+}
+
+// twoMajorities returns two majorities that share no router, or "".
+func (r routers) twoMajorities(decides rule) string {
+	var majorities []routerSet
+	for side := range r.running.subsets() {
+		deciding := r.where(func(number, count int) bool { return side.has(number) && count != 0 && decides(r, number, side) })
+		if deciding == 0 {
+			continue
+		}
+		for _, other := range majorities {
+			if other&side == 0 {
+				return fmt.Sprintf("%v and %v are majorities", slices.Collect(other.numbers()), slices.Collect(side.numbers()))
+			}
+		}
+		majorities = append(majorities, side)
+	}
+	return ""
+}

@@ -70,7 +70,7 @@ seeds: ## Play seeds of a generated test for a time (OF=sim MINUTES=10 FIRST=1; 
 
 .PHONY: sim
 sim: ## Run the simulation of the cluster protocol over more seeds (SEEDS=2000 FIRST=1)
-	$(GO_TEST) $(SIMULATION) -count=1 -v -timeout 0 -run 'TestSimulation(OfFailover|OfEditedServices|OfStarvedRouters|OfBrokenNetworks|OfShrinking)?$$' -args -sim.seeds=$(SEEDS) -sim.first=$(FIRST)
+	$(GO_TEST) $(SIMULATION) -count=1 -v -timeout 0 -run 'TestSimulation(OfFailover|OfEditedServices|OfStarvedRouters|OfBrokenNetworks|OfShrinking|OfResizing)?$$' -args -sim.seeds=$(SEEDS) -sim.first=$(FIRST)
 
 SEARCH_SEEDS ?= 100000
 

@@ -117,6 +117,29 @@ func TestRestartedVoterThatHasHeardFromAllVotesAtOnce(t *testing.T) {
 	}
 }
 
+// A restarted router has the lists of the others before it has read its documents, and so before it knows that they are all.
+func TestRestartedVoterThatReadsItsSizeLastVotesAtOnce(t *testing.T) {
+	t.Parallel()
+	s := newLeaseSceneOf(3)
+	s.pass(2 * control.LeaseExpiry)
+	for _, n := range []*simNode{s.holder, s.standby} {
+		s.register(n)
+		s.pass(time.Second)
+	}
+	s.net.crash(s.voter, false)
+	s.net.quorum = 0
+	restarted := s.startAs(s.voter)
+	s.net.quorum = 3
+	s.pass(control.LeaseExpiry / 2)
+	restarted.core.SetQuorum(3)
+	s.pass(control.LeaseExpiry)
+
+	s.net.crash(s.holder, false)
+	if took := s.untilStandbyIsActive(t); took > 2*control.LeaseExpiry {
+		t.Errorf("the take-over took %v", took)
+	}
+}
+
 // Three of five routers know every lease, so a callee at a restarted one need not wait for the one that is lost.
 func TestClaimAtARestartedRouterNeedsOnlyTheOthers(t *testing.T) {
 	t.Parallel()

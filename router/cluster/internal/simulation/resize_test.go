@@ -1,0 +1,277 @@
+package simulation
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// The search of package scaling shows that no two majorities exist if each router knows the sizes of its supporters. These
+// scenes add what that search lacks: terms, leases, and announcements of a size that are late.
+
+const (
+	// resizeMost is the largest size.
+	resizeMost = 5
+	// resizeLease is short, so that a router that has just started can back a successor soon.
+	resizeLease = time.Second
+	// resizeFor is how long sizes change under faults.
+	resizeFor = 14 * time.Second
+)
+
+// TestSimulationOfResizing changes the size of a cluster with Majority: in the ordinary way, where that may cost neither the
+// term nor the job, and under faults, where it may not break P8.
+func TestSimulationOfResizing(t *testing.T) {
+	t.Parallel()
+	seeds := *simSeeds
+	switch {
+	case seeds != simDefaultSeeds:
+	case testing.Short():
+		seeds = 4
+	default:
+		seeds = 24
+	}
+	t.Run("ordinary", func(t *testing.T) { eachSeed(t, max(seeds/8, 1), &simStats{}, playOrdinaryResizing) })
+	t.Run("faults", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, playTroubledResizing) })
+}
+
+func TestSimulationNoticesFlawOfLinkChecks(t *testing.T) {
+	needFlaws(t)
+	t.Parallel()
+	for seed := range uint64(200) {
+		w := playTroubledResizing(seed, func(w *simWorld) { w.net.flaw = flaw.EarlyLinkCheck })
+		if w.net.failed == nil {
+			continue
+		}
+		t.Logf("seed %d: %v", seed, w.net.failed)
+		sound := playTroubledResizing(seed)
+		if sound.net.failed != nil {
+			t.Errorf("without the flaw: %v", sound.net.failed)
+		}
+		return
+	}
+	t.Error("not noticed")
+}
+
+// resizeScene is a cluster of numbered routers, each with an instance of the service billing that asks for the lease.
+type resizeScene struct {
+	*simFailover
+	// pods are by number. count is the size in the latest documents.
+	pods  []*resizePod
+	count int
+	// losesAnnouncements makes control connections stop just before a router reads a size.
+	losesAnnouncements bool
+}
+
+// resizePod is a router and its file, across restarts.
+type resizePod struct {
+	*simNode
+	// file is the size in its documents, and current reports that they are the latest. A stuck pod gets no new documents.
+	file           int
+	current, stuck bool
+	// instance is nil while no instance is registered or registering.
+	instance *simService
+}
+
+// newResizeScene returns a cluster whose first router has the active instance and the job.
+func newResizeScene(seed uint64, routers int, options []simOption) *resizeScene {
+	w := &simFailover{simWorld: newSimWorld(seed, options...), terms: newSimTerms()}
+	w.equip = func(n *simNode) { n.step(func(m *control.Machine) { m.SetNamePrefix("r") }) }
+	w.net.skew = 0
+	w.net.sent = nil
+	w.net.arriving = nil
+	w.net.checksElection = true
+	w.net.declare = map[registry.ProcedureKey]registry.Declaration{}
+	declareServices(w.net.declare)
+	w.net.declare[registry.ServiceKey("realm1", "billing")].Failover.LeaseDuration = resizeLease
+	s := &resizeScene{simFailover: w, count: routers}
+	for range routers {
+		s.addPod()
+	}
+	s.pass(2 * time.Second)
+	s.connect(s.pods[0])
+	s.pass(time.Second)
+	forever := s.net.now.Add(time.Hour)
+	s.every(200*time.Millisecond, forever, func() {
+		for _, p := range s.pods {
+			s.connect(p)
+		}
+	})
+	s.every(5*time.Millisecond, forever, s.judgeServices)
+	s.pass(time.Second)
+	return s
+}
+
+func (s *resizeScene) pass(d time.Duration) { s.net.run(s.net.now.Add(d)) }
+
+// connect registers an instance at a ready router that has none.
+func (s *resizeScene) connect(p *resizePod) {
+	if p.instance != nil || p.m.State != control.Ready {
+		return
+	}
+	callee := &simService{node: p.simNode, session: wamp.ID(len(s.services) + 1)}
+	s.services = append(s.services, callee)
+	p.instance = callee
+	key := registry.RecordKey{Realm: "realm1", URI: simLeased, Session: callee.session}
+	p.step(func(m *control.Machine) {
+		m.Register(key, registry.First, 0, callee, func(_ wamp.ID, err error) {
+			if err != nil {
+				p.instance = nil
+				return
+			}
+			s.keepLease(callee)
+		})
+	})
+}
+
+func (s *resizeScene) addPod() {
+	p := &resizePod{file: s.count, current: true}
+	s.run(p, fmt.Sprint("r", len(s.pods)))
+	s.pods = append(s.pods, p)
+}
+
+// run starts the router of a pod with the size in its file.
+func (s *resizeScene) run(p *resizePod, replica string) {
+	s.net.quorum = p.file
+	p.simNode = s.adopt(s.net.start(replica))
+	p.instance = nil
+}
+
+func (s *resizeScene) removePod() {
+	last := len(s.pods) - 1
+	s.net.crash(s.pods[last].simNode, false)
+	s.pods = s.pods[:last]
+}
+
+// publish sets the count, which reaches each router that is not stuck within half a second.
+func (s *resizeScene) publish(count int) {
+	s.net.note("the count is %d", count)
+	s.count = count
+	for _, p := range s.pods {
+		p.current = false
+		s.net.after(s.net.between(0, 500*time.Millisecond), func() { s.refresh(p) })
+	}
+}
+
+// refresh makes a router read the latest documents.
+func (s *resizeScene) refresh(p *resizePod) {
+	if p.stuck || p.dead || p.current {
+		return
+	}
+	for _, other := range s.pods {
+		l := p.links[other.id]
+		if l != nil && s.losesAnnouncements && other.stuck && !l.control.stopped {
+			l.stop(&l.control)
+		}
+	}
+	s.net.note("%s reads the size %d", p.id, s.count)
+	p.file = s.count
+	p.current = true
+	p.core.SetQuorum(p.file)
+}
+
+// playOrdinaryResizing takes the steps of the operator from one router to five and back.
+func playOrdinaryResizing(seed uint64, options ...simOption) *simWorld {
+	const votesAfter = 2 * time.Second // that of the operator
+	s := newResizeScene(seed, 1, append(options, withLinkTimeouts))
+	active := s.services[0]
+	s.every(5*time.Millisecond, s.net.now.Add(time.Hour), func() {
+		if s.terms.count > 1 || len(s.admitted(simLeased)) != 1 || !s.net.now.Before(active.leasedUntil) {
+			s.net.fail("the term has changed, the instance gets no calls, or the job has stopped")
+		}
+	})
+	publish := func(count int) {
+		s.publish(count)
+		s.pass(500 * time.Millisecond)
+	}
+	for len(s.pods) < resizeMost {
+		s.addPod()
+		s.pass(votesAfter)
+		publish(len(s.pods))
+	}
+	for len(s.pods) > 2 {
+		s.removePod()
+		publish(len(s.pods))
+	}
+	publish(1)
+	s.removePod()
+	s.pass(2 * resizeLease)
+	return s.simWorld
+}
+
+// playTroubledResizing changes the size as fast as the operator may, while routers restart, miss documents and are split.
+func playTroubledResizing(seed uint64, options ...simOption) *simWorld {
+	if seed%4 == 3 {
+		options = append(options, withLinkTimeouts)
+	}
+	s := newResizeScene(seed, []int{3, 3, 1, 3, 2, 3, 4, 5}[seed%8], options)
+	s.end = s.net.now.Add(resizeFor)
+	s.losesAnnouncements = s.net.chance(2)
+	for number, p := range s.pods {
+		p.stuck = s.net.chance(6) || number == 0 && s.net.chance(2)
+	}
+	if s.net.chance(2) {
+		s.splitOffTheFirstHalf()
+	}
+	desired := resizeMost
+	s.every(5*time.Second, s.end, func() { desired = 1 + s.net.random.IntN(resizeMost) })
+	s.every(5*time.Second, s.end, s.someSplit)
+	s.every(7*time.Second, s.end, s.someRestart)
+	s.every(7*time.Second, s.end, s.someStop)
+	for s.net.failed == nil && s.net.now.Before(s.end) {
+		s.operate(desired)
+		s.pass(s.net.between(time.Millisecond, 300*time.Millisecond))
+	}
+
+	s.losesAnnouncements = false
+	for _, p := range s.pods {
+		p.stuck = false
+	}
+	s.publish(len(s.pods))
+	s.pass(healed + simMaxLinkTimeout + simDeadAfter)
+	if len(s.admitted(simLeased)) != 1 {
+		s.net.fail("after quiet, %d instances get calls", len(s.admitted(simLeased)))
+	}
+	return s.simWorld
+}
+
+// operate takes a step towards a size. Of the conditions of package scaling it keeps only those that safety needs.
+func (s *resizeScene) operate(desired int) {
+	lacking := slices.DeleteFunc(slices.Clone(s.pods), func(p *resizePod) bool { return p.current })
+	switch {
+	case len(s.pods) > desired:
+		s.removePod()
+		s.pass(2 * resizeLease) // P8 excepts a lease that only removed and lost routers know
+		s.publish(len(s.pods))
+	case s.count < len(s.pods):
+		s.publish(len(s.pods))
+	case len(s.pods) < desired && 2*len(lacking) < s.count:
+		s.addPod()
+	}
+}
+
+// splitOffTheFirstHalf cuts the active instance and a bare majority off from all others, including those that start later.
+func (s *resizeScene) splitOffTheFirstHalf() {
+	c := &simCut{part: map[*simNode]int{}, of: 1}
+	half := len(s.pods)/2 + 1
+	for _, p := range s.pods[:half] {
+		c.part[p.simNode] = 1
+		for _, other := range s.pods[half:] {
+			c.part[other.simNode] = 0
+			c.ways = append(c.ways, simWay{p.simNode, other.simNode}, simWay{other.simNode, p.simNode})
+		}
+	}
+	s.net.note("the first %d routers are split off", half)
+	s.last(c, s.net.between(resizeFor/2, resizeFor))
+}
+
+func (s *resizeScene) someRestart() {
+	p := s.pods[s.net.random.IntN(len(s.pods))]
+	s.net.crash(p.simNode, s.net.chance(2))
+	s.run(p, p.replica)
+}

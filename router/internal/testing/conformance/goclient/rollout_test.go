@@ -23,6 +23,8 @@ var (
 	firstRollout = flag.Uint64("rollout.first", 1, "the seed of the first rollout")
 )
 
+const rolloutRouters = 3
+
 // rolloutPlan is a pool and its callers, while all three routers are replaced.
 type rolloutPlan struct {
 	// service has the fields of the WampService, beside a limit of one call for each worker.
@@ -57,18 +59,29 @@ func generateRollout(seed uint64) rolloutPlan {
 func TestRolloutKeepsTheOrderOfEachCaller(t *testing.T) {
 	t.Parallel()
 	for seed := *firstRollout; seed < *firstRollout+*rolloutSeeds; seed++ {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			t.Parallel()
-			p := generateRollout(seed)
-			t.Logf("make rollouts FIRST=%d SEEDS=1\n%+v", seed, p)
-			documents := routertest.OpenRealm + "  http: {}\n" + routertest.Service("jobs", "concurrency: 1, "+p.service)
-			routertest.Run(t, routertest.Config{Replicas: 3, Seed: seed, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
-				c.Net.SetDelay(p.roundTrip/4, p.roundTrip/2)
-				r := &rollout{rolloutPlan: p, t: t, cluster: c}
-				r.play()
-			})
-		})
+		p := generateRollout(seed)
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { p.run(t, seed) })
+		if p.redirects() > 0 {
+			t.Run(fmt.Sprint(seed, " by key"), func(t *testing.T) { p.byKey().run(t, seed) })
+		}
 	}
+}
+
+// byKey returns the plan with each caller's number as the key of its calls. No call may then be overtaken.
+func (p rolloutPlan) byKey() rolloutPlan {
+	p.service += ", selection: {by: Key, key: {argument: 0}, whenBusy: Wait}"
+	return p
+}
+
+func (p rolloutPlan) run(t *testing.T, seed uint64) {
+	t.Parallel()
+	t.Logf("make rollouts FIRST=%d SEEDS=1\n%+v", seed, p)
+	documents := routertest.OpenRealm + "  http: {}\n" + routertest.Service("jobs", "concurrency: 1, "+p.service)
+	routertest.Run(t, routertest.Config{Replicas: rolloutRouters, Seed: seed, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+		c.Net.SetDelay(p.roundTrip/4, p.roundTrip/2)
+		r := &rollout{rolloutPlan: p, t: t, cluster: c}
+		r.play()
+	})
 }
 
 // rollout plays a rolloutPlan. The arguments of a call are the number of its caller and its own.
@@ -111,11 +124,11 @@ func (r *rollout) play() {
 
 // redirects returns how often a worker may get a call of one caller after a later one. Each session of a caller begins with
 // a burst, in which a pool redirects the calls that find their worker busy. P7 excepts those.
-func (r *rollout) redirects() int {
-	if r.workers == 1 || strings.Contains(r.service, "invoke: first") {
+func (p rolloutPlan) redirects() int {
+	if p.workers == 1 || strings.Contains(p.service, "invoke: first") || strings.Contains(p.service, "by: Key") {
 		return 0
 	}
-	return 1 + r.cluster.Size()
+	return 1 + rolloutRouters
 }
 
 func (r *rollout) startWorker(worker int) {

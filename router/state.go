@@ -28,6 +28,7 @@ func (r *Router) State() v1alpha1.RouterReplicaState {
 		ListHash:  r.node.ListHash(),
 		Sessions:  r.realms.Count(),
 		Minority:  r.node.Minority(),
+		Surplus:   r.surplus(),
 		Keys:      v1alpha1.KeyFingerprints(r.node.Keys()),
 		KeysError: r.keys.text(),
 		Waiting:   r.waiting(),
@@ -136,7 +137,7 @@ func (r *Router) watchReadiness() {
 	look := time.NewTicker(readinessEvery)
 	defer look.Stop()
 	ready, minority := false, false
-	var waiting, shortage string
+	var waiting, shortage, surplus string
 	var lookup *v1alpha1.RouterLookupState
 	var told time.Time
 	var unknownKeys map[string]int64
@@ -165,6 +166,7 @@ func (r *Router) watchReadiness() {
 			r.admin.Changed(admin.ProcedureKey{})
 		}
 		shortage = r.reportCPUShortage(shortage)
+		surplus = r.reportSurplus(surplus)
 		if now := r.node.Minority(); now != minority {
 			minority = now
 			r.admin.Changed(admin.ProcedureKey{})
@@ -188,6 +190,27 @@ func (r *Router) reportCPUShortage(before string) string {
 	}
 	r.admin.Changed(admin.ProcedureKey{})
 	return shortage
+}
+
+// surplus returns the surplus of routers. A router that is still joining knows only some of the others.
+func (r *Router) surplus() string {
+	if !r.joined.Load() {
+		return ""
+	}
+	return r.node.Surplus()
+}
+
+// reportSurplus returns the current surplus of routers. If it differs from the one before, it is reported.
+func (r *Router) reportSurplus(before string) string {
+	surplus := r.surplus()
+	if surplus == before {
+		return surplus
+	}
+	if surplus != "" {
+		r.log.Warn("the routers that run do not match replicas of the WampCluster", "detail", surplus)
+	}
+	r.admin.Changed(admin.ProcedureKey{})
+	return surplus
 }
 
 const readinessEvery = 100 * time.Millisecond

@@ -82,7 +82,7 @@ const (
 	failing severity = "error"
 	// degraded means that calls are served, and something needs attention.
 	degraded severity = "warning"
-	// atRisk is a result of view.Concentrations.
+	// atRisk is a result of view.Concentrations or view.SurplusRisks.
 	atRisk severity = "risk"
 	// noticed is a result of view.Notices.
 	noticed severity = "notice"
@@ -153,10 +153,15 @@ func (h *hub) problems() []problemView {
 	return out
 }
 
-// risks returns the services and clients that depend on one router.
+// risks returns surplus routers, and the services and clients that depend on one router.
 func (h *hub) risks() []problemView {
 	live := slices.SortedFunc(maps.Values(h.liveServices()), func(a, b v1alpha1.RouterServiceState) int { return cmp.Compare(a.Service, b.Service) })
 	out := []problemView{}
+	for _, problem := range view.SurplusRisks(h.routerStates()) {
+		card := shown(&problem)
+		card.Severity = atRisk
+		out = append(out, card)
+	}
 	for _, problem := range view.NewProblems(view.Concentrations(live, h.routerStates())).Problems {
 		card := shown(&problem)
 		card.Severity = atRisk

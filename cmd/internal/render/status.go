@@ -36,7 +36,7 @@ type Status struct {
 	MoreProblems int            `json:"moreProblems,omitempty"`
 	// Notices are overloads, and recent errors that need no attention, such as calls of mistyped URIs and failed log-ins.
 	Notices []view.Problem `json:"notices,omitempty"`
-	// Risks are the services and clients that depend on one router. They need no attention by themselves.
+	// Risks are surplus routers, and the services and clients that depend on one router. They need no attention by themselves.
 	Risks   []view.Problem `json:"risks,omitempty"`
 	Routers []Router       `json:"routers,omitempty"`
 	// Lists is same, differ, or unknown when no router was heard.
@@ -159,7 +159,7 @@ func risks(c *routers.Cluster) []view.Problem {
 	for _, id := range slices.Sorted(maps.Keys(live)) {
 		services = append(services, v1alpha1.RouterServiceState{Service: id, Realm: live[id].Realm, Instances: live[id].Instances, Omitted: live[id].Omitted})
 	}
-	return view.Concentrations(services, states)
+	return append(view.SurplusRisks(states), view.Concentrations(services, states)...)
 }
 
 func (s *Status) countReady(c *routers.Cluster) {

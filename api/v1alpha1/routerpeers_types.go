@@ -18,7 +18,8 @@ type RouterPeers struct {
 	// are there, or after ten seconds more than half.
 	Replicas int32 `json:"replicas"`
 	// NamePrefix is what the names of the replicas begin with, when a number from 0 follows: "demo-" for
-	// demo-0 and demo-1. Then half of the replicas will do, if number 0 is among them.
+	// demo-0 and demo-1. Then half of the replicas will do, if number 0 is among them. With partitionPolicy
+	// Majority, a numbered replica counts only if its number is below spec.replicas of the WampCluster.
 	NamePrefix string `json:"namePrefix,omitempty"`
 	// Join are addresses, IP:port, each of which leads to the gossip port of any replica, another one each
 	// time: a load balancer, or a Service.

@@ -67,7 +67,7 @@ func logWarnings(log *slog.Logger, file string, cfg *v1alpha1.RouterConfiguratio
 	}
 	warnings := exposureWarnings(cfg, docs)
 	peers, err := config.LoadPeers(config.PeersFile(file), func(string) {})
-	// The operator sets namePrefix. It changes the two numbers one after the other when it scales.
+	// Numbered routers, such as those of the operator, are scaled by changing the two numbers one after the other.
 	if err == nil && peers.NamePrefix == "" {
 		warnings = append(warnings, countWarnings(peers, docs)...)
 	}

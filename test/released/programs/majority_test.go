@@ -1,0 +1,193 @@
+package programs
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// offerShop connects two instances of the service com.shop to a router, and waits until one is active. They answer with
+// their term. They also share the procedure com.pool.work, whose owner changes with the routers.
+func (c *sizedCluster) offerShop(number int) {
+	term := answers(func(call *client.Invocation) (any, error) { return call.Term(), nil })
+	var instance *client.Client
+	for _, name := range []string{"a", "b"} {
+		instance = c.joinAt(c.urlOf(number), name)
+		_, err := instance.Register(c.ctx, "com.shop.term", term, client.Options{"invoke": "first"})
+		must(c.t, err)
+		_, err = instance.Register(c.ctx, "com.pool.work", term, client.Options{"invoke": "roundrobin"})
+		must(c.t, err)
+	}
+	c.require("an instance is active", func() bool {
+		_, err := instance.Call(c.ctx, "com.shop.term")
+		return err == nil
+	})
+}
+
+// manual changes a cluster by the numbered steps of docs/standalone.md, while a caller at each router calls.
+type manual struct {
+	*sizedCluster
+	page string
+	// stopCalling has a function for each running router.
+	stopCalling []func()
+
+	mu       sync.Mutex
+	terms    map[uint64]bool
+	failures []string
+}
+
+// steps returns the numbered list that follows a line of the page.
+func (m *manual) steps(line string) []string {
+	_, rest, _ := strings.Cut(m.page, line+"\n\n")
+	list, _, _ := strings.Cut(rest, "\n\n")
+	steps := regexp.MustCompile(`(?m)^\d\. `).Split(list, -1)[1:]
+	if len(steps) == 0 {
+		m.t.Fatalf("standalone.md has no steps after %q", line)
+	}
+	return steps
+}
+
+// follow takes steps that lead to a size.
+func (m *manual) follow(steps []string, size int) {
+	for _, step := range steps {
+		switch {
+		case strings.HasPrefix(step, "Start the new router"):
+			m.startNext(1)
+			m.callAtLast()
+		case strings.HasPrefix(step, "Stop the"):
+			last := len(m.stopCalling) - 1
+			m.stopCalling[last]()
+			m.stopCalling = m.stopCalling[:last]
+			m.stopLast()
+		case strings.Contains(step, "`replicas` in `peers.yaml` by one"):
+			m.setPeers(size)
+		case strings.Contains(step, "`replicas` of the WampCluster by one"):
+			m.setReplicas(size)
+			m.awaitCheck()
+		default:
+			m.t.Fatalf("this test does not know the step %q", step)
+		}
+	}
+}
+
+// callAtLast calls both procedures at the router with the highest number, until stopCalling.
+func (m *manual) callAtLast() {
+	caller := m.joinAt(m.urlOf(len(m.running)-1), "caller")
+	calling, cancel := context.WithCancel(m.ctx)
+	var done sync.WaitGroup
+	done.Go(func() {
+		for calling.Err() == nil {
+			m.call(caller, "com.shop.term")
+			m.call(caller, "com.pool.work")
+			time.Sleep(20 * time.Millisecond)
+		}
+	})
+	stop := func() {
+		cancel()
+		done.Wait()
+		caller.Close()
+	}
+	m.t.Cleanup(stop)
+	m.stopCalling = append(m.stopCalling, stop)
+}
+
+func (m *manual) call(caller *client.Client, procedure string) {
+	var term uint64
+	result, err := caller.Call(m.ctx, procedure)
+	if err == nil {
+		err = result.Decode(&term)
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if err != nil {
+		m.failures = append(m.failures, err.Error())
+	}
+	if term != 0 {
+		m.terms[term] = true
+	}
+}
+
+// scaleByTheManual goes from one router to five, replaces one, and goes back to one. The routers for which old reports true
+// are those of 0.9.0.
+func scaleByTheManual(t *testing.T, long bool, old func(number int) bool) {
+	const release = "0.9.0"
+	play := func(w *world) string {
+		c := newSizedCluster(w, "router-", 1)
+		c.productOf = func(number int) product {
+			if old(number) {
+				return productOf(w.t, release)
+			}
+			return w.product
+		}
+		m := &manual{sizedCluster: c, page: w.read(repository + "/docs/standalone.md"), terms: map[uint64]bool{}}
+		c.startNext(1)
+		c.offerShop(0)
+		m.callAtLast()
+		for size := 2; size <= mostRouters; size++ {
+			m.follow(m.steps("To add a router:"), size)
+		}
+		m.follow(m.steps("To replace a router:"), mostRouters)
+		remove := m.steps("To remove a router:")
+		for size := mostRouters - 1; size > 1; size-- {
+			m.follow(remove, size)
+		}
+		slices.Reverse(remove[:2]) // as the page has it for the step from two routers to one
+		m.follow(remove, 1)
+		c.awaitCheck()
+		m.stopCalling[0]()
+		return fmt.Sprintf("%d term, failed calls: %q", len(m.terms), m.failures)
+	}
+	compare(t, scenario{release: release, long: long, play: play, outcome: "1 term, failed calls: []"})
+}
+
+func TestScalingByTheManual(t *testing.T) {
+	scaleByTheManual(t, true, func(int) bool { return false })
+}
+
+func TestScalingByTheManualBesideOlderVoters(t *testing.T) {
+	scaleByTheManual(t, false, func(number int) bool { return number%2 == 1 })
+}
+
+func TestScalingByTheManualBesideAnOlderHolder(t *testing.T) {
+	scaleByTheManual(t, true, func(number int) bool { return number%2 == 0 })
+}
+
+// Four routers without numbers run with replicas: 3.
+func TestStatusNamesSurplusRoutersAndStillPasses(t *testing.T) {
+	play := func(w *world) string {
+		const surplus = "4 routers run, but replicas of the WampCluster is 3"
+		c := newSizedCluster(w, "", 3)
+		c.startNext(4)
+		c.offerShop(0)
+		_, risks, _ := strings.Cut(c.awaitCheck(), "Risks:")
+		named := strings.Contains(strings.Join(strings.Fields(risks), " "), surplus)
+		return fmt.Sprintf("named: %t, logged: %t", named, strings.Contains(c.logOf(0), surplus))
+	}
+	compare(t, scenario{release: "0.9.0", play: play, outcome: "named: true, logged: true", wrongOutcome: "named: false, logged: false"})
+}
+
+// Five numbered routers run with replicas: 3, and the first loses the two others that count. They could be a majority on the
+// other side of a split.
+func TestRoutersThatAreLeftOutMakeNoMajority(t *testing.T) {
+	play := func(w *world) string {
+		c := newSizedCluster(w, "router-", 3)
+		c.startNext(5)
+		c.offerShop(0)
+		caller := c.joinAt(c.urlOf(0), "caller")
+		for _, process := range c.running[1:3] {
+			must(w.t, process.Kill())
+		}
+		c.require("both routers are gone", func() bool { return strings.Count(c.logOf(0), "link to router broke") >= 2 })
+		time.Sleep(time.Second) // their last answers no longer back the instance
+		_, err := caller.Call(w.ctx, "com.shop.term")
+		return fmt.Sprint("answered: ", err == nil)
+	}
+	compare(t, scenario{release: "0.9.0", play: play, outcome: "answered: false", wrongOutcome: "answered: true"})
+}

@@ -1,0 +1,147 @@
+package programs
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
+)
+
+// mostRouters is the largest size of a sizedCluster.
+const mostRouters = 5
+
+// sizedCluster is a cluster with Majority beside the router of a world. Each of its routers has its own documents, and
+// only those run that the scenario starts.
+type sizedCluster struct {
+	*world
+	// namePrefix is that of peers.yaml. The routers are named router-0 and so on.
+	namePrefix string
+	// productOf returns the product of a router.
+	productOf func(number int) product
+	replicas  []routerproc.Replica
+	// running has the processes, by number.
+	running []*routerproc.Process
+}
+
+const sizedDocuments = `
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
+metadata: {name: test}
+spec: {replicas: %d, partitionPolicy: Majority}
+`
+
+func routerName(number int) string { return fmt.Sprint("router-", number) }
+
+// newSizedCluster writes the files of a cluster with the service com.shop.
+func newSizedCluster(w *world, namePrefix string, size int) *sizedCluster {
+	c := &sizedCluster{world: w, namePrefix: namePrefix, productOf: func(int) product { return w.product }}
+	var names []string
+	for number := range mostRouters {
+		names = append(names, routerName(number))
+		must(w.t, os.Mkdir(filepath.Dir(c.documentsOf(number)), 0o700))
+	}
+	cluster := routerproc.Cluster{Name: "sized", Host: routerproc.PrivateHost(), Replicas: names, Dir: w.dir}
+	cluster.Configure = func(number int, configuration *v1alpha1.RouterConfiguration) {
+		configuration.Documents = []string{c.documentsOf(number)}
+		// A busy machine then breaks no link, which would end a term.
+		configuration.Cluster.LinkTimeout = &metav1.Duration{Duration: v1alpha1.MaxLinkTimeout}
+	}
+	var err error
+	c.replicas, err = cluster.Write()
+	must(w.t, err)
+	c.setPeers(size)
+	c.setReplicas(size)
+	return c
+}
+
+// documentsOf returns the path of a router's documents. The name of the file is part of their hash, so it is the same for all.
+func (c *sizedCluster) documentsOf(number int) string {
+	return filepath.Join(c.dir, routerName(number), "documents.yaml")
+}
+
+// replace changes a file in one step.
+func (c *sizedCluster) replace(path, content string) {
+	must(c.t, os.Rename(c.write("next", content), path))
+}
+
+func (c *sizedCluster) setPeers(size int) {
+	const peers = "apiVersion: wamp-operator.io/v1alpha1\nkind: RouterPeers\nreplicas: %d\nnamePrefix: %q\n"
+	c.replace(filepath.Join(c.dir, v1alpha1.RouterPeersFile), fmt.Sprintf(peers, size, c.namePrefix))
+}
+
+// setReplicas edits the WampCluster of one router after the other, and waits for each that runs.
+func (c *sizedCluster) setReplicas(size int) {
+	const loaded = "serving documents"
+	documents := fmt.Sprintf(openRealm, "") + service("shop", "first") + fmt.Sprintf(sizedDocuments, size)
+	for number := range mostRouters {
+		if number >= len(c.running) {
+			c.replace(c.documentsOf(number), documents)
+			continue
+		}
+		before := strings.Count(c.logOf(number), loaded)
+		c.replace(c.documentsOf(number), documents)
+		c.require(routerName(number)+" reads the edit", func() bool { return strings.Count(c.logOf(number), loaded) > before })
+	}
+}
+
+func (c *sizedCluster) logOf(number int) string {
+	return c.read(filepath.Join(c.dir, routerName(number)+".log"))
+}
+
+func (c *sizedCluster) urlOf(number int) string { return "ws://" + c.replicas[number].Address + "/ws" }
+
+func (c *sizedCluster) require(what string, holds func() bool) {
+	c.t.Helper()
+	if !c.await(holds) {
+		c.t.Fatalf("not within %v: %s", patience, what)
+	}
+}
+
+// startNext starts routers with the next numbers, and waits until all have been ready for two seconds.
+func (c *sizedCluster) startNext(routers int) {
+	for range routers {
+		number := len(c.running)
+		c.running = append(c.running, c.startRouter(routerName(number), c.replicas[number], c.productOf(number)))
+	}
+	for number, process := range c.running {
+		must(c.t, process.AwaitReady(c.replicas[number].Admin, patience))
+	}
+	time.Sleep(2 * time.Second)
+}
+
+// stopLast stops the router with the highest number.
+func (c *sizedCluster) stopLast() {
+	last := len(c.running) - 1
+	must(c.t, c.running[last].Terminate(patience))
+	c.running = c.running[:last]
+}
+
+// check runs status --check on the routers that run.
+func (c *sizedCluster) check() (output string, passes bool) {
+	var admins []string
+	for _, replica := range c.replicas[:len(c.running)] {
+		admins = append(admins, replica.Admin)
+	}
+	output, status := c.runWamp(nil, "status", "--check", "--address", c.urlOf(0), "--admin", strings.Join(admins, ","))
+	return output, status == 0
+}
+
+// awaitCheck returns the output of status --check once that passes.
+func (c *sizedCluster) awaitCheck() (output string) {
+	c.t.Helper()
+	passes := c.await(func() (passes bool) {
+		output, passes = c.check()
+		return passes
+	})
+	if !passes {
+		c.t.Fatalf("status --check fails:\n%s", output)
+	}
+	return output
+}

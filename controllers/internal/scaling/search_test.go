@@ -164,16 +164,6 @@ func under(decides rule) func(routers) string {
 	return func(r routers) string { return r.twoMajorities(decides) }
 }
 
-func largestCluster(t *testing.T) int {
-	if testing.Short() {
-		return 4
-	}
-	if *searchRouters > mostRouters {
-		t.Fatalf("-search.routers is %d, and the limit is %d", *searchRouters, mostRouters)
-	}
-	return *searchRouters
-}
-
 // Beside routers of 0.9.0, two majorities may exist only where that release alone has them, which takes a router without
 // documents.
 func TestSearchFindsNoSecondMajority(t *testing.T) {
@@ -189,7 +179,13 @@ func TestSearchFindsNoSecondMajority(t *testing.T) {
 		}
 		return "beside 0.9.0, " + mixed
 	}
-	s := search{most: largestCluster(t), judge: judge}
+	s := search{most: *searchRouters, judge: judge}
+	if testing.Short() {
+		s.most = 4 // make test-slow searches all
+	}
+	if s.most > mostRouters {
+		t.Fatalf("-search.routers is %d, and the limit is %d", s.most, mostRouters)
+	}
 	states, way := s.run()
 	t.Logf("%d states with up to %d routers", states, s.most)
 	if way != "" {

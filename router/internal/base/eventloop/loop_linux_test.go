@@ -278,19 +278,80 @@ func TestSolo(t *testing.T) {
 	}
 }
 
-func TestInputBehindUrgentData(t *testing.T) {
-	server, peer := sockets(t)
+// sendAroundUrgentByte sends "abcd" with an urgent byte in its middle, at which a read stops.
+func sendAroundUrgentByte(t *testing.T, peer *net.TCPConn) {
+	t.Helper()
 	raw, err := peer.SyscallConn()
 	must(t, err)
 	must(t, raw.Control(func(fd uintptr) { must(t, syscall.Sendmsg(int(fd), []byte("ab!"), nil, nil, syscall.MSG_OOB)) }))
 	send(t, peer, "cd")
+}
+
+// awaitEvents returns when the loop has handled the events so far.
+func awaitEvents(t *testing.T, l *eventloop.Loop) {
+	t.Helper()
+	other, otherPeer := connect(t, l)
+	must(t, otherPeer.Close())
+	eventually(t, "the events so far are handled", other.PeerClosed)
+}
+
+func TestInputBehindUrgentData(t *testing.T) {
+	server, peer := sockets(t)
+	sendAroundUrgentByte(t, peer)
 	l := newLoop(t)
 	c, err := l.Adopt(server)
 	must(t, err)
 	defer func() { _ = c.Close() }()
-	other, otherPeer := connect(t, l)
-	must(t, otherPeer.Close())
-	eventually(t, "the events so far are handled", other.PeerClosed)
+	awaitEvents(t, l)
 	startEcho(c, nil)
 	expect(t, peer, "abcd")
+}
+
+// The loop does not see the urgent data of a solo connection. It may arrive at any time, and the connection may
+// return to the loop before, at or behind the urgent byte.
+func TestInputBehindUrgentDataOfSoloConnection(t *testing.T) {
+	for name, test := range map[string]struct {
+		sentAfterSolo bool
+		readSolo      int // bytes
+	}{
+		"read while solo":        {readSolo: 4},
+		"solo up to the mark":    {readSolo: 2},
+		"unread when solo ends":  {},
+		"sent when back in loop": {sentAfterSolo: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newLoop(t)
+			c, peer := connect(t, l)
+			if !c.BeginSolo(true) {
+				t.Fatal("the connection cannot be solo")
+			}
+			defer time.AfterFunc(patience, c.EndSolo).Stop()
+			if test.sentAfterSolo {
+				c.EndSolo()
+			}
+			sendAroundUrgentByte(t, peer)
+			awaitEvents(t, l)
+			var got []byte
+			read := func(uintptr) bool {
+				b := make([]byte, 8)
+				n, _ := c.Read(b)
+				got = append(got, b[:n]...)
+				return n > 0
+			}
+			for len(got) < test.readSolo {
+				if !c.ReadSolo(read) {
+					t.Fatalf("no input followed %q", got)
+				}
+			}
+			if want := "abcd"[:test.readSolo]; string(got) != want {
+				t.Fatalf("read %q while solo, want %q", got, want)
+			}
+			c.EndSolo()
+			awaitEvents(t, l)
+			startEcho(c, nil)
+			expect(t, peer, "abcd"[test.readSolo:])
+			send(t, peer, "next")
+			expect(t, peer, "next")
+		})
+	}
 }

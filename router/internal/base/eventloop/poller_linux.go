@@ -59,14 +59,18 @@ func (p *poller) close() {
 	closeSocket(p.waker)
 }
 
-// control sets the events of a socket. input is EPOLLIN or 0.
+// inputEvents are set and cleared together: Linux wakes an epoll that waits for EPOLLPRI on all input, not only on
+// urgent data.
+const inputEvents = unix.EPOLLIN | unix.EPOLLPRI
+
+// control sets the events of a socket. input is inputEvents or 0.
 func (p *poller) control(op, fd int, id uint64, input uint32) error {
-	e := unix.EpollEvent{Events: input | unix.EPOLLPRI | unix.EPOLLOUT | unix.EPOLLRDHUP | unix.EPOLLET, Fd: int32(id), Pad: int32(id >> 32)}
+	e := unix.EpollEvent{Events: input | unix.EPOLLOUT | unix.EPOLLRDHUP | unix.EPOLLET, Fd: int32(id), Pad: int32(id >> 32)}
 	return os.NewSyscallError("epoll_ctl", unix.EpollCtl(p.fd, op, fd, &e))
 }
 
 func (p *poller) add(fd int, id uint64) error {
-	return p.control(unix.EPOLL_CTL_ADD, fd, id, unix.EPOLLIN)
+	return p.control(unix.EPOLL_CTL_ADD, fd, id, inputEvents)
 }
 
 // detach leaves the input of a socket to Go's poller. It returns nil when there is no descriptor for that.
@@ -82,7 +86,7 @@ func (p *poller) detach(fd int, id uint64) *solo {
 }
 
 // attach reverts detach. A change of a socket that was added allocates nothing, and cannot fail.
-func (p *poller) attach(fd int, id uint64) { _ = p.control(unix.EPOLL_CTL_MOD, fd, id, unix.EPOLLIN) }
+func (p *poller) attach(fd int, id uint64) { _ = p.control(unix.EPOLL_CTL_MOD, fd, id, inputEvents) }
 
 func (p *poller) remove(fd int) { _ = unix.EpollCtl(p.fd, unix.EPOLL_CTL_DEL, fd, nil) }
 

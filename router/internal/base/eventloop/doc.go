@@ -20,8 +20,8 @@
 //  2. From then on session.Session.Run returns when there is nothing to read, and the loop calls it again when there
 //     is. That is a step, of at most 64 frames.
 //  3. Connections with input left over share every second turn, so clients that flood do not queue up before the others
-//     (schedule.go). After eight such steps in a row they share one goroutine beside the loop (flood.go). While no
-//     other connection has input, their turns share one write for up to 150 µs.
+//     (schedule.go). After eight such steps in a row they share goroutines beside the loop, on at most half of the
+//     processors (flood.go). While no other connection has input, their turns share one write for up to 150 µs.
 //  4. A connection leaves the loop for a goroutine while the loop would only add to its cost: while it sends messages
 //     of 32 KiB or more, or many single messages to a router that has little else to do (solo.go).
 //

@@ -20,7 +20,7 @@ bench-build: $(BENCH_BIN)/nats-server
 	@cd $(BENCH_SRC) && go build -o $(BENCH_BIN)/ ./cmd/...
 
 .PHONY: bench
-bench: bench-build ## Compare speed with nexus, nats-server and HAProxy, in about 25 minutes (BENCH='-only "1x1" -rounds 5')
+bench: bench-build ## Compare speed with nexus, nats-server and HAProxy, in about 30 minutes (BENCH='-only "1x1" -rounds 5')
 	@command -v haproxy >/dev/null || hack/apt-install haproxy || true
 	@$(BENCH_BIN)/bench $(BENCH)
 

@@ -19,6 +19,9 @@ var (
 	rating = map[bool]string{true: "met", false: "NOT met"}
 )
 
+// baselineAim is the most that a figure may be of that of the baseline.
+const baselineAim = 1.05
+
 // printAims prints whether the measurements meet each aim.
 func printAims(out io.Writer, results Results) {
 	fmt.Fprintln(out, "\nAims (ratios are medians of those of each round):")
@@ -40,7 +43,7 @@ func printAims(out io.Writer, results Results) {
 	for _, w := range Works {
 		for _, e := range w.entries() {
 			if e.Server == Ours {
-				compare(w.Work, e, rival(e, Baseline), cost, 1.05, fmt.Sprintf("CPU of that of the baseline, %s, %d replicas", e.Protocol, e.Replicas))
+				compare(w.Work, e, rival(e, Baseline), cost, baselineAim, fmt.Sprintf("CPU of that of the baseline, %s, %d replicas", e.Protocol, e.Replicas))
 			}
 		}
 	}

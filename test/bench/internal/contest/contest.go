@@ -67,6 +67,9 @@ func Run(ctx context.Context, cfg Config) error {
 		printAims(cfg.Out, results)
 		return nil
 	}
+	if err := cfg.steady(ctx); err != nil {
+		return err
+	}
 	if cfg.Only.MatchString("idle") {
 		var err error
 		if results.Idle, err = cfg.idle(ctx); err != nil {
@@ -151,7 +154,7 @@ func (cfg Config) round(ctx context.Context, w Work, e Entry, s *set, profile st
 		Protocol: e.Protocol, Policy: cfg.Policy,
 		CallerAddress: addresses[0], CalleeAddress: addresses[len(addresses)-1],
 		Callers: w.Callers, InFlight: w.InFlight, Callees: w.Callees, Size: w.Size, Records: w.Records, Events: w.Events,
-		Warmup: cfg.Warmup, Duration: cfg.Duration, Servers: s.pids,
+		Rate: w.Rate, Bulk: w.Bulk, Warmup: cfg.Warmup, Duration: cfg.Duration, Servers: s.pids,
 	}
 	if e.Server == NATS {
 		spec.Callees = w.activeCallees(cfg.Policy)

@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
-	"text/tabwriter"
 
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/load"
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/wire"
@@ -15,42 +15,71 @@ import (
 // fleetResults are the reports of each round, by server.
 type fleetResults map[string][]*load.FleetReport
 
-// fleetFigure is a column of the table, with the most that it may be of that of nats-server.
+// fleetFigure is a row of the table.
 type fleetFigure struct {
-	name, unit string
-	of         func(*load.FleetReport) float64
-	aim        float64
+	name, format string
+	of           func(*load.FleetReport) float64
+	perDevice    bool
+	aim          float64 // the most that it may be of that of nats-server; 0 without an aim
 }
 
 var fleetFigures = []fleetFigure{
-	{"CPU to connect", "µs", func(r *load.FleetReport) float64 { return micros(r.Connect) }, 1.5},
-	{"memory", "KiB", func(r *load.FleetReport) float64 { return float64(r.Memory) / 1024 }, 0.45},
-	{"CPU after a lost server", "µs", func(r *load.FleetReport) float64 { return micros(r.Lost) }, 1.3},
+	{"CPU time to connect", "%.2f ms", func(r *load.FleetReport) float64 { return micros(r.Connect) / 1000 }, true, 1.5},
+	{"CPU time after a lost router", "%.2f ms", func(r *load.FleetReport) float64 { return micros(r.Lost) / 1000 }, true, 1.3},
+	{"memory", "%.0f KiB", func(r *load.FleetReport) float64 { return float64(r.Memory) / 1024 }, true, 0.45},
+	{"peak memory of one router, for all devices", "%.0f MiB", func(r *load.FleetReport) float64 { return mebi(r.Peak) }, false, 0},
 }
 
-// medians returns a figure of a server, and the median of its ratios to nats-server, which is 0 if that took no part.
-func (all fleetResults) medians(server string, f fleetFigure) (value, ofNATS float64) {
-	var values, ratios []float64
-	for i, r := range all[server] {
-		values = append(values, f.of(r))
-		if i < len(all[NATS]) {
-			ratios = append(ratios, f.of(r)/f.of(all[NATS][i]))
-		}
+// ratio returns the median of the ratios of wamp-router to another server, and reports whether both took part.
+func (all fleetResults) ratio(other string, f fleetFigure) (float64, bool) {
+	var ratios []float64
+	for i := range min(len(all[Ours]), len(all[other])) {
+		ratios = append(ratios, f.of(all[Ours][i])/f.of(all[other][i]))
 	}
-	if len(ratios) > 0 {
-		ofNATS = median(ratios)
+	if len(ratios) == 0 {
+		return 0, false
 	}
-	return median(values), ofNATS
+	return median(ratios), true
 }
 
 func (all fleetResults) aims(aim func(met bool, format string, args ...any)) {
-	if len(all[Ours]) == 0 || len(all[NATS]) == 0 {
-		return
-	}
 	for _, f := range fleetFigures {
-		_, share := all.medians(Ours, f)
-		aim(share <= f.aim, "fleet, %s of that of nats-server: %.2f, at most %.2f", f.name, share, f.aim)
+		if share, ok := all.ratio(NATS, f); ok && f.aim > 0 {
+			aim(share <= f.aim, "fleet, %s, of that of nats-server: %.2f, at most %.2f", f.name, share, f.aim)
+		}
+		if share, ok := all.ratio(Baseline, f); ok {
+			aim(share <= baselineAim, "fleet, %s, of that of the baseline: %.2f, at most %.2f", f.name, share, baselineAim)
+		}
 	}
+}
+
+// print prints the table of docs/performance.md.
+func (all fleetResults) print(out io.Writer, devices int) {
+	fmt.Fprintf(out, "\nfleet: %d devices with 10 procedures and 3 topics each; for each device, summed over three servers\n", devices)
+	fmt.Fprint(out, "\n| | wamp-router | nats-server | relative to nats-server |\n|---|---|---|---|\n")
+	for _, f := range fleetFigures {
+		share := "-"
+		if v, ok := all.ratio(NATS, f); ok {
+			share = fmt.Sprintf("%.2f", v)
+		}
+		fmt.Fprintf(out, "| %s | %s | %s | %s |\n", f.name, f.cell(all[Ours], devices), f.cell(all[NATS], devices), share)
+	}
+}
+
+// cell returns the median of the rounds of one server, with its unit.
+func (f fleetFigure) cell(rounds []*load.FleetReport, devices int) string {
+	if len(rounds) == 0 {
+		return "-"
+	}
+	var values []float64
+	for _, r := range rounds {
+		values = append(values, f.of(r))
+	}
+	value := median(values)
+	if f.perDevice {
+		value /= float64(devices)
+	}
+	return fmt.Sprintf(f.format, value)
 }
 
 // fleet connects devices to three servers, kills one, and prints what a device costs.
@@ -69,25 +98,8 @@ func (cfg Config) fleet(ctx context.Context) (fleetResults, error) {
 			results[server] = append(results[server], report)
 		}
 	}
-	fmt.Fprintf(cfg.Out, "\nfleet: %d devices with 10 procedures and 3 topics each; for each device, summed over three servers\n\n", cfg.Devices)
-	t := tabwriter.NewWriter(cfg.Out, 0, 0, 2, ' ', tabwriter.AlignRight)
-	for _, f := range fleetFigures {
-		fmt.Fprintf(t, "\t%s\tof NATS's", f.name)
-	}
-	fmt.Fprintln(t, "\tpeak of one server\t")
-	for _, server := range servers {
-		if len(results[server]) == 0 {
-			continue
-		}
-		fmt.Fprint(t, server)
-		for _, f := range fleetFigures {
-			value, share := results.medians(server, f)
-			fmt.Fprintf(t, "\t%.0f %s\t%.2f", value/float64(cfg.Devices), f.unit, share)
-		}
-		peak, _ := results.medians(server, fleetFigure{of: func(r *load.FleetReport) float64 { return float64(r.Peak) }})
-		fmt.Fprintf(t, "\t%.0f MiB\t\n", peak/(1<<20))
-	}
-	return results, t.Flush()
+	results.print(cfg.Out, cfg.Devices)
+	return results, nil
 }
 
 // fleetProfileSeconds covers the time in which the devices connect, and ends before a server is killed.

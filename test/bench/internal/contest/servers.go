@@ -138,6 +138,9 @@ func startRouters(ctx context.Context, bin, dir string, replicas int, more strin
 			return err
 		}
 	}
+	if s.work.Bulk > 0 { // as in a pod without a CPU limit, also when GOMAXPROCS imitates a large node
+		more += "eventLoop: Enabled\n"
+	}
 	if s.work.secure() {
 		file := filepath.Join(dir, "tls.pem")
 		if _, err := writeCertificate(file); err != nil {

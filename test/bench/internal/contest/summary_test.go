@@ -45,3 +45,38 @@ func TestSummaryComparesLikeWithLike(t *testing.T) {
 		}
 	}
 }
+
+func TestFleetTable(t *testing.T) {
+	results := fleetResults{
+		Ours: {{Connect: 3 * time.Second, Lost: time.Second, Memory: 40_000 << 10, Peak: 300 << 20}},
+		NATS: {{Connect: 2 * time.Second, Lost: time.Second / 2, Memory: 100_000 << 10, Peak: 500 << 20}},
+	}
+	var out strings.Builder
+	results.print(&out, 1000)
+	const want = `| CPU time to connect | 3.00 ms | 2.00 ms | 1.50 |
+| CPU time after a lost router | 1.00 ms | 0.50 ms | 2.00 |
+| memory | 40 KiB | 100 KiB | 0.40 |
+| peak memory of one router, for all devices | 300 MiB | 500 MiB | 0.60 |
+`
+	if !strings.HasSuffix(out.String(), want) {
+		t.Errorf("the table is\n%swant\n%s", &out, want)
+	}
+}
+
+// A server that refuses calls under load must not seem to have a short tail.
+func TestSteadyRowsShowFailedCalls(t *testing.T) {
+	w := steadyWorks[0]
+	const ms = time.Millisecond
+	reports := map[Entry][]*load.Report{
+		w.Only:              {{Calls: 98, P50: ms, P99: 2 * ms, P999: 3 * ms, Errors: map[string]uint64{"no answer": 2}}},
+		rival(w.Only, NATS): {{Calls: 100, P50: 4 * ms, P99: 5 * ms, P999: 60 * ms}},
+	}
+	var out strings.Builder
+	printSteadyRows(&out, w, reports)
+	const want = `| 6000 calls a second | wamp-router | 1000 µs | 2000 µs | 3000 µs | 2 of 100 |
+| 6000 calls a second | nats-server | 4000 µs | 5000 µs | 60.0 ms | 0 |
+`
+	if out.String() != want {
+		t.Errorf("the rows are\n%swant\n%s", &out, want)
+	}
+}

@@ -16,6 +16,8 @@ type Work struct {
 	Setting string
 	// Service declares the procedure in a WampService.
 	Service bool
+	// Rate and Bulk are set in the works of steady.go.
+	Rate, Bulk int
 	// Only, if set, is the one entry of wamp-router that does the work.
 	Only Entry
 }
@@ -29,6 +31,12 @@ func (w Work) String() string {
 		return name
 	}
 	name := fmt.Sprintf("%dx%d %v", w.Callers, w.InFlight, w.Payload)
+	if w.Rate > 0 {
+		name = fmt.Sprintf("steady %d calls/s", w.Callers*w.Rate)
+	}
+	if w.Bulk > 0 {
+		name += " beside bulk"
+	}
 	if w.Policy != "" {
 		name += " " + w.Policy
 	}
@@ -109,7 +117,7 @@ var Works = []struct {
 	aim     float64
 	summary bool // it is a row of the summary
 }{
-	{one, 0, true}, {calls(1, 1, 1, 1<<10), 0, false}, {calls(1, 1, 1, 64<<10), 0, false},
+	{one, 0.7, true}, {calls(1, 1, 1, 1<<10), 0, false}, {calls(1, 1, 1, 64<<10), 0, false},
 	{many, 0.36, true}, {calls(8, 16, 4, 1<<10), 0, false}, {large, 0, true},
 	{calls(8, 64, 8, 16), 0, false}, {crowd, 0.4, true},
 	{rotation(8, 16, 1, wire.RawJSON, 1), 0.36, true},
@@ -168,7 +176,7 @@ func (w Work) counterpart(e Entry) (other Entry, exists bool) {
 func (w Work) entries() []Entry {
 	if e := w.Only; e != (Entry{}) {
 		entries := []Entry{e, rival(e, Baseline)}
-		if w.Service && !w.secure() {
+		if w.Service && !w.secure() && w.Rate == 0 {
 			entries = append(entries, rival(e, Unencrypted))
 		}
 		if other, exists := w.counterpart(e); exists {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -24,7 +25,8 @@ type FleetSpec struct {
 	Devices   int
 }
 
-// FleetReport is what the whole fleet costs the servers together.
+// FleetReport is what the whole fleet costs the servers together. CPU times include the work that servers put off, such as
+// collecting garbage.
 type FleetReport struct {
 	Connect time.Duration // CPU time
 	Memory  int64
@@ -38,11 +40,10 @@ const (
 	deviceProcedures = 10
 	// connecting is how many devices connect at a time.
 	connecting = 60
-	// afterConnect is the time for work that servers do after they have answered, and afterKill that for noticing a loss.
-	afterConnect = 500 * time.Millisecond
-	afterKill    = 2 * time.Second
-	// fleetRest is the time in which servers return free memory.
-	fleetRest = 12 * time.Second
+	// afterKill is the time in which servers notice a loss.
+	afterKill = 2 * time.Second
+	// restSeconds is the time after the last answer in which servers collect garbage and return free memory.
+	restSeconds = 12
 )
 
 // fleet has the connections of the devices. They are not read once they are set up, and end with the process.
@@ -60,8 +61,7 @@ func Fleet(spec FleetSpec) (*FleetReport, error) {
 	time.Sleep(time.Second)
 	cpu, memory := process.CPU(f.Servers...), f.memory()
 	f.connect(0, 1, f.Addresses)
-	r.Connect = process.CPU(f.Servers...) - cpu
-	time.Sleep(fleetRest)
+	r.Connect = cpuThroughRest(f.Servers) - cpu
 	r.Memory = f.memory() - memory
 
 	last := len(f.Servers) - 1
@@ -71,13 +71,33 @@ func Fleet(spec FleetSpec) (*FleetReport, error) {
 	}
 	time.Sleep(afterKill)
 	f.connect(last, len(f.Servers), f.Addresses[:last])
-	r.Lost = process.CPU(f.Servers[:last]...) - cpu
+	r.Lost = cpuThroughRest(f.Servers[:last]) - cpu
 	for _, pid := range f.Servers[:last] {
 		peak, err := process.Peak(pid)
 		f.err = errors.Join(f.err, err)
 		r.Peak = max(r.Peak, peak)
 	}
 	return r, f.err
+}
+
+// cpuThroughRest lets the servers rest, and returns their CPU time without what they would have used idly in that rest.
+func cpuThroughRest(servers []int) time.Duration {
+	cpu := process.CPU(servers...)
+	seconds := make([]time.Duration, restSeconds)
+	for i := range seconds {
+		time.Sleep(time.Second)
+		now := process.CPU(servers...)
+		seconds[i] = now - cpu
+		cpu = now
+	}
+	return cpu - idleTime(seconds)
+}
+
+// idleTime returns how much of the CPU times of equal intervals an idle server uses as well. Work that was put off fills
+// less than half of the intervals, so the median is an idle one.
+func idleTime(intervals []time.Duration) time.Duration {
+	sorted := slices.Sorted(slices.Values(intervals))
+	return sorted[(len(sorted)-1)/2] * time.Duration(len(sorted))
 }
 
 func (f *fleet) memory() (sum int64) {
@@ -107,7 +127,6 @@ func (f *fleet) connect(first, step int, addresses []string) {
 		})
 	}
 	all.Wait()
-	time.Sleep(afterConnect)
 }
 
 func (f *fleet) device(i int, address string) (net.Conn, error) {

@@ -30,7 +30,9 @@ type Spec struct {
 	Events bool
 	// Rate is how many calls a second each caller makes, whether they are answered or not; 0: each
 	// keeps InFlight calls in flight.
-	Rate             int
+	Rate int
+	// Bulk is the number of further clients that publish as fast as the server reads, to a topic without subscribers.
+	Bulk             int
 	Warmup, Duration time.Duration
 	// Servers are the processes whose CPU time counts.
 	Servers []int
@@ -49,6 +51,8 @@ type Report struct {
 	GeneratorBusy float64 // the part of the time for which the generator's thread ran
 	// ActiveCallees is the number of callees that got a call.
 	ActiveCallees int
+	// BulkEvents is the number of events that the clients of Spec.Bulk have sent.
+	BulkEvents uint64
 }
 
 // drain is how long an answer may be late at the end; then the call counts as dropped.
@@ -82,6 +86,10 @@ func Run(spec Spec) (*Report, error) {
 	if err := g.connect(); err != nil {
 		return nil, err
 	}
+	bulk, err := g.startBulk()
+	if err != nil {
+		return nil, err
+	}
 	g.sending = true
 	if spec.Events {
 		g.publisher.burst()
@@ -99,6 +107,7 @@ func Run(spec Spec) (*Report, error) {
 		return nil, err
 	}
 	writes := process.Writes(spec.Servers...)
+	bulkEvents := bulk.events.Load()
 	before, own, since := process.CPU(spec.Servers...), process.Own(), time.Now()
 	g.measuring = true
 	if err := g.work(spec.Duration); err != nil {
@@ -113,7 +122,8 @@ func Run(spec Spec) (*Report, error) {
 	r.ActiveCallees = g.activeCallees
 	r.ServerWrites = process.Writes(spec.Servers...) - writes
 	r.GeneratorBusy = r.GeneratorCPU.Seconds() / r.Seconds
-	return r, g.end()
+	r.BulkEvents = bulk.events.Load() - bulkEvents
+	return r, errors.Join(bulk.stop(), g.end())
 }
 
 // now is the time in nanoseconds since the generator began.

@@ -32,7 +32,7 @@ NIGHTLY_seeds = $(call fresh,sim,30) $(call fresh,oracle,17) $(call fresh,rollou
 NIGHTLY_days = $(call fresh,day,30,DAY_FLAGS=-parallel=2) 'day FIRST=$(NIGHTLY_SEED) PREVIOUS=compare DAY_FLAGS=-parallel=4' \
 	'day-matrix SEEDS=$(call scaled,3)' test-streams test-pythons 'soak SOAKTIME=$(call scaled,30)m'
 NIGHTLY_long = test-race-long test-flaws 'search SEARCH_SEEDS=$(call scaled,500)' test-growth \
-	'flood FLOODTIME=$(call scaled,120)s FLOODSEED=$(NIGHTLY_SEED)' test-chaos chaos interop-previous
+	'flood FLOODTIME=$(call scaled,120)s FLOODSEED=$(NIGHTLY_SEED)' test-chaos chaos interop-previous test-arm64
 NIGHTLY_pods = e2e-long
 NIGHTLY_weekly = $(foreach day,$(WEEKDAYS),$(or $(WEEKLY_$(day)),$(error WEEKDAYS has "$(day)"; the days are 1 to 7)))
 
@@ -128,6 +128,18 @@ fuzz:
 		echo "$$target"; \
 		go test "./$${target%:*}" -run '^$$' -fuzz "^$${target#*:}$$" -fuzztime $(FUZZTIME); \
 	done
+
+ARM64_PACKAGES := ./router/internal/base/eventloop ./router/transport ./router/wamp/...
+ARM64_FAILOVER := ReplicaIsKilled|LostCallee|Unreachable|DeadHost|OneActiveInstance|StandbyWaitsForTheLease
+QEMU = $$(command -v qemu-aarch64)
+GO_TEST_ARM64 = ROUTER_TEST_EMULATOR=$(QEMU) GOARCH=arm64 $(GO_TEST) -exec $(QEMU) -count=1
+
+# Test event loop, transport, codecs and failovers of three routers for arm64, under qemu-user.
+.PHONY: test-arm64
+test-arm64:
+	@command -v qemu-aarch64 >/dev/null || hack/apt-install qemu-user
+	$(GO_TEST_ARM64) $(CONFORMANCE)/failover -v -run '$(ARM64_FAILOVER)'
+	$(GO_TEST_ARM64) -p 1 $(call share,packages,$(ARM64_PACKAGES))
 
 FLOODTIME ?= 2m
 # Which messages are sent: the test prints it. make flood FLOODSEED=7 repeats a run.

@@ -39,6 +39,21 @@ jobs:
           bin/test-results
           /tmp/day-*
         retention-days: 14
+  # make test-arm64 has only an emulator, which hides the state of TCP connections and keeps the host's memory ordering.
+  arm64:
+    name: make test-quick on arm64
+    runs-on: ubuntu-24.04-arm
+    timeout-minutes: 30
+    steps:
+    - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      with:
+        persist-credentials: false
+    - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+      with:
+        go-version: "1.26.x"
+        check-latest: true
+        cache: false
+    - run: make test-quick
   # A release fails on a known vulnerability, and new ones are published without any commit here.
   vulncheck:
     runs-on: ubuntu-24.04

@@ -28,6 +28,7 @@ import (
 // joinOverLine returns a session, and a function that makes its socket drop all segments, or accept them again.
 func joinOverLine(t *testing.T, r *router.Router, scheme string) (c *wamptest.Client, cut func(bool)) {
 	t.Helper()
+	suite.NeedTCPState(t)
 	nc, err := net.Dial("tcp", r.Address())
 	if err != nil {
 		t.Fatal(err)

@@ -51,7 +51,7 @@ type Process struct {
 // Start runs the test binary as the replica, until the test ends.
 func (r *Process) Start(t *testing.T) {
 	t.Helper()
-	run, err := routerproc.Start(routerproc.Options{Program: os.Args[0], Configuration: r.Path, Env: []string{childConfig + "=" + r.Path}})
+	run, err := routerproc.Start(routerproc.Options{Program: os.Args[0], Configuration: r.Path, Env: []string{childConfig + "=" + r.Path}, Launch: launchSelf})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// export makes a plain call of a stream whose rows have 1 MiB each.
-func export(rows int) func(*world) string {
+// plainCallOfRows makes a plain call of a stream whose rows have 1 MiB each.
+func plainCallOfRows(rows int) func(*world) string {
 	return func(w *world) string {
 		w.start("export.py", "worker").awaitReady()
 		caller := w.join("caller")
@@ -24,13 +24,13 @@ func export(rows int) func(*world) string {
 
 func TestPlainCallOfALongStreamEndsAtTheLimit(t *testing.T) {
 	compare(t, scenario{
-		release: "0.9.0", long: true, play: export(40),
+		release: "0.9.0", long: true, play: plainCallOfRows(40),
 		outcome: "failed: true, rows made: 16", wrongOutcome: "failed: true, rows made: 40",
 	})
 }
 
 func TestPlainCallOfAShortStreamGetsItsList(t *testing.T) {
-	compare(t, scenario{release: "0.9.0", long: true, play: export(15), outcome: "failed: false, rows made: 15"})
+	compare(t, scenario{release: "0.9.0", long: true, play: plainCallOfRows(15), outcome: "failed: false, rows made: 15"})
 }
 
 // answerOverHTTP returns the content type and the body of a call whose result is not ASCII.

@@ -5,9 +5,10 @@ import enum
 import importlib.util
 import unittest
 import uuid
-from typing import Annotated, Any
+from typing import Annotated, Any, Literal
 
 from wamp_service import CallError, Service
+from wamp_service._types import annotations_of
 
 from .router import CALL, ERROR, EVENT, INVOCATION, RESULT, SUBSCRIBE, SUBSCRIBED, YIELD, RouterTest, soon
 
@@ -130,6 +131,13 @@ class ValidationTest(RouterTest):
         await self.until(lambda: got)
         self.assertEqual(got, [[LINE]])
         self.assertIn("dropped an event of com.t: lines.0: ", "".join(self.log))
+
+    async def test_quoted_names_are_resolved_at_any_depth(self) -> None:
+        def handler(a: dict[str, list["Line"]] | None, b: Annotated[set["Size"], "Size"]) -> list[Literal["Line"]]:
+            return []
+
+        want = {"a": dict[str, list[Line]] | None, "b": Annotated[set[Size], "Size"], "return": list[Literal["Line"]]}
+        self.assertEqual(annotations_of(handler), want)
 
     async def test_results_are_converted(self) -> None:
         peer = await self.join()

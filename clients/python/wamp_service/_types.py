@@ -5,10 +5,12 @@ import decimal
 import functools
 import inspect
 import json
+import operator
+import sys
 import typing
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
-from types import ModuleType
+from types import GenericAlias, ModuleType, UnionType
 from typing import Annotated, Any
 
 from ._errors import INVALID_ARGUMENT, CallError
@@ -114,7 +116,32 @@ def annotations_of(handler: Callable[..., Any]) -> dict[str, Any]:
     annotations["return"] = signature.return_annotation
     if inspect.isroutine(handler):  # also resolves list["Order"]
         annotations.update(typing.get_type_hints(handler, include_extras=True))
+        if sys.version_info < (3, 11):
+            namespace = getattr(inspect.unwrap(handler), "__globals__", {})
+            return {name: _with_names_resolved(hint, namespace) for name, hint in annotations.items()}
     return annotations
+
+
+def _with_names_resolved(hint: Any, namespace: dict[str, Any]) -> Any:
+    """Resolves the strings in built-in generics, which get_type_hints leaves alone in Python 3.10."""
+    origin: Any = typing.get_origin(hint)
+    if origin is None or not getattr(hint, "__args__", None):
+        return hint
+    args = []
+    for arg in hint.__args__:
+        if isinstance(arg, str) and isinstance(hint, GenericAlias):
+            with contextlib.suppress(NameError):  # pydantic reports the name if it needs the type
+                arg = eval(arg, namespace)
+        else:
+            arg = _with_names_resolved(arg, namespace)
+        args.append(arg)
+    if tuple(args) == hint.__args__:
+        return hint
+    if isinstance(hint, GenericAlias):
+        return GenericAlias(origin, tuple(args))
+    if isinstance(hint, UnionType):
+        return functools.reduce(operator.or_, args)
+    return hint.copy_with(tuple(args))
 
 
 def _parameter(declared: inspect.Parameter, annotation: Any) -> Parameter:

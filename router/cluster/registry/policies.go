@@ -12,7 +12,8 @@ import "slices"
 //	random      any callee, with equal probability
 //
 // For roundrobin, cursor is the stamp of the callee that got the previous turn. The owner of the procedure keeps the
-// cursor, so the whole cluster has one rotation (Router.deal in package calls).
+// cursor, so the whole cluster has one rotation (Router.deal in package calls). With rotation: Replica, each router has a
+// cursor of its own.
 //
 // Where an election has made one callee the active one, [CalleeList.Choose] returns that callee without asking the
 // policy. The election ranks the candidates of first and last in the same order (package election).

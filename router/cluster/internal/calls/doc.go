@@ -61,7 +61,8 @@
 // record, from a copy that Call.CopyForRetry and routing.rebuildCall make; these are in record.go too.
 // TestEveryFieldOfACallSurvives fails if one of them lacks a field. It does not check newWaitState.
 //
-// A rule of selection belongs in registry/selection.go and choose.go. A new kind of frame needs its type in package
+// A rule of selection belongs in registry/selection.go, and in choose.go of this package.
+// A new kind of frame needs its type in package
 // wire and a case in receive.go. The released interfaces in contract.go cannot change, so a new question to the dealer
 // goes into package contract, with a default in adapters.go. A call that does not wait must cost no further allocation
 // (TestAllocationsOfACallThatDoesNotWait).

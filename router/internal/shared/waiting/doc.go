@@ -2,10 +2,13 @@
 //
 // # The problem
 //
-// A call cannot be delivered while its procedure has no callee, or while all callees are full. The callers of one callee
-// are connected to several routers, and no router sees all of their calls. Still, the oldest call should go first, each
-// caller's calls must keep their order, and no callee should idle while a call waits. One queue for the whole cluster
-// would do that, but all payloads would pass through one router, and would be lost with that router.
+// A call cannot be delivered while its procedure has no callee, or while all callees are full. A callee is full at its
+// limit of concurrency, or while its connection takes no more data. The callers of one callee are connected to several
+// routers, and no router sees all of their calls.
+//
+// Still, the oldest call should go first, each caller's calls must keep their order, and no callee should idle while a
+// call waits. One queue for the whole cluster would do that, but all payloads would pass through one router, and would be
+// lost with that router.
 //
 // So a call waits at its caller's router, and only small messages cross the cluster. The caller's router decides which of
 // its calls is next. The callee's router decides which router is next.
@@ -14,7 +17,8 @@
 //
 // At the caller's router:
 //
-//   - A [Queue] has the waiting calls of one procedure. The queues of a realm form a [Machine].
+//   - A [Queue] has the waiting calls of one procedure. The queues of a realm form a [Machine], which does its work in
+//     steps ([Machine.Step]).
 //   - A lane has the calls of a queue that wait for the same thing, such as any callee, or the callee of their key. If the
 //     first call of a lane cannot be sent, none can.
 //   - A flow has the calls of a queue that count as one under queue.fairness, such as those of a tenant.
@@ -30,18 +34,19 @@
 // Only with queue.share: Time (ledger.go):
 //
 //   - Rivals compete for the same places: the flows of a queue, the routers at an arbiter, or the procedures of a session.
-//   - A rival's stake is how many places it holds, whether it waits for more, and how many shares it is due.
+//   - A rival's stake is how many places it holds, whether it waits for more, and its weight. A router's weight is
+//     its number of flows, and any other rival has the weight 1.
 //   - A rival's account has its stake and its level. The level is the time for which the rival has held places, divided
-//     by its shares.
+//     by its weight. A rival that has been idle is raised to the level of the others, so it cannot save up time.
 //   - A ledger has the accounts of rivals that compete with each other.
 //
 // # The way of one call
 //
 // A caller at router C calls a procedure whose only callee is at router A, and is full.
 //
-//  1. Package calls sends the call without asking for room, and A returns it. C adds it to the procedure's queue
-//     ([Machine.Add]). A call that finds other calls waiting is added at once.
-//  2. The next step routes the call ([Queue.route]). The callee has no room, so the call enters a lane in the state
+//  1. Package calls sends the call without asking for room, and A returns it. C puts it into the procedure's queue
+//     ([Machine.Return]). A call that finds other calls waiting is queued at once ([Machine.Add]).
+//  2. The machine routes the call ([Queue.route]). The callee has no room, so the call enters a lane in the state
 //     [ForRoom], and the queue sends a ticket to A.
 //  3. The callee's arbiter stores the ticket as the claim of C, beside those of other routers ([Arbiter.Ask]).
 //  4. The callee answers a call, which frees a place. The arbiter reserves the place for the claim with the oldest call,
@@ -51,27 +56,28 @@
 //     place ([Arbiter.Admit]).
 //  6. C sends another ticket, which settles the credit: it returns unused places, and asks for the calls that still wait.
 //
-// So a call gets its turn when its router has the oldest claim, and the call is the first at that router.
+// So a call gets its turn when its router has the claim with the oldest call, and the call is the first at that router.
+// With several callees, the queue sends a ticket to each one that may take the call, and uses the first credit that comes.
 //
 // A call leaves without a credit only if both hold: the queue has no ticket for its callee ([Queue.Blocked]), and the
-// call has not waited for room or in a large backlog before ([Call.NeedsCredit]). Tickets and credits can be lost with a
+// call has not waited for room, or among more than [CreditBytes] of held calls ([Call.NeedsCredit]). Tickets and credits can be lost with a
 // link. Therefore tickets are repeated, and the arbiter forgets those that are not.
 //
 // A call without any callee waits in the state [ForCallee], and is routed again when the callees change. Only time in that
 // state without a reachable callee counts for the hold. CANCEL, the timeout and the end of the caller's session end a call
-// in any state. A procedure has a queue only while calls wait, a callee is known to be full, or a flow is charged for a
-// running call.
+// in any state. A procedure has a queue only while calls wait, a callee is known to be full, or a running call counts for
+// the level of a flow.
 //
 // # Overload
 //
 // With spec.queue (policy.go), a queue refuses calls that have waited too long at a concurrency limit (timeout.go).
-// Further fields change who is next in steps 4 and 5:
+// Further fields change who is next in points 4 and 5:
 //
 //   - With fairness, the flows of a queue take turns (flows.go), and an arbiter serves routers in proportion to their flows
 //     instead of by age (weights.go).
 //   - With instanceConcurrency, an [InstanceArbiter] divides the places of a session among the arbiters of its procedures.
-//   - With share: Time, a free place goes to the rival that holds the fewest places, and among those to the one with the
-//     lowest level (ledger.go).
+//   - With share: Time, a free place goes to the rival that holds the fewest places for its weight, and among those to the one
+//     with the lowest level (ledger.go).
 //
 // A procedure without these fields has none of that state.
 //

@@ -43,6 +43,7 @@ func (s stake) active() bool { return s.waits || s.places > 0 }
 type account struct {
 	stake
 	// used is the rival's level at the time at: the seconds for which it has held places, divided by its weight.
+	// The ledger can raise it; see ledger.entry and ledger.floor.
 	used float64
 	at   time.Time
 	// began is the value of used when the rival last got a place.

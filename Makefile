@@ -8,7 +8,8 @@ SHELL := /bin/bash
 # Programs and tests are linked without debug information, so none is compiled. Kubernetes' generated types and clients are
 # the largest part of a first build, and are on no hot path, so they are compiled without inlining. make release sets its own flags.
 BUILD_FLAGS := -trimpath -gcflags=all=-dwarf=false $(foreach module,api client-go,'-gcflags=k8s.io/$(module)/...=-dwarf=false -l')
-USER_GOFLAGS := $(subst $(BUILD_FLAGS),,$(shell go env GOFLAGS))
+# The module in test/ is a workspace, in which Go refuses -mod=mod.
+USER_GOFLAGS := $(filter-out -mod=mod,$(subst $(BUILD_FLAGS),,$(shell go env GOFLAGS)))
 GOFLAGS := $(strip $(BUILD_FLAGS) $(USER_GOFLAGS))
 CGO_ENABLED := 0
 export GOFLAGS CGO_ENABLED
@@ -246,6 +247,7 @@ test-no-loop:
 lint: check-generated $(GOLANGCI_LINT) ## Run the linters, and check that generated files are up to date
 	$(GOLANGCI_LINT) run ./...
 	cd test && $(GOLANGCI_LINT) run --config ../.golangci.yml ./...
+	@cd test && GOWORK=off go list -deps -test ./... >/dev/null # the workspace would hide an outdated test/go.mod
 
 .PHONY: vulncheck
 vulncheck: ## Check the programs and this version of Go for known vulnerabilities (asks vuln.go.dev)

@@ -36,11 +36,13 @@ func (b *Broker) line(level slog.Level, r Reason, message, topic string, s *sess
 	if !b.log.Enabled(context.Background(), level) {
 		return
 	}
-	attributes := []any{
-		"realm", b.name, "topic", strings.Clone(topic), "reason", r.String(), "session", s.ID, "serialization", s.Format().String(),
-	}
-	if err != nil {
-		attributes = append(attributes, "error", err)
-	}
-	b.lines[r].Log(b.log, level, message, attributes...)
+	b.lines[r].Log(b.log, level, message, func() []any {
+		attributes := []any{
+			"realm", b.name, "topic", strings.Clone(topic), "reason", r.String(), "session", s.ID, "serialization", s.Format().String(),
+		}
+		if err != nil {
+			attributes = append(attributes, "error", err)
+		}
+		return attributes
+	})
 }

@@ -20,25 +20,26 @@ type Limit struct {
 	leftOut int
 }
 
-// Log writes a line unless the limit is reached. The first line after a gap has the attribute leftOut, the number of
-// lines that were not written. A nil logger writes nothing.
-func (l *Limit) Log(log *slog.Logger, level slog.Level, message string, attributes ...any) {
-	if log == nil {
-		return
-	}
+// Log writes a line unless the limit is reached. It calls attributes only for a line that it writes, so a flood costs
+// little. The first line after a gap has the attribute leftOut, the number of lines that were not written. A nil logger
+// writes nothing.
+func (l *Limit) Log(log *slog.Logger, level slog.Level, message string, attributes func() []any) {
 	ok, leftOut := l.take(time.Now())
-	if !ok {
+	if !ok || log == nil {
 		return
 	}
+	all := attributes()
 	if leftOut > 0 {
-		attributes = append(attributes, "leftOut", leftOut)
+		all = append(all, "leftOut", leftOut)
 	}
-	log.Log(context.Background(), level, message, attributes...)
+	log.Log(context.Background(), level, message, all...)
 }
 
-// Warn is Log at the level of warnings.
+// Warn writes a warning unless the limit is reached. Each of its lines has the attribute leftOut, also if that is 0.
 func (l *Limit) Warn(log *slog.Logger, message string, attributes ...any) {
-	l.Log(log, slog.LevelWarn, message, attributes...)
+	if ok, leftOut := l.take(time.Now()); ok {
+		log.Warn(message, append(attributes, "leftOut", leftOut)...)
+	}
 }
 
 // take reports whether a line may be logged at now, and how many were left out since the last one.

@@ -32,12 +32,18 @@ func TestLogCountsTheLinesThatItLeavesOut(t *testing.T) {
 		for range PerSecond + 3 {
 			l.Warn(log, "refused", "realm", "shop")
 		}
-		if strings.Count(out.String(), "level=WARN msg=refused realm=shop\n") != PerSecond {
+		if strings.Count(out.String(), "level=WARN msg=refused realm=shop leftOut=0\n") != PerSecond {
 			t.Errorf("the first second has:\n%s", &out)
 		}
+		l.Log(log, slog.LevelInfo, "refused", func() []any {
+			t.Error("the attributes of a line that is left out are computed")
+			return nil
+		})
 		time.Sleep(time.Second)
-		l.Log(log, slog.LevelInfo, "refused")
-		if !strings.HasSuffix(out.String(), "level=INFO msg=refused leftOut=3\n") {
+		for range 2 {
+			l.Log(log, slog.LevelInfo, "refused", func() []any { return []any{"realm", "shop"} })
+		}
+		if !strings.Contains(out.String(), "INFO msg=refused realm=shop leftOut=4\n") || !strings.HasSuffix(out.String(), "realm=shop\n") {
 			t.Errorf("the next second has:\n%s", &out)
 		}
 	})

@@ -66,17 +66,19 @@ func (g *Gate) loggedIn(s *session.Session, hello *session.Hello, served bool, m
 	if key.result == loginOK {
 		return
 	}
-	attributes := []any{
-		"realm", clientlog.Truncate(hello.Realm), "authmethod", clientlog.Truncate(method), "authid", clientlog.Truncate(hello.AuthID),
-		"peer", s.Transport()["peer"], "result", key.result, "reason", loginReason(err),
-	}
-	if errors.As(err, &refused) && refused.Logged {
-		attributes = append(attributes, "error", clientlog.Truncate(refused.Message))
-	}
-	if delay > 0 {
-		attributes = append(attributes, slog.Duration("delayed", delay))
-	}
-	g.Log.Event(&g.logins.measure, "authentication failed", attributes...)
+	g.Log.Event(&g.logins.measure, "authentication failed", func() []any {
+		attributes := []any{
+			"realm", clientlog.Truncate(hello.Realm), "authmethod", clientlog.Truncate(method), "authid", clientlog.Truncate(hello.AuthID),
+			"peer", s.Transport()["peer"], "result", key.result, "reason", loginReason(err),
+		}
+		if errors.As(err, &refused) && refused.Logged {
+			attributes = append(attributes, "error", clientlog.Truncate(refused.Message))
+		}
+		if delay > 0 {
+			attributes = append(attributes, slog.Duration("delayed", delay))
+		}
+		return attributes
+	})
 }
 
 // describeUnreachable returns the detail of a log-in that got no answer from its authenticator.

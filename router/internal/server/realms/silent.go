@@ -82,7 +82,9 @@ func (c watchedCallee) SetUnreachable(unreachable bool) {
 		message = "callee is unreachable"
 		r.silent.unreachable.Add(1)
 	}
-	r.Log.Event(&r.silent.logged, message, "realm", s.Realm, "session", uint64(s.ID), "authid", clientlog.Truncate(s.Identity.AuthID))
+	r.Log.Event(&r.silent.logged, message, func() []any {
+		return []any{"realm", s.Realm, "session", uint64(s.ID), "authid", clientlog.Truncate(s.Identity.AuthID)}
+	})
 }
 
 func (c watchedCallee) Working() bool {

@@ -118,5 +118,7 @@ func (l *incidentLog) write(incident *incidents.Incident) {
 	}
 	summary := incident.LocalSummary()
 	summary = summary[:min(len(summary), maxLoggedSummary)]
-	l.limit.Log(l.logger, level, "incident", "severity", string(incident.Severity), "summary", summary, "began", incident.Began)
+	l.limit.Log(l.logger, level, "incident", func() []any {
+		return []any{"severity", string(incident.Severity), "summary", summary, "began", incident.Began}
+	})
 }

@@ -23,35 +23,43 @@ type Log struct {
 }
 
 // Event logs an event that concerns a client, within the limit for its kind.
-func (l *Log) Event(limit *loglimit.Limit, message string, attributes ...any) {
-	limit.Log(l.Logger, l.Level, message, attributes...)
+func (l *Log) Event(limit *loglimit.Limit, message string, attributes func() []any) {
+	limit.Log(l.Logger, l.Level, message, attributes)
 }
 
 // Ended logs that the router ended a session, or refused a client without one.
 func (l *Log) Ended(e session.Ending) {
 	if e.Session == 0 {
-		l.Event(&l.endings, "client refused", "peer", address(e.Peer), "reason", Truncate(e.Reason), "message", Truncate(e.Message))
+		l.Event(&l.endings, "client refused", func() []any {
+			return []any{"peer", address(e.Peer), "reason", Truncate(e.Reason), "message", Truncate(e.Message)}
+		})
 		return
 	}
-	l.Event(&l.endings, "session ended by the router", "peer", address(e.Peer), "realm", e.Realm, "session", uint64(e.Session),
-		"authid", Truncate(e.AuthID), "reason", Truncate(e.Reason), "message", Truncate(e.Message))
+	l.Event(&l.endings, "session ended by the router", func() []any {
+		return []any{
+			"peer", address(e.Peer), "realm", e.Realm, "session", uint64(e.Session),
+			"authid", Truncate(e.AuthID), "reason", Truncate(e.Reason), "message", Truncate(e.Message),
+		}
+	})
 }
 
 // Refused logs that the transport refused a client.
 func (l *Log) Refused(remote net.Addr, why string) {
-	l.Event(&l.refusals, "connection refused", "peer", address(remote), "message", Truncate(why))
+	l.Event(&l.refusals, "connection refused", func() []any { return []any{"peer", address(remote), "message", Truncate(why)} })
 }
 
 // RenewalFailed logs why the router has not accepted a session's new token.
 func (l *Log) RenewalFailed(s *session.Session, refusal *auth.Refusal) {
-	attributes := []any{
-		"peer", address(s.Info().Peer), "realm", s.Realm, "session", uint64(s.ID), "authid", Truncate(s.Identity.AuthID),
-		"reason", refusal.URI, "error", Truncate(refusal.Message),
-	}
-	if refusal.Cause != nil {
-		attributes = append(attributes, "cause", Truncate(refusal.Cause.Error()))
-	}
-	l.Event(&l.renewals, "token renewal failed", attributes...)
+	l.Event(&l.renewals, "token renewal failed", func() []any {
+		attributes := []any{
+			"peer", address(s.Info().Peer), "realm", s.Realm, "session", uint64(s.ID), "authid", Truncate(s.Identity.AuthID),
+			"reason", refusal.URI, "error", Truncate(refusal.Message),
+		}
+		if refusal.Cause != nil {
+			attributes = append(attributes, "cause", Truncate(refusal.Cause.Error()))
+		}
+		return attributes
+	})
 }
 
 // address returns a client's address in the format of the session meta API.

@@ -113,6 +113,11 @@ func TestMerge(t *testing.T) {
 				move(7, orders, "o2", "o1", v1alpha1.CauseCalleeLeft)),
 			[]string{"failure: orders moved 2 times, last from o2 to o1 (the instance crashed or lost its connection)"},
 		},
+		"a problem does not stand in for a crash": {
+			seenBy("r1", move(0, orders, "o1", "o2", v1alpha1.CauseSwitchover), session(2, InstanceLeft, orders, "o2", "r1"), crash(2, "o2 at r1"),
+				Change{At: at(3), Kind: ProblemFound, Subject: orders, ID: string(view.CallsFail), Detail: "calls fail"}),
+			[]string{"failure: orders moved from o1 to o2 (switchover); orders: calls fail; o2 left orders at r1 without GOODBYE"},
+		},
 		"a failback soon after a take-over": {
 			seenBy("r1", move(0, orders, "o1", "o2", v1alpha1.CauseUnreachable), move(5, orders, "o2", "o1", v1alpha1.CauseFailback)),
 			[]string{"failure: orders moved 2 times, last from o2 to o1; o2 took over orders from o1 (the instance went silent)"},

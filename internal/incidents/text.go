@@ -161,12 +161,19 @@ func changeClauses(events []*Event, subjects []view.Subject) []string {
 	ofSubjects, namesFailure := subjectClauses(events, subjects)
 	out := slices.Concat(manifestClauses(events), routerClauses(events), ofSubjects, problemClauses(events))
 	failures := slices.DeleteFunc(slices.Clone(events), func(e *Event) bool { return !e.isFailure() })
-	isNamed := func(e *Event) bool { return e.Kind == RouterLost || slices.Contains(out, e.statement()) }
-	if len(failures) > 0 && !namesFailure && !slices.ContainsFunc(failures, isNamed) {
+	isNamed := func(e *Event) bool { return namesFailure[e.Subject] || slices.Contains(out, e.statement()) }
+	hidden := slices.IndexFunc(failures, func(e *Event) bool {
+		names, hasClause := namesFailure[e.Subject]
+		return hasClause && !names && e.Kind != ProblemFound
+	})
+	switch {
+	case len(ofKind(events, RouterLost)) > 0: // the loss is stated, and explains what follows it
+	case hidden >= 0:
+		out = append(out, failures[hidden].statement())
+	case len(failures) > 0 && !slices.ContainsFunc(failures, isNamed): // the summary had no room for any of them
 		out = append(out, failures[0].statement())
-	}
-	if len(out) == 0 {
-		return []string{events[0].statement()}
+	case len(out) == 0:
+		out = append(out, events[0].statement())
 	}
 	return out
 }
@@ -178,9 +185,9 @@ type predicate struct {
 	namesFailure bool
 }
 
-// subjectClauses states what has happened to services and procedures, the worst first. It also reports whether a clause
-// names a failure.
-func subjectClauses(events []*Event, subjects []view.Subject) (out []string, namesFailure bool) {
+// subjectClauses states what has happened to services and procedures, the worst first. For each subject with a clause, it
+// also reports whether that clause names a failure.
+func subjectClauses(events []*Event, subjects []view.Subject) (out []string, namesFailure map[view.Subject]bool) {
 	bySubject := map[view.Subject][]*Event{}
 	for _, e := range events {
 		bySubject[e.Subject] = append(bySubject[e.Subject], e)
@@ -188,7 +195,7 @@ func subjectClauses(events []*Event, subjects []view.Subject) (out []string, nam
 	routerLost := len(ofKind(events, RouterLost)) > 0
 	var outages, moves, instances clauses
 	incomplete := map[string]bool{} // by the text of a predicate
-	failing := map[string]bool{}    // likewise
+	predicates := map[view.Subject]predicate{}
 	for _, subject := range subjects {
 		own := bySubject[subject]
 		into := &outages
@@ -206,9 +213,10 @@ func subjectClauses(events []*Event, subjects []view.Subject) (out []string, nam
 		}
 		into.add(NameOf(subject), said.text)
 		incomplete[said.text] = incomplete[said.text] || slices.ContainsFunc(own, func(e *Event) bool { return e.More })
-		failing[said.text] = failing[said.text] || said.namesFailure
+		predicates[subject] = said
 	}
 	omitted := 0
+	stated := map[string]bool{}
 	for _, found := range []*clauses{&outages, &moves, &instances} {
 		for _, text := range found.predicates {
 			names := found.names[text]
@@ -221,7 +229,13 @@ func subjectClauses(events []*Event, subjects []view.Subject) (out []string, nam
 			default:
 				out = append(out, enumerate(names)+" "+text)
 			}
-			namesFailure = namesFailure || failing[text]
+			stated[text] = true
+		}
+	}
+	namesFailure = map[view.Subject]bool{}
+	for subject, said := range predicates {
+		if stated[said.text] {
+			namesFailure[subject] = said.namesFailure
 		}
 	}
 	if omitted > 0 {

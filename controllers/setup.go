@@ -66,6 +66,8 @@ type Options struct {
 	Namespaces []string
 	// Name by which this operator owns namespaces, the same for all its replicas. Default "wamp-operator".
 	Name string
+	// Node on which this replica runs, if that is known.
+	Node string
 	// Ownership is how long a namespace stays with an operator that is gone. Default ownership.Duration.
 	Ownership time.Duration
 	// Routers says how routers are reached.
@@ -238,8 +240,9 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, options Options) er
 		}},
 		{"lost routers", func() error {
 			// A probe waits for silent routers, and one node can have routers of many WampClusters.
-			return (&lostrouters.Reconciler{Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Namespaces: namespaces, Routers: options.Routers}).
-				SetupWithManager(mgr, concurrency(v1alpha1.KindWampCluster, 64))
+			return (&lostrouters.Reconciler{
+				Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Namespaces: namespaces, Routers: options.Routers, Node: options.Node,
+			}).SetupWithManager(mgr, concurrency(v1alpha1.KindWampCluster, 64))
 		}},
 		{v1alpha1.KindWampRealm, func() error {
 			return (&realm.Reconciler{Client: mgr.GetClient(), Resolver: resolver, Events: recorder, Now: time.Now}).

@@ -40,6 +40,10 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.name
+        - name: NODE_NAME # a router that answers from another node shows that this one is not cut off
+          valueFrom:
+            fieldRef:
+              fieldPath: spec.nodeName
         ports:
         - name: metrics
           containerPort: 8443

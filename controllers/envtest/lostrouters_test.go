@@ -8,6 +8,8 @@ import (
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers"
@@ -55,6 +57,54 @@ func TestLostRouter(t *testing.T) {
 	}).Should(BeEquivalentTo(2))
 	w.Expect(w.condition(cluster, v1alpha1.ConditionReady)()).To(And(be(metav1.ConditionFalse, "RouterLost"), namesNode))
 	w.Expect(w.condition(cluster, v1alpha1.ConditionProgressing)()).To(be(metav1.ConditionTrue, "RouterLost"))
+}
+
+// An operator that is cut off with one router marks the others once. After their kubelets have undone that, neither it nor
+// its successor marks them again, until the routers have met.
+func TestCutOffOperatorMarksOnce(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.nodeOf = func(pod string) string { return "node-of-" + pod }
+	cluster := w.cluster("demo", 3)
+	w.create(cluster)
+	w.startPods("demo", 3)
+	w.Eventually(w.served("demo", 3, cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
+	healthy := []string{"demo-1", "demo-2"}
+	cut := func() {
+		for _, name := range healthy {
+			w.routers.of(name).setFrozen(true)
+		}
+		w.routers.of("demo-0").report(func(s *v1alpha1.RouterReplicaState) { s.Members = []string{"demo-0"} })
+		w.Eventually(w.readyPods("demo", 3)).Should(Equal([]string{"demo-0"}))
+	}
+
+	cut()
+	for _, name := range healthy {
+		w.setPodReady(name, corev1.ConditionTrue, "")
+	}
+	w.stop()
+	w.startOperator()
+	w.Consistently(w.readyPods("demo", 3), "2s").Should(HaveLen(3))
+
+	w.routers.of("demo-0").report(func(s *v1alpha1.RouterReplicaState) { s.Members = []string{"demo-0", "demo-1", "demo-2"} })
+	for _, name := range healthy {
+		w.routers.of(name).setFrozen(false)
+	}
+	for _, name := range healthy {
+		w.Eventually(func() ([]corev1.PodCondition, error) {
+			pod := &corev1.Pod{}
+			err := admin.Get(w.ctx, w.key(name), pod)
+			return pod.Status.Conditions, err
+		}).ShouldNot(ContainElement(HaveField("Type", BeEquivalentTo("wamp-operator.io/was-unreachable"))))
+	}
+	cut()
+}
+
+// setPodReady writes the condition Ready of a pod, as a kubelet or the node lifecycle controller does.
+func (w *world) setPodReady(name string, status corev1.ConditionStatus, reason string) {
+	w.t.Helper()
+	patch := fmt.Appendf(nil, `{"status":{"conditions":[{"type":"Ready","status":%q,"reason":%q}]}}`, status, reason)
+	w.Expect(admin.Status().Patch(w.ctx, &corev1.Pod{ObjectMeta: w.meta(name)}, client.RawPatch(types.StrategicMergePatchType, patch))).To(Succeed())
 }
 
 // loseRouter makes a router answer no request, and the survivors drop it from their members.

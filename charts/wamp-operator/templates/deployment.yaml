@@ -64,6 +64,10 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.name
+        - name: NODE_NAME # a router that answers from another node shows that this one is not cut off
+          valueFrom:
+            fieldRef:
+              fieldPath: spec.nodeName
         {{- if (.Values.scaler).enabled }}
         - name: POD_IP # that the Service of the scaler leads to
           valueFrom:

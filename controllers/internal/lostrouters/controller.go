@@ -45,6 +45,8 @@ type Reconciler struct {
 	Namespaces *ownership.Namespaces
 	// Routers specifies how routers are reached.
 	Routers routerstate.Options
+	// Node is the node of this operator's pod, or "" if that is unknown.
+	Node string
 
 	watcher *routerstate.Watcher
 	prober  prober
@@ -120,7 +122,7 @@ func (r *Reconciler) updatePods(ctx context.Context, name types.NamespacedName, 
 		return err
 	}
 	log := ctrl.LoggerFrom(ctx)
-	changes := decide(pods, answers)
+	changes := decide(pods, answers, r.Node)
 	if len(changes.lost) > 0 {
 		err := takeOut(ctx, r.Client, changes)
 		if err != nil {
@@ -136,6 +138,12 @@ func (r *Reconciler) updatePods(ctx context.Context, name types.NamespacedName, 
 			return err
 		}
 		log.Info("put a router back into the Service", "pod", pod.Name, "node", pod.Spec.NodeName)
+	}
+	for _, pod := range changes.settled {
+		err := settle(ctx, r.Client, pod)
+		if err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 )
@@ -16,13 +17,15 @@ type plan struct {
 	// lost are to be taken out of the Service, and returned are to be put back.
 	lost     []*corev1.Pod
 	returned []*corev1.Pod
+	// settled are disputed, and are to lose conditionMarked.
+	settled []*corev1.Pod
 }
 
 // needsProbe reports whether the state streams suggest that a router is lost or has returned. The streams cannot
 // decide that: the stream of a dead router stays open for some seconds, with the last state that it reported.
 func needsProbe(pods []*corev1.Pod, view routerstate.View) bool {
 	for _, pod := range pods {
-		if Marked(pod) && view.Replicas[pod.Name].Connected {
+		if (Marked(pod) || isDisputed(pod)) && view.Replicas[pod.Name].Connected {
 			return true
 		}
 		if !inService(pod) {
@@ -38,8 +41,9 @@ func needsProbe(pods []*corev1.Pod, view routerstate.View) bool {
 	return false
 }
 
-// decide returns the plan for the answers to a probe. A pod that was not probed is left alone.
-func decide(pods []*corev1.Pod, answers map[types.UID]answer) plan {
+// decide returns the plan for the answers to a probe. A pod that was not probed is left alone. ownNode is the node
+// of this operator, or "" if that is unknown.
+func decide(pods []*corev1.Pod, answers map[types.UID]answer, ownNode string) plan {
 	var result plan
 	listed := map[string]bool{}
 	for _, pod := range pods {
@@ -54,15 +58,38 @@ func decide(pods []*corev1.Pod, answers map[types.UID]answer) plan {
 		}
 	}
 	serviceIsEmpty := !slices.ContainsFunc(pods, inService)
+	reachesService := !slices.ContainsFunc(pods, func(pod *corev1.Pod) bool { return inService(pod) && answers[pod.UID].state == nil })
+	mayMark := !slices.ContainsFunc(pods, isDisputed) || isOnLargerSide(pods, answers, ownNode)
 	for _, pod := range pods {
 		got := answers[pod.UID]
 		switch {
-		case inService(pod) && got.silent && result.witness != nil && !listed[pod.Name]:
+		case mayMark && inService(pod) && got.silent && result.witness != nil && !listed[pod.Name]:
 			result.lost = append(result.lost, pod)
 		case Marked(pod) && got.ready() && readyButForMark(pod) && (listed[pod.Name] || serviceIsEmpty):
 			// That this operator reaches the router is not enough: both may be on the far side of a partition.
 			result.returned = append(result.returned, pod)
+		case isDisputed(pod) && reachesService:
+			result.settled = append(result.settled, pod)
 		}
 	}
 	return result
+}
+
+// isOnLargerSide reports whether the operator's own node and those of the routers that answer are more than the nodes
+// on which all routers are silent.
+func isOnLargerSide(pods []*corev1.Pod, answers map[types.UID]answer, ownNode string) bool {
+	reached := sets.New[string]()
+	silent := sets.New[string]()
+	if ownNode != "" {
+		reached.Insert(ownNode)
+	}
+	for _, pod := range pods {
+		got, probed := answers[pod.UID]
+		if probed && !got.silent {
+			reached.Insert(pod.Spec.NodeName)
+		} else {
+			silent.Insert(pod.Spec.NodeName)
+		}
+	}
+	return reached.Len() > silent.Difference(reached).Len()
 }

@@ -15,4 +15,13 @@
 // version from before the annotation as its precondition. Of two operators that take out each other's witness, at
 // least one therefore gets a conflict. An operator that reaches no majority probes twice, so the larger side usually
 // writes first.
+//
+// # An operator that is cut off
+//
+// When only the pod network of a node fails, an operator on that node sees what it would see if all other nodes had
+// died, and marks their routers. Their kubelets undo that, which proves that those nodes are alive. So each mark leaves
+// the condition conditionMarked on its pod, and a pod in the Service with that condition is disputed. During a dispute,
+// only an operator whose side has more nodes than the silent side marks routers. A single node is never that side,
+// however many routers it has. The condition is removed when one operator reaches all routers in the Service again. It is
+// stored in the pods, so it binds all operators, also one that starts later.
 package lostrouters

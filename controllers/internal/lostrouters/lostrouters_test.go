@@ -79,7 +79,7 @@ func TestDecide(t *testing.T) {
 			pods = append(pods, newPod(name, c.pods[i]))
 			answers[types.UID(name)] = c.answers[i]
 		}
-		got := decide(pods, answers)
+		got := decide(pods, answers, "")
 		if names(got.lost) != c.lost || names(got.returned) != c.returned {
 			t.Errorf("%s: lost %q and returned %q, want %q and %q", c.name, names(got.lost), names(got.returned), c.lost, c.returned)
 		}
@@ -92,7 +92,7 @@ func TestDecide(t *testing.T) {
 func TestClosedReadinessGateKeepsARouterOut(t *testing.T) {
 	gated := newPod("b", marked)
 	gated.Spec.ReadinessGates = []corev1.PodReadinessGate{{ConditionType: "example.com/load-balancer"}}
-	got := decide([]*corev1.Pod{newPod("a", ready), gated}, map[types.UID]answer{"a": lists("a b"), "b": lists("a b")})
+	got := decide([]*corev1.Pod{newPod("a", ready), gated}, map[types.UID]answer{"a": lists("a b"), "b": lists("a b")}, "")
 	if len(got.returned) > 0 {
 		t.Error("a pod with a closed readiness gate is put back")
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -22,6 +23,10 @@ const (
 	// annotationWitness is written to the pod that stays in the Service. Only the change of the pod's resource version
 	// matters; see the package comment.
 	annotationWitness = "wamp-operator.io/witness-of"
+	// conditionMarked is written together with a mark. A kubelet that undoes the mark keeps this condition.
+	conditionMarked corev1.PodConditionType = "wamp-operator.io/was-unreachable"
+	// undoneWithin is how long a mark can last on a node that is alive. A kubelet corrects its pods every 10 s.
+	undoneWithin = 15 * time.Second
 )
 
 // Marked reports whether the operator has taken the pod out of the Service.
@@ -39,6 +44,18 @@ func Lost(pod *corev1.Pod) bool {
 	}
 	return Marked(pod)
 }
+
+// Unconfirmed returns for how much longer the kubelet of a marked pod may prove to be alive. It is 0 for other pods.
+func Unconfirmed(pod *corev1.Pod, now time.Time) time.Duration {
+	if !Marked(pod) {
+		return 0
+	}
+	return max(0, undoneWithin-now.Sub(condition(pod, corev1.PodReady).LastTransitionTime.Time))
+}
+
+// isDisputed reports whether a pod is back in the Service after a mark, and no operator has reached all routers in the
+// Service since.
+func isDisputed(pod *corev1.Pod) bool { return inService(pod) && isTrue(pod, conditionMarked) }
 
 func inService(pod *corev1.Pod) bool { return isTrue(pod, corev1.PodReady) }
 
@@ -94,16 +111,40 @@ func putBack(ctx context.Context, c client.Client, pod *corev1.Pod) error {
 	return setReady(ctx, c, pod, corev1.PodCondition{Status: corev1.ConditionTrue})
 }
 
-// setReady replaces the Ready condition that a pod has, unless the pod has changed since it was read.
+// settle removes conditionMarked from a pod.
+func settle(ctx context.Context, c client.Client, pod *corev1.Pod) error {
+	changed := pod.DeepCopy()
+	changed.Status.Conditions = slices.DeleteFunc(changed.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == conditionMarked })
+	err := patchStatus(ctx, c, pod, changed)
+	if err != nil {
+		return fmt.Errorf("removing the condition %s of pod %s: %w", conditionMarked, pod.Name, err)
+	}
+	return nil
+}
+
+// setReady replaces the Ready condition that a pod has. With a mark it also adds conditionMarked.
 func setReady(ctx context.Context, c client.Client, pod *corev1.Pod, ready corev1.PodCondition) error {
 	ready.Type = corev1.PodReady
 	ready.LastTransitionTime = metav1.Now()
 	changed := pod.DeepCopy()
 	*condition(changed, corev1.PodReady) = ready
-	patch := client.StrategicMergeFrom(pod, client.MergeFromWithOptimisticLock{})
-	err := c.Status().Patch(ctx, changed, patch, client.FieldOwner(ssa.FieldOwner))
+	if Marked(changed) && condition(changed, conditionMarked) == nil {
+		changed.Status.Conditions = append(changed.Status.Conditions, corev1.PodCondition{
+			Type:               conditionMarked,
+			Status:             corev1.ConditionTrue,
+			Reason:             markReason,
+			LastTransitionTime: ready.LastTransitionTime,
+		})
+	}
+	err := patchStatus(ctx, c, pod, changed)
 	if err != nil {
 		return fmt.Errorf("setting Ready of pod %s to %s: %w", pod.Name, ready.Status, err)
 	}
 	return nil
+}
+
+// patchStatus writes the status of changed, unless the pod has changed since it was read.
+func patchStatus(ctx context.Context, c client.Client, pod, changed *corev1.Pod) error {
+	patch := client.StrategicMergeFrom(pod, client.MergeFromWithOptimisticLock{})
+	return c.Status().Patch(ctx, changed, patch, client.FieldOwner(ssa.FieldOwner))
 }

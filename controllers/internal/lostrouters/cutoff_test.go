@@ -1,0 +1,261 @@
+package lostrouters
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// kubeletPeriod is how many seconds lie between two corrections of a node's pods.
+const kubeletPeriod = 10
+
+// podStore is the part of an API server that updatePods uses. Operators take turns, so no write has a conflict.
+type podStore struct {
+	client.Client
+	mu   sync.Mutex
+	pods []*corev1.Pod
+}
+
+func (s *podStore) List(_ context.Context, list client.ObjectList, _ ...client.ListOption) error {
+	into := list.(*corev1.PodList)
+	for _, pod := range s.pods {
+		into.Items = append(into.Items, *pod)
+	}
+	return nil
+}
+
+func (s *podStore) Patch(context.Context, client.Object, client.Patch, ...client.PatchOption) error {
+	return nil
+}
+
+func (s *podStore) Status() client.SubResourceWriter { return statusWriter{store: s} }
+
+type statusWriter struct {
+	client.SubResourceWriter
+	store *podStore
+}
+
+func (w statusWriter) Patch(_ context.Context, pod client.Object, _ client.Patch, _ ...client.SubResourcePatchOption) error {
+	w.store.mu.Lock()
+	defer w.store.mu.Unlock()
+	at := slices.IndexFunc(w.store.pods, func(p *corev1.Pod) bool { return p.Name == pod.GetName() })
+	w.store.pods[at] = pod.(*corev1.Pod)
+	return nil
+}
+
+// site is a WampCluster with its operators and kubelets. A node is one digit.
+type site struct {
+	podStore
+	t    *testing.T
+	dice *rand.Rand
+	// routers and operators have the node of each.
+	routers, operators string
+	majority           bool
+	// ownNodeKnown is false for a Deployment that does not pass NODE_NAME.
+	ownNodeKnown bool
+	// cut is the node whose pod network has failed, and dead has the nodes without power.
+	cut, dead string
+	// phases has the second of each period in which the kubelet of a node corrects its pods.
+	phases map[string]int
+	second int
+}
+
+// eachSite calls play for two to five routers on two to four nodes, with each place of one or two operators, and
+// with both policies.
+func eachSite(t *testing.T, play func(newSite func() *site, nodes []string)) {
+	dice := rand.New(rand.NewPCG(1, 2))
+	for _, routers := range strings.Fields("12 112 123 1122 1123 1234 11123 11223") {
+		nodes := slices.Compact(strings.Split(routers, ""))
+		hosts := append(slices.Clone(nodes), "9") // a node without a router
+		placements := slices.Clone(hosts)
+		for i, host := range hosts {
+			for _, other := range hosts[i:] {
+				placements = append(placements, host+other)
+			}
+		}
+		for _, operators := range placements {
+			for variant := range 4 {
+				play(func() *site {
+					s := &site{t: t, dice: dice, routers: routers, operators: operators, majority: variant&1 != 0, ownNodeKnown: variant&2 != 0}
+					s.start()
+					return s
+				}, nodes)
+			}
+		}
+	}
+}
+
+func (s *site) start() {
+	s.phases = map[string]int{}
+	for i, node := range strings.Split(s.routers, "") {
+		pod := newPod(fmt.Sprint("router-", i), ready)
+		pod.Spec.NodeName = node
+		pod.Status.Phase = corev1.PodRunning
+		pod.Status.PodIP = "192.0.2.1"
+		s.pods = append(s.pods, pod)
+		s.phases[node] = s.dice.IntN(kubeletPeriod)
+	}
+}
+
+func (s *site) String() string {
+	return fmt.Sprintf("routers on %s, operators on %s (own node known: %v), majority %v, cut %q, dead %q, second %d",
+		s.routers, s.operators, s.ownNodeKnown, s.majority, s.cut, s.dead, s.second)
+}
+
+func (s *site) isDead(node string) bool { return strings.Contains(s.dead, node) }
+
+func (s *site) connects(from, to string) bool {
+	return !s.isDead(from) && !s.isDead(to) && (from == s.cut) == (to == s.cut)
+}
+
+// state returns what the routers of a node report.
+func (s *site) state(node string) *v1alpha1.RouterReplicaState {
+	state := &v1alpha1.RouterReplicaState{}
+	for _, pod := range s.pods {
+		if s.connects(node, pod.Spec.NodeName) {
+			state.Members = append(state.Members, pod.Name)
+		}
+	}
+	state.Ready = len(state.Members) > 0 && (!s.majority || 2*len(state.Members) > len(s.pods))
+	return state
+}
+
+// tick plays one second: the kubelets whose turn it is, and then the operators in any order. Each operator is a new
+// process, so none can rely on its memory.
+func (s *site) tick() {
+	s.second++
+	for _, pod := range s.pods {
+		node := pod.Spec.NodeName
+		if !s.isDead(node) && s.second%kubeletPeriod == s.phases[node] {
+			s.correct(pod)
+		}
+	}
+	for _, i := range s.dice.Perm(len(s.operators)) {
+		node := s.operators[i : i+1]
+		if s.isDead(node) {
+			continue
+		}
+		answers := map[types.UID]answer{}
+		for _, pod := range s.pods {
+			answers[pod.UID] = silent
+			if s.connects(node, pod.Spec.NodeName) {
+				answers[pod.UID] = answer{state: s.state(pod.Spec.NodeName)}
+			}
+		}
+		operator := &Reconciler{Client: &s.podStore}
+		if s.ownNodeKnown {
+			operator.Node = node
+		}
+		err := operator.updatePods(s.t.Context(), types.NamespacedName{Name: "demo"}, answers)
+		if err != nil {
+			s.t.Fatal(err)
+		}
+	}
+}
+
+// correct sets the conditions that a kubelet owns, and keeps the others.
+func (s *site) correct(pod *corev1.Pod) {
+	want := probeFails
+	if s.state(pod.Spec.NodeName).Ready {
+		want = ready
+	}
+	for _, owned := range newPod(pod.Name, want).Status.Conditions {
+		*condition(pod, owned.Type) = owned
+	}
+}
+
+// hasOperatorOnLargerSide reports whether a healthy operator reaches a ready router, and knows of a second healthy node.
+func (s *site) hasOperatorOnLargerSide() bool {
+	healthy := slices.Compact(strings.Split(strings.ReplaceAll(s.routers, s.cut, ""), ""))
+	return s.state(healthy[0]).Ready && slices.ContainsFunc(strings.Split(s.operators, ""), func(node string) bool {
+		return node != s.cut && (len(healthy) > 1 || s.ownNodeKnown && node != healthy[0])
+	})
+}
+
+// kill takes the power from some nodes. Their routers must leave the Service in the first pass, if an operator and a
+// ready router survive.
+func (s *site) kill(nodes string) {
+	s.dead += nodes
+	s.tick()
+	hasOperator := strings.Trim(s.operators, s.dead) != ""
+	hasWitness := slices.ContainsFunc(s.pods, func(pod *corev1.Pod) bool { return s.state(pod.Spec.NodeName).Ready })
+	for _, pod := range s.pods {
+		if hasOperator && hasWitness && inService(pod) == s.isDead(pod.Spec.NodeName) {
+			s.t.Fatalf("%v: %s is in the Service: %v", s, pod.Name, inService(pod))
+		}
+	}
+}
+
+// heal ends all faults, after which nothing of them may remain in the pods.
+func (s *site) heal() {
+	s.cut = ""
+	s.dead = ""
+	for _, pod := range s.pods {
+		s.correct(pod)
+	}
+	s.tick()
+	for _, pod := range s.pods {
+		if !inService(pod) || isDisputed(pod) {
+			s.t.Fatalf("%v: %s has the conditions %+v", s, pod.Name, pod.Status.Conditions)
+		}
+	}
+}
+
+func TestHealthyRoutersStayWhenAPodNetworkFails(t *testing.T) {
+	t.Parallel()
+	eachSite(t, func(newSite func() *site, nodes []string) {
+		for _, cut := range nodes {
+			s := newSite()
+			s.cut = cut
+			for range 2*kubeletPeriod + 1 {
+				s.tick()
+				if s.second <= kubeletPeriod {
+					continue
+				}
+				for _, pod := range s.pods {
+					node := pod.Spec.NodeName
+					if node != cut && s.state(node).Ready && !inService(pod) {
+						t.Fatalf("%v: the healthy %s is out of the Service", s, pod.Name)
+					}
+					if node == cut && s.hasOperatorOnLargerSide() && inService(pod) {
+						t.Fatalf("%v: the cut-off %s is in the Service", s, pod.Name)
+					}
+				}
+			}
+			s.heal()
+			s.kill(strings.ReplaceAll(s.routers, cut, ""))
+		}
+	})
+}
+
+// Any nodes die at once, and then the others one by one. That is repeated after they have returned.
+func TestRoutersOfDeadNodesLeaveAtOnce(t *testing.T) {
+	t.Parallel()
+	eachSite(t, func(newSite func() *site, nodes []string) {
+		for set := 1; set < 1<<len(nodes); set++ {
+			dying := ""
+			for i, node := range nodes {
+				if set&(1<<i) != 0 {
+					dying += node
+				}
+			}
+			s := newSite()
+			s.kill(dying)
+			for _, node := range nodes {
+				s.kill(node)
+			}
+			s.heal()
+			s.kill(dying)
+		}
+	})
+}

@@ -52,6 +52,8 @@ func available(o observation) conditions.State {
 		return conditions.True(ReasonRoutersReady, o.readiness())
 	case o.desired == 0:
 		return conditions.False(ReasonScaledToZero, "spec.replicas is 0: set it to 1 or more to serve clients.")
+	case o.mayServeUnheard:
+		return conditions.Unknown(ReasonRouterUnreachable, o.readiness()+" "+o.waiting())
 	}
 	return conditions.False(ReasonNoRouterReady, "No router is ready. "+o.waiting())
 }
@@ -125,6 +127,9 @@ func programmed(o observation) conditions.State {
 	}
 	if o.view.Reachability == routerstate.Unknown {
 		return conditions.Unknown(ReasonNotHeardYet, "The routers have not reported their state yet.")
+	}
+	if o.ready() == 0 && o.mayServeUnheard {
+		return conditions.False(ReasonNoRouterReady, "The operator reaches no ready router: see the condition Available.")
 	}
 	if o.ready() == 0 {
 		return conditions.False(ReasonNoRouterReady, "No router is ready: see the condition Available.")

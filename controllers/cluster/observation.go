@@ -49,6 +49,9 @@ type observation struct {
 	refusal string
 	// lost names the routers that do not respond and their nodes. It is nil if there are none.
 	lost *conditions.State
+	// mayServeUnheard reports that the routers which the operator does not hear may be a majority that serves. Their pods
+	// do not count as ready.
+	mayServeUnheard bool
 	// hold is what holds the routers. It is nil if nothing does.
 	hold *hold
 	// refusedObjects has a warning for each optional object that Kubernetes refuses.
@@ -109,6 +112,8 @@ func (o observation) unheard() string {
 func (o observation) readiness() string {
 	ready := o.ready()
 	switch {
+	case o.mayServeUnheard && ready == 0:
+		return "The operator reaches no ready router, but Kubernetes calls unreachable ones ready."
 	case o.desired == 1 && ready == 1:
 		return "The router is ready."
 	case o.desired == 1:

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/lostrouters"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/placement"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
@@ -247,6 +248,7 @@ func rolloutPodOf(s *scope, set *appsv1.StatefulSet, pod *corev1.Pod, stopped bo
 		stopping: stopped || !pod.DeletionTimestamp.IsZero(),
 		ready:    isReady(pod),
 		running:  routerRuns(pod),
+		marked:   lostrouters.Marked(pod),
 		trouble:  text,
 		heard:    replica.Believed && replica.State != nil,
 		unheard:  strings.TrimRight(replica.Trouble, "."),

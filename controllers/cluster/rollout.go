@@ -96,6 +96,8 @@ type rolloutPod struct {
 	// stopping: it is being deleted. ready: clients are sent to it. running: a router runs in it, whether it
 	// is ready or not.
 	stopping, ready, running bool
+	// marked reports that it is unready only because an operator does not reach it. That operator may be cut off.
+	marked bool
 	// trouble is why it does not get ready, where a person has to look at it.
 	trouble string
 	// heard: the operator reads the state of its router; unheard is why it does not.
@@ -142,6 +144,7 @@ func decide(v rolloutView) decision {
 	if unusable(v.files) {
 		return decision{action: actionWait, reason: v.files.Reason, message: v.files.Message}
 	}
+	marked := unready(outdated, func(p rolloutPod) bool { return p.marked })
 	switch starting := unready(updated, nil); {
 	case broken != nil:
 		return broken.wait(ReasonRouterBroken,
@@ -152,6 +155,8 @@ func decide(v rolloutView) decision {
 		return decision{action: actionWait, reason: ReasonPodMissing, message: podsMissing(present, v.desired, v.set, v.refusal)}
 	case starting != nil:
 		return starting.wait(ReasonRouterStarting, "Pod %s was replaced and is starting: if this persists, see its log.", starting.name)
+	case marked != nil:
+		return marked.wait(ReasonRouterLost, "Router %s is unreachable.", marked.name)
 	}
 	if p := unready(outdated, nil); p != nil {
 		return p.act(actionDrain, ReasonDraining, "Replacing pod %s: it is not ready.", p.name)

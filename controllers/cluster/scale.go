@@ -164,11 +164,12 @@ func scalingPods(s *scope) (pods []scaling.Pod) {
 			Stopping:  !pod.DeletionTimestamp.IsZero() || s.memory.rollout.stopped[pod.UID],
 			Lost:      lostrouters.Lost(pod) || isOverdue(pod, s.now),
 		}
-		p.Serves = !p.Stopping && isReady(pod) && !isCutOff(s.view, pod.Name)
+		// A silent router serves while Kubernetes calls it ready, because the operator may be the one that is cut off.
+		p.Serves = !p.Stopping && isReady(pod)
 		if heard(replica) {
 			apart := func(other string) bool { return misses(s.view, pod.Name, other) || misses(s.view, other, pod.Name) }
 			p.Serves = !p.Stopping && replica.State.Ready
-			p.Joined = (replica.State.Ready && isReady(pod) || replica.State.Minority) && !slices.ContainsFunc(serving, apart)
+			p.Joined = (replica.State.Ready && isReady(pod) || replica.State.Minority) && !slices.ContainsFunc(serving, apart) && !mayServeUnheard(s)
 		}
 		pods = append(pods, p)
 	}

@@ -69,7 +69,8 @@ func isInMinority(replica routerstate.Replica) bool {
 }
 
 // isCutOff reports whether a router is the reason why others are in a minority: they miss it, and the operator gets
-// no answer from it either. A refused connection is an answer: the node is alive, and its kubelet reports the router.
+// no answer from it either. The operator may be on the wrong side itself, so this must not lead to any action.
+// A refused connection is an answer: the node is alive, and its kubelet reports the router.
 func isCutOff(view routerstate.View, name string) bool {
 	replica := view.Replicas[name]
 	if replica.Connected || replica.Trouble == "" || strings.Contains(replica.Trouble, "refused") {

@@ -157,8 +157,9 @@ func (r *Reconciler) observation(ctx context.Context, s *scope) observation {
 		rotation:    s.rotation,
 		keyMismatch: s.keyMismatch,
 
-		lost:   lostRouters(s.pods, s.view, s.now),
-		paused: s.cluster.Spec.Paused,
+		lost:            lostRouters(s),
+		mayServeUnheard: mayServeUnheard(s),
+		paused:          s.cluster.Spec.Paused,
 	}
 	awaitPodReferences(s, o.pods)
 	for i := range o.pods {

@@ -100,9 +100,17 @@ func TestPodsOfAService(t *testing.T) {
 	w.Eventually(w.marks(c)).Should(Equal(standbyMarks))
 	w.Eventually(redundant).Should(be(metav1.ConditionTrue, "StandbysThere"))
 
-	// Without a report of the routers nothing is concluded.
-	w.routers.of("demo-0").setSilent(true)
+	// From a router in a minority, or without a report of the routers, nothing is concluded.
 	w.routers.of("demo-1").setSilent(true)
+	alone := state
+	alone.Instances = nil
+	w.routers.of("demo-0").report(func(s *v1alpha1.RouterReplicaState) { s.Minority, s.Ready = true, false })
+	w.Eventually(w.condition(billing, v1alpha1.ConditionProgrammed)).Should(HaveField("Reason", "NoRouters"))
+	w.reportService(alone)
+	w.Consistently(w.marks(a), 500*time.Millisecond).Should(Equal(activeMarks))
+	w.reportService(state)
+	w.routers.of("demo-0").report(func(s *v1alpha1.RouterReplicaState) { s.Minority, s.Ready = false, true })
+	w.routers.of("demo-0").setSilent(true)
 	w.Eventually(redundant).Should(be(metav1.ConditionUnknown, "RoutersSilent"))
 	w.Consistently(w.marks(a), 500*time.Millisecond).Should(Equal(activeMarks))
 

@@ -140,7 +140,8 @@ func TestZoneSpreadComesWithTheImage(t *testing.T) {
 	w.Eventually(affinity).Should(And(Not(BeNil()), byZone))
 }
 
-// The pods of a lost node stay ready, and no router is left that could be a witness against them.
+// The pods of a lost node stay ready, and no router is left that could be a witness against them. Until Kubernetes
+// gives the node up, the operator cannot know that it is not cut off itself.
 func TestLostMajorityNamesTheNode(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -160,6 +161,16 @@ func TestLostMajorityNamesTheNode(t *testing.T) {
 		s.Minority = true
 		s.Ready = false
 	})
+	w.setPodReady("demo-0", corev1.ConditionFalse, "ContainersNotReady")
+	bothSides := HaveField("Message", And(
+		ContainSubstring("demo-1 on node dead, demo-2 on node dead"), ContainSubstring("demo-0 on node kept"), Not(ContainSubstring("taint"))))
+	w.Eventually(w.condition(cluster, v1alpha1.ConditionAvailable)).Should(And(be(metav1.ConditionUnknown, "RouterUnreachable"), bothSides))
+	w.Expect(w.condition(cluster, v1alpha1.ConditionReady)()).To(And(be(metav1.ConditionFalse, "RouterLost"), bothSides))
+	w.Expect(w.shown("demo")()).To(HaveKeyWithValue("wamp_operator_cluster_condition Available", 0.0), "the alert does not wait")
+
+	w.setPodReady("demo-1", corev1.ConditionFalse, "")
+	w.setPodReady("demo-2", corev1.ConditionFalse, "")
+	w.Eventually(w.condition(cluster, v1alpha1.ConditionAvailable)).Should(be(metav1.ConditionFalse, "NoRouterReady"))
 	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(And(be(metav1.ConditionFalse, "RouterLost"), HaveField("Message", And(
 		ContainSubstring("demo-1 on node dead, demo-2 on node dead"), ContainSubstring("kubectl taint node dead"),
 		ContainSubstring("refuse registrations"), Not(ContainSubstring("7946"))))))

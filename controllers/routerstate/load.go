@@ -131,11 +131,13 @@ func (l *Loads) sum(cluster types.NamespacedName, part func(*loadStream) Load) (
 		return sum, c.changed, errors.New("the operator cannot reach any router")
 	}
 	connected := false
+	onlyMinority := true
 	for _, name := range slices.Sorted(maps.Keys(view.Replicas)) {
 		if !view.Replicas[name].Connected {
 			continue // the calls of a router that is gone are gone with it
 		}
 		connected = true
+		onlyMinority = onlyMinority && view.Replicas[name].State.Minority
 		s := c.replicas[name]
 		var old *OldRouterError
 		switch {
@@ -150,6 +152,9 @@ func (l *Loads) sum(cluster types.NamespacedName, part func(*loadStream) Load) (
 	}
 	if !connected {
 		return sum, c.changed, errors.New("the routers have not reported their state yet")
+	}
+	if onlyMinority {
+		return sum, c.changed, errors.New("the operator reaches only routers in a minority, and the others may have calls")
 	}
 	return sum, c.changed, nil
 }

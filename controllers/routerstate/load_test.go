@@ -161,3 +161,24 @@ func TestLoad(t *testing.T) {
 		}
 	})
 }
+
+// An operator that is cut off must not report the calls of its own side as those of the cluster.
+func TestLoadOfAMinorityIsUnknown(t *testing.T) {
+	run(t, func(t *testing.T, h *harness) {
+		n := &loadNetwork{network: h.network, old: map[string]bool{}, loads: map[string]*io.PipeWriter{}}
+		h.options.Client = &http.Client{Transport: n}
+		loads := NewLoads(h.Watcher)
+		h.Watch(demo, []Target{target("0"), target("1"), target("2")}, "secret")
+		synctest.Wait()
+		alone := complete("demo-0", "a")
+		alone.Router.Minority = true
+		h.say(t, "10.0.0.0", alone)
+		_, _, _ = loads.Load(demo, snapshot.ProcedureKey{}) // opens the streams
+		synctest.Wait()
+		n.report(t, "10.0.0.0", v1alpha1.RouterLoad{Complete: true})
+		got, _, err := loads.Load(demo, snapshot.ProcedureKey{})
+		if err == nil || !strings.Contains(err.Error(), "minority") {
+			t.Errorf("%+v, %v; want an error about the minority", got, err)
+		}
+	})
+}

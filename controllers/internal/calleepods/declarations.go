@@ -147,6 +147,8 @@ func (r *Reconciler) isReported(ctx context.Context, all *declarations, object c
 	case !known || facts.Reachability != routerstate.Reachable:
 		all.complete = false
 		return false, nil
+	case facts.Serving == 0: // the operator may be cut off together with a minority
+		all.complete = false
 	}
 	return true, nil
 }

@@ -1,0 +1,167 @@
+package cluster
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/wamp-operator/wamp-operator/controllers/internal/scaling"
+	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
+	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+)
+
+// partitioned returns a pass with one router for each letter, each on a node of its own:
+//
+//	S serves and is heard                  m is heard, and is in a minority
+//	r is silent, and its pod is ready      u is silent, and its kubelet calls it unready
+//	x has just been marked by an operator  X was marked a minute ago
+//	D is on a node that Kubernetes has given up
+func partitioned(routers string) *scope {
+	s := &scope{name: types.NamespacedName{Name: "demo"}, now: time.Now(), memory: &memory{routers: int32(len(routers))}}
+	s.memory.compiled = &snapshot.Snapshot{Hash: "h"}
+	s.memory.scale.informed = map[types.UID]bool{}
+	s.view = routerstate.View{Reachability: routerstate.Reachable, Replicas: map[string]routerstate.Replica{}}
+	var members []string
+	for i, letter := range routers {
+		if letter == 'S' || letter == 'm' {
+			members = append(members, fmt.Sprint("demo-", i))
+		}
+	}
+	for i, letter := range routers {
+		name := fmt.Sprint("demo-", i)
+		ready := map[rune]corev1.PodCondition{
+			'S': {Status: corev1.ConditionTrue},
+			'r': {Status: corev1.ConditionTrue},
+			'm': {Status: corev1.ConditionFalse, Reason: "ContainersNotReady"},
+			'u': {Status: corev1.ConditionFalse, Reason: "ContainersNotReady"},
+			'x': {Status: corev1.ConditionFalse, Reason: "RouterLost", LastTransitionTime: metav1.NewTime(s.now)},
+			'X': {Status: corev1.ConditionFalse, Reason: "RouterLost", LastTransitionTime: metav1.NewTime(s.now.Add(-time.Minute))},
+			'D': {Status: corev1.ConditionFalse},
+		}[letter]
+		ready.Type = corev1.PodReady
+		s.pods = append(s.pods, corev1.Pod{
+			ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(name)},
+			Spec:       corev1.PodSpec{NodeName: fmt.Sprint("node", i)},
+			Status: corev1.PodStatus{Phase: corev1.PodRunning, PodIP: "192.0.2.1", Conditions: []corev1.PodCondition{
+				ready, {Type: corev1.ContainersReady, Status: corev1.ConditionTrue},
+			}},
+		})
+		s.memory.scale.informed[types.UID(name)] = true
+		switch letter {
+		case 'S', 'm':
+			replica := serving("h")
+			replica.State.Members = members
+			replica.State.Ready = letter == 'S'
+			replica.State.Minority = letter == 'm'
+			s.view.Replicas[name] = replica
+		case 'r', 'u', 'D':
+			s.view.Replicas[name] = routerstate.Replica{Trouble: "i/o timeout"}
+		}
+	}
+	return s
+}
+
+func TestStatusBlamesOnlyNodesThatAreKnownToBeLost(t *testing.T) {
+	for _, test := range []struct {
+		routers   string
+		available metav1.ConditionStatus
+		// described and tainted are the nodes in the two commands of the message.
+		described, tainted string
+	}{
+		{"mrr", metav1.ConditionUnknown, "node1 node2 node0", ""},
+		{"mmrrr", metav1.ConditionUnknown, "node2 node3 node4 node0 node1", ""},
+		{"mrrrD", metav1.ConditionUnknown, "node1 node2 node3 node4 node0", "node4"},
+		{"mDD", metav1.ConditionFalse, "node1 node2", "node1 node2"},
+		{"mrD", metav1.ConditionFalse, "node1 node2 node0", "node2"}, // one silent router is no majority
+		{"mr", metav1.ConditionFalse, "node1 node0", ""},
+		{"muu", metav1.ConditionFalse, "", ""},
+		{"rrr", metav1.ConditionTrue, "", ""}, // a NetworkPolicy looks like this, and only the kubelets know anything
+		{"Srr", metav1.ConditionTrue, "", ""},
+		{"SSx", metav1.ConditionTrue, "node2", "node2"},
+		{"Sxx", metav1.ConditionTrue, "node1 node2 node0", ""},
+		{"rxx", metav1.ConditionTrue, "node1 node2", ""},
+		{"SXX", metav1.ConditionTrue, "node1 node2", "node1 node2"},
+	} {
+		s := partitioned(test.routers)
+		o := observation{desired: int32(len(s.pods)), view: s.view, pods: podStates(s.pods, s.now), lost: lostRouters(s), mayServeUnheard: mayServeUnheard(s)}
+		for i := range o.pods {
+			o.pods[i].ready = o.pods[i].ready && !isCutOff(s.view, o.pods[i].name)
+		}
+		if got := available(o); got.Status != test.available {
+			t.Errorf("%s: Available is %+v, want %s", test.routers, got, test.available)
+		}
+		got := ready(o)
+		between := func(start, end string) string {
+			_, rest, _ := strings.Cut(got.Message, start)
+			nodes, _, _ := strings.Cut(rest, end)
+			return nodes
+		}
+		if between("kubectl describe node ", ".") != test.described || between("kubectl taint node ", " node.kubernetes.io") != test.tainted {
+			t.Errorf("%s: Ready says %q, want it to describe %q and to taint %q", test.routers, got.Message, test.described, test.tainted)
+		}
+		if test.described != "" && (got.Status != metav1.ConditionFalse || got.Reason != ReasonRouterLost) {
+			t.Errorf("%s: Ready is %+v", test.routers, got)
+		}
+	}
+}
+
+// eachPartition calls check for all sequences of some letters that are from two to five long.
+func eachPartition(letters, prefix string, check func(routers string)) {
+	if len(prefix) >= 2 {
+		check(prefix)
+	}
+	if len(prefix) == 5 {
+		return
+	}
+	for _, letter := range letters {
+		eachPartition(letters, prefix+string(letter), check)
+	}
+}
+
+func TestUpdateStopsNoRouterForItsSilence(t *testing.T) {
+	set := &appsv1.StatefulSet{Status: appsv1.StatefulSetStatus{UpdateRevision: "next"}}
+	eachPartition("Smrx", "", func(routers string) {
+		s := partitioned(routers)
+		set.Spec.Replicas = new(int32(len(routers)))
+		view := rolloutView{desired: len(routers)}
+		for i := range s.pods {
+			view.pods = append(view.pods, rolloutPodOf(s, set, &s.pods[i], false))
+		}
+		got := decide(view)
+		if got.action == actionWait || !strings.ContainsAny(routers, "rx") {
+			return
+		}
+		if !isInMinority(s.view.Replicas[got.pod]) {
+			t.Errorf("%s: %+v", routers, got)
+		}
+	})
+}
+
+// The operator hears a minority, and the silent routers serve. No step may take their majority.
+func TestScalingKeepsTheMajorityThatIsNotHeard(t *testing.T) {
+	eachPartition("mr", "", func(routers string) {
+		silent := strings.Count(routers, "r")
+		size := len(routers)
+		if 2*silent <= size {
+			return
+		}
+		step := scaling.Next(scaling.State{Desired: 1, Size: size, Count: size, Pods: scalingPods(partitioned(routers))})
+		if remaining := strings.Count(routers[:step.Size], "r"); 2*remaining <= step.Count {
+			t.Errorf("%s shrinks with %+v", routers, step)
+		}
+
+		// A new router starts on the operator's side.
+		s := partitioned(routers + "m")
+		s.memory.routers = int32(size)
+		step = scaling.Next(scaling.State{Desired: size + 1, Size: size + 1, Count: size, LastVotes: true, Pods: scalingPods(s)})
+		if 2*silent <= step.Count {
+			t.Errorf("%s grows with %+v", routers, step)
+		}
+	})
+}

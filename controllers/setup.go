@@ -42,8 +42,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/internal/calleepods"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/lostrouters"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/placement"
-	"github.com/wamp-operator/wamp-operator/controllers/internal/quantities"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/servicekind"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/undecodable"
 	"github.com/wamp-operator/wamp-operator/controllers/issuers"
 	"github.com/wamp-operator/wamp-operator/controllers/metrics"
 	"github.com/wamp-operator/wamp-operator/controllers/ownership"
@@ -143,7 +143,9 @@ func ClientOptions() client.Options {
 
 // WrapTransport is for the rest.Config of the manager. Without it, one WampCluster with a quantity that cannot be
 // decoded stops the reconciliation of all.
-func WrapTransport(next http.RoundTripper) http.RoundTripper { return quantities.Transport{Next: next} }
+func WrapTransport(next http.RoundTripper) http.RoundTripper {
+	return undecodable.Transport{Next: next}
+}
 
 // SetupWithManager adds all reconcilers to a manager made with CacheOptions and ClientOptions.
 func SetupWithManager(ctx context.Context, mgr ctrl.Manager, options Options) error {

@@ -1,9 +1,9 @@
-// Package quantities keeps one WampCluster from making the list of all undecodable.
+// Package undecodable keeps one WampCluster from making the list of all undecodable.
 //
 // The schema that Kubernetes has for quantities admits 1e1.5, which its parser refuses, and 1e-999999999, which
 // occupies the parser for minutes. Our own fields have rules, but those in spec.pod cannot: the cost of a rule
 // for an unbounded map is too high.
-package quantities
+package undecodable
 
 import (
 	"bytes"

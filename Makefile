@@ -183,7 +183,7 @@ FLAW_PACKAGES := ./router/cluster $(SIMULATION) $(ELECTION) $(TENURE)
 test-flaws: ## Switch off one mechanism of the cluster at a time, and check that the generated tests notice
 	$(GO_TEST) -tags flaws $(FLAW_PACKAGES) -run '$(call share_of_tests,$(FLAW_PACKAGES),Flaw)'
 
-# Test with 100 members, 10,000 registrations at once, 5,000 procedures, more faults of the API server, and no event loop.
+# Test with 100 members, 10,000 registrations at once, 5,000 procedures, more faults of the API server, the extremes of all fields, and no event loop.
 LONG_TESTS := long-burst long-members long-operator long-no-loop
 .PHONY: test-long $(LONG_TESTS)
 test-long:
@@ -206,8 +206,8 @@ long-members:
 	$(GO_TEST) ./router/cluster -run ManyMembers -args -bubble.members=60
 
 long-operator: kube-tool
-	@$(WITH_KUBERNETES) $(GO_TEST) ./controllers/envtest -parallel 1 -run 'TestThousands|TestMany|TestFaults' \
-		-args -large.procedures=5000 -burst.procedures=300 -fault.seeds=2 -fault.rounds=7 -fault.steps=40
+	@$(WITH_KUBERNETES) $(GO_TEST) ./controllers/envtest -parallel 1 -run 'TestThousands|TestMany|TestFaults|TestExtremes' \
+		-args -large.procedures=5000 -burst.procedures=300 -fault.seeds=2 -fault.rounds=7 -fault.steps=40 -extremes.stride=1
 
 long-no-loop:
 	$(MAKE) --no-print-directory test-no-loop ROUTER_RUN=.

@@ -141,7 +141,7 @@ func ClientOptions() client.Options {
 	return client.Options{Cache: &client.CacheOptions{DisableFor: []client.Object{&corev1.Secret{}}}}
 }
 
-// WrapTransport is for the rest.Config of the manager. Without it, one WampCluster with a quantity that cannot be
+// WrapTransport is for the rest.Config of the manager. Without it, one object with a value that cannot be
 // decoded stops the reconciliation of all.
 func WrapTransport(next http.RoundTripper) http.RoundTripper {
 	return undecodable.Transport{Next: next}

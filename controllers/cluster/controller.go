@@ -187,7 +187,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		s.problem, err = &state, nil
 		s.requeueAfter(5 * time.Second)
 	}
-	if errors.Is(err, errQuantity) {
+	if errors.Is(err, errUndecodable) {
 		s.problem, err = new(conditions.False(ReasonRefused, err.Error()+".")), nil
 	}
 	if refused := ssa.Refused(err); refused != nil {
@@ -253,7 +253,7 @@ func (r *Reconciler) phases(ctx context.Context, s *scope) error {
 		r.watchRouters,
 		r.rotateGossipKey,
 		r.refreshVolumes,
-		checkQuantities,
+		checkDecoded,
 		r.disableRollingUpdate,
 		r.recordImages,
 		r.applyObjects,

@@ -8,12 +8,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/internal/undecodable"
 )
 
-var errQuantity = errors.New("write a quantity such as 500m or 2Gi")
+var errUndecodable = errors.New("the routers stay as they are until then")
 
-// checkQuantities keeps the pods as they are while spec.pod is incomplete.
-func checkQuantities(_ context.Context, s *scope) error {
+// checkDecoded keeps the pods as they are while a value of spec.pod is missing because it could not be decoded.
+func checkDecoded(_ context.Context, s *scope) error {
 	if problem := s.cluster.Annotations[undecodable.Annotation]; problem != "" {
-		return fmt.Errorf("%.300s: %w", problem, errQuantity)
+		return fmt.Errorf("%.400s; %w", problem, errUndecodable)
 	}
 	return nil
 }

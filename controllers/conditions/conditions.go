@@ -47,7 +47,7 @@ func Merge(existing []metav1.Condition, generation int64, now time.Time, states 
 			ObservedGeneration: generation,
 			LastTransitionTime: metav1.NewTime(now.Truncate(time.Second)),
 		}
-		if old := meta.FindStatusCondition(existing, s.Type); old != nil && old.Status == s.Status {
+		if old := meta.FindStatusCondition(existing, s.Type); old != nil && old.Status == s.Status && !old.LastTransitionTime.IsZero() {
 			condition.LastTransitionTime = old.LastTransitionTime
 		}
 		out = append(out, condition)

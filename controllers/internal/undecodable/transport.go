@@ -1,46 +1,48 @@
-// Package undecodable keeps one WampCluster from making the list of all undecodable.
+// Package undecodable keeps one object from making the list of all objects of its kind undecodable.
 //
-// The schema that Kubernetes has for quantities admits 1e1.5, which its parser refuses, and 1e-999999999, which
-// occupies the parser for minutes. Our own fields have rules, but those in spec.pod cannot: the cost of a rule
-// for an unbounded map is too high.
+// The API server admits values that the Go types refuse:
+//
+//   - The schema of quantities admits 1e1.5, which their parser refuses, and 1e-999999999, which occupies the parser for
+//     minutes.
+//   - Kubernetes 1.34 does not check that a number fits 32 bits, and later versions keep what it has stored.
+//   - The format date-time admits more than RFC 3339 as Go reads it.
+//
+// The fields of our own specs have rules against that. Those in spec.pod cannot have any, because the cost of a rule for
+// an unbounded list is too high, and those of a status have none. So Transport removes such values from these two places.
 package undecodable
 
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"io"
-	"maps"
 	"net/http"
 	"regexp"
-	"slices"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/api/resource"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 )
 
-// Annotation describes a quantity that Transport has removed. It exists only in the operator's memory.
-const Annotation = "wamp-operator.io/invalid-quantity"
+// Annotation names a value that Transport has removed from spec.pod, and the remedy. It exists only in the operator's
+// memory.
+const Annotation = "wamp-operator.io/undecodable"
 
-const maxLength = 100
+var resourcePath = regexp.MustCompile(`/apis/wamp-operator\.io/[^/]+/(?:namespaces/[^/]+/)?([^/]+)`)
 
-var (
-	clustersPath = regexp.MustCompile(`/apis/wamp-operator\.io/[^/]+/(namespaces/[^/]+/)?wampclusters(/|$)`)
-	hugeExponent = regexp.MustCompile(`[eE][-+]?0*[1-9]\d{3}`)
-)
-
-// Transport removes invalid quantities from the WampClusters in the answers of the API server.
+// Transport removes undecodable values from the objects of this API in the answers of the API server.
 type Transport struct{ Next http.RoundTripper }
 
 // RoundTrip implements http.RoundTripper.
 func (t Transport) RoundTrip(request *http.Request) (*http.Response, error) {
 	answer, err := t.Next.RoundTrip(request)
-	if err == nil && clustersPath.MatchString(request.URL.Path) && strings.HasPrefix(answer.Header.Get("Content-Type"), "application/json") {
-		answer.Body, answer.ContentLength = &body{Closer: answer.Body, values: json.NewDecoder(answer.Body)}, -1
+	match := resourcePath.FindStringSubmatch(request.URL.Path)
+	if err != nil || match == nil || !strings.HasPrefix(answer.Header.Get("Content-Type"), "application/json") {
+		return answer, err
 	}
-	return answer, err
+	if of, known := kinds[match[1]]; known {
+		answer.Body = &body{Closer: answer.Body, kind: of, values: json.NewDecoder(answer.Body)}
+		answer.ContentLength = -1
+	}
+	return answer, nil
 }
 
 // WrappedRoundTripper lets client-go cancel requests and close idle connections.
@@ -49,6 +51,7 @@ func (t Transport) WrappedRoundTripper() http.RoundTripper { return t.Next }
 // body passes on one JSON value at a time, as a watch needs.
 type body struct {
 	io.Closer
+	kind   kind
 	values *json.Decoder
 	rest   bytes.Reader
 }
@@ -58,7 +61,7 @@ func (b *body) Read(p []byte) (int, error) {
 		var text json.RawMessage
 		err := b.values.Decode(&text)
 		var value any
-		if err == nil && bytes.Contains(text, []byte(`"pod"`)) && utiljson.Unmarshal(text, &value) == nil && clean(value) {
+		if err == nil && b.kind.mayNeedCleaning(text) && utiljson.Unmarshal(text, &value) == nil && b.kind.clean(value) {
 			text, err = json.Marshal(value)
 		}
 		if err != nil {
@@ -67,50 +70,4 @@ func (b *body) Read(p []byte) (int, error) {
 		b.rest.Reset(append(text, '\n'))
 	}
 	return b.rest.Read(p)
-}
-
-// clean reports whether it has changed a WampCluster, a list of them, or an event of a watch.
-func clean(value any) (changed bool) {
-	object := at[map[string]any](value)
-	if object == nil {
-		return false
-	}
-	for _, inner := range append(at[[]any](object, "items"), object["object"]) {
-		changed = clean(inner) || changed
-	}
-	check := func(fields map[string]any, path, name string) {
-		if text, ok := fields[name].(string); ok && !valid(text) {
-			delete(fields, name)
-			problem := fmt.Sprintf("spec.pod.%s.%.100s is %.40q", path, name, text)
-			changed = unstructured.SetNestedField(object, problem, "metadata", "annotations", Annotation) == nil
-		}
-	}
-	for _, kind := range []string{"limits", "requests"} {
-		list := at[map[string]any](object, "spec", "pod", "resources", kind)
-		for _, name := range slices.Sorted(maps.Keys(list)) {
-			check(list, "resources."+kind, name)
-		}
-	}
-	for i, variable := range at[[]any](object, "spec", "pod", "env") {
-		check(at[map[string]any](variable, "valueFrom", "resourceFieldRef"), fmt.Sprintf("env[%d].valueFrom.resourceFieldRef", i), "divisor")
-	}
-	return changed
-}
-
-// at returns the value at a path, or the zero value.
-func at[T any](value any, path ...string) T {
-	for _, name := range path {
-		fields, _ := value.(map[string]any)
-		value = fields[name]
-	}
-	found, _ := value.(T)
-	return found
-}
-
-func valid(text string) bool {
-	if len(text) > maxLength || hugeExponent.MatchString(text) {
-		return false
-	}
-	_, err := resource.ParseQuantity(text)
-	return err == nil
 }

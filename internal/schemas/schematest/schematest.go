@@ -27,7 +27,7 @@ const Item = "[]"
 
 // Field is a place in the documents of a kind.
 type Field struct {
-	// Path begins with "spec", and Schemas has the schema of each step.
+	// Path begins with "spec" or "status", and Schemas has the schema of each step.
 	Path    []string
 	Schemas []*schemas.Schema
 }
@@ -45,6 +45,11 @@ func (f Field) Contains(other Field) bool {
 // Fields returns the spec of a kind and all that is in it, parents first. A map has one key, "key".
 func Fields(kind string) []Field {
 	return Field{}.child("spec", schemas.Of(kind).Properties["spec"]).walk()
+}
+
+// StatusFields is like Fields, for the status.
+func StatusFields(kind string) []Field {
+	return Field{}.child("status", schemas.Of(kind).Properties["status"]).walk()
 }
 
 func (f Field) child(step string, s *schemas.Schema) Field {

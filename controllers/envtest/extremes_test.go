@@ -1,0 +1,208 @@
+package envtest
+
+import (
+	"bytes"
+	"flag"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	. "github.com/onsi/gomega"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/schemas/schematest"
+)
+
+var extremesStride = flag.Int("extremes.stride", 12, "TestExtremesAffectOneObject tries every nth field")
+
+// someFields returns every nth of some fields that have extremes.
+func someFields(fields []schematest.Field) (some []schematest.Field) {
+	fields = slices.DeleteFunc(fields, func(f schematest.Field) bool { return len(schematest.Extremes(f)) == 0 })
+	for group := range slices.Chunk(fields, *extremesStride) {
+		some = append(some, group[0])
+	}
+	return some
+}
+
+// extremes stores objects that have an extreme value in one field.
+type extremes struct {
+	*world
+	// count numbers the objects, and stored describes those that the API server has admitted, by name.
+	count  int
+	stored map[string]string
+}
+
+// Whatever the API server admits, the operator keeps serving the other objects, and starts while those are stored.
+func TestExtremesAffectOneObject(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
+	t.Parallel()
+	e := &extremes{world: newQuietWorld(t), stored: map[string]string{}}
+	e.resync = patient
+	e.create(e.cluster("demo", 0), e.realm("realm1", "realm1", "demo"))
+	e.startOperator()
+	for _, kind := range schematest.Kinds {
+		e.storeSpecs(kind)
+	}
+	e.expectServed("running")
+	for _, kind := range schematest.Kinds {
+		e.Eventually(e.unobserved(kind)).Should(BeEmpty())
+	}
+
+	e.stop()
+	for _, kind := range schematest.Kinds {
+		e.storeStatuses(kind)
+	}
+	e.startOperator()
+	e.expectServed("restarted")
+	t.Logf("the API server has admitted %d of %d values", len(e.stored), e.count)
+}
+
+// storeSpecs stores each extreme of a kind's spec that the API server admits.
+func (e *extremes) storeSpecs(kind string) {
+	examples := schematest.Examples(e.t, filepath.Join("..", ".."), kind)
+	for _, field := range someFields(schematest.Fields(kind)) {
+		values := schematest.Extremes(field)
+		isText := field.Schema().Type == "string" && len(values) <= 2
+		// Each WampCluster costs a dozen objects, and the operator only copies the texts of spec.pod.
+		if isText && strings.HasPrefix(field.String(), "spec.pod.") {
+			continue
+		}
+		example := schematest.Nearest(examples, field)[0]
+		if small := example.Around(field); admin.Create(e.ctx, e.object(e.attached(small, field)), client.DryRunAll) == nil {
+			example = small
+		}
+		for _, value := range values {
+			object := e.object(e.attached(example, field).With(field, value))
+			e.note(object, field, value, admin.Create(e.ctx, object))
+		}
+	}
+}
+
+// storeStatuses stores each extreme of a kind's status that the API server admits, other than texts.
+func (e *extremes) storeStatuses(kind string) {
+	example := schematest.Examples(e.t, filepath.Join("..", ".."), kind)[0]
+	for _, field := range someFields(schematest.StatusFields(kind)) {
+		values := schematest.Extremes(field)
+		if len(values) <= 2 {
+			continue
+		}
+		for _, value := range values {
+			object := e.object(e.attached(example.Around(field), field))
+			e.create(object)
+			status := schematest.Document{}.With(field, value).JSON()
+			status = bytes.ReplaceAll(status, []byte(`ime":"a"`), []byte(`ime":"2030-01-01T00:00:00Z"`))
+			e.note(object, field, value, admin.Status().Patch(e.ctx, object, client.RawPatch(types.MergePatchType, status)))
+		}
+	}
+}
+
+// attached returns a document that belongs to the WampCluster demo and conflicts with no other.
+func (e *extremes) attached(example schematest.Document, field schematest.Field) schematest.Document {
+	document := schematest.Clone(example)
+	spec := document["spec"].(map[string]any)
+	if document["kind"] == v1alpha1.KindWampCluster {
+		return document
+	}
+	unique := fmt.Sprint("extreme", e.count)
+	spec["clusterRef"] = map[string]any{"name": "demo"}
+	spec["realm"] = "realm1"
+	switch document["kind"] {
+	case v1alpha1.KindWampRealm:
+		spec["realm"] = unique
+	case v1alpha1.KindWampProcedure:
+		spec["uri"] = fmt.Sprint(unique, ".", spec["uri"])
+	case v1alpha1.KindWampService:
+		for _, entry := range spec["procedures"].([]any) {
+			procedure := entry.(map[string]any)
+			procedure["uri"] = fmt.Sprint(unique, ".", procedure["uri"])
+		}
+	}
+	if spec["tokens"] != nil || strings.HasPrefix(field.String(), "spec.tokens") {
+		spec["clusterRef"] = map[string]any{"name": "absent"} // or the operator would send requests to the issuers
+	}
+	return document
+}
+
+// object returns a document as an object with a new name.
+func (e *extremes) object(document schematest.Document) *unstructured.Unstructured {
+	object := &unstructured.Unstructured{}
+	e.Expect(object.UnmarshalJSON(document.JSON())).To(Succeed())
+	object.Object["metadata"] = map[string]any{"name": fmt.Sprint("extreme", e.count, "x"), "namespace": e.namespace}
+	return object
+}
+
+// note records the API server's answer to a value.
+func (e *extremes) note(object client.Object, field schematest.Field, value any, err error) {
+	e.count++
+	if err == nil {
+		e.stored[object.GetName()] = fmt.Sprintf("%v is %.40q", field, fmt.Sprint(value))
+	} else if !apierrors.IsInvalid(err) {
+		e.t.Fatalf("%v is %.40q: %v", field, fmt.Sprint(value), err)
+	}
+}
+
+// unobserved polls the stored objects of a kind that have no status from the operator.
+func (e *extremes) unobserved(kind string) func() ([]string, error) {
+	return func() (without []string, err error) {
+		list := &unstructured.UnstructuredList{}
+		list.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(kind + "List"))
+		err = admin.List(e.ctx, list, client.InNamespace(e.namespace))
+		for _, object := range list.Items {
+			observed, _, _ := unstructured.NestedInt64(object.Object, "status", "observedGeneration")
+			if observed != object.GetGeneration() {
+				without = append(without, e.stored[object.GetName()])
+			}
+		}
+		return without, err
+	}
+}
+
+// expectServed creates an ordinary object of each kind, and waits until the operator has served it.
+func (e *extremes) expectServed(name string) {
+	cluster := e.cluster(name, 0)
+	realm := e.realm(name, name, "demo")
+	procedure := e.procedure(name, name+".add", "demo", v1alpha1.InvokeFirst)
+	service := e.wampService(name, name+".service.")
+	e.create(cluster, realm, procedure, service)
+	e.Eventually(e.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "ScaledToZero"))
+	for _, object := range []client.Object{realm, procedure, service} {
+		e.Eventually(e.condition(object, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
+	}
+	e.Eventually(func() string { return string(bytes.Join(e.parts("demo"), nil)) }).Should(ContainSubstring(name + ".service."))
+}
+
+func TestLargeNumberStallsItsClusterAndKeepsItsRouters(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
+	t.Parallel()
+	w := newWorld(t)
+	w.startKubernetes()
+	cluster := w.cluster("demo", 1)
+	w.startClusters(cluster)
+	routers := w.routerUIDs(cluster)
+	template := w.template("demo")
+
+	const spread = `{"spec":{"pod":{"topologySpreadConstraints":[{"maxSkew":5000000000,"topologyKey":"zone","whenUnsatisfiable":"ScheduleAnyway"}]}}}`
+	err := admin.Patch(w.ctx, cluster, client.RawPatch(types.MergePatchType, []byte(spread)))
+	if apierrors.IsInvalid(err) {
+		t.Skip("this API server refuses the number; package undecodable tests one that is already stored")
+	}
+	w.Expect(err).NotTo(HaveOccurred())
+	w.Eventually(w.condition(cluster, v1alpha1.ConditionStalled)).Should(And(be(metav1.ConditionTrue, "Refused"),
+		HaveField("Message", HavePrefix("spec.pod.topologySpreadConstraints[0].maxSkew is 5000000000"))))
+	w.Expect(w.template("demo")).To(Equal(template))
+
+	w.patch(cluster, `{"spec":{"pod":null}}`)
+	w.ready(cluster)
+	w.Expect(w.routerUIDs(cluster)).To(Equal(routers))
+}

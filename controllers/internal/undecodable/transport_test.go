@@ -1,0 +1,104 @@
+package undecodable
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/schemas/schematest"
+)
+
+// fixedAnswer is an API server that always sends the same JSON.
+type fixedAnswer []byte
+
+func (a fixedAnswer) RoundTrip(*http.Request) (*http.Response, error) {
+	return &http.Response{Header: http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(bytes.NewReader(a))}, nil
+}
+
+// through returns what Transport makes of an answer about a kind.
+func through(t *testing.T, kind string, answer []byte) []byte {
+	t.Helper()
+	path := "/apis/wamp-operator.io/v1alpha1/namespaces/wampclusters/" + strings.ToLower(kind) + "s"
+	response, err := Transport{Next: fixedAnswer(answer)}.RoundTrip(httptest.NewRequest(http.MethodGet, path, nil))
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, err := io.ReadAll(response.Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return text
+}
+
+// These are the values that an earlier API server may have stored, whichever version the tests run with.
+func TestEveryExtremeDecodes(t *testing.T) {
+	t.Run("WampCluster", func(t *testing.T) { testExtremes[v1alpha1.WampCluster](t, v1alpha1.KindWampCluster) })
+	t.Run("WampRealm", func(t *testing.T) { testExtremes[v1alpha1.WampRealm](t, v1alpha1.KindWampRealm) })
+	t.Run("WampProcedure", func(t *testing.T) { testExtremes[v1alpha1.WampProcedure](t, v1alpha1.KindWampProcedure) })
+	t.Run("WampService", func(t *testing.T) { testExtremes[v1alpha1.WampService](t, v1alpha1.KindWampService) })
+}
+
+func testExtremes[T any](t *testing.T, kind string) {
+	fields := schematest.StatusFields(kind)
+	for _, field := range schematest.Fields(kind) {
+		if strings.HasPrefix(field.String(), "spec.pod.") {
+			fields = append(fields, field)
+		}
+	}
+	plain := schematest.Document{"kind": kind, "metadata": map[string]any{"name": "a"}}
+	for _, field := range fields {
+		for _, value := range schematest.Extremes(field) {
+			object := plain.With(field, value).JSON()
+			var list struct {
+				Items []T `json:"items"`
+			}
+			var event struct {
+				Object T `json:"object"`
+			}
+			for _, answer := range []struct {
+				text []byte
+				into any
+			}{
+				{object, new(T)},
+				{fmt.Appendf(nil, `{"items":[%s,%s]}`, plain.JSON(), object), &list},
+				{fmt.Appendf(nil, `{"type":"ADDED","object":%s}`, object), &event},
+			} {
+				err := utiljson.Unmarshal(through(t, kind, answer.text), answer.into)
+				if err != nil {
+					t.Fatalf("%v is %.50v: %v", field, value, err)
+				}
+			}
+			problem := any(&event.Object).(metav1.Object).GetAnnotations()[Annotation]
+			kept := bytes.Equal(bytes.TrimSpace(through(t, kind, object)), object)
+			named := strings.HasPrefix(problem, strings.ReplaceAll(field.String(), schematest.Item, "[0]")+" is ")
+			if field.Path[0] == "spec" && kept == named || len(list.Items) != 2 {
+				t.Errorf("%v is %.50v: kept is %v, the problem is %q, and the list has %d items", field, value, kept, problem, len(list.Items))
+			}
+		}
+	}
+}
+
+func TestOnlyTheUndecodableValueIsRemoved(t *testing.T) {
+	const stored = `{"kind":"WampCluster","spec":{"pod":{"topologySpreadConstraints":[{"maxSkew":1},{"maxSkew":5000000000,"minDomains":2}]}},
+		"status":{"replicas":5000000000,"readyReplicas":3}}`
+	var got v1alpha1.WampCluster
+	err := utiljson.Unmarshal(through(t, v1alpha1.KindWampCluster, []byte(stored)), &got)
+	if err != nil {
+		t.Fatal(err)
+	}
+	constraints := got.Spec.Pod.TopologySpreadConstraints
+	if constraints[0].MaxSkew != 1 || *constraints[1].MinDomains != 2 || got.Status.ReadyReplicas != 3 {
+		t.Errorf("decoded %+v and %+v", constraints, got.Status)
+	}
+	if problem := got.Annotations[Annotation]; !strings.HasPrefix(problem, "spec.pod.topologySpreadConstraints[1].maxSkew is 5000000000") {
+		t.Errorf("the problem is %q", problem)
+	}
+}

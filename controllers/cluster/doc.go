@@ -16,7 +16,7 @@
 // operator continues where another one stopped. One router that serves is evicted at a time: when those replaced before
 // are ready and serve the snapshot, all lists agree, no key is being replaced and no majority would be lost. A pod that
 // serves no client is deleted at once. Golden files in resource/testdata check that an upgrade of the operator leaves
-// the pod template as it is.
+// the pod template as it is. Admission may change a template, so decisions read what was applied (applied.go).
 //
 // A ready router is kept while its successor would have no place (package placement), and while another WampCluster
 // tries a new default image (package trial). stall.go decides when such a wait needs a person.

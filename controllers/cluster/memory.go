@@ -24,6 +24,8 @@ type memory struct {
 	// secretsGeneration is the generation of the WampCluster for which its Secrets were last read. Another one may have
 	// another spec.commonMetadata.
 	secretsGeneration int64
+	// appliedGeneration is the generation that the StatefulSet had when this operator last applied it.
+	appliedGeneration int64
 
 	// dirty: a realm, a procedure, a namespace or a Secret changed since the last compilation.
 	dirty      atomic.Bool

@@ -71,8 +71,14 @@ func (r *Reconciler) applyObjects(ctx context.Context, s *scope) error {
 		if err := r.adaptPodTemplate(ctx, s, set, image); err != nil {
 			return err
 		}
+		if err := annotateApplied(set); err != nil {
+			return err
+		}
 		if err := r.applier.Apply(ctx, s.cluster, set, &appsv1.StatefulSet{}); err != nil {
 			return err
+		}
+		if set.Generation != nil { // nil if there was nothing to apply
+			s.memory.appliedGeneration = *set.Generation
 		}
 		s.memory.scale.size = size
 	}

@@ -7,8 +7,6 @@ import (
 	"strings"
 	"sync"
 
-	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	appsv1ac "k8s.io/client-go/applyconfigurations/apps/v1"
 	"k8s.io/client-go/discovery"
@@ -57,15 +55,20 @@ func (r *Reconciler) adaptPodTemplate(ctx context.Context, s *scope, desired *ap
 	if err != nil {
 		return err
 	}
-	if current == nil || resource.BypassesMesh(current) || !runs(current, image) {
+	var applied traits
+	if current != nil {
+		applied = appliedTo(current)
+	}
+	replaced := current == nil || applied.Image != image
+	if replaced || applied.BypassesMesh {
 		resource.BypassMesh(desired)
 	}
-	if current == nil || !placement.SpreadsOverNodesOnly(current) || !runs(current, image) {
+	if replaced || !applied.SpreadsOverNodesOnly {
 		placement.SpreadOverZones(desired, s.cluster.Spec.Pod)
 	}
 	refused := strings.Contains(s.memory.refused.why, "security context constraint")
 	given := s.cluster.Spec.Pod.SecurityContext
-	if !exist || current != nil && resource.HasUser(current) && !refused && given == nil {
+	if !exist || applied.HasUser && !refused && given == nil {
 		return nil
 	}
 	resource.OmitUser(desired)
@@ -76,11 +79,4 @@ func (r *Reconciler) adaptPodTemplate(ctx context.Context, s *scope, desired *ap
 		security.FSGroup = given.FSGroup
 	}
 	return nil
-}
-
-// runs reports whether the routers of a StatefulSet have an image.
-func runs(set *appsv1.StatefulSet, image string) bool {
-	return slices.ContainsFunc(set.Spec.Template.Spec.Containers, func(c corev1.Container) bool {
-		return c.Name == resource.ContainerName && c.Image == image
-	})
 }

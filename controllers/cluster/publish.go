@@ -204,16 +204,8 @@ func (r *Reconciler) partsInPods(ctx context.Context, s *scope, image string) (i
 	if err != nil {
 		return 0, fmt.Errorf("reading StatefulSet %s: %w", name, err)
 	}
-	spec := set.Spec.Template.Spec
-	for i := range spec.Containers {
-		if c := &spec.Containers[i]; c.Name == resource.ContainerName && c.Image != image {
-			return v1alpha1.MaxSnapshotParts, nil
-		}
-	}
-	for i := range spec.Volumes {
-		if p := spec.Volumes[i].Projected; p != nil && spec.Volumes[i].Name == resource.DocumentsVolume {
-			return max(1, len(p.Sources)-1), nil // the credentials are one of them
-		}
+	if applied := appliedTo(set); applied.Image == image {
+		return applied.Parts, nil
 	}
 	return v1alpha1.MaxSnapshotParts, nil
 }

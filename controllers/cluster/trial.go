@@ -86,7 +86,11 @@ func (r *Reconciler) recordImages(ctx context.Context, s *scope) error {
 	}
 	record := r.recordOf(s.cluster, set)
 	serves := func(pod corev1.Pod) bool { return isUpdated(set, &pod) && isReady(&pod) }
-	if image := imageOf(set); image != "" && slices.ContainsFunc(s.pods, serves) {
+	image := appliedTo(set).Image
+	// Another image in the template comes from admission or from an edit by hand. Routers that run the latter prove nothing
+	// about the default image.
+	mayBeEdited := image == r.Image && image != traitsOf(set).Image && set.Generation != s.memory.appliedGeneration
+	if image != "" && !mayBeEdited && slices.ContainsFunc(s.pods, serves) {
 		record = record.WithServed(image)
 	}
 	if reflect.DeepEqual(record, trial.Parse(set.Annotations)) {
@@ -106,19 +110,9 @@ func isUpdated(set *appsv1.StatefulSet, pod *corev1.Pod) bool {
 	return !unobserved(set) && set.Status.UpdateRevision != "" && !isOutdated(set, pod)
 }
 
-// imageOf returns the router image of a StatefulSet's template.
-func imageOf(set *appsv1.StatefulSet) string {
-	for _, c := range set.Spec.Template.Spec.Containers {
-		if c.Name == resource.ContainerName {
-			return c.Image
-		}
-	}
-	return ""
-}
-
 // isUntried reports whether a WampCluster is to run the default image, and no router has become ready with that yet.
 func (r *Reconciler) isUntried(ctx context.Context, s *scope, set *appsv1.StatefulSet) (bool, error) {
-	if s.cluster.Spec.Image != "" || imageOf(set) != r.Image {
+	if s.cluster.Spec.Image != "" || appliedTo(set).Image != r.Image {
 		return false, nil
 	}
 	var sets appsv1.StatefulSetList

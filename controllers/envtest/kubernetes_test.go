@@ -220,7 +220,7 @@ func (k *kubernetes) pod(ctx context.Context, set *appsv1.StatefulSet, ordinal i
 		Conditions:        []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}},
 		ContainerStatuses: []corev1.ContainerStatus{{Name: resource.ContainerName, Image: pod.Spec.Containers[0].Image, Ready: true, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}},
 	}
-	if pod.Spec.Containers[0].Image == brokenImage {
+	if strings.HasSuffix(pod.Spec.Containers[0].Image, brokenImage) {
 		pod.Status = corev1.PodStatus{Phase: corev1.PodPending, ContainerStatuses: []corev1.ContainerStatus{{
 			Name: resource.ContainerName, Image: brokenImage,
 			State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "ErrImagePull", Message: "not found"}},

@@ -131,6 +131,7 @@ func TestZoneSpreadComesWithTheImage(t *testing.T) {
 	w.Expect(affinity()).To(byZone)
 
 	w.stop()
+	w.asOfAnEarlierRelease("demo")
 	w.patch(w.set("demo")(), `{"spec":{"template":{"spec":{"affinity":null}}}}`)
 	w.patch(cluster, `{"spec":{"replicas":1}}`)
 	w.startOperator()

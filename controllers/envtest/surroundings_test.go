@@ -108,6 +108,7 @@ func TestBesideSidecars(t *testing.T) {
 	w.Expect(service.Spec.Ports).To(ContainElement(And(HaveField("Name", "links"), HaveField("AppProtocol", HaveValue(Equal("tcp"))))))
 
 	w.stop()
+	w.asOfAnEarlierRelease("demo")
 	w.patch(w.set("demo")(), `{"spec":{"template":{"metadata":{"annotations":{"traffic.sidecar.istio.io/excludeInboundPorts":null,`+
 		`"traffic.sidecar.istio.io/excludeOutboundPorts":null,"config.linkerd.io/skip-inbound-ports":null}}}}}`)
 	before := w.template("demo")

@@ -27,8 +27,8 @@ const Annotation = "wamp-operator.io/images"
 // maxServed is how many images a Record keeps. Helm keeps as many revisions.
 const maxServed = 10
 
-// Record is what the routers of one WampCluster have shown about images. It has the images of templates, because
-// admission may rewrite those of pods.
+// Record is what the routers of one WampCluster have shown about images. It has the images that the operator applied,
+// because admission may rewrite those of templates and pods.
 type Record struct {
 	// Served are the images with which a router has become ready, the latest one last.
 	Served []string `json:"served,omitempty"`

@@ -3,6 +3,7 @@ package chart
 
 import (
 	"bytes"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -182,6 +183,21 @@ func TestReadOnlyRoot(t *testing.T) {
 			if s := c.SecurityContext; *s.AllowPrivilegeEscalation || !*s.ReadOnlyRootFilesystem || !slices.Contains(s.Capabilities.Drop, "ALL") || c.Resources.Limits.Memory().IsZero() {
 				t.Errorf("container %+v", c)
 			}
+		}
+	}
+}
+
+// A policy may require a label on every pod. The selectors of the operator's pods must still match no hook.
+func TestPodsOfHooksHaveCommonLabels(t *testing.T) {
+	objects := render(t, "cluster.enabled=true", "commonLabels.team=a", `commonLabels.app\.kubernetes\.io/name=wamp-operator`, "podLabels.only=operator")
+	var job batchv1.Job
+	var pod corev1.Pod
+	find(t, objects, "Job", "wamp-operator-cluster", &job)
+	find(t, objects, "Pod", "wamp-operator-test", &pod)
+	for name, got := range map[string]map[string]string{"wamp-operator-apply": job.Spec.Template.Labels, "wamp-operator-test": pod.Labels} {
+		want := map[string]string{"app.kubernetes.io/name": name, "app.kubernetes.io/instance": "wamp-operator", "team": "a"}
+		if !maps.Equal(got, want) {
+			t.Errorf("the labels are %v, want %v", got, want)
 		}
 	}
 }

@@ -58,9 +58,22 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
+{{- include "wamp-operator.commonLabels" . }}
+{{- end -}}
+
+{{- define "wamp-operator.commonLabels" -}}
 {{- with omit (.Values.commonLabels | default dict) "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/version" "app.kubernetes.io/managed-by" "helm.sh/chart" }}
 {{ toYaml . }}
 {{- end }}
+{{- end -}}
+
+{{- /* The labels of a hook's pod, for the list of the root and the hook's name. The pod has a name of its own, so that the
+selectors of the operator's pods do not match it. */ -}}
+{{- define "wamp-operator.hookLabels" -}}
+{{- $root := index . 0 -}}
+app.kubernetes.io/name: {{ $root.Chart.Name }}-{{ index . 1 }}
+app.kubernetes.io/instance: {{ $root.Release.Name }}
+{{- include "wamp-operator.commonLabels" $root }}
 {{- end -}}
 
 {{- define "wamp-operator.image" -}}

@@ -82,9 +82,7 @@ spec:
   activeDeadlineSeconds: 3600 # for one whose image cannot be pulled
   template:
     metadata:
-      labels:
-        app.kubernetes.io/name: {{ .Chart.Name }}-apply
-        app.kubernetes.io/instance: {{ .Release.Name }}
+      labels: {{- include "wamp-operator.hookLabels" (list . "apply") | nindent 8 }}
     spec:
       serviceAccountName: {{ $name }}
       restartPolicy: Never

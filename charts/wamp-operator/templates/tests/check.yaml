@@ -61,9 +61,7 @@ kind: Pod
 metadata:
   name: {{ $name }}
   namespace: {{ .Release.Namespace }}
-  labels:
-    app.kubernetes.io/name: {{ .Chart.Name }}-test
-    app.kubernetes.io/instance: {{ .Release.Name }}
+  labels: {{- include "wamp-operator.hookLabels" (list . "test") | nindent 4 }}
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded

@@ -16,6 +16,8 @@ type RouterLinkState struct {
 	// Replica is the other's name and Member its name in the cluster.
 	Replica string `json:"replica"`
 	Member  string `json:"member"`
+	// Address is the address for links that the other has announced. It is empty if that is not known.
+	Address string `json:"address,omitempty"`
 	// Up: calls can be sent to it: the link stands, and is not silent at the moment.
 	Up bool `json:"up"`
 	// Via is the replica that relays, because the two cannot connect directly.

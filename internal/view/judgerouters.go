@@ -41,7 +41,7 @@ func JudgeRouter(name string, links []v1alpha1.RouterLinkState, states map[strin
 		replaced := slices.ContainsFunc(links, func(other v1alpha1.RouterLinkState) bool { return other.Up && other.Replica == l.Replica })
 		switch {
 		case !l.Up && !replaced && states[l.Replica] != nil && l.Replica != self.Replica:
-			add("has no link with "+l.Replica, "The port for links (TCP 7947 by default) must be open in both directions.", l.Since.Time)
+			add("has no link with "+l.Replica, linkAdvice(l), l.Since.Time)
 		case l.Up && l.Via != "":
 			add("reaches "+l.Replica+" only through "+l.Via, "A direct connection to the port for links (TCP 7947 by default) fails.", l.Since.Time)
 		}
@@ -50,6 +50,16 @@ func JudgeRouter(name string, links []v1alpha1.RouterLinkState, states map[strin
 		add("is not connected to "+some(unseen), "The ports for gossip and links (TCP and UDP 7946, TCP 7947 by default) must be open between the routers.", time.Time{})
 	}
 	return found
+}
+
+// linkAdvice returns what to check about a link that is down. Older routers do not report the address.
+func linkAdvice(l v1alpha1.RouterLinkState) string {
+	const port = "The port for links (TCP 7947 by default) must be open in both directions."
+	if l.Address == "" {
+		return port
+	}
+	return fmt.Sprintf("%[1]s is dialed at %[2]s, the address that it announces. %[3]s Without Kubernetes, set cluster.advertise of %[1]s if the others cannot reach that address.",
+		l.Replica, l.Address, port)
 }
 
 // JudgeStandalone returns the problems of routers without Kubernetes that the operator's conditions would otherwise show.

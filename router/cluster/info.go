@@ -81,6 +81,8 @@ func (n *Node) CalleeCounts(yield func(realm string, callees int) bool) {
 type LinkInfo struct {
 	Replica string
 	Member  member.ID
+	// Address is the address for links that the replica has announced. It is empty if gossip does not know the replica.
+	Address string
 	// Up reports whether calls can be sent on it.
 	Up bool
 	// Via is the replica that relays the link. It is empty if the link is direct.
@@ -99,7 +101,7 @@ func (n *Node) Links() []LinkInfo {
 		if p.Gone || !p.Alive && !p.Live() {
 			continue
 		}
-		info := LinkInfo{Replica: p.Replica, Member: p.ID, Since: p.DownSince}
+		info := LinkInfo{Replica: p.Replica, Member: p.ID, Address: n.links.Address(p.ID), Since: p.DownSince}
 		l, ok := n.core.LinkTo(p.ID).(*nodeLink)
 		if ok {
 			info.Up = p.Up.Load()

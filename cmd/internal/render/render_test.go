@@ -246,6 +246,9 @@ func TestLinksThatAreMissing(t *testing.T) {
 		{[]v1alpha1.RouterLinkState{link("demo-1", "demo-1-x", true, "demo-2")}, "demo-0 reaches demo-1 only through demo-2 (for 60s)"},
 		{[]v1alpha1.RouterLinkState{link("demo-1", "demo-1-x", false, "")}, "demo-0 has no link with demo-1 (for 60s)"},
 		{[]v1alpha1.RouterLinkState{link("demo-1", "demo-1-old", false, ""), link("demo-1", "demo-1-x", true, "")}, ""},
+		{[]v1alpha1.RouterLinkState{{Replica: "demo-1", Address: "10.79.1.2:7947"}},
+			"demo-0 has no link with demo-1: demo-1 is dialed at 10.79.1.2:7947, the address that it announces. " +
+				"The port for links (TCP 7947 by default) must be open in both directions. Without Kubernetes, set cluster.advertise of demo-1"},
 		{[]v1alpha1.RouterLinkState{link("demo-9", "demo-9-x", false, "")}, ""},
 	} {
 		c := healthy()

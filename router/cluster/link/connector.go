@@ -80,7 +80,7 @@ func (d *connector) relayCandidates() []Neighbor {
 	}
 	members := slices.DeleteFunc(l.witnesses(d.id), func(m Neighbor) bool {
 		link := l.LinkTo(m.ID)
-		return link == nil || !link.Direct() || l.address(m.ID) == ""
+		return link == nil || !link.Direct() || l.Address(m.ID) == ""
 	})
 	rand.Shuffle(len(members), func(i, j int) { members[i], members[j] = members[j], members[i] })
 	return members[:min(len(members), maxRelaysAsked)]
@@ -130,7 +130,7 @@ func (d *connector) connect(ctx context.Context, via *Neighbor, h paddedHello) (
 		l.sendLargePing(via.ID)
 	}
 	ask.To, ask.Relay = via.ID, d.id
-	s, err := dialStream(ctx, l.dialer, l.address(via.ID), l.tls, ask)
+	s, err := dialStream(ctx, l.dialer, l.Address(via.ID), l.tls, ask)
 	if err != nil {
 		return nil, err
 	}

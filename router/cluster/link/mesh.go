@@ -158,7 +158,8 @@ func (l *Mesh) LinkTo(id member.ID) *Link {
 	return nil
 }
 
-func (l *Mesh) address(id member.ID) string {
+// Address returns the address that Connect was given for a member, or "".
+func (l *Mesh) Address(id member.ID) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.addresses[id]

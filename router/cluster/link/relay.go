@@ -43,7 +43,7 @@ func (l *Mesh) relay(s *stream, h *Hello, welcome welcome, refuse func(string) e
 		return refuse(fmt.Sprintf("this router relays %d connections already", maxRelays))
 	}
 	defer l.relays.drop(r)
-	out, err := dialWithin(l.ctx, l.dialer, l.address(h.Relay))
+	out, err := dialWithin(l.ctx, l.dialer, l.Address(h.Relay))
 	if err != nil {
 		return refuse(fmt.Sprintf("this router cannot connect to %q either: %v", h.Relay, err))
 	}

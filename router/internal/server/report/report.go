@@ -106,7 +106,7 @@ func (r *Reporter) Links() v1alpha1.RouterLinks {
 	for _, l := range r.realms.Node.Links() {
 		links.Links = append(links.Links, v1alpha1.RouterLinkState{
 			Replica: l.Replica, Member: string(l.Member), Up: l.Up, Via: l.Via, Since: metav1.NewTime(l.Since),
-			SinceAgo: time.Since(l.Since).Microseconds(),
+			SinceAgo: time.Since(l.Since).Microseconds(), Address: l.Address,
 		})
 	}
 	return links

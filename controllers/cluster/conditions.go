@@ -267,6 +267,10 @@ func ready(o observation) conditions.State {
 	if o.lost != nil && o.ready() < o.desired {
 		return complete(o)
 	}
-	all := conditions.True(ReasonReady, strings.TrimSpace(fmt.Sprintf("%d routers act as one dealer. %s", o.desired, o.refusedObjects)))
+	summary := fmt.Sprintf("%d routers act as one dealer.", o.desired)
+	if o.desired == 1 {
+		summary = "The router is ready."
+	}
+	all := conditions.True(ReasonReady, strings.TrimSpace(summary+" "+o.refusedObjects))
 	return conditions.FirstNot(all, available(o), complete(o), programmed(o), consistent(o), certified(o))
 }

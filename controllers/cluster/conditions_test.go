@@ -51,6 +51,8 @@ func TestConditions(t *testing.T) {
 	}{
 		{"as it should be", three(nil),
 			"True RoutersReady", "False Settled", "True Programmed", "True Agreed", "True Ready", "3 routers act as one dealer"},
+		{"a single router", three(func(o *observation) { o.desired, o.pods = 1, o.pods[:1] }),
+			"True RoutersReady", "False Settled", "True Programmed", "True Agreed", "True Ready", "The router is ready."},
 		{"nothing there yet", three(func(o *observation) {
 			o.pods, o.view = nil, routerstate.View{Reachability: routerstate.NoRouters}
 		}), "False NoRouterReady", "True RollingOut", "False NoRouterReady", "Unknown NotHeardYet", "False NoRouterReady", "see kubectl describe statefulset demo."},

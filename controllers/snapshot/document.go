@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -80,15 +81,15 @@ func newDocument(object client.Object, kind string) document {
 // maxRemarks is how many rules of a realm its status names.
 const maxRemarks = 8
 
-// remarkOn names the rules of a realm that take something away from others, and the clients for which {authid} does
-// not work.
+// remarkOn names the rules of a realm that take something away from others, the URIs that are not the patterns they
+// look like, and the clients for which {authid} does not work.
 func remarkOn(object client.Object) string {
 	realm, ok := object.(*v1alpha1.WampRealm)
 	if !ok {
 		return ""
 	}
 	var warnings []string
-	for _, found := range ownuris.Warnings(&realm.Spec) {
+	for _, found := range slices.Concat(ownuris.PatternWarnings(&realm.Spec), ownuris.Warnings(&realm.Spec)) {
 		warnings = append(warnings, found.Field+": "+found.Text)
 	}
 	return remark("Its permissions", realm.NarrowedPermissions()) + remark("Warning", warnings)

@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -33,8 +34,8 @@ func (d *Documents) addAdvice(from declared) {
 		d.advice = append(d.advice, fmt.Sprintf("%s:%d: %s: %s", from.path, lineOf(from.doc, field), field, fmt.Sprintf(format, args...)))
 	}
 	pattern := func(field, match, uri string) {
-		if instead := withoutStar(match, uri); instead != "" {
-			say(field, "the uri %q matches '*' alone, not any text: write %s", uri, instead)
+		if text := ownuris.StarWarning(match, uri); text != "" {
+			say(field, "%s", text)
 		}
 	}
 	d.adviseOnCluster(from.object, say)
@@ -46,25 +47,10 @@ func (d *Documents) addAdvice(from declared) {
 			pattern(fmt.Sprintf("spec.procedures[%d]", i), string(entry.Match), entry.URI)
 		}
 	case *v1alpha1.WampRealm:
-		for i := range o.Spec.Roles {
-			for j, p := range o.Spec.Roles[i].Permissions {
-				field := fmt.Sprintf("spec.roles[%d].permissions[%d]", i, j)
-				pattern(field, string(p.Match), p.URI)
-				if misplacedAuthID(p.URI) {
-					say(field, "{authid} in the uri %q is only text: write it as a whole component, between dots", p.URI)
-				}
-			}
-		}
-		for _, found := range ownuris.Warnings(&o.Spec) {
+		for _, found := range slices.Concat(ownuris.PatternWarnings(&o.Spec), ownuris.Warnings(&o.Spec)) {
 			if !found.Uncertain { // check prints the others as notes
 				say(found.Field, "%s", found.Text)
 			}
-		}
-		for i, h := range o.Spec.EventHistory {
-			pattern(fmt.Sprintf("spec.eventHistory[%d]", i), string(h.Match), h.URI)
-		}
-		for i, w := range o.Spec.Webhooks {
-			pattern(fmt.Sprintf("spec.webhooks[%d]", i), string(w.Match), w.URI)
 		}
 		for i := range o.Spec.Principals {
 			c := o.Spec.Principals[i].WampCRA
@@ -79,17 +65,4 @@ func (d *Documents) addAdvice(from declared) {
 			}
 		}
 	}
-}
-
-// withoutStar returns the equivalent of a URI with a star, as in other routers and shells, or ""
-// without a star.
-func withoutStar(match, uri string) string {
-	head, more := strings.CutSuffix(uri, "*")
-	switch {
-	case !strings.Contains(uri, "*"):
-		return ""
-	case more && !strings.Contains(head, "*") && match != string(v1alpha1.PatternWildcard):
-		return fmt.Sprintf("uri: %q, match: prefix", head)
-	}
-	return fmt.Sprintf("uri: %q, match: wildcard, in which an empty component stands for any", strings.ReplaceAll(uri, "*", ""))
 }

@@ -28,13 +28,3 @@ func restoreRoles(realm *v1alpha1.WampRealm) error {
 	realm.Default()
 	return realm.Validate()
 }
-
-// misplacedAuthID reports whether the URI of a permission has {authid} inside a component, where it is only text.
-func misplacedAuthID(uri string) bool {
-	for component := range strings.SplitSeq(uri, ".") {
-		if component != ownuris.Placeholder && strings.Contains(component, ownuris.Placeholder) {
-			return true
-		}
-	}
-	return false
-}

@@ -34,7 +34,7 @@ type bench struct {
 const stepPatience = 15 * time.Minute
 
 // longRun is about how long all steps take. They build on one another, so a share of them is those that begin in that share of this time.
-const longRun = 40 * time.Minute
+const longRun = 45 * time.Minute
 
 // shortSteps are the steps of the gate, which has about five minutes for them. The other steps of TestOneDealer need
 // -long, or -run with their names.
@@ -47,6 +47,7 @@ var shortSteps = []string{
 	"Refusals",
 	"Traffic",
 	"Another image",
+	"A pod network fails",
 	"helm uninstall while everything serves",
 	"Upgrade from the previous version",
 	"README",

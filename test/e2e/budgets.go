@@ -74,6 +74,7 @@ const (
 	upgradeRestarts     = "upgrade-restarts"
 	upgradeFailed       = "upgrade-failed"
 	mixedFailed         = "mixed-failed"
+	podNetworkService   = "pod-network"
 	placementTime       = "placement"
 	placementAnswer     = "placement-node"
 	manyFailed          = "many-failed"
@@ -140,6 +141,7 @@ var Budgets = []Budget{
 	{upgradeFailed, "calls", 0, "calls that failed meanwhile"},
 	{mixedFailed, "calls", 0, "calls that failed while the routers of the previous version were replaced by those of this one, and back"},
 	{uninstallTime, "s", 30, "the last WampCluster is deleted, until nothing of it is left"},
+	{podNetworkService, "s", 15, "the pod network of each of three nodes fails in turn, with the leading operator: until the Service keeps all healthy routers, with either partitionPolicy"},
 	{placementTime, "s", 120, "each of three nodes has been drained in turn, until no node has the majority of the routers"},
 	{placementAnswer, "s", 7, "... then the node with the most routers dies: the longest time without an answer for a caller of the Go example"},
 	{manyFailed, "calls", 0, "calls that failed while the routers were replaced under 500 WampServices and 2,000 WampProcedures"},

@@ -53,6 +53,7 @@ func TestOneDealer(t *testing.T) {
 	b.step(t, "Deleting in any order", func(t *testing.T, ctx context.Context) { deleteInAnyOrder(t, ctx, b.Demo) })
 	b.step(t, "helm uninstall while everything serves", func(t *testing.T, ctx context.Context) { uninstall(t, ctx, b) })
 	upgrades(t, b)
+	b.local(t, "Under admission", func(t *testing.T, ctx context.Context) { underAdmission(t, ctx, b) })
 	b.local(t, "All in one", func(t *testing.T, ctx context.Context) { allInOne(t, ctx, b) })
 	onThreeNodes(t, b)
 	b.local(t, "README", func(t *testing.T, ctx context.Context) { followREADME(t, ctx, b) })
@@ -99,6 +100,7 @@ func broken(t *testing.T, b *bench) {
 		{"The API server is down", apiServerDown},
 		{"A node is lost", nodeLost},
 		{"The node of a callee is lost", calleeNodeLost},
+		{"A pod network fails", podNetworkFails},
 		{"A node loses its power", nodeKilled},
 		{"A node is drained", drainNode},
 		{"Tokens after the outages", b.tokens.afterOutages},
@@ -132,7 +134,7 @@ func setUp(t *testing.T, ctx context.Context, b *bench) {
 	if b.Cluster.Local() { // what a run that failed has left
 		_, err := b.Cluster.Helm(ctx, "uninstall", "-n", demo.OperatorNamespace, demo.Release, "--ignore-not-found", "--wait", "--timeout=60s")
 		must(t, err)
-		_, err = b.Cluster.Kubectl(ctx, "delete", "namespaces", demo.Namespace, "wamp-secure", "wamp-upgrade", "wamp-six", "wamp-example", "wamp-shop", "wamp-founding", "--ignore-not-found", "--timeout=90s")
+		_, err = b.Cluster.Kubectl(ctx, "delete", "namespaces", demo.Namespace, "wamp-secure", "wamp-upgrade", "wamp-six", "wamp-example", "wamp-shop", "wamp-founding", "wamp-platform", "--ignore-not-found", "--timeout=90s")
 		must(t, err)
 	}
 	begin := time.Now()

@@ -39,16 +39,23 @@ func startIssuer(t *testing.T, ctx context.Context) *issuer {
 	mux.HandleFunc("GET /keys", func(w http.ResponseWriter, _ *http.Request) {
 		_ = json.NewEncoder(w).Encode(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{i.key.Load().Public()}})
 	})
+	i.Server, i.authority = tlsServerForPods(t, ctx, mux)
+	return i
+}
+
+// tlsServerForPods returns a running server, which the caller has to close, and the authority of its certificate in PEM.
+func tlsServerForPods(t *testing.T, ctx context.Context, handler http.Handler) (*httptest.Server, string) {
+	t.Helper()
 	a, key := newAuthority(t), newKey(t)
 	der, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{
 		IPAddresses: []net.IP{net.ParseIP(hostAddress)}, NotBefore: a.certificate.NotBefore, NotAfter: a.certificate.NotAfter,
 	}, a.certificate, key.Public(), a.key)
 	must(t, err)
-	i.authority = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: a.certificate.Raw}))
-	i.Server = serverForPods(t, ctx, mux)
-	i.TLS = &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}, MinVersion: tls.VersionTLS13}
-	i.StartTLS()
-	return i
+	authority := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: a.certificate.Raw}))
+	server := serverForPods(t, ctx, handler)
+	server.TLS = &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}, MinVersion: tls.VersionTLS13}
+	server.StartTLS()
+	return server, authority
 }
 
 func newKey(t *testing.T) *ecdsa.PrivateKey {

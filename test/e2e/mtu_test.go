@@ -11,7 +11,7 @@ import (
 )
 
 // furtherNft begins a command for the firewall of the further node.
-const furtherNft = "nsenter --net=/run/netns/" + further + " -- nft "
+var furtherNft = nftOf(further)
 
 // wrongMTU makes the node of the active instance's router drop large packets. Heartbeats still arrive. Each
 // client stays at its router, so only the routers can bring the service back.

@@ -38,6 +38,7 @@ func onThreeNodes(t *testing.T, b *bench) {
 		}
 	})
 	b.local(t, "Three nodes scale under the shop", func(t *testing.T, ctx context.Context) { shopScales(t, ctx, start(t, ctx).bench) })
+	b.local(t, "Three nodes lose their pod network in turn", func(t *testing.T, ctx context.Context) { eachPodNetworkFails(t, ctx, start(t, ctx)) })
 	b.local(t, "Three nodes grow while one is lost", func(t *testing.T, ctx context.Context) { growWhileLost(t, ctx, start(t, ctx)) })
 	b.local(t, "Three nodes are drained and one dies", func(t *testing.T, ctx context.Context) { drainAllThenKill(t, ctx, start(t, ctx)) })
 	b.local(t, "Three nodes roll under many declarations", func(t *testing.T, ctx context.Context) { rollManyDeclarations(t, ctx, start(t, ctx)) })

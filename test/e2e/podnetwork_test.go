@@ -1,0 +1,251 @@
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/test/demo"
+)
+
+// kubeletPeriod is how often a kubelet corrects the condition Ready of its pods.
+const kubeletPeriod = 10 * time.Second
+
+// nftOf begins a command for the firewall of a node. The first node shares the network of the control plane.
+func nftOf(node string) string {
+	if node == first {
+		return "nft "
+	}
+	return "nsenter --net=/run/netns/" + node + " -- nft "
+}
+
+// cutPodNetwork leaves the pods of a node only each other, their kubelet and the API server, until repair is called.
+func (s *site) cutPodNetwork(t *testing.T, ctx context.Context, node string) (repair func()) {
+	t.Helper()
+	repair = sync.OnceFunc(func() { s.inSandbox(t, context.WithoutCancel(ctx), nftOf(node)+"delete table inet pod_network") })
+	s.inSandbox(t, ctx, nftOf(node)+strings.Join([]string{
+		"add table inet pod_network",
+		"add chain inet pod_network cut { type filter hook forward priority 0 ; }",
+		"add rule inet pod_network cut tcp dport 6443 accept",
+		"add rule inet pod_network cut tcp sport 6443 accept",
+		`add rule inet pod_network cut iifname "veth*" oifname != "veth*" drop`,
+		`add rule inet pod_network cut iifname != "veth*" oifname "veth*" drop`,
+	}, " ; "))
+	t.Cleanup(repair)
+	return repair
+}
+
+// serviceLog follows which routers the Service of a WampCluster has while one node is cut off.
+type serviceLog struct {
+	stop func()
+
+	mu sync.Mutex
+	// lacking reports that a router of a healthy node is out of the Service. lacked is when that last ended.
+	lacking bool
+	lacked  time.Time
+	// returned is when a router first came back into the Service, on any node.
+	returned time.Time
+	out      map[string]bool
+}
+
+func (s *site) logService(t *testing.T, ctx context.Context, cut string) *serviceLog {
+	t.Helper()
+	l := &serviceLog{}
+	l.stop = watch(t, ctx, s, func(_ string, slice *discoveryv1.EndpointSlice) {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		if l.lacking {
+			l.lacked = time.Now()
+		}
+		l.lacking = false
+		out := map[string]bool{}
+		for _, endpoint := range slice.Endpoints {
+			name := endpoint.TargetRef.Name
+			out[name] = !*endpoint.Conditions.Ready
+			l.lacking = l.lacking || out[name] && *endpoint.NodeName != cut
+			if l.out[name] && !out[name] && l.returned.IsZero() {
+				l.returned = time.Now()
+			}
+		}
+		l.out = out
+	}, "endpointslices", "-l", "kubernetes.io/service-name="+s.cluster)
+	s.eventually(t, ctx, time.Minute, "the Service in the watch", func() (bool, string) {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		return l.out != nil, ""
+	})
+	return l
+}
+
+// end returns the last moment at which the Service lacked a healthy router. It is zero if there was none.
+func (l *serviceLog) end() time.Time {
+	l.stop()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.lacking {
+		return time.Now()
+	}
+	return l.lacked
+}
+
+// podNetworkFails cuts off an operator together with two of three routers. It sees a majority, and the other node's
+// router as lost. Once a kubelet has undone a mark, that router must stay in the Service.
+func podNetworkFails(t *testing.T, ctx context.Context, s *site) {
+	s.Step("The pod network of a node with an operator and two routers fails")
+	routers := map[string]int{}
+	for _, pod := range s.pods(t, ctx) {
+		routers[pod.Spec.NodeName]++
+	}
+	node := first
+	if routers[first] != 2 {
+		node = further
+		s.spread(t, ctx, 2)
+	}
+	if !slices.ContainsFunc(s.operatorsReady(t, ctx), func(p corev1.Pod) bool { return p.Spec.NodeName == node }) {
+		s.leaderOn(t, ctx, node)
+	}
+	before := s.lives(t, ctx)
+	service := s.logService(t, ctx, node)
+	repair := s.cutPodNetwork(t, ctx, node)
+	var undone time.Time
+	s.eventually(t, ctx, time.Minute, "a router that its kubelet has put back into the Service", func() (bool, string) {
+		service.mu.Lock()
+		defer service.mu.Unlock()
+		undone = service.returned
+		return !undone.IsZero(), fmt.Sprint("out of the Service: ", service.out)
+	})
+	calm(ctx, 3*time.Second) // an operator marks a router within a second
+	if lacked := service.end(); lacked.After(undone) {
+		t.Errorf("the Service lacked the healthy router %s after the first mark was undone", lacked.Sub(undone))
+	}
+
+	repair()
+	s.whole(t, ctx, 3, time.Minute)
+	s.calleesBack(t, ctx)
+	if n := restarted(before, s.lives(t, ctx)); n != 0 {
+		t.Errorf("%v routers were restarted", n)
+	}
+}
+
+// plainCluster has the default partitionPolicy, and one router on each node.
+const plainCluster = `
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
+metadata: {name: plain}
+spec:
+  replicas: 3
+  pod:
+    topologySpreadConstraints: [{maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: DoNotSchedule}]
+`
+
+// eachPodNetworkFails cuts off each of three nodes in turn, with the leading operator, while callers run. A WampCluster of
+// each partitionPolicy has a router there. The last node has both operators, which is like having only one.
+func eachPodNetworkFails(t *testing.T, ctx context.Context, s *site) {
+	plain := &site{bench: s.bench, namespace: s.namespace, cluster: "plain"}
+	must(t, s.Cluster.Apply(ctx, s.namespace, plainCluster))
+	s.do(t, ctx, "wait", "--for=condition=Redundant", "--timeout=150s", "wampcluster/"+s.cluster)
+	plain.whole(t, ctx, 3, time.Minute)
+	s.whole(t, ctx, 3, time.Minute)
+	for i, instance := range []string{"active", "standby"} {
+		s.startExample(t, ctx, "go", "service", instance)
+		s.exampleCallees(t, ctx, i+1)
+	}
+	var callers []*exampleProgram
+	for i := range 6 {
+		callers = append(callers, s.startCaller(t, ctx, "go", fmt.Sprint("caller-", i)))
+	}
+	sites := []*site{s, plain}
+	for i, node := range threeNodes {
+		s.Step("The pod network of " + node + " fails, with the leading operator")
+		s.placeOperators(t, ctx, node, i == len(threeNodes)-1)
+		var services []*serviceLog
+		var before []map[string]string
+		for _, each := range sites {
+			services = append(services, each.logService(t, ctx, node))
+			before = append(before, each.lives(t, ctx))
+		}
+		began := time.Now()
+		repair := s.cutPodNetwork(t, ctx, node)
+		s.awaitBothSides(t, ctx)
+		calm(ctx, time.Until(began.Add(2*kubeletPeriod+7*time.Second))) // each kubelet has undone two marks by then
+		for _, service := range services {
+			s.took(t, podNetworkService, max(0, service.end().Sub(began)))
+		}
+		s.answered(t, ctx, time.Now(), callers...)
+		for _, caller := range callers {
+			s.Say("%s: no answer for %s", caller.name, caller.longestSilence(began).Round(time.Millisecond))
+		}
+
+		repair()
+		for j, each := range sites {
+			each.whole(t, ctx, 3, time.Minute)
+			if n := restarted(before[j], each.lives(t, ctx)); n != 0 {
+				t.Errorf("%v routers of %s were restarted", n, each.cluster)
+			}
+		}
+		s.exampleCallees(t, ctx, 2)
+	}
+	s.do(t, ctx, "delete", "wampcluster", plain.cluster, "--cascade=foreground", "--timeout=60s")
+	s.placeOperators(t, ctx, threeNodes[2], false)
+}
+
+// awaitBothSides waits for the status that a cut-off leader writes of a WampCluster with partitionPolicy Majority.
+func (s *site) awaitBothSides(t *testing.T, ctx context.Context) {
+	t.Helper()
+	s.eventually(t, ctx, time.Minute, "Available=Unknown with the nodes of both sides", func() (bool, string) {
+		var cluster v1alpha1.WampCluster
+		s.get(t, ctx, "wampcluster/"+s.cluster, &cluster)
+		available := meta.FindStatusCondition(cluster.Status.Conditions, v1alpha1.ConditionAvailable)
+		if available.Status == metav1.ConditionFalse || strings.Contains(available.Message, "taint") {
+			t.Fatalf("two routers serve, and Available is %s: %s", available.Status, available.Message)
+		}
+		unnamed := func(node string) bool { return !strings.Contains(available.Message, "on node "+node) }
+		return available.Status == metav1.ConditionUnknown && !slices.ContainsFunc(threeNodes, unnamed), available.Message
+	})
+}
+
+// placeOperators moves operators until the leader is on one of three nodes. With both, the other one is there too, and
+// otherwise it is elsewhere.
+func (s *site) placeOperators(t *testing.T, ctx context.Context, node string, both bool) {
+	t.Helper()
+	kubectl := func(args ...string) {
+		t.Helper()
+		_, err := s.Cluster.Kubectl(ctx, args...)
+		must(t, err)
+	}
+	others := slices.DeleteFunc(slices.Clone(threeNodes), func(name string) bool { return name == node })
+	replace := func(pod corev1.Pod, avoided ...string) {
+		t.Helper()
+		kubectl(append([]string{"cordon"}, avoided...)...)
+		kubectl("delete", "pod", "-n", demo.OperatorNamespace, pod.Name, "--timeout=60s")
+		s.operatorsReady(t, ctx)
+		kubectl(append([]string{"uncordon"}, avoided...)...)
+	}
+	for {
+		pods := s.operatorsReady(t, ctx)
+		leaderThere := pods[0].Spec.NodeName == node
+		standbyThere := pods[1].Spec.NodeName == node
+		switch {
+		case leaderThere && standbyThere == both:
+			return
+		case leaderThere && standbyThere:
+			replace(pods[1], node)
+		case leaderThere:
+			replace(pods[1], others...)
+		case standbyThere && !both:
+			replace(pods[0], node)
+		default:
+			replace(pods[0], others...)
+		}
+	}
+}

@@ -40,7 +40,10 @@ type WampProcedureSpec struct {
 	// +kubebuilder:default=exact
 	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="field is immutable: delete and recreate the WampProcedure"
 	Match MatchPolicy `json:"match,omitempty"`
-	// invoke is the invocation policy: which callee gets a call.
+	// invoke is the invocation policy: which callee gets a call. single allows one callee, and refuses a second. first
+	// sends all calls to the callee that registered first, and last to the one that registered last; the others stand
+	// by. roundrobin sends calls to the callees in turn, whichever router the caller is connected to. random picks any
+	// callee with equal probability. Defaults to single.
 	// +optional
 	// +kubebuilder:default=single
 	Invoke InvocationPolicy `json:"invoke,omitempty"`

@@ -62,7 +62,7 @@ rbac:
   # delete its own PodDisruptionBudgets. If unset, these rights are granted, except in an upgrade of a release that lacks them.
   updates:
 
-# -- Labels of every object of the chart. For the objects of a WampCluster, see its spec.commonMetadata.
+# -- Labels of every object and pod of the chart, also those of its hooks. For the objects of a WampCluster, see its spec.commonMetadata.
 commonLabels: {}
 
 # -- Number of operator replicas. One is the leader. The others stand by, and take routers out of their Service

@@ -434,8 +434,11 @@ spec:
                 type: boolean
               invoke:
                 default: single
-                description: 'invoke is the invocation policy: which callee gets a
-                  call.'
+                description: |-
+                  invoke is the invocation policy: which callee gets a call. single allows one callee, and refuses a second. first
+                  sends all calls to the callee that registered first, and last to the one that registered last; the others stand
+                  by. roundrobin sends calls to the callees in turn, whichever router the caller is connected to. random picks any
+                  callee with equal probability. Defaults to single.
                 enum:
                 - single
                 - roundrobin

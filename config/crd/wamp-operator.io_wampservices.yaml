@@ -277,7 +277,8 @@ spec:
                 default: first
                 description: |-
                   invoke is the invocation policy of all procedures. With single, first and last, one instance is active for all
-                  procedures of the service.
+                  procedures of the service: the only one, the one that registered first, or the one that registered last.
+                  roundrobin sends calls to the instances in turn, and random to any of them. Defaults to first.
                 enum:
                 - single
                 - roundrobin

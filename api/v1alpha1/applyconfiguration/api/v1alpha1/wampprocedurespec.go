@@ -23,7 +23,10 @@ type WampProcedureSpecApplyConfiguration struct {
 	// in "com..add". A call goes to the exact procedure if there is one, else to the longest prefix, else to a
 	// wildcard. The same uri with another match is another procedure.
 	Match *apiv1alpha1.MatchPolicy `json:"match,omitempty"`
-	// invoke is the invocation policy: which callee gets a call.
+	// invoke is the invocation policy: which callee gets a call. single allows one callee, and refuses a second. first
+	// sends all calls to the callee that registered first, and last to the one that registered last; the others stand
+	// by. roundrobin sends calls to the callees in turn, whichever router the caller is connected to. random picks any
+	// callee with equal probability. Defaults to single.
 	Invoke *apiv1alpha1.InvocationPolicy `json:"invoke,omitempty"`
 	// enforcement specifies what happens to a REGISTER that asks for another policy: Require refuses it, Override
 	// applies the declared one.

@@ -21,7 +21,8 @@ type WampServiceSpecApplyConfiguration struct {
 	// prefix, and then a wildcard. From 1 to 2000 entries.
 	Procedures []ServiceProcedureApplyConfiguration `json:"procedures,omitempty"`
 	// invoke is the invocation policy of all procedures. With single, first and last, one instance is active for all
-	// procedures of the service.
+	// procedures of the service: the only one, the one that registered first, or the one that registered last.
+	// roundrobin sends calls to the instances in turn, and random to any of them. Defaults to first.
 	Invoke *apiv1alpha1.InvocationPolicy `json:"invoke,omitempty"`
 	// enforcement specifies what happens to a REGISTER that asks for another policy, or for none: Override applies
 	// the declared one, Require refuses it.

@@ -43,10 +43,10 @@ func (o *output) writeASCII(ctx context.Context, text []byte) bool {
 // isASCII reports whether text has only ASCII. It reads whole words, since every byte of every stream passes here.
 func isASCII(text []byte) bool {
 	const highBits = 0x8080808080808080
-	word := binary.LittleEndian.Uint64
 	var seen uint64
 	for len(text) >= 32 {
-		seen |= word(text) | word(text[8:]) | word(text[16:]) | word(text[24:])
+		seen |= binary.LittleEndian.Uint64(text) | binary.LittleEndian.Uint64(text[8:])
+		seen |= binary.LittleEndian.Uint64(text[16:]) | binary.LittleEndian.Uint64(text[24:])
 		text = text[32:]
 	}
 	for _, c := range text {

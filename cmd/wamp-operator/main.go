@@ -124,7 +124,7 @@ func run(config *rest.Config, o options) error {
 		RouterImagePullSecrets: o.routerImagePullSecrets,
 		Namespaces:             namespaces,
 		Name:                   controllers.OperatorName(&managed),
-		Node:                   os.Getenv("NODE_NAME"),
+		Node:                   os.Getenv("WAMP_OPERATOR_NODE"),
 		Scaler:                 o.scaler,
 	})
 	if err != nil {

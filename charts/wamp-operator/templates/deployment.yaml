@@ -64,7 +64,7 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.name
-        - name: NODE_NAME # a router that answers from another node shows that this one is not cut off
+        - name: WAMP_OPERATOR_NODE # a router that answers from another node shows that this one is not cut off
           valueFrom:
             fieldRef:
               fieldPath: spec.nodeName

@@ -61,7 +61,7 @@ type site struct {
 	// routers and operators have the node of each.
 	routers, operators string
 	majority           bool
-	// ownNodeKnown is false for a Deployment that does not pass NODE_NAME.
+	// ownNodeKnown is false for a Deployment that does not pass WAMP_OPERATOR_NODE.
 	ownNodeKnown bool
 	// cut is the node whose pod network has failed, and dead has the nodes without power.
 	cut, dead string

@@ -102,12 +102,11 @@ func TestPodsOfAService(t *testing.T) {
 
 	// From a router in a minority, or without a report of the routers, nothing is concluded.
 	w.routers.of("demo-1").setSilent(true)
-	alone := state
-	alone.Instances = nil
 	w.routers.of("demo-0").report(func(s *v1alpha1.RouterReplicaState) { s.Minority, s.Ready = true, false })
 	w.Eventually(w.condition(billing, v1alpha1.ConditionProgrammed)).Should(HaveField("Reason", "NoRouters"))
-	w.reportService(alone)
-	w.Consistently(w.marks(a), 500*time.Millisecond).Should(Equal(activeMarks))
+	w.reportService(instancesOf(billing, "billing-c"))
+	w.Consistently(w.marks(c), 500*time.Millisecond).Should(Equal(standbyMarks))
+	w.Expect(w.marks(a)()).To(Equal(activeMarks))
 	w.reportService(state)
 	w.routers.of("demo-0").report(func(s *v1alpha1.RouterReplicaState) { s.Minority, s.Ready = false, true })
 	w.routers.of("demo-0").setSilent(true)

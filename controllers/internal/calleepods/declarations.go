@@ -144,11 +144,10 @@ func (r *Reconciler) isReported(ctx context.Context, all *declarations, object c
 		return false, err
 	case known && (!facts.Accepted.IsTrue() || facts.Reachability == routerstate.NoRouters):
 		return false, nil
-	case !known || facts.Reachability != routerstate.Reachable:
+	// Without a serving router, the operator may be cut off together with a minority.
+	case !known || facts.Reachability != routerstate.Reachable || facts.Serving == 0:
 		all.complete = false
 		return false, nil
-	case facts.Serving == 0: // the operator may be cut off together with a minority
-		all.complete = false
 	}
 	return true, nil
 }

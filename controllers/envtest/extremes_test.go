@@ -194,12 +194,16 @@ func TestLargeNumberStallsItsClusterAndKeepsItsRouters(t *testing.T) {
 
 	const spread = `{"spec":{"pod":{"topologySpreadConstraints":[{"maxSkew":5000000000,"topologyKey":"zone","whenUnsatisfiable":"ScheduleAnyway"}]}}}`
 	err := admin.Patch(w.ctx, cluster, client.RawPatch(types.MergePatchType, []byte(spread)))
+	says := "spec.pod.topologySpreadConstraints[0].maxSkew is 5000000000"
 	if apierrors.IsInvalid(err) {
-		t.Skip("this API server refuses the number; package undecodable tests one that is already stored")
+		// Newer API servers refuse the number. An invalid quantity stalls the WampCluster in the same way.
+		const limit = `{"spec":{"pod":{"resources":{"limits":{"cpu":"1e1.5"}}}}}`
+		says = `spec.pod.resources.limits.cpu is "1e1.5"`
+		err = admin.Patch(w.ctx, cluster, client.RawPatch(types.MergePatchType, []byte(limit)))
 	}
 	w.Expect(err).NotTo(HaveOccurred())
 	w.Eventually(w.condition(cluster, v1alpha1.ConditionStalled)).Should(And(be(metav1.ConditionTrue, "Refused"),
-		HaveField("Message", HavePrefix("spec.pod.topologySpreadConstraints[0].maxSkew is 5000000000"))))
+		HaveField("Message", HavePrefix(says))))
 	w.Expect(w.template("demo")).To(Equal(template))
 
 	w.patch(cluster, `{"spec":{"pod":null}}`)

@@ -116,6 +116,8 @@ const (
 	Disclosed = calls.Disclosed
 	// LastAttempt reports that an idempotent call is not sent again if it is lost once more.
 	LastAttempt = calls.LastAttempt
+	// Addressed reports that the caller has named the only callee that may get the call.
+	Addressed = calls.Addressed
 )
 
 const (

@@ -25,6 +25,7 @@ type invocation struct {
 	streamed     bool   // the callee has sent a progressive result
 	progressed   bool   // it has sent one since it was abandoned, or since watchPlace last looked
 	forgotten    bool   // see ForgetOldCalls
+	addressed    bool   // its caller has named the callee, so it counts for no entry of spec.traffic
 	size         uint8  // the sizeClass of its payload
 	ahead        int32  // see calleeSide.pace
 	period       uint32 // see cluster.CalleeHealth

@@ -200,7 +200,7 @@ func (cl *calleeSide) entryCounts(id wamp.ID) *ServedCounts {
 // countForEntry counts a call that has ended, unless it was counted when it timed out. Called with mu held.
 func (i *invocation) countForEntry(took time.Duration, failed bool) {
 	entry := i.registration.entry
-	if entry == nil || i.overdue {
+	if entry == nil || i.overdue || i.addressed {
 		return
 	}
 	entry.Times.Observe(took)
@@ -212,7 +212,7 @@ func (i *invocation) countForEntry(took time.Duration, failed bool) {
 // countTimeoutForEntry counts a timeout at once, because a frozen callee never answers. Called with mu held.
 func (i *invocation) countTimeoutForEntry() {
 	entry := i.registration.entry
-	if entry != nil {
+	if entry != nil && !i.addressed {
 		entry.Times.Observe(i.age())
 		entry.TimedOut.Add(1)
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/slowmeta"
@@ -32,6 +33,10 @@ func (cl *callerSide) callMeta(m *wamp.Message) {
 	}
 	cl.callsOpen.Add(1)
 	if c.dropAfterGoodbye() {
+		return
+	}
+	if m.URI == addressed.FindProcedure {
+		c.answerFind(cl.dealer.meta.Call(cl.session, m.URI, m.Dict, m.Payload))
 		return
 	}
 	slow, ok := cl.dealer.meta.(slowmeta.Procedures)

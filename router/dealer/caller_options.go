@@ -6,6 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/clientlog"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -34,6 +35,8 @@ func (cl *callerSide) callOptions(m *wamp.Message, may auth.Action) bool {
 			transparent = !value.IsNull()
 		case transactionHash:
 			custom = true
+		case addressed.Option: // see callerSide.address
+			cl.call.Flags |= cluster.Addressed
 		case "rkey":
 			cl.call.Key = cluster.KeyHash(value)
 		case "runon", "runmode", "eligible", "eligible_authid", "eligible_authrole", "exclude", "exclude_authid", "exclude_authrole":

@@ -5,6 +5,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -19,10 +20,13 @@ func (c *call) Role() []byte { return *c.client.role }
 // Refusal implements cluster.Caller.
 func (c *call) Refusal(procedure string) *cluster.Error {
 	s := c.client.session
-	if access.CallContinues(s.RoleIn(c.rules), s.Role(), procedure) && !c.revoked() {
-		return nil
+	if !access.CallContinues(s.RoleIn(c.rules), s.Role(), procedure) || c.revoked() {
+		return &cluster.Error{URI: wamp.ErrNotAuthorized, Message: s.Denied(auth.Call, procedure)}
 	}
-	return &cluster.Error{URI: wamp.ErrNotAuthorized, Message: s.Denied(auth.Call, procedure)}
+	if c.Addressee() != 0 && !access.CallContinues(s.RoleIn(c.rules), s.Role(), addressed.FindProcedure) {
+		return &cluster.Error{URI: wamp.ErrNotAuthorized, Message: addressingDenied(s.Denied(auth.Call, addressed.FindProcedure))}
+	}
+	return nil
 }
 
 // stream is what the permission check of progressive calls needs.

@@ -34,10 +34,10 @@ var callCopies = sync.Pool{New: func() any { return new(callCopy) }}
 
 // copyForResend copies a call before it is sent for the first time. It returns what to wait for
 // when there is no memory for the copy. Progressive calls are not copied, since further pieces
-// follow.
+// follow. Nor are addressed calls, which no other callee may get.
 func copyForResend(c *cluster.Call) cluster.Waiter {
 	at := trackerOf(c.Caller)
-	if at == nil || c.Lost > 0 || c.Flags&cluster.Progress != 0 || at.copy.Load() != nil {
+	if at == nil || c.Lost > 0 || c.Flags&(cluster.Progress|cluster.Addressed) != 0 || at.copy.Load() != nil {
 		return nil
 	}
 	took := reservation{c.Caller.Memory(), copyHead + len(c.URI) + len(c.Details.Raw) + c.Payload.Size()}

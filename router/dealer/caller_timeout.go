@@ -14,27 +14,29 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// callExtras is what only calls with a timeout, or calls in pieces, need.
+// callExtras is what only calls with a timeout, calls in pieces and addressed calls need.
 type callExtras struct {
 	// mu keeps the answers in order: no progressive result follows the final one.
 	mu       sync.Mutex
-	progress bool          // the caller accepts progressive results
-	pieces   bool          // the caller sends the call in pieces
+	progress bool // the caller accepts progressive results
+	pieces   bool // the caller sends the call in pieces
+	stopped  bool
 	stream   stream        // of a progressive call
 	timeout  time.Duration // until the first result, and between results
 	allowed  uint32        // the timeout in milliseconds, without timeoutGrace
 	declared bool          // the timeout is the declared one, and not that of CALL.Options
 	timer    *time.Timer
-	started  backlog.Moment // of the timer
-	sent     atomic.Int64   // the backlog.Moment of the last Sent
-	streamed atomic.Bool    // a progressive result was sent
-	backlog  *pieceBacklog  // nil while no piece waits
-	stopped  bool
+	started  backlog.Moment     // of the timer
+	sent     atomic.Int64       // the backlog.Moment of the last Sent
+	streamed atomic.Bool        // a progressive result was sent
+	backlog  *pieceBacklog      // nil while no piece waits
 	span     *tracing.Span      // nil if the call is not sampled
 	wake     context.CancelFunc // wakes the reading goroutine, which waits for memory
 	traceID  [16]byte           // zero without one
 	// inheritedSince is nil unless the call repeats one that a move has handed back. It never changes.
 	inheritedSince *time.Time
+	// addressee is the session that the call names as its callee, or 0. It never changes.
+	addressee wamp.ID
 }
 
 // timeoutGrace is added to the timeout of a call whose callee enforces the timeout itself: the call

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -97,6 +99,9 @@ func (in *input) set(q *request, key string, value wamp.Value) error {
 	default:
 		if pieces, _ := dict.Bool("progress"); pieces {
 			return errors.New("the option progress is for WAMP clients: an HTTP request is a whole call")
+		}
+		if _, names := dict.Get(addressed.Option); names && q.operation.action == auth.Call {
+			return errors.New("the option " + addressed.Option + " is for WAMP clients: an HTTP request cannot name its callee")
 		}
 		if q.lenient() {
 			dict = withAudienceLists(dict)

@@ -8,6 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/broker"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/dealer"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/session"
@@ -122,6 +123,7 @@ var procedures = map[string]func(*Meta, *arguments) (result, error){
 	"wamp.registration.remove_callee": (*Meta).removeCallee,
 	"wamp.registration.get_active":    (*Meta).getActive,
 
+	addressed.FindProcedure:   (*Meta).findCallees,
 	contract.ReleaseProcedure: (*Meta).releaseLease,
 
 	"wamp.subscription.list":              (*Meta).subscriptionList,

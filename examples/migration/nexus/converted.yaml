@@ -25,6 +25,7 @@ spec:
     - {uri: wamp.registration.remove_callee, allow: []} # not in nexus
     - {uri: wamp.session.rebalance, allow: []}
     - {uri: wamp.registration.switchover, allow: []}
+    - {uri: wamp.registration.find_callees, allow: []}
     - {uri: wamp.subscription.remove_subscriber, allow: []}
   eventHistory:
   - {uri: com.shop.price, limit: 100}

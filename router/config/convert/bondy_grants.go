@@ -7,6 +7,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
 	"github.com/wamp-operator/wamp-operator/router/pattern"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -20,10 +21,11 @@ type grant struct {
 	actions []v1alpha1.Action
 }
 
-// disruptingProcedures are the prefixes of the procedures that end the sessions and registrations of others. A wide grant
-// did not include them.
+// disruptingProcedures are the prefixes of the procedures that end the sessions and registrations of others, or that let a
+// caller single out a callee. A wide grant did not include them.
 var disruptingProcedures = []string{
 	"wamp.session.kill", "wamp.session.rebalance", "wamp.registration.remove_callee", "wamp.registration.switchover", "wamp.subscription.remove_subscriber",
+	addressed.FindProcedure,
 }
 
 // addRole adds a role that may do what all its groups may together.

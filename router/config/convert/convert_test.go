@@ -333,7 +333,7 @@ func TestBondy(t *testing.T) {
 func TestNexus(t *testing.T) {
 	result, docs := converted(t, `{"websocket": {"address": ":8080", "cert_file": "a.crt", "key_file": "a.key", "allow_origins": ["*.example.com", "https://shop.example.com"]},
 		"router": {"realm_template": {"anonymous_auth": true}, "realms": [{"uri": "a", "anonymous_auth": true, "enable_meta_kill": true}, {"uri": "b"}]}}`)
-	if a := docs.Realms[0]; a.Spec.Anonymous == nil || len(a.Spec.Roles[0].Permissions) != 5 || len(a.Spec.Roles[0].Permissions[0].Allow) != 4 {
+	if a := docs.Realms[0]; a.Spec.Anonymous == nil || len(a.Spec.Roles[0].Permissions) != 6 || len(a.Spec.Roles[0].Permissions[0].Allow) != 4 {
 		t.Errorf("the realm a is %+v", a.Spec)
 	}
 	if b := docs.Realms[1]; b.Spec.Anonymous != nil {
@@ -363,7 +363,7 @@ func TestBondyRealmOverridesItsPrototype(t *testing.T) {
 	for _, r := range docs.Realms {
 		permissions[r.Spec.Realm] = len(r.Spec.Roles[0].Permissions)
 	}
-	if want := map[string]int{"open": 6, "secured": 0}; !maps.Equal(permissions, want) {
+	if want := map[string]int{"open": 7, "secured": 0}; !maps.Equal(permissions, want) {
 		t.Errorf("permissions by realm: %v, want %v\n%s", permissions, want, result.Documents)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
 )
 
 // rule is a permission of Crossbar.io, which has two tables of them: wildcards by the text before their "..",
@@ -90,6 +91,7 @@ func (r *realm) denyNewProcedures(all []v1alpha1.Permission) []v1alpha1.Permissi
 	}
 	for _, p := range []struct{ uri, like string }{
 		{"wamp.session.rebalance", "wamp.session.kill"}, {"wamp.registration.switchover", "wamp.registration.remove_callee"},
+		{addressed.FindProcedure, "wamp.registration.remove_callee"},
 	} {
 		if mayCall(p.uri) && !mayCall(p.like) {
 			r.note(r.nextRole()+".permissions", "%s is not in Crossbar.io. It is denied like %s.", p.uri, p.like)

@@ -104,6 +104,7 @@ func (t modelTransport) configuration(realm string) object {
 func (n modelNode) allows(c visitor, realm, action, uri string) bool {
 	if like := map[string]string{
 		"wamp.session.rebalance": "wamp.session.kill", "wamp.registration.switchover": "wamp.registration.remove_callee",
+		"wamp.registration.find_callees": "wamp.registration.remove_callee",
 	}[uri]; like != "" && action == "call" && !n.allows(c, realm, action, like) { // Crossbar.io has only the latter
 		return false
 	}

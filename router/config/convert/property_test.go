@@ -37,7 +37,7 @@ var probedURIs = []string{"a", "a.b", "a.bc", "a.b.c", "a.b.x", "a.c.x", "a.b.c.
 // disruptingURIs are the other meta procedures that affect sessions.
 var disruptingURIs = []string{
 	"wamp.session.kill_all", "wamp.session.kill_by_authid", "wamp.session.rebalance",
-	"wamp.registration.remove_callee", "wamp.registration.switchover", "wamp.subscription.remove_subscriber",
+	"wamp.registration.remove_callee", "wamp.registration.switchover", "wamp.registration.find_callees", "wamp.subscription.remove_subscriber",
 }
 
 func pick[T any](rnd *rand.Rand, from ...T) T { return from[rnd.IntN(len(from))] }

@@ -70,6 +70,8 @@ func (basicCaller) InheritedSince() time.Time { return time.Time{} }
 
 func (basicCaller) TimeoutLeft() uint32 { return 0 }
 
+func (basicCaller) Addressee() wamp.ID { return 0 }
+
 func (basicCaller) Is(wamp.ID) bool { return false }
 
 func (basicCaller) Serving() bool { return false }

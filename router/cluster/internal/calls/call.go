@@ -71,6 +71,8 @@ func (x *Router) attempt(r *routing) waiting.Verdict {
 	}
 	q := r.queue()
 	switch {
+	case r.isAddressed() && x.refuseAddressed(v, r):
+		return waiting.Verdict{}
 	case p == nil && r.creditFrom == nil:
 		return waiting.Verdict{Reason: x.withoutCallee(r)}
 	case len(v.Entries) == 0 || q != nil && q.Callees() != v:

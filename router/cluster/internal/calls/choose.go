@@ -17,9 +17,14 @@ import (
 //     repeat it to the queue, which asks only those callees for room.
 //   - A preference orders the callees that have room: the rotation, LocalFirst, LeastBusy. A call that waits
 //     because none has room takes the first that gives a credit.
+//
+// A call that names its callee follows none of these rules: see addressed.go.
 
 // route sends a call of a caller here to a callee of a list.
 func (x *Router) route(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.Verdict {
+	if r.isAddressed() {
+		return x.sendToAddressee(p, v, r)
+	}
 	if r.creditFrom != nil {
 		return waiting.Verdict{Reason: x.sendToCallee(p, r.creditFrom, r)}
 	}
@@ -159,6 +164,9 @@ func (r *routing) Resolve() registry.ProcedureKey {
 
 // Class implements waiting.Selector.
 func (r *routing) Class(v *registry.CalleeList) waiting.Class {
+	if r.isAddressed() {
+		return waiting.Class{Addressed: true}
+	}
 	declined := r.skip.Tried
 	if !slices.IsSorted(declined) {
 		// Otherwise each order in which the same callees have declined would be a lane, and a queue visits all its lanes.
@@ -169,21 +177,24 @@ func (r *routing) Class(v *registry.CalleeList) waiting.Class {
 
 // Keyed implements waiting.Selector.
 func (r *routing) Keyed(v *registry.CalleeList) bool {
-	return v.Selection == registry.ByKey && r.skip.Key != 0
+	return r.isAddressed() || v.Selection == registry.ByKey && r.skip.Key != 0
 }
 
 // KeyPrefers implements waiting.Selector.
 func (r *routing) KeyPrefers(callee, other *registry.Entry) bool {
-	return callee.Weight(r.skip.Key) >= other.Weight(r.skip.Key)
+	return !r.isAddressed() && callee.Weight(r.skip.Key) >= other.Weight(r.skip.Key)
 }
 
 // DealtByOwner implements waiting.Selector.
 func (r *routing) DealtByOwner(v *registry.CalleeList) bool {
-	return r.wait.queues.x.chooser(r.queue().Procedure(), v, r) == registry.Owner
+	return !r.isAddressed() && r.wait.queues.x.chooser(r.queue().Procedure(), v, r) == registry.Owner
 }
 
 // SoleCallee implements waiting.Selector.
 func (r *routing) SoleCallee(v *registry.CalleeList) *registry.Entry {
+	if r.isAddressed() {
+		return r.wait.queues.x.addressee(v, r)
+	}
 	r.findKey(v)
 	if len(v.Entries) != 1 && v.Open() && !r.Keyed(v) {
 		return nil
@@ -193,6 +204,9 @@ func (r *routing) SoleCallee(v *registry.CalleeList) *registry.Entry {
 
 // MayTake implements waiting.Selector.
 func (r *routing) MayTake(v *registry.CalleeList, class waiting.Class, e *registry.Entry) bool {
+	if r.isAddressed() {
+		return e.Session == r.dealerCall().Addressee()
+	}
 	if !v.InGroup(e, class.Group) || !e.Member.Up.Load() || slices.Contains(r.skip.Tried, e.Stamp) {
 		return false
 	}

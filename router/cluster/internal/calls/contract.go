@@ -109,6 +109,9 @@ const (
 	Disclosed
 	// LastAttempt reports that an idempotent call is not sent again if it is lost once more.
 	LastAttempt
+	// Addressed reports that only the callee of contract.Caller.Addressee may get the call. Routers of every release return a
+	// call with all its flags.
+	Addressed
 )
 
 // Delivery is a call for a callee of this router.

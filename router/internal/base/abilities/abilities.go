@@ -18,6 +18,7 @@ const (
 	drainsPublicationsKey = "x_drains_publications"
 	maxMessageSizeKey     = "x_max_message_size"
 	tokenExpiresInKey     = "x_token_expires_in"
+	addressedCallsKey     = "x_addressed_calls"
 
 	seconds      = "s"
 	milliseconds = "ms"
@@ -39,6 +40,8 @@ type Abilities struct {
 	MaxMessageSize int
 	// TokenExpiresIn is the time until the session's token expires, or 0 if the session has none that it can renew.
 	TokenExpiresIn time.Duration
+	// AddressedCalls reports that the router follows the protocol of package addressed.
+	AddressedCalls bool
 }
 
 // Announce adds the abilities to WELCOME.Details.
@@ -47,6 +50,7 @@ func (a Abilities) Announce(details map[string]any) {
 	details[marksRefusalsKey] = a.MarksRefusals
 	details[marksTimeoutsKey] = a.MarksTimeouts
 	details[drainsPublicationsKey] = a.DrainsPublications
+	details[addressedCallsKey] = a.AddressedCalls
 	if a.MaxMessageSize > 0 {
 		details[maxMessageSizeKey] = a.MaxMessageSize
 	}
@@ -61,7 +65,9 @@ func (a Abilities) Announce(details map[string]any) {
 
 // withdrawalOrder has the keys that Announce adds. A new one goes first, so that a client with a small limit keeps what
 // it got from earlier releases.
-var withdrawalOrder = []string{tokenExpiresInKey, marksTimeoutsKey, drainsPublicationsKey, maxMessageSizeKey, heartbeatsKey, marksRefusalsKey, timeoutUnitKey}
+var withdrawalOrder = []string{
+	addressedCallsKey, tokenExpiresInKey, marksTimeoutsKey, drainsPublicationsKey, maxMessageSizeKey, heartbeatsKey, marksRefusalsKey, timeoutUnitKey,
+}
 
 // Withdraw removes one ability from WELCOME.Details. It reports false if none is left.
 func Withdraw(details map[string]any) bool {
@@ -83,6 +89,7 @@ func Read(details wamp.Dict) Abilities {
 	drains, _ := details.Bool(drainsPublicationsKey)
 	size, _ := details.Uint(maxMessageSizeKey)
 	expiresIn, _ := details.Uint(tokenExpiresInKey)
+	addresses, _ := details.Bool(addressedCallsKey)
 	return Abilities{
 		Heartbeats:         heartbeats,
 		MarksRefusals:      marks,
@@ -91,6 +98,7 @@ func Read(details wamp.Dict) Abilities {
 		DrainsPublications: drains,
 		MaxMessageSize:     int(min(size, math.MaxInt)),
 		TokenExpiresIn:     time.Duration(min(expiresIn, uint64(math.MaxInt64/time.Millisecond))) * time.Millisecond,
+		AddressedCalls:     addresses,
 	}
 }
 

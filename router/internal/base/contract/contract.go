@@ -49,6 +49,8 @@ type Caller interface {
 	InheritedSince() time.Time
 	// TimeoutLeft returns the milliseconds that are left of Call.Timeout, or 0 if they are not known.
 	TimeoutLeft() uint32
+	// Addressee returns the session of the only callee that may get the call, or 0 if the call names none.
+	Addressee() wamp.ID
 	// Is reports whether the caller's session has this id.
 	Is(session wamp.ID) bool
 	// Serving reports whether the session has an open invocation, which may have caused the call.

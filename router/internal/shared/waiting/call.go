@@ -162,6 +162,8 @@ type Class struct {
 	Lost bool
 	// Group is the group of spec.traffic that gets the call.
 	Group int
+	// Addressed reports that the call names its callee. It has no hold, so it must not stay behind a call that uses one.
+	Addressed bool
 }
 
 // class returns the class of the call, which selects its lane.

@@ -75,7 +75,7 @@ type Selector interface {
 	Resolve() registry.ProcedureKey
 	// Class returns what distinguishes the call from others of its procedure, apart from its key.
 	Class(list *registry.CalleeList) Class
-	// Keyed reports whether the key of the call selects its callee.
+	// Keyed reports whether the key of the call selects its callee, or the call names its callee.
 	Keyed(list *registry.CalleeList) bool
 	// KeyPrefers reports whether the key of the call weighs at least as much for one callee as for another.
 	KeyPrefers(callee, other *registry.Entry) bool

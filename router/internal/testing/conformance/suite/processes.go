@@ -49,7 +49,7 @@ type Process struct {
 }
 
 // Start runs the test binary as the replica, until the test ends.
-func (r *Process) Start(t *testing.T) {
+func (r *Process) Start(t testing.TB) {
 	t.Helper()
 	run, err := routerproc.Start(routerproc.Options{Program: os.Args[0], Configuration: r.Path, Env: []string{childConfig + "=" + r.Path}, Launch: launchSelf})
 	if err != nil {
@@ -72,7 +72,7 @@ func (r *Process) Restart(t *testing.T, replicas int) {
 
 // Processes starts replicas as processes of their own, with a key, and waits until all are ready. They
 // serve realm1 and the documents.
-func Processes(t *testing.T, n int, documents ...string) []Process {
+func Processes(t testing.TB, n int, documents ...string) []Process {
 	t.Helper()
 	dir := t.TempDir()
 	cluster := routerproc.Cluster{Name: wamptest.Cluster(t), Host: "127.0.0.1", Dir: dir, Documents: filepath.Join(dir, "docs.yaml")}

@@ -1,0 +1,117 @@
+package calls
+
+import (
+	"fmt"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
+	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// An addressed call names the session of its callee (package addressed). The caller's router looks that callee up, and sends
+// the call to it directly. So the call passes no owner, moves no cursor and draws no position of spec.traffic. To its queue it
+// is like a call with a key and whenBusy: Wait, so it waits in the lane of that callee alone.
+//
+// It waits only for room. Whatever would make another call wait for a callee, or go to another one, refuses it.
+
+// Addressees implements cluster.Realm.Addressees, which has the contract.
+func (x *Router) Addressees(realm, uri string) ([]addressed.Callee, error) {
+	if x.table.InMinority.Load() {
+		return nil, x.table.MinorityError(fmt.Sprintf("the callees of %q cannot be listed", uri))
+	}
+	p := x.Serving(realm, uri)
+	if p == nil {
+		return nil, nil
+	}
+	v := p.Callees()
+	if len(v.Entries) > 0 && !v.Open() {
+		return nil, &registry.Error{URI: wamp.ErrInvalidArgument, Message: notAPool(uri, v)}
+	}
+	callees := make([]addressed.Callee, 0, len(v.Entries))
+	for i := range v.Entries {
+		e := &v.Entries[i]
+		session, listed := x.table.Sessions.Get(e.Session) // a callee of spec.http is not
+		if listed && !e.Left() {
+			instance, _ := session.Instance()
+			callees = append(callees, addressed.Callee{Session: e.Session, Instance: instance.Name})
+		}
+	}
+	return callees, nil
+}
+
+func notAPool(uri string, v *registry.CalleeList) string {
+	return fmt.Sprintf("%q has invoke %q: only the callees of roundrobin and random can be addressed", uri, v.Invoke)
+}
+
+// isAddressed reports whether the call names its callee.
+func (r *routing) isAddressed() bool { return r.flags&Addressed != 0 }
+
+// addressee returns the callee that an addressed call names, or nil. It is one that Addressees would list.
+func (x *Router) addressee(v *registry.CalleeList, r *routing) *registry.Entry {
+	id := r.dealerCall().Addressee()
+	session, listed := x.table.Sessions.Get(id)
+	if !listed {
+		return nil
+	}
+	e := v.FindSession(session.Member, id)
+	if e != nil && e.Left() { // the session may have registered again
+		return v.Find(func(e *registry.Entry) bool { return e.Session == id && !e.Left() })
+	}
+	return e
+}
+
+// refuseAddressed answers an addressed call that its callee must not get or cannot get, and reports whether it did.
+func (x *Router) refuseAddressed(v *registry.CalleeList, r *routing) bool {
+	e := x.addressee(v, r)
+	switch {
+	case x.table.InMinority.Load():
+		x.refuseInMinority(r)
+	case len(v.Entries) > 0 && !v.Open():
+		r.fail(wamp.ErrInvalidArgument, notAPool(r.uri, v))
+	case e == nil:
+		r.failAddressee("has not registered the procedure, or has left")
+	case v.Drained(e):
+		r.failAddressee("is drained (spec.traffic)")
+	case e.Unreachable() || !e.Member.Up.Load():
+		r.failAddressee("cannot be reached")
+	case len(r.skip.Tried) > 0:
+		r.failAddressee("answered that it is not available")
+	default:
+		return false
+	}
+	return true
+}
+
+// sendToAddressee is route for an addressed call that refuseAddressed has passed.
+func (x *Router) sendToAddressee(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.Verdict {
+	why := waiting.Gone
+	e := x.addressee(v, r)
+	if e != nil {
+		why = x.offerToAddressee(p, v, e, r)
+	}
+	switch why {
+	case 0:
+		return waiting.Verdict{}
+	case waiting.Gone:
+		r.failAddressee("is leaving, or cannot be reached")
+		return waiting.Verdict{}
+	}
+	return waiting.Verdict{Reason: why, Callee: e}
+}
+
+func (x *Router) offerToAddressee(p *registry.Procedure, v *registry.CalleeList, e *registry.Entry, r *routing) waiting.Reason {
+	r.credited = r.creditFrom == e
+	if !r.credited {
+		why := x.obstacle(p, v, e, r)
+		if why != 0 {
+			return why
+		}
+	}
+	return x.sendToCallee(p, e, r)
+}
+
+// failAddressee refuses an addressed call. fact completes a sentence about its callee.
+func (r *routing) failAddressee(fact string) {
+	r.fail(wamp.ErrNoAvailableCallee, fmt.Sprintf("%q was called at the session %d, which %s", r.uri, r.dealerCall().Addressee(), fact))
+}

@@ -1,0 +1,31 @@
+// Package addressed has the names of the protocol by which a caller reaches one callee of a pool, or each of them.
+//
+//  1. The caller checks that WELCOME has the ability AddressedCalls (package abilities). An older router would ignore the
+//     option and choose a callee itself, so the check is repeated in each session in which a call is sent.
+//  2. It calls [FindProcedure] with the URI, and gets the sessions and instance names of its callees.
+//  3. It makes an ordinary call for each callee that it wants, with the session in [Option].
+//
+// Only the caller's router knows the session. It chooses that callee as it would choose one by a policy, so the owner of the
+// procedure is not involved, and the callee's router may be of any release.
+//
+// An addressed call that its session cannot take is refused with wamp.error.no_available_callee. A repeat would not change
+// that, because a callee that reconnects has another session.
+package addressed
+
+import "github.com/wamp-operator/wamp-operator/router/wamp"
+
+const (
+	// Option is the entry of CALL.Options with the session of the only callee that may get the call.
+	Option = "x_callee"
+	// FindProcedure lists the callees of a called URI. The permission to call it is also the permission to use Option.
+	FindProcedure = "wamp.registration.find_callees"
+	// InstanceKey is the keyword argument of FindProcedure that asks for the one callee with this name.
+	InstanceKey = "instance"
+)
+
+// Callee is an element of the result of FindProcedure.
+type Callee struct {
+	Session wamp.ID `json:"session"`
+	// Instance is empty if the callee has no name.
+	Instance string `json:"instance"`
+}

@@ -1,0 +1,153 @@
+package calls_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// mostGrowth is how many times the CPU time for 100 workers the routers may need for 1,000.
+const mostGrowth = 15
+
+// BenchmarkCallAll measures the CPU time of three router processes for one call to all workers of a pool with a concurrency of 1:
+//
+//	go test ./router/internal/testing/conformance/calls -run '^$' -bench CallAll -benchtime 100x
+//
+// In a busy pool, each worker has an ordinary call and as many wait when the calls to all arrive. The time then includes the
+// answers to those.
+func BenchmarkCallAll(b *testing.B) {
+	for _, state := range []string{"idle", "busy"} {
+		var small time.Duration
+		for _, workers := range []int{100, 1000} {
+			b.Run(fmt.Sprint(state, "/", workers), func(b *testing.B) {
+				p := newMeasuredPool(b, workers)
+				p.callAll(state == "busy") // connections and tables grow at first
+				var used time.Duration
+				for b.Loop() {
+					used += p.callAll(state == "busy")
+				}
+				used /= time.Duration(b.N)
+				b.ReportMetric(used.Seconds()*1000, "router-ms/op")
+				if workers == 100 || small == 0 {
+					small = used
+					return
+				}
+				growth := float64(used) / float64(small)
+				b.ReportMetric(growth, "times-100")
+				if growth > mostGrowth {
+					b.Errorf("1,000 workers need %.1f times the CPU time of 100, want at most %d", growth, mostGrowth)
+				}
+			})
+		}
+	}
+}
+
+type measuredPool struct {
+	b       *testing.B
+	routers []suite.Process
+	// callers has a session at each router. The first one calls all workers.
+	callers []*wamptest.Client
+	workers int
+	// kept has a function that answers each call with the argument "keep".
+	kept chan func()
+}
+
+func newMeasuredPool(b *testing.B, workers int) *measuredPool {
+	p := &measuredPool{b: b, workers: workers, kept: make(chan func(), workers)}
+	p.routers = suite.Processes(b, 3, suite.Declaration("invoke: roundrobin", "concurrency: 1"))
+	for _, r := range p.routers {
+		p.callers = append(p.callers, wamptest.Join(b, r.Address, "realm1", wamp.MessagePack))
+	}
+	for i := range workers {
+		hello := wamptest.Hello("realm1", wamp.MessagePack)
+		details, err := hello.Dict.Decode()
+		p.must(err)
+		details["authextra"] = map[string]any{"instance": fmt.Sprint("worker-", i)}
+		hello.Dict = wamp.MustDict(wamp.MessagePack, details)
+		worker, err := wamptest.Enter(b, wamptest.Dial(b, p.routers[i%3].Address, wamp.MessagePack), hello, nil)
+		p.must(err)
+		_, err = worker.Register(suite.URI, nil, func(m *wamptest.Message) {
+			if m.Args[0] == "keep" {
+				p.kept <- func() { worker.Yield(m) }
+			} else {
+				worker.Yield(m)
+			}
+		})
+		p.must(err)
+	}
+	return p
+}
+
+// callAll returns the CPU time of the routers from the request for the list until the last answer.
+func (p *measuredPool) callAll(busy bool) time.Duration {
+	var answers []<-chan *wamptest.Message
+	var release []func()
+	if busy {
+		answers = p.callOrdinarily("keep")
+		for range p.workers {
+			release = append(release, <-p.kept)
+		}
+		answers = append(answers, p.callOrdinarily("answer")...)
+		p.awaitRouting()
+	}
+	began := p.processorTime()
+	list, err := p.callers[0].Call(addressed.FindProcedure, suite.URI)
+	p.must(err)
+	callees := list.Args[0].([]any)
+	if len(callees) != p.workers {
+		p.b.Fatalf("%d of %d workers are listed", len(callees), p.workers)
+	}
+	for _, callee := range callees {
+		options := map[string]any{addressed.Option: callee.(map[string]any)["session"], "timeout": 60_000}
+		_, answer := p.callers[0].StartOptions(suite.URI, options, nil, "answer")
+		answers = append(answers, answer)
+	}
+	p.awaitRouting()
+	for _, answer := range release {
+		answer()
+	}
+	for _, answer := range answers {
+		_, err := p.callers[0].Await(answer)
+		p.must(err)
+	}
+	return p.processorTime() - began
+}
+
+// callOrdinarily begins as many calls as there are workers, from all routers.
+func (p *measuredPool) callOrdinarily(order string) (answers []<-chan *wamptest.Message) {
+	for i := range p.workers {
+		answers = append(answers, p.callers[i%3].StartCall(suite.URI, order))
+	}
+	return answers
+}
+
+// awaitRouting returns when the routers have read all calls so far.
+func (p *measuredPool) awaitRouting() {
+	for _, caller := range p.callers {
+		_ = caller.Unsubscribe(wamp.MaxID) // the error follows the earlier requests
+	}
+}
+
+func (p *measuredPool) processorTime() (sum time.Duration) {
+	for _, r := range p.routers {
+		clock := ^int32(r.Pid)<<3 | 2 // as clock_getcpuclockid(3) makes it
+		var used unix.Timespec
+		p.must(unix.ClockGettime(clock, &used))
+		sum += time.Duration(used.Nano())
+	}
+	return sum
+}
+
+func (p *measuredPool) must(err error) {
+	p.b.Helper()
+	if err != nil {
+		p.b.Fatal(err)
+	}
+}

@@ -1,0 +1,63 @@
+package meta
+
+import (
+	"fmt"
+
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// addressingRealm is a Realm whose callees can be addressed.
+type addressingRealm interface {
+	Addressees(uri string) ([]addressed.Callee, error)
+}
+
+var _ addressingRealm = (*cluster.Realm)(nil)
+
+// findCallees is addressed.FindProcedure.
+func (m *Meta) findCallees(a *arguments) (result, error) {
+	realm, ok := m.realm.(addressingRealm)
+	if !ok {
+		return result{}, &cluster.Error{URI: wamp.ErrFeatureNotSupported, Message: "the callees of this realm cannot be addressed"}
+	}
+	uri, instance, err := parseFind(a)
+	if err != nil {
+		return result{}, err
+	}
+	if !a.caller.Allowed(auth.Call, uri) {
+		errorURI, text := a.caller.Denial(auth.Call, uri)
+		return result{}, &cluster.Error{URI: errorURI, Message: text}
+	}
+	callees, err := realm.Addressees(uri)
+	if err != nil {
+		return result{}, err
+	}
+	list, refusal := addressed.Answer(uri, callees, instance)
+	if refusal != nil {
+		return result{}, &cluster.Error{URI: refusal.URI, Message: refusal.Text}
+	}
+	return single(list), nil
+}
+
+// parseFind returns the arguments of addressed.FindProcedure. instance is empty if it is not given.
+func parseFind(a *arguments) (uri, instance string, err error) {
+	for name := range a.dict.All() { // a mistyped "instance" would list all callees
+		if name != "procedure" && name != addressed.InstanceKey {
+			return "", "", a.invalid(fmt.Sprintf("%.40q", name), "is unknown: use procedure or instance")
+		}
+	}
+	uri, _, err = a.str(0, "procedure", true)
+	if err != nil {
+		return "", "", err
+	}
+	if err := a.checkURI("procedure", uri, wamp.Exact); err != nil {
+		return "", "", err
+	}
+	instance, given, err := a.str(1, addressed.InstanceKey, false)
+	if given && instance == "" {
+		return "", "", a.invalid(addressed.InstanceKey, "is empty")
+	}
+	return uri, instance, err
+}

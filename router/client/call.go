@@ -295,6 +295,9 @@ func (s *session) ship(ctx context.Context, o order, what *content, r receiver) 
 	if what.progress != nil {
 		options = merged(Options{"receive_progress": true}, options)
 	}
+	if !s.abilities.AddressedCalls && o.what == wamp.Call && addresses(o.uri, options) {
+		return 0, cannotAddress(s)
+	}
 	if options != nil {
 		if b.m.Dict, err = s.dict(options); err != nil {
 			return 0, err

@@ -18,7 +18,7 @@ type invocationKey struct{}
 // localHandler returns the handler that takes a call in place of the routers, and the invocation that has made the call.
 // The handler is nil for all other calls.
 func (s *Service) localHandler(ctx context.Context, procedure string, what *content) (Handler, *Invocation) {
-	if !s.unregistered.Load() || what.progress != nil {
+	if !s.unregistered.Load() || what.progress != nil || what.instance != "" || addresses(procedure, what.options) {
 		return nil, nil
 	}
 	outer, _ := ctx.Value(invocationKey{}).(*Invocation)

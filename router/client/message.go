@@ -211,21 +211,30 @@ type content struct {
 	passed   *Message
 	call     *CallOptions
 	publish  *PublishOptions
+	instance Instance
 	// encoded takes the place of args and kwargs if it is not nil.
 	encoded *wamp.Payload
 	policy  repeatPolicy
 	// repeat is set from when a session has handed the call back until it is sent again.
 	repeat *repeat
-	// ofOnConnect marks a call that Config.OnConnect has made with Go, and that another goroutine sends.
+	// ofOnConnect marks a call that Config.OnConnect has made with Go or CallAll, and that another goroutine sends.
 	ofOnConnect bool
 }
 
 // sortedForCall is sorted for the arguments of a call.
 func sortedForCall(args []any) (content, error) {
+	args, instance, err := takeInstance(args)
+	if err != nil {
+		return content{}, err
+	}
 	c, err := sorted(args)
 	c.policy = repeatInMove
+	c.instance = instance
 	if c.publish != nil {
 		return c, errMisplacedOptions
+	}
+	if instance != "" && c.call == nil {
+		c.call = &CallOptions{}
 	}
 	return c, err
 }
@@ -237,7 +246,7 @@ func sorted(args []any) (c content, err error) {
 		switch a.(type) {
 		case Kwargs, Options, CallOptions, PublishOptions, Progress, *Message, *Result, *Event, *Invocation:
 			special++
-		case *CallOptions, *PublishOptions, RegisterOptions, SubscribeOptions:
+		case *CallOptions, *PublishOptions, RegisterOptions, SubscribeOptions, Instance, *Instance:
 			return c, errMisplacedOptions
 		default:
 			if !plain(a, 0) {

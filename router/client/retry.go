@@ -51,6 +51,9 @@ func (c *Client) callWithOptions(ctx context.Context, procedure string, what con
 	if a.options.Timeout < 0 {
 		return nil, fmt.Errorf("CallOptions.Timeout is negative: %v", a.options.Timeout)
 	}
+	if what.instance != "" {
+		return c.callInstance(ctx, procedure, what)
+	}
 	a.options.Retry = a.options.Retry || a.options.Idempotent
 	if a.options.Retry && a.options.TransactionHash == "" {
 		a.options.TransactionHash = rand.Text()
@@ -169,6 +172,9 @@ func (a *attempts) mayRepeat(s *session, err error) bool {
 	}
 	if s.Address == testAddress && errors.Is(err, ErrNoSuchProcedure) {
 		return false // a test that lacks a stand-in fails at once
+	}
+	if addresses(a.procedure, a.what.options) && isFinal(err) {
+		return false
 	}
 	if errors.Is(err, ErrNotExecuted) {
 		return true

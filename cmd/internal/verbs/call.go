@@ -1,6 +1,8 @@
 package verbs
 
 import (
+	"errors"
+
 	"github.com/spf13/cobra"
 
 	"github.com/wamp-operator/wamp-operator/router/client"
@@ -9,20 +11,30 @@ import (
 func callCommand(t *tool, name string) *cobra.Command {
 	var with arguments
 	progress := false
+	all := false
+	instance := ""
 	cmd := &cobra.Command{
 		Use:   "call PROCEDURE [ARGUMENT…]",
 		Short: "Call a procedure and print its result",
 		Long: `Calls a procedure and prints its result: text as it is, all else in JSON, each argument
 on a line of its own. An error of the callee or the router ends it with code 1.
 
+In a pool, --instance calls the worker with that name, and --all calls each worker. --all prints
+a row for each, and ends with code 1 if one has failed.
+
 ` + argumentsHelp,
 		Example: `  ` + name + ` call com.example.add 2 3
   ` + name + ` call com.example.order '{"item": "chair"}' -k express=true
   ` + name + ` call com.example.order - < order.json
+  ` + name + ` call com.example.reload --all
+  ` + name + ` call com.example.version --instance worker-3
   ` + name + ` call wamp.session.count -o json | jq '.args[0]'`,
 		Args:              cobra.MinimumNArgs(1),
 		ValidArgsFunction: t.completeProcedures,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().Changed("instance") && instance == "" {
+				return errors.New("--instance is empty: write the name of a worker")
+			}
 			m, err := with.parse(cmd, args[1:])
 			if err != nil {
 				return err
@@ -32,11 +44,24 @@ on a line of its own. An error of the callee or the router ends it with code 1.
 				return err
 			}
 			defer c.Close()
-			return with.each(cmd, m, func() error { return t.call(cmd, c, args[0], m.list(), progress) })
+			return with.each(cmd, m, func() error {
+				list := m.list()
+				if all {
+					return t.callAll(cmd, c, args[0], list)
+				}
+				if instance != "" {
+					list = append(list, client.Instance(instance))
+				}
+				return t.call(cmd, c, args[0], list, progress)
+			})
 		},
 	}
 	with.flags(cmd)
 	cmd.Flags().BoolVar(&progress, "progress", false, "ask for progressive results, and print each")
+	cmd.Flags().BoolVar(&all, "all", false, "call each worker of a pool")
+	cmd.Flags().StringVar(&instance, "instance", "", "call the worker of a pool that has this name")
+	cmd.MarkFlagsMutuallyExclusive("all", "instance")
+	cmd.MarkFlagsMutuallyExclusive("all", "progress")
 	t.timeoutFlag(cmd)
 	return cmd
 }

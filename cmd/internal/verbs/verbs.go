@@ -119,16 +119,23 @@ func (t *tool) printFailures(cmd *cobra.Command) {
 		if err == nil || !t.output.forScripts() || cmd.Context().Err() != nil {
 			return err
 		}
-		out := failure{Message: printable.Text(errorMessage(err), "\n\t")}
-		if e, ok := errors.AsType[*client.Error](err); ok {
-			out.Error = e.URI
-			if p, err := wamp.NewPayload(wamp.JSON, e.Args, e.Kwargs); err == nil {
-				out.Args, out.Kwargs = p.Args, p.Kwargs
-			}
+		if errors.As(err, new(*failedError)) { // the output has each error already
+			return err
 		}
-		_ = t.output.print(cmd.OutOrStdout(), out) // err is the more useful one
+		_ = t.output.print(cmd.OutOrStdout(), failureOf(err)) // err is the more useful one
 		return err
 	}
+}
+
+func failureOf(err error) failure {
+	out := failure{Message: printable.Text(errorMessage(err), "\n\t")}
+	if e, ok := errors.AsType[*client.Error](err); ok {
+		out.Error = e.URI
+		if p, err := wamp.NewPayload(wamp.JSON, e.Args, e.Kwargs); err == nil {
+			out.Args, out.Kwargs = p.Args, p.Kwargs
+		}
+	}
+	return out
 }
 
 // timeoutFlag adds --timeout, for what a command waits for.

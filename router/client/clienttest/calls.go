@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/pattern"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -38,10 +39,20 @@ func (r *router) best(uri string) *binding {
 }
 
 func (r *router) call(from *peer, m *wamp.Message) {
+	if m.URI == addressed.FindProcedure {
+		r.findCallees(from, m)
+		return
+	}
 	callee := r.best(m.URI)
+	if session, names := m.Dict.Uint(addressed.Option); names {
+		callee = r.addressee(m.URI, wamp.ID(session))
+		if callee == nil {
+			from.refuseCall(m, wamp.ErrNoAvailableCallee, fmt.Sprintf("the session %d is no callee of %q", session, m.URI))
+			return
+		}
+	}
 	if callee == nil {
-		payload := refusals.Payload(wamp.ErrNoSuchProcedure, fmt.Sprintf("%q is no procedure of the service, and has no stand-in", m.URI))
-		from.send(wamp.Message{Type: wamp.Error, Of: wamp.Call, Request: m.Request, URI: wamp.ErrNoSuchProcedure, Payload: payload}, nil)
+		from.refuseCall(m, wamp.ErrNoSuchProcedure, fmt.Sprintf("%q is no procedure of the service, and has no stand-in", m.URI))
 		return
 	}
 	details := r.details(from, m, "caller")

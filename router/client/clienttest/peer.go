@@ -6,6 +6,7 @@ import (
 	"net"
 	"sync"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -21,7 +22,9 @@ type peer struct {
 	conn net.Conn
 	// isTest is false for the sessions of the service.
 	isTest bool
-	format wamp.Format
+	// instance is the name in HELLO. It is empty for the session of the test.
+	instance string
+	format   wamp.Format
 	// writing counts the goroutines that write.
 	writing *sync.WaitGroup
 
@@ -71,6 +74,11 @@ func (p *peer) send(m wamp.Message, details map[string]any) {
 func (p *peer) refuse(request *wamp.Message, uri, text string) {
 	payload := wamp.MustPayload(p.format, []any{text}, nil)
 	p.send(wamp.Message{Type: wamp.Error, Of: request.Type, Request: request.Request, URI: uri, Payload: payload}, nil)
+}
+
+// refuseCall answers a call that no callee has got.
+func (p *peer) refuseCall(call *wamp.Message, uri, text string) {
+	p.send(wamp.Message{Type: wamp.Error, Of: wamp.Call, Request: call.Request, URI: uri, Payload: refusals.Payload(uri, text)}, nil)
 }
 
 func (p *peer) writeFrame(kind uint32, body []byte) {

@@ -1,6 +1,7 @@
 package clienttest
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"net"
@@ -42,6 +43,8 @@ type binding struct {
 	peer  *peer
 	uri   string
 	match wamp.Match
+	// instance is the name of the callee of a registration.
+	instance string
 	// follows reports that a subscription has asked for positions.
 	follows bool
 	// concurrency is the limit of a registration, or 0. invoked counts its entries in router.invoked.
@@ -83,8 +86,11 @@ func (r *router) handle(p *peer, m *wamp.Message) {
 	defer r.mu.Unlock()
 	switch m.Type {
 	case wamp.Hello:
+		if !p.isTest {
+			p.instance = instanceIn(m)
+		}
 		details := map[string]any{}
-		abilities.Abilities{MarksRefusals: true}.Announce(details)
+		abilities.Abilities{MarksRefusals: true, AddressedCalls: true}.Announce(details)
 		p.send(wamp.Message{Type: wamp.Welcome, ID: r.newID()}, details)
 	case wamp.Goodbye:
 		p.send(wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseGoodbyeAndOut}, nil)
@@ -121,6 +127,8 @@ func (r *router) bind(to *[]*binding, p *peer, m *wamp.Message, answer wamp.Mess
 	}
 	b := &binding{id: r.newID(), peer: p, uri: m.URI, match: match}
 	b.concurrency, _ = m.Dict.Uint("concurrency")
+	standsInFor, _ := m.Dict.Str(instanceOption)
+	b.instance = cmp.Or(standsInFor, p.instance)
 	*to = append(*to, b)
 	p.send(wamp.Message{Type: answer, Request: m.Request, ID: b.id}, nil)
 	return b

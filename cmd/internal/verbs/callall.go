@@ -1,0 +1,105 @@
+package verbs
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// outcome is the answer of one worker as it is printed for scripts.
+type outcome struct {
+	Instance string `json:"instance"`
+	Session  uint64 `json:"session"`
+	// Either Result or Failure is set.
+	Result  *content        `json:"result,omitempty"`
+	Failure *outcomeFailure `json:"failure,omitempty"`
+}
+
+type outcomeFailure struct {
+	failure
+	NotExecuted bool `json:"not_executed"`
+}
+
+// callAll calls each worker of a pool, and prints their answers by name.
+func (t *tool) callAll(cmd *cobra.Command, c *client.Client, procedure string, args []any) error {
+	// With a Timeout, unlike with a deadline, the router reports whether a worker that is late has got the call.
+	answers, err := c.CallAll(cmd.Context(), procedure, append(args, client.CallOptions{Timeout: t.timeout})...)
+	if err != nil {
+		return err
+	}
+	slices.SortStableFunc(answers, func(a, b client.Outcome) int { return cmp.Compare(a.Instance, b.Instance) })
+	outcomes := make([]outcome, len(answers))
+	failed := uint64(0)
+	for i, answer := range answers {
+		outcomes[i], err = outcomeOf(answer)
+		if err != nil {
+			return err
+		}
+		if answer.Err != nil {
+			failed++
+		}
+	}
+	if err := t.showOutcomes(cmd, outcomes); err != nil {
+		return err
+	}
+	if failed > 0 {
+		return &failedError{failed: failed, calls: uint64(len(outcomes))}
+	}
+	return nil
+}
+
+func outcomeOf(answer client.Outcome) (outcome, error) {
+	o := outcome{Instance: answer.Instance, Session: answer.Session}
+	if answer.Err != nil {
+		o.Failure = &outcomeFailure{failureOf(answer.Err), errors.Is(answer.Err, client.ErrNotExecuted)}
+		return o, nil
+	}
+	result, err := contentOf(&answer.Result.Message)
+	o.Result = &result
+	return o, err
+}
+
+func (t *tool) showOutcomes(cmd *cobra.Command, outcomes []outcome) error {
+	if t.output.forScripts() {
+		return t.output.print(cmd.OutOrStdout(), outcomes)
+	}
+	rows := make([][]string, len(outcomes))
+	for i, o := range outcomes {
+		status, answer := o.describe()
+		rows[i] = []string{o.Instance, strconv.FormatUint(o.Session, 10), status, answer}
+	}
+	return table(cmd.OutOrStdout(), []string{"INSTANCE", "SESSION", "STATUS", "ANSWER"}, rows)
+}
+
+// describe returns the cells of an outcome, each on one line.
+func (o *outcome) describe() (status, answer string) {
+	switch {
+	case o.Failure != nil && o.Failure.NotExecuted:
+		return "not executed", o.Failure.Message
+	case o.Failure != nil:
+		return "failed", o.Failure.Message
+	}
+	var values []string
+	for _, value := range o.Result.Args {
+		values = append(values, oneLine(value))
+	}
+	for _, name := range sortedKeys(o.Result.Kwargs) {
+		values = append(values, name+"="+oneLine(o.Result.Kwargs[name]))
+	}
+	return "ok", strings.Join(values, "  ")
+}
+
+// oneLine is readable without indentation.
+func oneLine(raw json.RawMessage) string {
+	if raw[0] == '"' {
+		return readable(raw)
+	}
+	return compact(raw)
+}

@@ -1,0 +1,78 @@
+package clienttest
+
+import (
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// instanceOption is the option of REGISTER with the name of a stand-in. All stand-ins share a session, so the id of a
+// registration takes the place of its session in addressed calls.
+const instanceOption = "x_instance"
+
+// StandInAs is [Client.StandIn] for the worker of a pool with an instance name. It replaces only a stand-in with that name. A
+// call that names no instance goes to the latest stand-in.
+func (c *Client) StandInAs(instance, uri string, handler client.Handler, options ...client.RegisterOptions) {
+	c.t.Helper()
+	all := client.Options{}
+	if len(options) > 0 {
+		all = options[len(options)-1].Options()
+	}
+	all[instanceOption] = instance
+	_, err := c.others.Client().Register(c.t.Context(), uri, handler, all)
+	c.must(err)
+}
+
+// CallAll calls the service, or else the stand-ins of a procedure, with the arguments of [client.Client.CallAll].
+func (c *Client) CallAll(procedure string, args ...any) ([]client.Outcome, error) {
+	return c.others.Client().CallAll(c.t.Context(), procedure, args...)
+}
+
+func instanceIn(hello *wamp.Message) string {
+	value, _ := hello.Dict.Get("authextra")
+	extra, _ := value.Dict()
+	instance, _ := extra.Str("instance")
+	return instance
+}
+
+// pool returns the callees of a URI: the service's registration, or the latest stand-in of each name.
+func (r *router) pool(uri string) (pool []*binding) {
+	best := r.best(uri)
+	for _, b := range r.registrations {
+		if best != nil && b.peer == best.peer && b.uri == best.uri && b.match == best.match {
+			pool = slices.DeleteFunc(pool, func(earlier *binding) bool { return earlier.instance == b.instance })
+			pool = append(pool, b)
+		}
+	}
+	return pool
+}
+
+// addressee returns the callee of a URI that findCallees has listed with a session, or nil.
+func (r *router) addressee(uri string, session wamp.ID) *binding {
+	for _, b := range r.pool(uri) {
+		if b.id == session {
+			return b
+		}
+	}
+	return nil
+}
+
+// findCallees answers a call of addressed.FindProcedure.
+func (r *router) findCallees(from *peer, m *wamp.Message) {
+	args, _ := wamp.Value{Format: m.Payload.Format, Raw: m.Payload.Args}.Walk()
+	first, _ := args.Next()
+	uri, _ := first.Str()
+	instance, _ := wamp.Dict{Format: m.Payload.Format, Raw: m.Payload.Kwargs}.Str(addressed.InstanceKey)
+	var callees []addressed.Callee
+	for _, b := range r.pool(uri) {
+		callees = append(callees, addressed.Callee{Session: b.id, Instance: b.instance})
+	}
+	list, refusal := addressed.Answer(uri, callees, instance)
+	if refusal != nil {
+		from.refuseCall(m, refusal.URI, refusal.Text)
+		return
+	}
+	from.send(wamp.Message{Type: wamp.Result, Request: m.Request, Payload: wamp.MustPayload(from.format, []any{list}, nil)}, nil)
+}

@@ -1,0 +1,41 @@
+package access_test
+
+import (
+	"errors"
+	"slices"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
+)
+
+func TestAuthorizerDecidesOnAddressedCalls(t *testing.T) {
+	t.Parallel()
+	authorizedEverywhere(t, func(t *testing.T, join func(i int, realm string) *client.Client) {
+		const uri = "com.shop.work"
+		r := &rules{answer: func(string, string) any { return true }}
+		if _, err := join(0, "back").Register(t.Context(), "com.back.authorize", r.authorize); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := join(1, "shop").Register(t.Context(), uri, answers, client.Options{"invoke": "random"}); err != nil {
+			t.Fatal(err)
+		}
+		caller := join(2, "shop")
+		outcomes, err := caller.CallAll(t.Context(), uri)
+		if err != nil || outcomes[0].Err != nil {
+			t.Fatalf("%v, %v", outcomes, err)
+		}
+		for _, denied := range []string{uri, addressed.FindProcedure} {
+			r.set(func(asked, _ string) any { return asked != denied })
+			r.questions()
+			_, ofList := caller.Call(t.Context(), addressed.FindProcedure, uri)
+			if asked := r.questions(); !slices.Contains(asked, "shop user call "+denied+" <nil>") {
+				t.Errorf("the authorizer was asked %q", asked)
+			}
+			_, ofCall := caller.Call(t.Context(), uri, client.Options{addressed.Option: outcomes[0].Session})
+			if !errors.Is(ofList, client.ErrNotAuthorized) || !errors.Is(ofCall, client.ErrNotAuthorized) {
+				t.Errorf("without %s: %v and %v", denied, ofList, ofCall)
+			}
+		}
+	})
+}

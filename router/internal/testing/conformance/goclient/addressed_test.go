@@ -1,0 +1,145 @@
+package goclient_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+)
+
+func joinPool(t *testing.T, c *routertest.Cluster, replica int, instance string, handler client.Handler) *client.Client {
+	cfg := virtual(c, replica)
+	cfg.Instance = instance
+	worker := dial(t, cfg)
+	register(t, worker, "work", handler, client.Options{"invoke": "roundrobin", "concurrency": 1})
+	return worker
+}
+
+func answersHash(_ context.Context, call *client.Invocation) (any, error) {
+	return call.TransactionHash(), nil
+}
+
+func TestCallAllHasOneTimeout(t *testing.T) {
+	routertest.Run(t, routertest.Config{Replicas: 3}, func(t *testing.T, c *routertest.Cluster) {
+		joinPool(t, c, 0, "quick", answersHash)
+		joinPool(t, c, 1, "hung", hang)
+		joinPool(t, c, 2, "busy", hang)
+		caller := dial(t, virtual(c, 0))
+		if err := caller.Publish(t.Context(), "news", client.Instance("busy")); err == nil {
+			t.Error("Publish has accepted an Instance")
+		}
+		caller.Go(t.Context(), func(*client.Result, error) {}, "work", client.Instance("busy"))
+		time.Sleep(time.Second)
+
+		began := time.Now()
+		outcomes, err := caller.CallAll(t.Context(), "work", client.CallOptions{Timeout: 5 * time.Second, TransactionHash: "h"})
+		if took := time.Since(began); err != nil || len(outcomes) != 3 || (took-5*time.Second).Abs() > 100*time.Millisecond {
+			t.Fatalf("after %v: %v, %v", took, outcomes, err)
+		}
+		if quick := outcomes[0]; quick.Instance != "quick" || quick.Err != nil || quick.Result.Args()[0] != fmt.Sprint("h.", quick.Session) {
+			t.Errorf("%+v", quick)
+		}
+		for _, o := range outcomes[1:] {
+			if !errors.Is(o.Err, client.ErrTimeout) || errors.Is(o.Err, client.ErrNotExecuted) != (o.Instance == "busy") {
+				t.Errorf("%+v", o)
+			}
+		}
+	})
+}
+
+func TestCancelingEndsAllParts(t *testing.T) {
+	routertest.Run(t, routertest.Config{Replicas: 3}, func(t *testing.T, c *routertest.Cluster) {
+		interrupted := make(chan error, 3)
+		for i := range 3 {
+			joinPool(t, c, i, fmt.Sprint("worker-", i), func(ctx context.Context, _ *client.Invocation) (any, error) {
+				<-ctx.Done()
+				interrupted <- ctx.Err()
+				return nil, ctx.Err()
+			})
+		}
+		ctx, cancel := context.WithCancel(t.Context())
+		time.AfterFunc(time.Second, cancel)
+		outcomes, err := dial(t, virtual(c, 0)).CallAll(ctx, "work")
+		if err != nil || len(outcomes) != 3 {
+			t.Fatalf("%v, %v", outcomes, err)
+		}
+		for _, o := range outcomes {
+			receive(t, interrupted)
+			if !errors.Is(o.Err, context.Canceled) || errors.Is(o.Err, client.ErrNotExecuted) {
+				t.Errorf("%+v", o)
+			}
+		}
+	})
+}
+
+func TestAddressedCallIsNotRepeatedWithoutItsCallee(t *testing.T) {
+	routertest.Run(t, routertest.Config{Replicas: 3}, func(t *testing.T, c *routertest.Cluster) {
+		caller := dial(t, virtual(c, 0))
+		repeats := client.CallOptions{Idempotent: true}
+		began := time.Now()
+		if _, err := caller.CallAll(t.Context(), "work", repeats); !errors.Is(err, client.ErrNoSuchProcedure) || !errors.Is(err, client.ErrNotExecuted) {
+			t.Errorf("without a worker: %v", err)
+		}
+		joinPool(t, c, 1, "other", answersHash)
+		if _, err := caller.Call(t.Context(), "work", client.Instance("a"), repeats); !errors.Is(err, client.ErrNoAvailableCallee) || !errors.Is(err, client.ErrNotExecuted) {
+			t.Errorf("without the instance: %v", err)
+		}
+		worker := joinPool(t, c, 2, "a", hang)
+		time.AfterFunc(time.Second, worker.Close)
+		if _, err := caller.Call(t.Context(), "work", client.Instance("a"), repeats); !errors.Is(err, client.ErrNoAvailableCallee) || errors.Is(err, client.ErrNotExecuted) {
+			t.Errorf("after the worker has left with the call: %v", err)
+		}
+		if took := time.Since(began); took > 2*time.Second {
+			t.Errorf("the calls took %v", took)
+		}
+	})
+}
+
+// A call that waits for a busy worker is handed back by a stopping router, and reaches that worker through the next one.
+func TestAddressedCallKeepsItsCalleeInAMove(t *testing.T) {
+	routertest.Run(t, routertest.Config{Replicas: 3}, func(t *testing.T, c *routertest.Cluster) {
+		joinPool(t, c, 2, "idle", func(context.Context, *client.Invocation) (any, error) { return "idle", nil })
+		joinPool(t, c, 2, "slow", func(context.Context, *client.Invocation) (any, error) {
+			time.Sleep(8 * time.Second)
+			return "slow", nil
+		})
+		dial(t, virtual(c, 2)).Go(t.Context(), func(*client.Result, error) {}, "work", client.Instance("slow"))
+		caller := dial(t, virtual(c, 0, 1))
+		time.Sleep(time.Second)
+		time.AfterFunc(time.Second, func() { c.Drain(0) })
+		result, err := caller.Call(t.Context(), "work", client.Instance("slow"))
+		if err != nil || result.Args()[0] != "slow" {
+			t.Errorf("%v, %v", result, err)
+		}
+	})
+}
+
+func TestAddressedCallOfAStoppingServiceStaysOutOfItsProcess(t *testing.T) {
+	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		service := client.NewService(func(cfg *client.Config) {
+			*cfg = virtual(c, 0)
+			cfg.Instance = "stopping"
+		})
+		ctx, stop := context.WithCancel(t.Context())
+		pool := client.RegisterOptions{Invoke: client.InvokeRoundRobin}
+		service.Procedure("work", func(context.Context, *client.Invocation) (any, error) { return "stopping", nil }, pool)
+		service.Procedure("relay", func(ctx context.Context, _ *client.Invocation) (any, error) {
+			stop()
+			time.Sleep(5 * time.Second)
+			return service.Call(ctx, "work", client.Instance("other"))
+		}, pool)
+		stopped := make(chan error, 1)
+		go func() { stopped <- service.Run(ctx) }()
+		<-service.Ready()
+		other := joinPool(t, c, 0, "other", func(context.Context, *client.Invocation) (any, error) { return "other", nil })
+		result, err := other.Call(t.Context(), "relay")
+		if err != nil || result.Args()[0] != "other" {
+			t.Errorf("%v, %v", result, err)
+		}
+		receive(t, stopped)
+	})
+}

@@ -1,4 +1,5 @@
 /** WAMP services that fail over: reconnects, leases, terms and safe repeats on top of Autobahn. */
+import type { TestClient } from './testing.js';
 
 export type Match = 'exact' | 'prefix' | 'wildcard';
 export type Policy = 'single' | 'first' | 'last' | 'roundrobin' | 'random';
@@ -138,7 +139,19 @@ export interface CallOptions {
   routingKey?: string | number;
   /** Reveals the caller's identity to the callee. */
   discloseMe?: boolean;
+  /** Names the worker of a pool that gets the call. The call reaches that worker or fails. */
+  instance?: string;
 }
+
+/** The timeout limits the whole. Each worker's transaction hash ends in a dot and its session. */
+export type CallAllOptions = Omit<CallOptions, 'instance'>;
+
+/** What has become of the call to one worker in callAll. */
+export type Outcome<T = any> = {
+  /** The worker's name. It is empty if the worker has none, and need not be unique. */
+  readonly instance: string;
+  readonly session: number;
+} & ({ readonly result: T; readonly error?: undefined } | { readonly result?: undefined; readonly error: CallError });
 
 export interface PublishOptions {
   kwargs?: Kwargs;
@@ -455,6 +468,19 @@ export class Service<out Api = any> {
  * signal, the process exits 5 s after the services have stopped. A second signal ends it at once.
  */
 export function run(services: Pick<Service, 'start' | 'stop'>[], main?: () => unknown): Promise<void>;
+
+// callAll is no method, because one more would break the fakes of Service, and subclasses that have the name.
+
+/**
+ * Calls each worker of a pool at the same time, and resolves with an Outcome for each that is registered now. It rejects with
+ * CallError only if it has called no worker, for example because there is none. It does not use an override of call.
+ */
+export function callAll<T = any>(
+  service: Service<any> | TestClient,
+  uri: string,
+  args?: readonly any[],
+  options?: CallAllOptions,
+): Promise<Outcome<T>[]>;
 
 // Without this line, the helper types would be exported too.
 export {};

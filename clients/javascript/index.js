@@ -1,4 +1,5 @@
 'use strict';
+const { callAll } = require('./lib/addressed');
 const { ApplicationError, CallError } = require('./lib/errors');
 const { run } = require('./lib/main');
 const { platform } = require('./lib/node/index');
@@ -6,4 +7,4 @@ const { Service } = require('./lib/service');
 
 const { Result } = platform;
 
-module.exports = { ApplicationError, CallError, Result, Service, run };
+module.exports = { ApplicationError, CallError, Result, Service, callAll, run };

@@ -14,6 +14,11 @@ export interface TestCallOptions extends CallOptions {
   term?: number;
 }
 
+export interface StandInOptions {
+  /** Stand-ins with different names are the workers of a pool. A call that names none goes to the latest. */
+  instance?: string;
+}
+
 export interface DeliverOptions extends Pick<PublishOptions, 'eligibleAttributes' | 'excludeAttributes'> {
   kwargs?: Kwargs;
   publisher?: Identity;
@@ -57,7 +62,7 @@ export class TestClient {
   readonly published: Published[];
 
   /** Answers the Service's calls of a procedure. Other calls reach its own handlers, or fail with no_such_procedure. */
-  standIn(uri: string, handler: Handler): void;
+  standIn(uri: string, handler: Handler, options?: StandInOptions): void;
   /** Calls a handler of the Service, or rejects with CallError. */
   call<T = any>(uri: string, args?: readonly any[], options?: TestCallOptions): Promise<T>;
   stream<T = any>(uri: string, args?: readonly any[], options?: TestCallOptions): AsyncGenerator<T, void>;

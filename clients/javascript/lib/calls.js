@@ -1,7 +1,10 @@
 // Makes calls, and repeats them where that is safe.
 'use strict';
 const { checkOptions, checkUri, encodeArguments, isDuration } = require('./checks');
-const { CANCELED, CallError, PAYLOAD_SIZE_EXCEEDED, SessionLostError, TIMEOUT, notConnected, text } = require('./errors');
+const {
+  CANCELED, CallError, FEATURE_NOT_SUPPORTED, NO_AVAILABLE_CALLEE, NO_SUCH_PROCEDURE, PAYLOAD_SIZE_EXCEEDED, SessionLostError, TIMEOUT,
+  notConnected, text,
+} = require('./errors');
 const { Flag, waitAny } = require('./flag');
 const { CALL } = require('./messages');
 const { platform } = require('./node/index');
@@ -23,10 +26,16 @@ const { REFUSALS } = require('./session');
  * @property {Connection} connection
  * @property {Deadlines} deadlines
  * @property {Counter} requests keeps the connection open
- * @property {(uri: string) => LocalSession | undefined} localSession an attempt goes to the routers unless this returns one
+ * @property {(uri: string, addressed: boolean) => LocalSession | undefined} localSession an attempt goes to the routers unless this
+ * returns one
  */
 
-const OPTIONS = ['kwargs', 'idempotent', 'timeout', 'transactionHash', 'signal', 'routingKey', 'discloseMe'];
+const OPTIONS = ['kwargs', 'idempotent', 'timeout', 'transactionHash', 'signal', 'routingKey', 'discloseMe', 'instance'];
+// The procedure that lists callees, and the key of the option with which callAll names one. See addressed.js.
+const FIND_CALLEES = 'wamp.registration.find_callees';
+const CALLEE = Symbol('callee');
+// A repeat of an addressed call would end in the same error, since a worker that returns has another session.
+const FINAL_IF_ADDRESSED = [NO_SUCH_PROCEDURE, NO_AVAILABLE_CALLEE, FEATURE_NOT_SUPPORTED];
 const DEFAULT_TIMEOUT = 10_000;
 const FIRST_BACKOFF = 20;
 const MAX_BACKOFF = 500;
@@ -44,6 +53,10 @@ class Call {
   canceled = new Flag();
   /** What a canceled call rejects with. @type {unknown} */
   reason;
+  /** Is called when the caller gives the call up. @type {((reason: unknown) => void) | undefined} */
+  onCancel;
+  /** The session of the only callee that may get the call. @type {number | undefined} */
+  callee;
 
   #payload;
   #idempotent;
@@ -61,14 +74,14 @@ class Call {
   /**
    * @param {string} uri
    * @param {readonly any[]} args
-   * @param {CallOptions} options
+   * @param {CallOptions & {[CALLEE]?: number}} options
    * @param {number | null} defaultTimeout
    * @param {Losses} losses
    */
   constructor(uri, args, options, defaultTimeout, losses) {
     checkUri(uri);
     checkOptions(options, OPTIONS);
-    const { idempotent = false, timeout = defaultTimeout, signal, routingKey, discloseMe } = options;
+    const { idempotent = false, timeout = defaultTimeout, signal, routingKey, discloseMe, instance } = options;
     if (timeout !== null && !isDuration(timeout)) {
       throw new TypeError(`timeout: ${text(timeout)} is not a positive number of milliseconds`);
     }
@@ -82,15 +95,33 @@ class Call {
     if (discloseMe !== undefined && typeof discloseMe !== 'boolean') {
       throw new TypeError(`discloseMe: ${text(discloseMe)} is not true or false`);
     }
+    if (instance !== undefined && (typeof instance !== 'string' || instance === '')) {
+      throw new TypeError(`instance: "${text(instance)}" is not the name of a worker`);
+    }
     if (options.kwargs?.rkey !== undefined) losses.inOptions(uri, '"rkey" in kwargs is sent as data; the option is routingKey');
     this.uri = uri;
     this.signal = signal;
+    this.instance = instance;
+    this.callee = options[CALLEE];
     this.#payload = encodeArguments(args, options.kwargs, losses.inValues(uri));
     this.#idempotent = idempotent;
     this.#timeout = timeout ?? Infinity;
     this.#transactionHash = options.transactionHash || randomHash();
     this.#routingKey = routingKey;
     this.#discloseMe = discloseMe;
+  }
+
+  get timeout() {
+    return this.#timeout < Infinity ? this.#timeout : null;
+  }
+
+  get #addressed() {
+    return this.callee !== undefined || this.uri === FIND_CALLEES;
+  }
+
+  /** Starts the time of the call, unless it runs already. */
+  begin() {
+    if (this.#deadline === Infinity) this.#deadline = performance.now() + this.#timeout;
   }
 
   /**
@@ -104,7 +135,7 @@ class Call {
     this.signal?.throwIfAborted();
     const onAbort = () => this.cancel(this.signal?.reason);
     this.signal?.addEventListener('abort', onAbort);
-    this.#deadline = performance.now() + this.#timeout;
+    this.begin();
     let repeatUntil = this.#deadline;
     /** @type {CallError | undefined} */
     let failure;
@@ -115,7 +146,7 @@ class Call {
     try {
       for (;;) {
         const patience = repeatUntil < Infinity ? repeatUntil - performance.now() : DEFAULT_TIMEOUT;
-        const atOnce = caller.localSession(this.uri) ?? (ending ? undefined : connection.atOnce);
+        const atOnce = caller.localSession(this.uri, this.#addressed) ?? (ending ? undefined : connection.atOnce);
         const session = atOnce ?? (await connection.wait(patience, this.canceled, ticket, ending));
         if (session && 'hold' in session && session.hold.delays(this.uri, Boolean(ending))) {
           await session.hold.wait(this.uri, this.#deadline, this.canceled);
@@ -156,6 +187,7 @@ class Call {
     if (this.canceled.isSet) return;
     this.reason = reason;
     this.canceled.set();
+    this.onCancel?.(reason);
     this.abort(reason);
   }
 
@@ -194,6 +226,7 @@ class Call {
    */
   #mayRepeat(error, marksRefusals) {
     if (this.#progressed || error.error === PAYLOAD_SIZE_EXCEEDED || error.error === TIMEOUT) return false;
+    if (this.#addressed && FINAL_IF_ADDRESSED.includes(error.error)) return false;
     if (error.notExecuted) return true;
     const perhapsRefused = REFUSALS.includes(error.error) && !marksRefusals;
     return this.#idempotent && (error instanceof SessionLostError || error.error === CANCELED || perhapsRefused);
@@ -206,6 +239,9 @@ class Call {
    */
   #attempt(session, deadlines, trace) {
     const { abilities } = session;
+    if (this.#addressed && abilities.x_addressed_calls !== true) { // it would choose a callee itself
+      throw new CallError(FEATURE_NOT_SUPPORTED, ['the router cannot call a certain worker: that needs wamp-router 0.10.0'], {}, true);
+    }
     const remaining = this.#deadline - performance.now();
     const options = {
       transaction_hash: this.#transactionHash,
@@ -213,6 +249,7 @@ class Call {
       receive_progress: this.onProgress ? true : undefined,
       rkey: this.#routingKey,
       disclose_me: this.#discloseMe,
+      x_callee: this.callee,
       _traceparent: trace?._traceparent,
       _tracestate: trace?._tracestate,
     };
@@ -255,4 +292,4 @@ function wireTimeout(milliseconds, unit) {
   return Math.max(1, Math.ceil(unit === 's' ? milliseconds / 1000 : milliseconds));
 }
 
-module.exports = { Call, DEFAULT_TIMEOUT, toValue };
+module.exports = { CALLEE, Call, DEFAULT_TIMEOUT, FIND_CALLEES, toValue };

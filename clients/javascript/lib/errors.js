@@ -7,6 +7,8 @@ const { describe } = require('./node/values');
 const CANCELED = 'wamp.error.canceled';
 const TIMEOUT = 'wamp.error.timeout';
 const UNAVAILABLE = 'wamp.error.unavailable';
+const FEATURE_NOT_SUPPORTED = 'wamp.error.feature_not_supported';
+const NO_SUCH_PROCEDURE = 'wamp.error.no_such_procedure';
 const NO_AVAILABLE_CALLEE = 'wamp.error.no_available_callee';
 const INVALID_ARGUMENT = 'wamp.error.invalid_argument';
 const INVALID_PAYLOAD = 'wamp.error.invalid_payload';
@@ -108,6 +110,7 @@ function trace(error) {
 }
 
 module.exports = {
-  CANCELED, INVALID_ARGUMENT, INVALID_PAYLOAD, NO_AVAILABLE_CALLEE, PAYLOAD_SIZE_EXCEEDED, TIMEOUT, UNAVAILABLE,
+  CANCELED, FEATURE_NOT_SUPPORTED, INVALID_ARGUMENT, INVALID_PAYLOAD, NO_AVAILABLE_CALLEE, NO_SUCH_PROCEDURE, PAYLOAD_SIZE_EXCEEDED,
+  TIMEOUT, UNAVAILABLE,
   ApplicationError, CallError, NoTokenError, PayloadError, SessionLostError, notConnected, text, trace,
 };

@@ -16,7 +16,7 @@ const { Request } = require('./session');
 /** Takes the place of Session for both sides of one call. Messages are converted as if they had passed a router. */
 class LocalSession {
   /** No error of the handler is a refusal. @type {Kwargs} */
-  abilities = { x_marks_refusals: true };
+  abilities = { x_marks_refusals: true, x_addressed_calls: true };
   /** @type {Map<number, () => void>} */
   invocations = new Map();
   backlog = 0;

@@ -1,5 +1,6 @@
 // The time from one start of a Service to its stop.
 'use strict';
+const { callInstance } = require('./addressed');
 const { Connection } = require('./connection');
 const { Deadlines } = require('./deadlines');
 const { notConnected } = require('./errors');
@@ -165,7 +166,9 @@ class Run {
   /** @param {Call} call */
   call(call) {
     if (!this.running || this.#closed.isSet) return this.#refuse();
-    return sending(call.uri, { kind: 'CLIENT', connection: this.connection }, (trace) => call.perform(this, trace));
+    return sending(call.uri, { kind: 'CLIENT', connection: this.connection }, (trace) => (
+      call.instance === undefined ? call.perform(this, trace) : callInstance(call, this, trace)
+    ));
   }
 
   /** @param {Publication} publication */
@@ -235,9 +238,10 @@ class Run {
   /**
    * Returns a session for a handler's call to a procedure that this service has unregistered, or undefined.
    * @param {string} uri
+   * @param {boolean} addressed the call names a worker, which need not be this one
    */
-  localSession(uri) {
-    if (!this.#unregistered) return undefined;
+  localSession(uri, addressed) {
+    if (!this.#unregistered || addressed) return undefined;
     const outer = scopes.getStore();
     const procedure = this.#served.procedures.get(`exact ${uri}`);
     if (!procedure || outer?.owner !== this || !outer.inProcedure) return undefined;

@@ -1,5 +1,6 @@
 // The class Service. index.d.ts documents its members.
 'use strict';
+const { OWN_CALL } = require('./addressed');
 const { refuseMisplacedAudience } = require('./audiences');
 const { Call, DEFAULT_TIMEOUT } = require('./calls');
 const { checkChoice, checkFunction, checkOptions, checkPositiveInteger, checkUri, isDuration } = require('./checks');
@@ -316,5 +317,7 @@ class Service {
 function hide(service, name, value) {
   Object.defineProperty(service, name, { value, writable: true, enumerable: true, configurable: true });
 }
+
+Object.defineProperty(Service.prototype, OWN_CALL, { value: Service.prototype.call });
 
 module.exports = { Service, replaceRun };

@@ -1,9 +1,9 @@
 // The test client. testing.d.ts documents its members.
 'use strict';
+const { OWN_CALL } = require('./addressed');
 const { ATTRIBUTE_OPTIONS, admitsAttributes, attributeIn, toAttributeOptions } = require('./audiences');
 const { Call, DEFAULT_TIMEOUT } = require('./calls');
 const { checkFunction, checkOptions, checkUri, encodeArguments } = require('./checks');
-const { CallError } = require('./errors');
 const { handleEvent } = require('./events');
 const { Flag, settled, waitAny } = require('./flag');
 const { Tenure } = require('./jobs');
@@ -16,6 +16,7 @@ const { Run } = require('./run');
 const { scopes } = require('./scope');
 const { Service, replaceRun } = require('./service');
 const { openStream } = require('./streams');
+const { chooseProcedure } = require('./testpools');
 const { sending } = require('./traces');
 
 /** @import * as api from '../testing' */
@@ -24,6 +25,7 @@ const { sending } = require('./traces');
 /** @import { Publication } from './publications' */
 /** @import { Declarations, Step } from './run' */
 /** @import { Settings } from './settings' */
+/** @import { TestCallee } from './testpools' */
 /** @typedef {{topic: string, position: string, data: string}} Delivered */
 
 const MATCHES = ['exact', 'prefix', 'wildcard'];
@@ -32,7 +34,7 @@ const MATCHES = ['exact', 'prefix', 'wildcard'];
 class TestRun extends Run {
   /** @type {api.Published[]} */
   published = [];
-  /** @type {Map<string, Procedure>} */
+  /** By URI, the latest one last. @type {Map<string, TestCallee[]>} */
   standIns = new Map();
   /** The history of all topics. A position is the number of events so far. @type {Delivered[]} */
   history = [];
@@ -65,18 +67,23 @@ class TestRun extends Run {
     this.ready.set();
   }
 
-  /** @param {string} uri */
-  ownProcedure(uri) {
-    return this.#procedures.find((procedure) => matches(procedure, uri));
+  /**
+   * Returns the Service as the callee of a URI, or nothing.
+   * @param {string} uri
+   * @returns {TestCallee[]}
+   */
+  ownCallees(uri) {
+    const procedure = this.#procedures.find((each) => matches(each, uri));
+    return procedure ? [{ instance: this.settings.instance, procedure }] : [];
   }
 
   /**
    * @param {Call} call
-   * @param {Procedure | undefined} procedure
+   * @param {(uri: string) => TestCallee[]} calleesOf
    * @param {object} details
    */
-  async invoke(call, procedure, details) {
-    if (!procedure) throw new CallError('wamp.error.no_such_procedure', [`${call.uri} has no handler and no stand-in`], {}, true);
+  async invoke(call, calleesOf, details) {
+    const procedure = chooseProcedure(call, calleesOf, this);
     const { connection, deadlines, requests } = this;
     const named = procedure.match === 'exact' ? details : { ...details, procedure: call.uri };
     const localSession = () => new LocalSession(procedure, named, connection.maxMessageSize);
@@ -90,7 +97,7 @@ class TestRun extends Run {
 
   /** @param {Call} call */
   call(call) {
-    return this.invoke(call, this.standIns.get(call.uri) ?? this.ownProcedure(call.uri), { _term: scopes.getStore()?.term ?? 1 });
+    return this.invoke(call, (uri) => this.standIns.get(uri) ?? this.ownCallees(uri), { _term: scopes.getStore()?.term ?? 1 });
   }
 
   /** @param {Publication} publication */
@@ -201,11 +208,14 @@ class TestClient {
   /**
    * @param {string} uri
    * @param {Handler} handler
+   * @param {api.StandInOptions} options
    */
-  standIn(uri, handler) {
+  standIn(uri, handler, { instance = '' } = {}) {
     checkUri(uri);
     checkFunction(handler);
-    this.#run.standIns.set(uri, new Procedure({ uri, match: 'exact', handler, options: {} }, this.#run));
+    const others = this.#run.standIns.get(uri)?.filter((callee) => callee.instance !== instance) ?? [];
+    const procedure = new Procedure({ uri, match: 'exact', handler, options: {} }, this.#run);
+    this.#run.standIns.set(uri, [...others, { instance, procedure }]);
   }
 
   /**
@@ -235,7 +245,7 @@ class TestClient {
    */
   async #invoke(call, caller, term) {
     if (this.#run.realistic) await this.#run.runSteps();
-    return this.#run.invoke(call, this.#run.ownProcedure(call.uri), { _term: term, ...disclose('caller', caller) });
+    return this.#run.invoke(call, (uri) => this.#run.ownCallees(uri), { _term: term, ...disclose('caller', caller) });
   }
 
   /**
@@ -339,5 +349,7 @@ function matches(pattern, uri) {
   const parts = uri.split('.');
   return wanted.length === parts.length && wanted.every((part, i) => part === '' || part === parts[i]);
 }
+
+Object.defineProperty(TestClient.prototype, OWN_CALL, { value: TestClient.prototype.call });
 
 module.exports = { TestClient };

@@ -11,6 +11,7 @@ except RuntimeError as error:  # txaio, the layer below Autobahn, serves one fra
 from autobahn.wamp.exception import ApplicationError
 from autobahn.wamp.types import CallResult
 
+from ._addressed import Outcome
 from ._errors import CallError
 from ._events import Event
 from ._jobs import Lease
@@ -32,6 +33,7 @@ __all__ = [
     "Incoming",
     "Invocation",
     "Lease",
+    "Outcome",
     "PublishOptions",
     "Service",
     "State",

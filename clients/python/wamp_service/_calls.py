@@ -1,6 +1,7 @@
 """Makes calls, and repeats them where that is safe."""
 
 import asyncio
+import copy
 import math
 import random
 import secrets
@@ -12,7 +13,17 @@ from autobahn.wamp.types import CallResult
 
 from . import _json, _traces
 from ._connection import Connection
-from ._errors import CANCELED, PAYLOAD_SIZE_EXCEEDED, TIMEOUT, CallError, PayloadError, SessionLostError
+from ._errors import (
+    CANCELED,
+    FEATURE_NOT_SUPPORTED,
+    NO_AVAILABLE_CALLEE,
+    NO_SUCH_PROCEDURE,
+    PAYLOAD_SIZE_EXCEEDED,
+    TIMEOUT,
+    CallError,
+    PayloadError,
+    SessionLostError,
+)
 from ._json import Message
 from ._local import LocalSession
 from ._options import CallOptions, take_options
@@ -23,6 +34,12 @@ from ._uris import check_uri
 DEFAULT_TIMEOUT = 10.0
 # The ability with which the test client names the URI of a refusal that no repeat would change.
 FINAL_REFUSAL = "final_refusal"
+# The procedure, the option and the ability of addressed calls. See _addressed.py.
+FIND_CALLEES = "wamp.registration.find_callees"
+CALLEE = "x_callee"
+ADDRESSED_CALLS = "x_addressed_calls"
+# A repeat of an addressed call would end in the same error, since a worker that returns has another session.
+_FINAL_IF_ADDRESSED = (NO_SUCH_PROCEDURE, NO_AVAILABLE_CALLEE, FEATURE_NOT_SUPPORTED)
 _FIRST_BACKOFF = 0.02
 _MAX_BACKOFF = 0.5
 # A repeat with less time than this would turn a refusal into a timeout, which says less.
@@ -55,6 +72,8 @@ class Call:
         except PayloadError as error:
             raise error.for_caller() from None
         self.uri = uri
+        self.instance: str | None = self._options.pop("instance", None)  # routers know only sessions
+        self._addressed = uri == FIND_CALLEES
         self.on_progress: Receiver | None = None  # gets each partial result
         self._idempotent = idempotent
         self._timeout = timeout
@@ -75,6 +94,27 @@ class Call:
                 options["receive_progress"] = True
             return await self._repeat(connection, local, options)
 
+    @property
+    def timeout(self) -> float | None:
+        return self._timeout
+
+    def begin(self) -> None:
+        """Starts the time of the call, unless it runs already."""
+        if self._deadline is None and self._timeout is not None:
+            self._deadline = time.monotonic() + self._timeout
+
+    def address(self, session: int) -> None:
+        """Names the only callee that may get the call."""
+        self._options = {**self._options, CALLEE: session}
+        self._addressed = True
+
+    def part_for(self, session: int) -> "Call":
+        """Returns a copy of a call that was never sent, for one callee and with a transaction hash of its own."""
+        part = copy.copy(self)
+        part.address(session)
+        part._transaction_hash = f"{self._transaction_hash}.{session}"
+        return part
+
     def abort(self, error: CallError) -> None:
         """Cancels the open attempt, and fails it with an error."""
         if self._open and not self._open[1].answer.done():
@@ -94,7 +134,7 @@ class Call:
 
         A move is no failure, and the wait in a session that hands the call back does not count.
         """
-        self._deadline = None if self._timeout is None else time.monotonic() + self._timeout
+        self.begin()
         repeat_until = self._deadline
         ticket = next(connection.tickets)
         failure = None
@@ -133,6 +173,8 @@ class Call:
     def _may_repeat(self, error: CallError, abilities: Mapping[str, Any]) -> bool:
         if self._progressed or error.error in (PAYLOAD_SIZE_EXCEEDED, TIMEOUT):
             return False
+        if self._addressed and error.error in _FINAL_IF_ADDRESSED:
+            return False
         if error.not_executed:
             return error.error != abilities.get(FINAL_REFUSAL)
         perhaps_refused = error.error in REFUSALS and not abilities.get("x_marks_refusals")
@@ -140,6 +182,9 @@ class Call:
 
     async def _attempt(self, session: Session | LocalSession, options: dict[str, Any]) -> Any:
         self._ending = None
+        if self._addressed and session.abilities.get(ADDRESSED_CALLS) is not True:  # it would choose a callee itself
+            text = "the router cannot call a certain worker: that needs wamp-router 0.10.0"
+            raise CallError(FEATURE_NOT_SUPPORTED, [text], not_executed=True)
         if self._deadline is not None:
             options["timeout"], patience = self._timeouts(self._deadline - time.monotonic(), session.abilities)
             self._timer = asyncio.get_running_loop().call_later(patience, self._time_out)

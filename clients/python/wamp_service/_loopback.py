@@ -6,9 +6,9 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from . import _json
-from ._calls import FINAL_REFUSAL
+from ._calls import ADDRESSED_CALLS, CALLEE, FINAL_REFUSAL, FIND_CALLEES
 from ._connection import Connection, OnDown, Serve
-from ._errors import CANCELED, INVALID_ARGUMENT
+from ._errors import CANCELED, INVALID_ARGUMENT, NO_AVAILABLE_CALLEE, NO_SUCH_PROCEDURE
 from ._json import Message
 from ._publications import attribute_in
 from ._session import Session
@@ -16,7 +16,6 @@ from ._settings import Settings
 from ._transport import Protocol
 
 _Key = tuple[str, str]  # a URI and its match
-_NO_SUCH_PROCEDURE = "wamp.error.no_such_procedure"
 _PRECEDENCE = ("exact", "prefix", "wildcard")
 
 
@@ -43,6 +42,15 @@ class _Stored:
         return any(not attribute_in(option) for option in self.event.options.keys() - {"retain", "exclude_me"})
 
 
+@dataclass(frozen=True)
+class _Callee:
+    """All stand-ins share a session, so the registration takes the place of the session in addressed calls."""
+
+    session: Session
+    registration: int
+    instance: str
+
+
 @dataclass
 class _Limit:
     """The concurrency of a registration. An invocation counts until its callee has answered, also if it is canceled."""
@@ -66,7 +74,7 @@ class Router:
         self.published: list[Published] = []
         self.undelivered = 0  # messages that no session has read yet
         self._ids = itertools.count(1)
-        self._callees: dict[_Key, tuple[Session, int]] = {}
+        self._callees: dict[_Key, list[_Callee]] = {}  # no list is empty; the latest callee is the last
         self._subscriptions: dict[tuple[Session, _Key], int] = {}
         self._calls: dict[int, tuple[Session, int, Session]] = {}  # caller, request and callee by invocation
         self._history: list[_Stored] = []  # a position is the number of events before it
@@ -79,10 +87,12 @@ class Router:
         """Lets a job that begins to read a little later get the events from now on, or ends that."""
         self._beginning = len(self._history) if fixed else None
 
-    def register(self, session: Session, key: _Key) -> int:
-        """Returns a new registration, which replaces an earlier one of the URI."""
-        self._callees[key] = (session, next(self._ids))
-        return self._callees[key][1]
+    def register(self, session: Session, key: _Key, instance: str) -> int:
+        """Returns a new registration. Of the earlier ones of the URI, only stand-ins with other names stay."""
+        others = [each for each in self._callees.get(key, []) if each.session is session and each.instance != instance]
+        callee = _Callee(session, next(self._ids), instance)
+        self._callees[key] = [*others, callee]
+        return callee.registration
 
     def cancel_calls_of_client(self) -> None:
         for caller, request, _ in list(self._calls.values()):
@@ -93,12 +103,15 @@ class Router:
         kind = msg[0]
         if kind == _json.REGISTER:
             key = (msg[3], msg[2].get("match", "exact"))
-            registration = next(self._ids) if key in self._callees else self.register(session, key)  # a stand-in stays
+            stand_in_stays = key in self._callees
+            registration = (
+                next(self._ids) if stand_in_stays else self.register(session, key, session._settings.instance)
+            )
             if self._realistic and msg[2].get("concurrency"):
                 self._limits[registration] = _Limit(session, msg[2]["concurrency"])
             self._send(session, _json.REGISTERED, msg[1], registration)
         elif kind == _json.UNREGISTER:
-            self._callees = {key: callee for key, callee in self._callees.items() if callee[1] != msg[2]}
+            self._callees = {key: pool for key, pool in self._callees.items() if pool[-1].registration != msg[2]}
             self._send(session, _json.UNREGISTERED, msg[1])
         elif kind == _json.SUBSCRIBE:
             self._subscribe(session, msg)
@@ -134,16 +147,41 @@ class Router:
                 limit.running.add(invocation)
                 self._send(limit.callee, *msg)
 
-    def _call(self, caller: Session, msg: Message) -> None:
-        uri = msg[3]
+    def _pool(self, uri: str) -> list[_Callee]:
+        """Returns the callees of the registration that fits a URI best."""
         matching = [key for key in self._callees if _matches(key, uri)]
         if not matching:
-            text = f"{uri} has no handler and no stand-in"
-            self._send(
-                caller, _json.ERROR, _json.CALL, msg[1], {}, _NO_SUCH_PROCEDURE, [text], {"refused_by_router": True}
-            )
+            return []
+        return self._callees[min(matching, key=lambda key: (_PRECEDENCE.index(key[1]), -len(key[0])))]
+
+    def _refuse(self, caller: Session, request: int, error: str, text: str) -> None:
+        self._send(caller, _json.ERROR, _json.CALL, request, {}, error, [text], {"refused_by_router": True})
+
+    def _find_callees(self, caller: Session, msg: Message) -> None:
+        [uri], selection = _json.arguments(msg, 4)
+        instance = selection.get("instance")
+        pool = self._pool(uri)
+        found = [{"session": c.registration, "instance": c.instance} for c in pool if instance in (None, c.instance)]
+        if found:
+            self._send(caller, _json.RESULT, msg[1], {}, [found])
+        elif pool:
+            self._refuse(caller, msg[1], NO_AVAILABLE_CALLEE, f"no callee of {uri} is the instance {instance}")
+        else:
+            self._refuse(caller, msg[1], NO_SUCH_PROCEDURE, f"{uri} has no handler and no stand-in")
+
+    def _call(self, caller: Session, msg: Message) -> None:
+        uri = msg[3]
+        if uri == FIND_CALLEES:
+            self._find_callees(caller, msg)
             return
-        callee, registration = self._callees[min(matching, key=lambda key: (_PRECEDENCE.index(key[1]), -len(key[0])))]
+        named = msg[2].pop(CALLEE, None)
+        pool = [each for each in self._pool(uri) if named in (None, each.registration)]
+        if not pool:
+            error = NO_AVAILABLE_CALLEE if named else NO_SUCH_PROCEDURE
+            self._refuse(caller, msg[1], error, f"{uri} has no handler and no stand-in")
+            return
+        callee = pool[-1].session
+        registration = pool[-1].registration
         invocation = next(self._ids)
         self._calls[invocation] = (caller, msg[1], callee)
         details = {**msg[2], **self._disclosed(caller, "caller"), "procedure": uri, "_term": self.term}
@@ -266,7 +304,12 @@ class _Protocol(Protocol):
 class _Session(Session):
     def __init__(self, router: Router, settings: Settings) -> None:
         super().__init__(settings, "the test client")
-        self.abilities = {"roles": {}, "x_marks_refusals": True, FINAL_REFUSAL: _NO_SUCH_PROCEDURE}
+        self.abilities = {
+            "roles": {},
+            "x_marks_refusals": True,
+            ADDRESSED_CALLS: True,
+            FINAL_REFUSAL: NO_SUCH_PROCEDURE,
+        }
         self.protocol = _Protocol(router, self)
         self.protocol.intercept = self._intercept
 

@@ -42,15 +42,19 @@ class CallOptions(Options):
     """Chooses the callee of a procedure whose selection is by key. It is the option rkey."""
     disclose_me: bool | None = None
     """Reveals the caller's identity to the callee."""
+    instance: str | None = None
+    """Names the worker of a pool that gets the call. The call reaches that worker or fails."""
 
     def __post_init__(self) -> None:
         if not isinstance(self.routing_key, str | int | None):
             raise TypeError(f"routing_key: {self.routing_key!r} is not a string or an integer")
         if not isinstance(self.disclose_me, bool | None):
             raise TypeError(f"disclose_me: {self.disclose_me!r} is not True or False")
+        if not isinstance(self.instance, str | None) or self.instance == "":
+            raise TypeError(f"instance: {self.instance!r} is not the name of a worker")
 
     def _to_wamp(self) -> dict[str, Any]:
-        options = {"rkey": self.routing_key, "disclose_me": self.disclose_me}
+        options = {"rkey": self.routing_key, "disclose_me": self.disclose_me, "instance": self.instance}
         return {name: value for name, value in options.items() if value is not None}
 
     @staticmethod
@@ -58,6 +62,7 @@ class CallOptions(Options):
         return _CALL_FIELDS.get(keyword)
 
 
+# instance is missing here: it is a usual name for data.
 _CALL_FIELDS = {"rkey": "routing_key", "routing_key": "routing_key", "disclose_me": "disclose_me"}
 # PublishOptions is missing here: a program may pass it to a procedure that publishes.
 _NEVER_DATA = (CallOptions, types.CallOptions, types.PublishOptions)

@@ -8,6 +8,7 @@ from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import Any
 
+from ._addressed import Outcome, call_all, call_instance
 from ._calls import Call
 from ._connection import Connect, Connection
 from ._errors import NOT_CONNECTED, UNAVAILABLE, CallError, SessionLostError
@@ -161,7 +162,14 @@ class Run:
     async def call(self, call: Call) -> Any:
         await self._check_running()
         with self._open_request():
+            if call.instance is not None:
+                return await call_instance(call, self.connection)
             return await call.perform(self.connection, self._local_session)
+
+    async def call_all(self, call: Call, convert: Callable[[Any], Any]) -> list[Outcome]:
+        await self._check_running()
+        with self._open_request():
+            return await call_all(call, self.connection, convert)
 
     async def publish(self, publication: Publication) -> None:
         await self._check_running()

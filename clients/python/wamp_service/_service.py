@@ -9,6 +9,7 @@ from typing import Any, Generic, Literal, TypeVar, cast, overload
 from autobahn.asyncio.wamp import ApplicationSession
 
 from . import _settings
+from ._addressed import Outcome
 from ._backlog import DEFAULT_LIMIT
 from ._calls import DEFAULT_TIMEOUT, Call
 from ._description import describe
@@ -147,7 +148,7 @@ class Service:
         )
         self._wamp_service = Lifecycle(self, settings, declared, instance, autostart)
         self.sync = Sync(self, self._wamp_service.block)
-        """Blocking forms of call, stream and publish."""
+        """Blocking forms of call, call_all, stream and publish."""
 
     def procedure(
         self, uri: str, *, match: Match = "exact", invoke: Policy | None = None, concurrency: int | None = None
@@ -327,6 +328,29 @@ class Service:
         call = Call(uri, args, {**(kwargs or {}), **more}, idempotent, timeout, transaction_hash)
         run = self._wamp_service.run_for_request()
         return convert(await on_loop(run.loop, run.call(call)))
+
+    async def call_all(
+        self,
+        uri: str,
+        /,
+        *args: Any,
+        idempotent: bool = False,
+        timeout: float | None = DEFAULT_TIMEOUT,
+        transaction_hash: str | None = None,
+        kwargs: Mapping[str, Any] | None = None,
+        **more: Any,
+    ) -> list[Outcome]:
+        """Calls each worker of a pool at the same time, and returns an Outcome for each that is registered now.
+
+        It raises CallError only if it has called no worker, for example because there is none. The arguments are those
+        of call, and the timeout limits the whole. Each worker's transaction hash ends in a dot and its session.
+        """
+        convert = take_converter(uri, more)
+        call = Call(uri, args, {**(kwargs or {}), **more}, idempotent, timeout, transaction_hash)
+        if call.instance is not None:
+            raise TypeError("call_all takes no instance: use call for one worker")
+        run = self._wamp_service.run_for_request()
+        return await on_loop(run.loop, run.call_all(call, convert))
 
     @overload
     def stream(

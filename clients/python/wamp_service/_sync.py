@@ -10,6 +10,7 @@ import threading
 from collections.abc import AsyncGenerator, Callable, Generator, Iterator, Mapping
 from typing import Any, Protocol, TypeVar, overload
 
+from ._addressed import Outcome
 from ._run import Run
 from ._sync_streams import Block, read_blocking
 from ._tasks import running_loop
@@ -25,13 +26,15 @@ class Requests(Protocol):
 
     async def call(self, uri: str, /, *args: Any, **options: Any) -> Any: ...
 
+    async def call_all(self, uri: str, /, *args: Any, **options: Any) -> list[Outcome]: ...
+
     def stream(self, uri: str, /, *args: Any, **options: Any) -> AsyncGenerator[Any, None]: ...
 
     async def publish(self, topic: str, /, *args: Any, **kwargs: Any) -> None: ...
 
 
 class Sync:
-    """Blocking forms of call, stream and publish.
+    """Blocking forms of call, call_all, stream and publish.
 
     The first use in a process starts the Service, unless it was started.
     """
@@ -71,6 +74,11 @@ class Sync:
     def call(self, uri: str, /, *args: Any, **options: Any) -> Any:
         """Like Service.call."""
         return self._block(self._service.call(uri, *args, **options))
+
+    def call_all(self, uri: str, /, *args: Any, **options: Any) -> list[Outcome]:
+        """Like Service.call_all."""
+        outcomes: list[Outcome] = self._block(self._service.call_all(uri, *args, **options))
+        return outcomes
 
     @overload
     def stream(

@@ -40,12 +40,14 @@ class TestClient:
         self._router.term = term
         # The token is never used. It keeps the log-in of the environment from applying.
         self._client = Service("ws://test-client", token=lambda: "")
-        self._stand_ins: list[ProcedureDeclaration] = []  # those that wait for the start
+        self._stand_ins: list[tuple[ProcedureDeclaration, str]] = []  # those that wait for the start, with their names
         self._failures: list[BaseException] = []
         self._lease: Lease | None = None
         self._jobs: list[asyncio.Task[None]] = []
         self.call = self._client.call
         """Calls a procedure, like Service.call."""
+        self.call_all = self._client.call_all
+        """Calls the service, or else the stand-ins of a procedure, like Service.call_all."""
         self.stream = self._client.stream
         """Reads a stream, like Service.stream."""
         self.published: list[Published] = self._router.published
@@ -64,10 +66,13 @@ class TestClient:
         """Sets who makes the following calls and events."""
         self._router.identity = {"authid": authid, "authrole": authrole, "attributes": dict(attributes)}
 
-    def stand_in(self, uri: str, handler: Callable[..., Any], *, match: Match = "exact") -> None:
-        """Answers the service's calls of a procedure with a handler. Without one, such a call fails at once."""
+    def stand_in(self, uri: str, handler: Callable[..., Any], *, match: Match = "exact", instance: str = "") -> None:
+        """Answers the service's calls of a procedure with a handler. Without one, such a call fails at once.
+
+        Stand-ins with different instance names are the workers of a pool. A call that names none goes to the latest.
+        """
         check_uri(uri, match)
-        self._stand_ins.append(ProcedureDeclaration(uri, match, handler, {}))
+        self._stand_ins.append((ProcedureDeclaration(uri, match, handler, {}), instance))
         self._register_stand_ins()
 
     async def deliver(self, topic: str, /, *args: Any, **kwargs: Any) -> None:
@@ -147,8 +152,8 @@ class TestClient:
     def _register_stand_ins(self) -> None:
         session = self._router.client
         while session and self._stand_ins:
-            declaration = self._stand_ins.pop(0)
-            registration = self._router.register(session, (declaration.uri, declaration.match))
+            declaration, instance = self._stand_ins.pop(0)
+            registration = self._router.register(session, (declaration.uri, declaration.match), instance)
             Procedure(declaration, self._client._wamp_service.run.runtime).attach(session, registration)
 
     async def _run_job(self, job: Callable[[Lease], Any], lease: Lease, threads: Threads) -> None:

@@ -1,0 +1,106 @@
+// Calls of one worker and of all workers.
+'use strict';
+const assert = require('node:assert/strict');
+const { getEventListeners } = require('node:events');
+const { test } = require('node:test');
+const { setTimeout: sleep } = require('node:timers/promises');
+const { ApplicationError, Service, callAll } = require('..');
+const { TestClient } = require('../testing');
+const { CALL, CANCEL, ERROR, RESULT, setUp } = require('./router');
+
+const FIND = 'wamp.registration.find_callees';
+const ABLE = { x_addressed_calls: true };
+const WORKERS = [{ session: 11, instance: 'a' }, { session: 12, instance: '' }];
+const timeout = 600_000;
+
+test('an instance becomes a session, and a refusal is final', async (t) => {
+  const { service, join } = await setUp(t);
+  const peer = await join(ABLE);
+  const call = service.call('com.p', [], { instance: 'a', idempotent: true, timeout });
+  const find = await peer.expect(CALL, FIND);
+  assert.deepEqual(find.slice(4), [['com.p'], { instance: 'a' }]);
+  peer.send(RESULT, find[1], {}, [WORKERS.slice(0, 1)]);
+  const [, request, options] = await peer.expect(CALL, 'com.p');
+  assert.equal(options.x_callee, 11);
+  peer.send(ERROR, CALL, request, {}, 'wamp.error.no_available_callee', [], { refused_by_router: true });
+  await assert.rejects(call, { error: 'wamp.error.no_available_callee', notExecuted: true });
+});
+
+test('an older router gets no addressed call, also after a reconnect', async (t) => {
+  const { service, join, welcome } = await setUp(t);
+  const peer = await join(ABLE);
+  const error = 'wamp.error.feature_not_supported';
+  const call = assert.rejects(service.call('com.p', [], { instance: 'a', idempotent: true, timeout }), { error, notExecuted: false });
+  await peer.answer(FIND, WORKERS.slice(0, 1));
+  await peer.expect(CALL, 'com.p');
+  peer.socket.terminate();
+  const older = await welcome();
+  await call;
+  await assert.rejects(service.call('com.p', [], { instance: 'a' }), { error, notExecuted: true });
+  await assert.rejects(callAll(service, 'com.p'), { error, notExecuted: true });
+  assert.deepEqual(older.inbox, []);
+});
+
+test('parts have their own hashes, and end together', async (t) => {
+  const { service, join } = await setUp(t);
+  const peer = await join(ABLE);
+  const controller = new AbortController();
+  const call = callAll(service, 'com.p', [], { transactionHash: 'h', timeout, signal: controller.signal });
+  await sleep(50);
+  await peer.answer(FIND, WORKERS);
+  const parts = [await peer.expect(CALL, 'com.p'), await peer.expect(CALL, 'com.p')];
+  assert.deepEqual(parts.map(([, , options]) => [options.x_callee, options.transaction_hash]), [[11, 'h.11'], [12, 'h.12']]);
+  assert.ok(parts[0][2].timeout < timeout - 40, 'the time of the list counts');
+  assert.equal(getEventListeners(controller.signal, 'abort').length, 1);
+  controller.abort();
+  await assert.rejects(call, { name: 'AbortError' });
+  for (const [, request] of parts) assert.equal((await peer.expect(CANCEL))[1], request);
+});
+
+test('leaving a stream cancels the search for its instance', async (t) => {
+  const { service, join } = await setUp(t);
+  const peer = await join(ABLE);
+  const stream = service.stream('com.p', [], { instance: 'a' });
+  const first = stream.next();
+  const [, request] = await peer.expect(CALL, FIND);
+  await stream.return();
+  assert.equal((await first).done, true);
+  assert.equal((await peer.expect(CANCEL))[1], request);
+});
+
+test('bad instances are refused', async (t) => {
+  const { service } = await setUp(t);
+  for (const instance of ['', 3, null]) await assert.rejects(service.call('com.p', [], { instance }), TypeError);
+  await assert.rejects(callAll(service, 'com.p', [], { instance: 'a' }), TypeError);
+  await assert.rejects(callAll({ call: async () => [] }, 'com.p'), TypeError);
+});
+
+test('an override of call cannot drop the address of a part', async (t) => {
+  const { service, join } = await setUp(t);
+  const peer = await join(ABLE);
+  const plain = service.call.bind(service);
+  service.call = (uri, args) => plain(uri, args);
+  const call = callAll(service, 'com.p');
+  await peer.answer(FIND, WORKERS.slice(0, 1));
+  const [, request, options] = await peer.expect(CALL, 'com.p');
+  assert.equal(options.x_callee, 11);
+  peer.send(RESULT, request, {}, [5]);
+  assert.deepEqual(await call, [{ instance: 'a', session: 11, result: 5 }]);
+});
+
+test('under test, the service is a pool of one, and stand-ins have names', async (t) => {
+  const service = new Service({ instance: 'own' });
+  service.procedure('com.own', () => 1);
+  const client = new TestClient(service);
+  t.after(() => client.close());
+  assert.deepEqual(await callAll(client, 'com.own'), [{ instance: 'own', session: 1, result: 1 }]);
+  assert.equal(await client.call('com.own', [], { instance: 'own' }), 1);
+  client.standIn('com.pool', () => 'replaced', { instance: 'a' });
+  client.standIn('com.pool', () => 'A', { instance: 'a' });
+  client.standIn('com.pool', () => Promise.reject(new ApplicationError('com.broken')), { instance: 'b' });
+  const outcomes = await callAll(service, 'com.pool');
+  assert.deepEqual(outcomes.map((o) => [o.instance, o.result, o.error?.error]), [['a', 'A', undefined], ['b', undefined, 'com.broken']]);
+  assert.equal(await service.call('com.pool', [], { instance: 'a' }), 'A');
+  await assert.rejects(client.call('com.own', [], { instance: 'a' }), { error: 'wamp.error.no_available_callee', notExecuted: true });
+  await assert.rejects(callAll(service, 'com.nobody'), { error: 'wamp.error.no_such_procedure', notExecuted: true });
+});

@@ -32,6 +32,7 @@ type command struct {
 	Kwargs     map[string]any `json:"kwargs"`
 	Idempotent bool           `json:"idempotent"`
 	Timeout    float64        `json:"timeout"` // seconds
+	Instance   string         `json:"instance,omitempty"`
 }
 
 // callOf returns a call whose timeout does not run out before the test's patience.

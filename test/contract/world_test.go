@@ -66,6 +66,7 @@ spec:
     permissions:
     - {uri: com., match: prefix, allow: [call, register, publish, subscribe]}
     - {uri: wamp.registration.switchover, allow: [call]}
+    - {uri: wamp.registration.find_callees, allow: [call]}
   %s
 `
 

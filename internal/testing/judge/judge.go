@@ -41,6 +41,8 @@ func (j *Judge) Invoked(c *Call, r *Registration, now time.Duration) *Invocation
 	inv.noteOrder()
 	inv.noteKey()
 	switch {
+	case c.Addressee != nil && (r.Callee != c.Addressee || len(inv.earlier) > 0):
+		j.failf("P5", "addressed", "an addressed call was delivered to another callee, or again: %v", c)
 	case r.Unregistered:
 		j.failf("P1", "unregistered", "a callee got an invocation after UNREGISTERED: %v", c)
 	case r.Callee.Ended != 0:

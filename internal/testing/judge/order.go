@@ -5,12 +5,17 @@ type destination struct {
 	callee       *Session
 	registration *Registration
 	key          string
+	addressed    bool
 }
 
 // noteOrder records which later calls of the caller have arrived before this one.
 func (inv *Invocation) noteOrder() {
 	c := inv.Call
-	inv.overtakenInQueue = c.arrive(destination{registration: inv.Registration, key: c.Key})
+	queue := destination{registration: inv.Registration, key: c.Key}
+	if c.Addressee != nil { // the address takes the place of the key
+		queue = destination{registration: inv.Registration, addressed: true}
+	}
+	inv.overtakenInQueue = c.arrive(queue)
 	inv.overtakenAtCallee = c.arrive(destination{callee: inv.Registration.Callee})
 }
 
@@ -41,5 +46,5 @@ func (j *Judge) CheckOrder(inv *Invocation) {
 
 // sentAgain reports whether a callee had declined the call, or it may have been lost and sent again.
 func (j *Judge) sentAgain(inv *Invocation) bool {
-	return inv.followsDecline() || inv.Call.Procedure.Idempotent && applies(j.CallLost, inv.Call)
+	return inv.followsDecline() || inv.Call.Addressee == nil && inv.Call.Procedure.Idempotent && applies(j.CallLost, inv.Call)
 }

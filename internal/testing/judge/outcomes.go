@@ -16,7 +16,7 @@ func (j *Judge) CheckOutcome(c *Call) {
 			j.failf("P5", "unanswered", "the call has no answer: %v", c)
 		}
 	case c.wasAnswered(c.Outcome):
-	case c.Outcome == NoSuchProcedure:
+	case c.Outcome == NoSuchProcedure && c.Addressee == nil:
 		j.CheckProcedureFound(c)
 	case !j.hasCause(c):
 		j.failf(promiseAgainst(c.Outcome), c.Outcome, "the answer has no cause: %v", c)
@@ -45,14 +45,24 @@ func (j *Judge) hasCause(c *Call) bool {
 		// After CANCEL with mode kill, the caller gets the answer of a callee that declines.
 		return applies(j.Refused, c) || c.CancelMode == "kill" && c.WasDeclined()
 	case NoAvailableCallee:
-		return j.declinedByAll(c) || applies(j.NoRoute, c)
+		return j.declinedByAll(c) || j.lackedAddressee(c) || applies(j.NoRoute, c)
 	}
 	return false
 }
 
+// lackedAddressee reports whether the callee of an addressed call has declined it, or was not there for all of its life.
+func (j *Judge) lackedAddressee(c *Call) bool {
+	if c.Addressee == nil {
+		return false
+	}
+	return c.WasDeclined() || !slices.ContainsFunc(c.Procedure.Registrations, func(r *Registration) bool {
+		return r.Callee == c.Addressee && j.reaches(c, r, c.Life.Widen(j.Transit))
+	})
+}
+
 // mustResend reports whether a call that was lost had to go to another callee.
 func (j *Judge) mustResend(c *Call) bool {
-	if !c.Procedure.Idempotent || c.Pieces > 0 || c.Results > 0 {
+	if !c.Procedure.Idempotent || c.Addressee != nil || c.Pieces > 0 || c.Results > 0 {
 		return false
 	}
 	return !applies(j.GivenUp, c) && !j.declinedByAll(c) && !j.lackedCallee(c, resendWait)

@@ -96,6 +96,8 @@ type Call struct {
 	Caller    *Session
 	Procedure *Procedure
 	Key       string
+	// Addressee is the only callee that may get the call, or nil.
+	Addressee *Session
 	// Timeout is the shorter of the caller's timeout and the declared one, or 0.
 	Timeout time.Duration
 	// Pieces is the number of further pieces of a progressive call.

@@ -21,7 +21,7 @@ func (j *Judge) CheckPolicy(inv *Invocation) {
 func (inv *Invocation) noteKey() {
 	c := inv.Call
 	p := c.Procedure
-	if !p.ByKey || c.Key == "" || len(inv.earlier) > 0 {
+	if !p.ByKey || c.Key == "" || c.Addressee != nil || len(inv.earlier) > 0 {
 		return
 	}
 	if p.homes == nil {

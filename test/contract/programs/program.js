@@ -4,9 +4,9 @@ const { once } = require('node:events');
 const { existsSync, readFileSync, writeFileSync } = require('node:fs');
 const { createInterface } = require('node:readline');
 const { setTimeout: sleep } = require('node:timers/promises');
-const { ApplicationError, CallError, Service, run } = require('wamp-service');
+const { ApplicationError, CallError, Service, callAll, run } = require('wamp-service');
 
-/** @import { Handler, Invocation, Job } from 'wamp-service' */
+/** @import { Handler, Invocation, Job, Outcome } from 'wamp-service' */
 
 /**
  * @param {string} event
@@ -45,6 +45,10 @@ function addProcedures(service) {
     service.procedure('com.search.find', makeCharge(service));
   }
   if (process.env.UNLISTED === '1') service.procedure('com.unlisted.charge', makeCharge(service));
+  if (process.env.POOL === '1') {
+    service.procedure('com.pool.work', makeCharge(service));
+    return;
+  }
   service.procedure('com.billing.charge', makeCharge(service));
   service.procedure('com.billing.relay', ([uri], _, { signal }) => service.call(uri, [], { signal, timeout: null }));
   service.procedure('com.billing.stall', async ([uri], _, { signal }) => {
@@ -141,17 +145,23 @@ async function serve() {
   await running;
 }
 
+/** @param {Outcome} outcome */
+function describeOutcome({ instance, result, error }) {
+  return { instance, result, error: error?.error, not_executed: error?.notExecuted };
+}
+
 /**
  * @param {Service} service
  * @param {Record<string, any>} command
  */
-async function obey(service, { do: action, id, uri, args, kwargs, idempotent, timeout }) {
+async function obey(service, { do: action, id, uri, args, kwargs, idempotent, timeout, instance }) {
   const options = { kwargs, idempotent, timeout: 1000 * timeout };
   let result = null;
   try {
-    if (action === 'call') result = await service.call(uri, args, options);
+    if (action === 'call') result = await service.call(uri, args, { ...options, instance });
+    else if (action === 'all') result = (await callAll(service, uri, args, options)).map(describeOutcome);
     else if (action === 'publish') await service.publish(uri, args);
-    else for await (const item of service.stream(uri, args, options)) emit('progress', { id, result: item });
+    else for await (const item of service.stream(uri, args, { ...options, instance })) emit('progress', { id, result: item });
     emit('answer', { id, result });
   } catch (error) {
     if (!(error instanceof CallError)) throw error;

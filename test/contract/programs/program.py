@@ -10,7 +10,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 from pathlib import Path
 from typing import Any
 
-from wamp_service import ApplicationError, CallError, Lease, PublishOptions, Service, run
+from wamp_service import ApplicationError, CallError, CallOptions, Lease, Outcome, PublishOptions, Service, run
 
 printing = threading.Lock()
 
@@ -43,6 +43,9 @@ def add_procedures(service: Service) -> None:
         add_charge(service, "com.search.find")
     if os.environ.get("UNLISTED") == "1":
         add_charge(service, "com.unlisted.charge")
+    if os.environ.get("POOL") == "1":
+        add_charge(service, "com.pool.work")
+        return
     add_charge(service, "com.billing.charge")
 
     @service.procedure("com.billing.relay")
@@ -158,14 +161,24 @@ def serve() -> None:
     run(*services, main=main)
 
 
+def describe_outcome(outcome: Outcome) -> dict[str, Any]:
+    if outcome.error:
+        return {"instance": outcome.instance, "error": outcome.error.error, "not_executed": outcome.error.not_executed}
+    return {"instance": outcome.instance, "result": outcome.result}
+
+
 async def obey(service: Service, command: dict[str, Any]) -> None:
     uri = command["uri"]
     args = command["args"]
     options: dict[str, Any] = {name: command.get(name) for name in ("kwargs", "idempotent", "timeout")}
+    if "instance" in command:
+        options["options"] = CallOptions(instance=command["instance"])
     result = None
     try:
         if command["do"] == "call":
             result = await service.call(uri, *args, **options)
+        elif command["do"] == "all":
+            result = [describe_outcome(outcome) for outcome in await service.call_all(uri, *args, **options)]
         elif command["do"] == "publish":
             await service.publish(uri, *args)
         else:

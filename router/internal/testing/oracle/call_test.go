@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -24,7 +25,8 @@ type call struct {
 	record      *judge.Call
 	id          int
 	from        *session
-	life        span // from CALL to its answer
+	named       *session // the callee that it names, or nil
+	life        span     // from CALL to its answer
 	canceled    time.Duration
 	outcome     string
 	message     string
@@ -49,6 +51,9 @@ func (c *call) String() string {
 	text := fmt.Sprintf("call %d of %v to %s, sent %v", c.id, c.from, c.procedure.uri, c.life.from)
 	if c.key != "" {
 		text += ", key " + c.key
+	}
+	if c.named != nil {
+		text += fmt.Sprint(", for ", c.named)
 	}
 	if c.pieces > 0 || c.stream > 0 {
 		text += ", progressive"
@@ -82,8 +87,17 @@ func (s *session) call(j *job, then func()) {
 	if j.deadline() != forever {
 		c.record.Timeout = j.deadline()
 	}
+	options := j.options()
+	if j.addressee != nil {
+		c.named = s.addresseeOf(j)
+		if c.named == nil {
+			return
+		}
+		c.record.Addressee = &c.named.record
+		options[addressed.Option] = uint64(c.named.id)
+	}
 	r.calls, r.lastEvent = append(r.calls, c), r.now()
-	m := &wamp.Message{Type: wamp.Call, URI: j.uri(), Dict: s.dict(j.options()), Payload: s.payload(uint64(c.id), 0, j.size)}
+	m := &wamp.Message{Type: wamp.Call, URI: j.uri(), Dict: s.dict(options), Payload: s.payload(uint64(c.id), 0, j.size)}
 	s.ask(m, func(m *wamp.Message, args []any) {
 		if c.receive(m, args); c.outcome != "" && then != nil {
 			then()

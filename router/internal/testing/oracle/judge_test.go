@@ -50,6 +50,7 @@ func (r *run) newJudge() *judge.Judge {
 			return callee.left || callee.expired || r.broken(callOf(inv.Call).life)
 		},
 		Refused:    func(c *judge.Call) bool { return r.sentAway(callOf(c)) },
+		NoRoute:    func(c *judge.Call) bool { return r.addresseeLeaves(callOf(c)) },
 		Redirected: func(inv *judge.Invocation, later *judge.Call) bool { return r.crossed(callOf(inv.Call), callOf(later)) },
 		OrderGivenUp: func(inv *judge.Invocation) bool {
 			return r.during(span{inv.Call.Life.From, inv.Life.From}, pause, split)
@@ -123,7 +124,7 @@ func (r *run) checkRotation(p *procedure) {
 	}
 	for _, c := range r.calls {
 		switch {
-		case c.procedure != p:
+		case c.procedure != p, c.named != nil: // an addressed call takes no turn
 		case len(c.invocations) == 0 || c.size > 10_000 || c.declines > 0:
 			return // it may have used a turn, or passed over a full connection
 		case c.key == "":

@@ -90,13 +90,14 @@ func holding(lock sync.Locker, f func()) {
 const mixedAttempts = 3
 
 // untimedRules are decided by the messages of one connection alone, so no delay can break them.
-var untimedRules = []string{"answers", "closed", "concurrency", "details", "pieces", "result", "unregistered"}
+var untimedRules = []string{"addressed", "answers", "closed", "concurrency", "details", "pieces", "result", "unregistered"}
 
 // runMixed runs one seed, and reports whether it has to run again. Most rules rely on bounds of time: the judge allows
 // transit for a few trips, and routers give up on one that is silent for half a second. Their findings prove nothing if
 // a process was seen to wait for a large part of transit. They fail the test all the same unless mayRepeat is set.
 func runMixed(t *testing.T, seed uint64, mayRepeat bool) (repeat bool) {
 	p := generate(seed)
+	p.addAddressed()
 	p.raiseMemory()
 	releases := mixtures[seed/2%uint64(len(mixtures))]
 	var faults []fault

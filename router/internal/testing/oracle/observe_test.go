@@ -40,6 +40,10 @@ func (r *run) checkIdleCallees() {
 	checked := map[*procedure]bool{}
 	for _, c := range r.calls {
 		p, lately := c.procedure, span{r.now() - 2*slack, r.now()}
+		if c.waiting() && c.named != nil {
+			r.checkIdleAddressee(c, lately)
+			continue
+		}
 		if !c.waiting() || checked[p] || c.from.floods {
 			continue
 		}

@@ -26,6 +26,7 @@ func TestOneReplicaIsTheOracle(t *testing.T) {
 			t.Parallel()
 			p := generate(seed)
 			p.addQueues()
+			p.addAddressed()
 			one, three := execute(t, p, 1, nil), execute(t, p, 3, nil)
 			three.compare(one)
 			if found := one.report("one") + three.report("three") + execute(t, p, 3, p.faults).report("faults"); found != "" {
@@ -99,6 +100,9 @@ func (r *run) arrivals(jobs map[*job]bool) map[string][]int {
 	for _, inv := range r.invocations {
 		if c := inv.call; jobs[c.job] {
 			path := fmt.Sprintf("p%d to %s %s at p%d", c.from.number, c.procedure.uri, c.key, inv.callee.number)
+			if c.named != nil {
+				path += ", addressed"
+			}
 			arrived[path] = append(arrived[path], c.number)
 		}
 	}

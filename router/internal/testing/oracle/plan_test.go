@@ -82,6 +82,7 @@ type job struct {
 	timeout   time.Duration
 	cancel    time.Duration // after the CALL; 0 is never
 	mode      string
+	addressee *program // nil unless the call names its callee
 
 	work   time.Duration
 	stream int  // size of the progressive results during the work; 0 is none

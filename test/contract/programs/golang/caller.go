@@ -21,6 +21,7 @@ type command struct {
 	Kwargs     map[string]json.RawMessage
 	Idempotent bool
 	Timeout    float64 // seconds
+	Instance   client.Instance
 }
 
 func caller() *client.Service {
@@ -54,11 +55,28 @@ func (c *command) answer(service *client.Service) {
 		emit("answer", fields{"id": c.ID, "result": result})
 		return
 	}
-	text := err.Error()
+	emit("answer", withError(fields{"id": c.ID}, err))
+}
+
+func withError(f fields, err error) fields {
+	f["error"] = err.Error()
 	if answer, ok := errors.AsType[*client.Error](err); ok {
-		text = answer.URI
+		f["error"] = answer.URI
 	}
-	emit("answer", fields{"id": c.ID, "error": text, "not_executed": errors.Is(err, client.ErrNotExecuted)})
+	f["not_executed"] = errors.Is(err, client.ErrNotExecuted)
+	return f
+}
+
+func callAll(service *client.Service, uri string, args []any) (described []fields, err error) {
+	outcomes, err := service.CallAll(context.Background(), uri, args...)
+	for _, o := range outcomes {
+		if o.Err != nil {
+			described = append(described, withError(fields{"instance": o.Instance}, o.Err))
+		} else {
+			described = append(described, fields{"instance": o.Instance, "result": first(o.Result)})
+		}
+	}
+	return described, err
 }
 
 func (c *command) run(service *client.Service) (any, error) {
@@ -74,6 +92,12 @@ func (c *command) run(service *client.Service) (any, error) {
 		kwargs[name] = value
 	}
 	args = append(args, kwargs, client.CallOptions{Idempotent: c.Idempotent, Timeout: time.Duration(c.Timeout * float64(time.Second))})
+	if c.Do == "all" {
+		return callAll(service, c.URI, args)
+	}
+	if c.Instance != "" {
+		args = append(args, c.Instance)
+	}
 	if c.Do == "stream" {
 		args = append(args, client.Progress(func(part *client.Result) { emit("progress", fields{"id": c.ID, "result": first(part)}) }))
 	}

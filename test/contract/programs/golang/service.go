@@ -20,6 +20,10 @@ func billing() *client.Service {
 	if os.Getenv("UNLISTED") == "1" {
 		service.Procedure("com.unlisted.charge", timed(service, wait))
 	}
+	if os.Getenv("POOL") == "1" {
+		service.Procedure("com.pool.work", timed(service, wait))
+		return service
+	}
 	service.Procedure("com.billing.charge", timed(service, wait))
 	service.Procedure("com.billing.relay", client.Func(func(ctx context.Context, _ *client.Invocation, uri string) (any, error) {
 		result, err := service.Call(ctx, uri)

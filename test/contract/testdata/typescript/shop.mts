@@ -1,5 +1,5 @@
 // Compiles only if the declarations are exact: each @ts-expect-error needs its error. It then runs against a router.
-import { CallError, Service, run, type EventHandler, type Handler } from 'wamp-service';
+import { CallError, Service, callAll, run, type EventHandler, type Handler } from 'wamp-service';
 import { TestClient } from 'wamp-service/testing';
 import { z } from 'zod';
 
@@ -134,4 +134,23 @@ export async function streamsAndTenants(typed: Service<Api>, numbers: AsyncItera
   await typed.publish('com.orders', [], { eligibleAttributes: { tenant: ['acme'] } });
   // @ts-expect-error: the values are strings
   await typed.publish('com.orders', [], { excludeAttributes: { tenant: [42] } });
+}
+
+export async function pools(typed: Service<Api>, client: TestClient) {
+  const version: string = await typed.call('com.typed.version', [], { instance: 'worker-3' });
+  for (const outcome of await callAll<string>(typed, 'com.typed.version')) {
+    if (outcome.error) return outcome.error.notExecuted;
+    if (outcome.result.length > version.length) return outcome.instance;
+  }
+  // @ts-expect-error: callAll names no instance
+  await callAll(typed, 'com.typed.version', [], { instance: 'worker-3' });
+  client.standIn('com.typed.version', () => version, { instance: 'worker-3' });
+  return callAll(client, 'com.typed.version');
+}
+
+// A program may have a method of this name already.
+export class Broadcasting extends Service {
+  callAll(uris: string[]) {
+    return uris.map((uri) => this.call(uri));
+  }
 }

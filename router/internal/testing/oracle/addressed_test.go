@@ -1,0 +1,78 @@
+package oracle
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// maxCopies bounds the addressed calls that join the workloads of a plan.
+const maxCopies = 40
+
+// addAddressed adds calls that name their callee. Some are copies of calls of the plan. Others go to a procedure of their
+// own, between ordinary calls whose rotation has to stay exact.
+func (p *plan) addAddressed() {
+	g := &generator{plan: p, rng: rand.New(rand.NewPCG(p.seed, 3))}
+	copies := 0
+	for _, i := range g.rng.Perm(len(p.jobs)) {
+		j := *p.jobs[i]
+		if j.caller == nil || j.caller.floods || !j.procedure.shared() || !g.oneIn(3) || copies == maxCopies {
+			continue
+		}
+		j.number = len(p.jobs)
+		j.nested = nil
+		j.addressee = pick(g, j.procedure.callees...)
+		p.jobs = append(p.jobs, &j)
+		copies++
+	}
+
+	workers := []*program{g.program(), g.program(), g.program()}
+	pool := &procedure{uri: "app.addressed", invoke: "roundrobin", callees: workers, idempotent: g.oneIn(2)}
+	p.procedures = append(p.procedures, pool)
+	for _, worker := range workers {
+		worker.offers = []offer{{procedure: pool}}
+	}
+	for range 40 {
+		j := g.job(pick(g, workers...), pool, g.between(0, 2000*ms), pick(g, 0, 20*ms))
+		j.addressee = pick(g, nil, nil, workers[0], pick(g, workers...))
+	}
+}
+
+// addresseeOf returns the session that a call of a job names: the latest one of its program, which may have ended. It
+// returns nil if the call cannot be made.
+func (s *session) addresseeOf(j *job) *session {
+	if s.previous { // its router would ignore the option
+		return nil
+	}
+	for _, other := range slices.Backward(s.run.sessions) {
+		if other.program == j.addressee {
+			return other
+		}
+	}
+	return nil
+}
+
+// addresseeLeaves reports whether the callee of an addressed call may have taken no calls although it was registered.
+func (r *run) addresseeLeaves(c *call) bool {
+	return c.named != nil && (r.draining(c.named, c.life) || r.broken(c.life))
+}
+
+// checkIdleAddressee checks that an addressed call does not wait while its callee has room.
+func (r *run) checkIdleAddressee(c *call, lately span) {
+	if c.life.from > lately.from || r.delayed(lately, c.from, c.named) || r.draining(c.named, lately) || r.draining(c.from, lately) {
+		return
+	}
+	var left time.Duration
+	for _, reg := range r.registrations[c.procedure] {
+		if reg.callee != c.named {
+			continue
+		}
+		left = reg.life.to
+		if left == forever && reg.roomSince <= lately.from {
+			r.failf("idle", "at %v %v has had room since %v for %v", r.now(), reg.callee, reg.roomSince, c)
+		}
+	}
+	if left < lately.from && !c.named.unconfirmed[c.procedure] {
+		r.failf("idle", "at %v a call waits for %v, which is no callee: %v", r.now(), c.named, c)
+	}
+}

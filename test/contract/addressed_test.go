@@ -1,0 +1,215 @@
+package contract
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// work is the procedure of a program with POOL=1. It has the arguments of charge.
+const work = "com.pool.work"
+
+// poolDocument has all that would send an ordinary call to another worker, or make it wait for one.
+const poolDocument = `---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: pool}
+spec:
+  clusterRef: {name: contract}
+  realm: realm1
+  invoke: roundrobin
+  hold: 5m
+  idempotent: true
+  instanceConcurrency: 4
+  procedures: [{uri: com.pool., match: prefix}]
+  traffic: [{instances: drained, percent: 0}]
+`
+
+func (w *world) worker(name string) *process {
+	w.t.Helper()
+	return w.service(name, "POOL=1")
+}
+
+func (c command) at(instance string) command {
+	c.Instance = instance
+	return c
+}
+
+// outcome is an entry in the result of the command all.
+type outcome struct {
+	Instance    string
+	Result      receipt
+	Error       string
+	NotExecuted bool `json:"not_executed"`
+}
+
+func outcomesOf(t *testing.T, answer event) (outcomes []outcome) {
+	t.Helper()
+	if answer.Error != "" {
+		t.Fatalf("call %s failed: %s", answer.ID, answer.Error)
+	}
+	must(t, json.Unmarshal(answer.Result, &outcomes))
+	return outcomes
+}
+
+func expectRefusal(t *testing.T, answer event, uri string) {
+	t.Helper()
+	if answer.Error != uri || !answer.NotExecuted {
+		t.Errorf("got %+v, want %s and not executed", answer, uri)
+	}
+}
+
+// A call that names an instance reaches that one or fails.
+func oneWorker(t *testing.T, w *world) {
+	w.start(setup{documents: poolDocument})
+	one := w.worker("one")
+	two := w.worker("two")
+	caller := w.caller()
+	for i := range 4 {
+		id := fmt.Sprint("named-", i)
+		caller.begin(callOf(id, work, id, 0).at("two"))
+		if got := caller.receipt(id).Instance; got != "two" {
+			t.Errorf("%s has answered", got)
+		}
+	}
+	caller.begin(callOf("stream", work, "stream", 0).at("two").as("stream"))
+	two.first("executed", "stream")
+	expectRefusal(t, caller.do(callOf("absent", work, "absent", 0).at("three")), wamp.ErrNoAvailableCallee)
+
+	caller.begin(callOf("lost", work, "lost", forever).at("two").idempotent())
+	two.first("executed", "lost")
+	two.kill()
+	if answer := caller.first("answer", "lost"); answer.Error == "" || answer.NotExecuted {
+		t.Errorf("the lost call has the answer %+v", answer)
+	}
+	twin := w.worker("one")
+	expectRefusal(t, caller.do(callOf("twice", work, "twice", 0).at("one")), wamp.ErrInvalidArgument)
+	if executed := slices.Concat(one.all("executed", ""), twin.all("executed", "")); len(executed) > 0 {
+		t.Errorf("other workers have executed %+v", executed)
+	}
+
+	w.service("active")
+	expectRefusal(t, caller.do(callOf("no-pool", charge, "no-pool", 0).at("active")), wamp.ErrInvalidArgument)
+}
+
+// A call of all workers has an entry for each, also for one that is drained, freezes or leaves.
+func allWorkers(t *testing.T, w *world) {
+	w.start(setup{documents: poolDocument})
+	caller := w.caller()
+	expectRefusal(t, caller.do(callOf("none", work, "none", 0).as("all")), wamp.ErrNoSuchProcedure)
+	one := w.worker("one")
+	two := w.worker("two")
+	w.worker("drained")
+	drained := outcome{Instance: "drained", Error: wamp.ErrNoAvailableCallee, NotExecuted: true}
+
+	got := outcomesOf(t, caller.do(callOf("all", work, "all", 0).as("all")))
+	want := []outcome{{Instance: "one", Result: receipt{Instance: "one"}}, {Instance: "two", Result: receipt{Instance: "two"}}, drained}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+	if hash := one.first("executed", "all").Hash; hash == "" || hash == two.first("executed", "all").Hash {
+		t.Errorf("both workers have the transaction hash %q", hash)
+	}
+
+	two.signal(syscall.SIGSTOP)
+	for attempt := 1; ; attempt++ { // a slow machine may miss the timeout with the list, or with the worker that runs
+		id := fmt.Sprint("frozen-", attempt)
+		answer := caller.do(callOf(id, work, id, 0).as("all").within(time.Duration(attempt) * time.Second))
+		if answer.Error == wamp.ErrTimeout || outcomesOf(t, answer)[0].Error == wamp.ErrTimeout {
+			continue
+		}
+		got = outcomesOf(t, answer)
+		if len(got) != 3 || got[0] != want[0] || got[1].Error == "" || got[2] != drained {
+			t.Errorf("with a frozen worker: %+v", got)
+		}
+		break
+	}
+	two.signal(syscall.SIGCONT)
+
+	caller.begin(callOf("lost", work, "lost", forever).as("all"))
+	for _, worker := range []*process{one, two} {
+		worker.first("executed", "lost")
+		worker.kill()
+	}
+	got = outcomesOf(t, caller.first("answer", "lost"))
+	want = []outcome{{Instance: "one", Error: wamp.ErrCanceled}, {Instance: "two", Error: wamp.ErrCanceled}, drained}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+// Through a rollout of the routers and one of the workers, each entry agrees with what its worker has executed.
+func allWorkersInRollouts(t *testing.T, w *world) {
+	w.start(setup{routers: 3, documents: poolDocument})
+	var workers []*process
+	for i := range 3 {
+		workers = append(workers, w.worker(fmt.Sprint("old-", i)))
+	}
+	l := load{caller: w.caller(), next: func(id string, number int) command { return callOf(id, work, id, number%30).as("all") }}
+	for i := range w.routers {
+		l.flows()
+		l.during("the router to stop", func() error { return w.routers[i].Terminate(patience) })
+		w.startRouter(i)
+		l.during("the router to be ready", func() error { return w.awaitReady(i) })
+	}
+	for i, old := range workers[:3] {
+		next := w.launch("service", fmt.Sprint("new-", i), "POOL=1")
+		workers = append(workers, next)
+		l.until("the new worker to get a call", func() bool { return len(next.all("executed", "")) > 0 })
+		old.signal(syscall.SIGTERM)
+		l.until("the old worker to exit", func() bool { return !old.running() })
+	}
+	l.flows()
+	l.caller.nth(l.begun, "answer", "")
+	verifyOutcomes(t, l.caller, workers)
+	if last := outcomesOf(t, l.caller.do(callOf("last", work, "last", 0).as("all"))); len(last) != 3 {
+		t.Errorf("after the rollouts: %+v", last)
+	}
+}
+
+// verifyOutcomes checks that each result was executed once, and that each execution has a result or an error that allows it.
+func verifyOutcomes(t *testing.T, caller *process, workers []*process) {
+	type part struct{ id, instance string }
+	type counts struct{ executed, answered, unknown int }
+	parts := map[part]*counts{}
+	of := func(id, instance string) *counts {
+		if parts[part{id, instance}] == nil {
+			parts[part{id, instance}] = &counts{}
+		}
+		return parts[part{id, instance}]
+	}
+	for _, worker := range workers {
+		for _, e := range worker.all("executed", "") {
+			of(e.ID, worker.name).executed++
+		}
+	}
+	summary := map[string]int{}
+	for _, answer := range caller.all("answer", "") {
+		if answer.Error == wamp.ErrNoSuchProcedure && answer.NotExecuted { // all workers were between two sessions
+			summary["no worker"]++
+			continue
+		}
+		for _, o := range outcomesOf(t, answer) {
+			summary[fmt.Sprintf("error %q, not executed %t", o.Error, o.NotExecuted)]++
+			switch {
+			case o.Error == "" && o.Result.Instance != o.Instance:
+				t.Errorf("call %s: %s has answered for %s", answer.ID, o.Result.Instance, o.Instance)
+			case o.Error == "":
+				of(answer.ID, o.Instance).answered++
+			case !o.NotExecuted:
+				of(answer.ID, o.Instance).unknown++
+			}
+		}
+	}
+	for p, c := range parts {
+		if c.executed > 1 || c.executed < c.answered || c.executed > c.answered+c.unknown {
+			t.Errorf("call %s at %s: %+v", p.id, p.instance, *c)
+		}
+	}
+	t.Log(summary)
+}

@@ -1,0 +1,50 @@
+package cluster
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/founding"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/peer"
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/wire"
+	"github.com/wamp-operator/wamp-operator/router/cluster/member"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
+)
+
+// The answer to a link check must not overtake the announcement of a larger size.
+func TestGrownRouterAnswersLinkChecksAfterAConfirmedHeartbeat(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		net := memnet.New(3)
+		holder, _ := startSpeaking(t, net, 1, member.Versions{})
+		voter, _ := startSpeaking(t, net, 2, member.Versions{})
+		holder.SetQuorum(2)
+		voter.SetQuorum(2)
+		time.Sleep(founding.JoinWait)
+		to := holder.table.Member(voter.self.Hash)
+		answers := func() bool {
+			sent := registry.MonotonicNanos(time.Now())
+			peer.Send(to, nil, wire.Fence{Number: isLinkCheck | uint64(sent)})
+			time.Sleep(time.Second)
+			return to.LastLinkCheck.Load() == sent
+		}
+		if !answers() {
+			t.Error("a link check is not answered")
+		}
+		voter.SetQuorum(3)
+		if answers() {
+			t.Error("a link check is answered right after the size has grown")
+		}
+		if !answers() {
+			t.Error("a link check is not answered a second after the size has grown")
+		}
+		for _, n := range []*Node{holder, voter} {
+			if err := n.Close(); err != nil {
+				t.Error(err)
+			}
+		}
+		time.Sleep(time.Minute)
+	})
+}

@@ -280,6 +280,20 @@ func TestRouterThatWasLastSeenWaitingMayLackTheCount(t *testing.T) {
 	}
 }
 
+// The pods of lost nodes never end, so they outlast the scaling to zero.
+func TestScalingToZeroAndBackWithTwoLostRouters(t *testing.T) {
+	for _, lost := range [][]int{{3, 4}, {2, 4}, {0, 1}} {
+		m := newModel(5)
+		lose(lost...)(m)
+		for _, m.desired = range []int{0, 5} {
+			m.settle()
+		}
+		if len(m.reachable()) != 3 || m.minority() != "" {
+			t.Errorf("with %v lost, %v run after the steps %v. %s", lost, m.reachable(), m.steps, m.minority())
+		}
+	}
+}
+
 // Three routers are scaled to zero and back, while the last one is still stopping.
 func TestPodThatStillStopsIsCountedBeforeASecondOneStarts(t *testing.T) {
 	stopping := Pod{Number: 2, Scheduled: true, Runs: true, Stopping: true, Current: true}

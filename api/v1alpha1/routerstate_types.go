@@ -41,7 +41,7 @@ type RouterReplicaState struct {
 	// half of the replicas; it refuses registrations and rotations of the cluster.
 	Minority bool `json:"minority,omitempty"`
 	// Surplus describes, with partitionPolicy Majority, that routers run for which spec.replicas has no room. It is empty
-	// otherwise, and also for the one numbered router that a step of scaling adds or removes.
+	// otherwise, and also for the one numbered router that a step of scaling adds or removes, while all others run.
 	Surplus string `json:"surplus,omitempty"`
 	// Keys are fingerprints of the keys of gossip and links that it accepts, the one it uses first:
 	// the first 16 hexadecimal digits of their SHA-256. Empty when these are in the clear.

@@ -1,6 +1,8 @@
 import asyncio
 from unittest import mock
 
+from autobahn.exception import Disconnected
+
 from wamp_service._session import Session
 from wamp_service._transport import Protocol
 
@@ -45,3 +47,13 @@ class ConnectionTest(RouterTest):
                 self.assertEqual((await peer.expect(YIELD))[3], ["é" + "x" * (size - envelope)])
                 texts = [call for call in send_frame.call_args_list if call.kwargs["opcode"] == 1]
                 self.assertEqual(len(texts), 1 if size < 128 else 0, size)
+
+    def test_large_message_is_refused_while_the_websocket_closes(self) -> None:
+        protocol = Protocol.__new__(Protocol)
+        protocol.state = Protocol.STATE_CLOSING
+        with (
+            mock.patch("wamp_service._transport._NATIVE_MASKER", False),
+            mock.patch.object(Protocol, "isOpen", return_value=True),
+            self.assertRaises(Disconnected),
+        ):
+            protocol.sendMessage(b"x" * 1000)

@@ -71,7 +71,7 @@ class Protocol(WampWebSocketClientProtocol):
         super().send(msg)
 
     def sendMessage(self, payload: bytes, isBinary: bool = False) -> None:
-        if _NATIVE_MASKER or len(payload) < _LARGE or isBinary or not self.isOpen():
+        if _NATIVE_MASKER or len(payload) < _LARGE or isBinary or self.state != self.STATE_OPEN:
             super().sendMessage(payload, isBinary)
         else:
             self.sendData(_text_frame(payload))

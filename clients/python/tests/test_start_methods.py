@@ -123,6 +123,25 @@ class StartMethodsTest(RouterTest):
         ended = await start_python(INTERRUPTS_A_TASK % (task, self.address))
         self.assertEqual(ended.stdout, "run was interrupted\n", ended.stderr)
 
+    async def test_own_handler_of_sigterm_interrupts_run_at_once(self) -> None:
+        task = "signal.signal(signal.SIGTERM, signal.default_int_handler); signal.raise_signal(signal.SIGTERM)"
+        ended = await start_python(INTERRUPTS_A_TASK % (task, self.address))
+        self.assertEqual(ended.stdout, "run was interrupted\n", ended.stderr)
+
+    async def test_callback_of_the_loop_interrupts_run_at_once(self) -> None:
+        task = "asyncio.get_running_loop().call_soon(signal.default_int_handler, 2, None); await asyncio.sleep(0)"
+        ended = await start_python(INTERRUPTS_A_TASK % (task, self.address))
+        self.assertEqual(ended.stdout, "run was interrupted\n", ended.stderr)
+
+    async def test_run_uses_a_replaced_asyncio_run(self) -> None:
+        program = (
+            "import asyncio, wamp_service\n"
+            "asyncio.run = lambda main: print('replaced', main.close())\n"
+            f"wamp_service.Service('{self.address}').run()"
+        )
+        ended = await start_python(program)
+        self.assertEqual(ended.stdout, "replaced None\n", ended.stderr)
+
     async def test_keyboard_interrupt_without_a_signal_still_ends_run(self) -> None:
         ended = await start_python(INTERRUPTS_A_TASK % ("raise KeyboardInterrupt", self.address))
         self.assertIn("run was interrupted", ended.stdout, ended.stderr)

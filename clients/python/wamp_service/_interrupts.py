@@ -7,6 +7,8 @@ enter it again. The task that has failed stays failed.
 """
 
 import asyncio
+import inspect
+import traceback
 from collections.abc import Callable, Coroutine
 from typing import Any
 
@@ -14,8 +16,9 @@ from ._tasks import running_loop
 
 
 def run_resuming(main: Coroutine[Any, Any, None], resumes: Callable[[KeyboardInterrupt], bool]) -> None:
-    """Does what asyncio.run does, but goes on after each KeyboardInterrupt for which resumes returns true."""
-    if running_loop():  # asyncio.run refuses that, unless a library such as nest_asyncio has replaced it
+    """Does what asyncio.run does, but goes on after a task's KeyboardInterrupt if resumes returns true."""
+    # A library such as nest_asyncio replaces asyncio.run, and the program then relies on that library's loop.
+    if running_loop() or asyncio.run is not asyncio.runners.run:
         asyncio.run(main)
         return
     loop = asyncio.new_event_loop()
@@ -26,10 +29,16 @@ def run_resuming(main: Coroutine[Any, Any, None], resumes: Callable[[KeyboardInt
             try:
                 loop.run_until_complete(task)
             except KeyboardInterrupt as interrupt:
-                if task.done() or not resumes(interrupt):
+                if task.done() or not _has_ended_a_task(interrupt) or not resumes(interrupt):
                     raise
     finally:
         _close(loop)
+
+
+def _has_ended_a_task(interrupt: KeyboardInterrupt) -> bool:
+    """Reports false for an error of a plain callback, such as one from add_signal_handler."""
+    frames = traceback.walk_tb(interrupt.__traceback__)
+    return any(frame.f_code.co_flags & inspect.CO_COROUTINE for frame, _ in frames)
 
 
 def _close(loop: asyncio.AbstractEventLoop) -> None:

@@ -36,7 +36,7 @@ class _Signals:
     def __init__(self) -> None:
         self.stop = asyncio.Event()
         self._received = False
-        # What SIGINT does while the program has no handler of its own. None of these raises KeyboardInterrupt.
+        # What the signals do while the program has no handler of its own. None of these raises KeyboardInterrupt.
         self._own_handlers: list[Any] = []
         self._interrupt: KeyboardInterrupt | None = None  # the first one that has ended a task
 
@@ -62,11 +62,11 @@ class _Signals:
             _prepare_for_forks(original)
 
     def on_interrupt(self, interrupt: KeyboardInterrupt) -> bool:
-        """Begins a stop, unless the program handles SIGINT itself, and reports whether it did.
+        """Begins a stop, unless the program handles a signal itself, and reports whether it did.
 
         A child's error can arrive before the event loop has seen the signal, so this does not ask for one.
         """
-        if signal.getsignal(signal.SIGINT) not in self._own_handlers:
+        if any(signal.getsignal(number) not in self._own_handlers for number in (signal.SIGINT, signal.SIGTERM)):
             return False
         self._interrupt = self._interrupt or interrupt
         self.stop.set()

@@ -18,7 +18,7 @@ const mostGrowth = 15
 
 // BenchmarkCallAll measures the CPU time of three router processes for one call to all workers of a pool with a concurrency of 1:
 //
-//	go test ./router/internal/testing/conformance/calls -run '^$' -bench CallAll -benchtime 100x
+//	go test ./router/internal/testing/conformance/calls -run '^$' -bench CallAll -benchtime 50x
 //
 // In a busy pool, each worker has an ordinary call and as many wait when the calls to all arrive. The time then includes the
 // answers to those.

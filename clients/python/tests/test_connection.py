@@ -2,7 +2,6 @@ import asyncio
 from unittest import mock
 
 from autobahn.exception import Disconnected
-
 from wamp_service._session import Session
 from wamp_service._transport import Protocol
 

@@ -44,15 +44,15 @@ func (m *Meta) findCallees(a *arguments) (result, error) {
 // parseFind returns the arguments of addressed.FindProcedure. instance is empty if it is not given.
 func parseFind(a *arguments) (uri, instance string, err error) {
 	for name := range a.dict.All() { // a mistyped "instance" would list all callees
-		if name != "procedure" && name != addressed.InstanceKey {
+		if name != addressed.ProcedureKey && name != addressed.InstanceKey {
 			return "", "", a.invalid(fmt.Sprintf("%.40q", name), "is unknown: use procedure or instance")
 		}
 	}
-	uri, _, err = a.str(0, "procedure", true)
+	uri, _, err = a.str(0, addressed.ProcedureKey, true)
 	if err != nil {
 		return "", "", err
 	}
-	if err := a.checkURI("procedure", uri, wamp.Exact); err != nil {
+	if err := a.checkURI(addressed.ProcedureKey, uri, wamp.Exact); err != nil {
 		return "", "", err
 	}
 	instance, given, err := a.str(1, addressed.InstanceKey, false)

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
@@ -18,7 +19,7 @@ import (
 type accessState struct {
 	cache    access.Cache
 	lastRole atomic.Pointer[roleIn]
-	// prefetched is the answer for the message that is handled next, or nil. It is used once.
+	// prefetched has the answers for the message that is handled next, or is nil. Each is used once.
 	prefetched *reply
 	// lastAnswer is the authorizer's part in the last decision, or nil.
 	lastAnswer *access.Answer
@@ -28,24 +29,46 @@ type accessState struct {
 type reply struct {
 	question *access.Question
 	answer   *access.Answer
+	// next is the reply to questions.second of the same message, or nil.
+	next *reply
 }
+
+// questions are what an authorizer has to answer before a message can be handled. Each may be nil.
+type questions struct {
+	// own is about the URI of the message.
+	own *access.Question
+	// second is about the further URI for which a CALL needs a permission; see secondURI.
+	second *access.Question
+}
+
+func (q questions) empty() bool { return q.own == nil && q.second == nil }
 
 // Decide returns what the session may do by the current rules, and the authorizer's answer if one was
 // needed. It waits for that answer. Only for the goroutine that reads the connection.
 func (s *Session) Decide(r access.Request, options wamp.Dict) (access.Decision, *access.Answer) {
 	d := access.Decide(s.Role(), r, nil)
-	early := s.prefetched
-	s.prefetched, s.lastAnswer = nil, nil
+	early := s.takePrefetched(r)
+	s.lastAnswer = nil
 	if d.Ask == nil {
 		return d, nil
 	}
-	if early != nil && early.question.By == *d.Ask && early.question.Request == r && !s.cache.Dropped(early.answer) {
+	if early != nil && early.question.By == *d.Ask && !s.cache.Dropped(early.answer) {
 		s.lastAnswer = early.answer
 	} else if s.lastAnswer = s.cached(*d.Ask, r); s.lastAnswer == nil {
 		s.Via().BeforeWait()
 		s.lastAnswer = s.answerTo(*d.Ask, r, options)
 	}
 	return access.Decide(s.Role(), r, s.lastAnswer), s.lastAnswer // the rules may have changed meanwhile
+}
+
+// takePrefetched returns the next prefetched reply if it is about a request, or nil.
+func (s *Session) takePrefetched(r access.Request) *reply {
+	early := s.prefetched
+	if early == nil || early.question.Request != r {
+		return nil
+	}
+	s.prefetched = early.next
+	return early
 }
 
 // LastAnswer returns the authorizer's part in the last decision, or nil. Only for the goroutine that reads the
@@ -95,12 +118,12 @@ func (s *Session) answerTo(by auth.Authorizer, r access.Request, options wamp.Di
 	return s.ask(access.NewQuestion(by, r, options)).answer
 }
 
-// question returns what an authorizer has to answer before a message can be handled, or nil. Only for
+// questionsFor returns what an authorizer has to answer before a message can be handled. Only for
 // the goroutine that reads the connection.
-func (s *Session) question(m *wamp.Message) *access.Question {
+func (s *Session) questionsFor(m *wamp.Message) questions {
 	role := s.Role()
 	if !role.HasAuthorizer() || s.Authorize != nil || s.cfg.Authorizers == nil {
-		return nil
+		return questions{}
 	}
 	r := access.Request{Action: requestActions[m.Type], URI: m.URI}
 	var err error
@@ -109,19 +132,64 @@ func (s *Session) question(m *wamp.Message) *access.Question {
 		r.Match, err = wamp.ParseMatch(name)
 	}
 	if r.Action == 0 || err != nil || s.CheckURI(r.URI, r.Match) != nil || m.Type == wamp.Call && contract.IsLeaseProcedure(m.URI) {
-		return nil
+		return questions{}
 	}
 	if m.Type == wamp.Call && (move.IsProcedure(m.URI) || m.URI == contract.RenewTokenProcedure) {
-		return nil
+		return questions{}
 	}
-	if by := access.Decide(role, r, nil).Ask; by != nil && s.cached(*by, r) == nil {
-		return access.NewQuestion(*by, r, m.Dict)
+	own, refused := s.questionAbout(role, r, m.Dict)
+	q := questions{own: own}
+	if refused || m.Type != wamp.Call {
+		return q
 	}
-	return nil
+	uri := secondURI(m)
+	if uri != "" && s.CheckURI(uri, wamp.Exact) == nil {
+		q.second, _ = s.questionAbout(role, access.Request{Action: auth.Call, URI: uri}, m.Dict)
+	}
+	return q
+}
+
+// questionAbout returns the question about a request. If permissions or a cached answer decide, it returns nil, and
+// reports whether they refuse the request.
+func (s *Session) questionAbout(role *auth.Role, r access.Request, options wamp.Dict) (_ *access.Question, refused bool) {
+	d := access.Decide(role, r, nil)
+	if d.Ask == nil {
+		return nil, d.Refuses(r.Action)
+	}
+	answer := s.cached(*d.Ask, r)
+	if answer == nil {
+		return access.NewQuestion(*d.Ask, r, options), false
+	}
+	return nil, d.With(answer).Refuses(r.Action)
+}
+
+// secondURI returns the URI that a caller must be allowed to call besides that of its CALL, or "". Both steps of an
+// addressed call need the permissions for the called procedure and for addressed.FindProcedure.
+func secondURI(call *wamp.Message) string {
+	if call.URI == addressed.FindProcedure {
+		return addressed.ProcedureIn(call.Payload)
+	}
+	if _, names := call.Dict.Get(addressed.Option); names {
+		return addressed.FindProcedure
+	}
+	return ""
 }
 
 var requestActions = map[wamp.MessageType]auth.Action{
 	wamp.Call: auth.Call, wamp.Register: auth.Register, wamp.Publish: auth.Publish, wamp.Subscribe: auth.Subscribe,
+}
+
+// askInTurn waits for the answers to questions that are not empty. It leaves the second out if the answer to the first
+// refuses the message. It may be called from any goroutine.
+func (s *Session) askInTurn(q questions) *reply {
+	if q.own == nil {
+		return s.ask(q.second)
+	}
+	own := s.ask(q.own)
+	if q.second != nil && !access.Decide(s.Role(), q.own.Request, own.answer).Refuses(auth.Call) {
+		own.next = s.ask(q.second)
+	}
+	return own
 }
 
 // ask waits for the answer to a question. It may be called from any goroutine.
@@ -142,7 +210,7 @@ func (s *Session) ask(q *access.Question) *reply {
 	answer := s.cache.Fill(q, func() *access.Answer {
 		return s.cfg.Authorizers.Ask(s.ctx, access.Asker{ID: s.ID, Details: about, Gone: s.PeerClosed}, q)
 	})
-	return &reply{q, answer}
+	return &reply{question: q, answer: answer}
 }
 
 // Role returns the session's role in the current rules, or nil. It may be called from any goroutine.

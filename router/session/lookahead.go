@@ -24,7 +24,7 @@ type subject struct {
 	uri     string
 }
 
-// inquiry is a call of an authorizer.
+// inquiry asks an authorizer the questions of one request, one after the other.
 type inquiry struct{ reply atomic.Pointer[reply] }
 
 func (i *inquiry) answered() bool { return i.reply.Load() != nil }
@@ -52,8 +52,8 @@ func (s *Session) inquire(r *request) bool {
 	if first != nil && !first.answered() {
 		return false
 	}
-	question := s.question(&r.Message)
-	if question == nil {
+	open := s.questionsFor(&r.Message)
+	if open.empty() {
 		return true
 	}
 	if s.inquiries.Load() >= maxInquiries {
@@ -62,7 +62,7 @@ func (s *Session) inquire(r *request) bool {
 	r.inquiry = &inquiry{}
 	s.inquiries.Add(1)
 	go func(i *inquiry) {
-		i.reply.Store(s.ask(question))
+		i.reply.Store(s.askInTurn(open))
 		s.inquiries.Add(-1)
 		s.Wake()
 	}(r.inquiry)

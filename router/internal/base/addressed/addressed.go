@@ -19,6 +19,8 @@ const (
 	Option = "x_callee"
 	// FindProcedure lists the callees of a called URI. The permission to call it is also the permission to use Option.
 	FindProcedure = "wamp.registration.find_callees"
+	// ProcedureKey is the name of the first argument of FindProcedure, the called URI.
+	ProcedureKey = "procedure"
 	// InstanceKey is the keyword argument of FindProcedure that asks for the one callee with this name.
 	InstanceKey = "instance"
 )
@@ -28,4 +30,16 @@ type Callee struct {
 	Session wamp.ID `json:"session"`
 	// Instance is empty if the callee has no name.
 	Instance string `json:"instance"`
+}
+
+// ProcedureIn returns the called URI among the arguments of FindProcedure, or "" if they have none.
+func ProcedureIn(p wamp.Payload) string {
+	if args, ok := (wamp.Value{Format: p.Format, Raw: p.Args}).Walk(); ok {
+		if first, ok := args.Next(); ok {
+			uri, _ := first.Str()
+			return uri
+		}
+	}
+	uri, _ := wamp.Dict{Format: p.Format, Raw: p.Kwargs}.Str(ProcedureKey)
+	return uri
 }

@@ -27,10 +27,9 @@ type callGrants struct {
 	pruneAt int
 }
 
-// keepGrant remembers the answer by which an authorizer has allowed a call, if one did.
-func (cl *callerSide) keepGrant(c *call, uri string) {
+// keepGrant remembers the answer by which an authorizer has allowed a call. The answer is nil if none did.
+func (cl *callerSide) keepGrant(c *call, uri string, answer *access.Answer) {
 	const fewGrants = 16
-	answer := cl.session.LastAnswer()
 	if answer == nil {
 		return
 	}

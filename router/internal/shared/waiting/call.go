@@ -160,10 +160,10 @@ type Class struct {
 	Declined string
 	// Lost reports that the call was lost with a callee, which prolongs its hold.
 	Lost bool
-	// Group is the group of spec.traffic that gets the call.
-	Group int
 	// Addressed reports that the call names its callee. It has no hold, so it must not stay behind a call that uses one.
 	Addressed bool
+	// Group is the group of spec.traffic that gets the call.
+	Group int
 }
 
 // class returns the class of the call, which selects its lane.

@@ -2,10 +2,9 @@
 //
 // The router lists the workers, and each then gets a call that names its session. docs/wamp.md has the protocol.
 'use strict';
-const { CALLEE, Call, DEFAULT_TIMEOUT, FIND_CALLEES } = require('./calls');
-const { checkUri } = require('./checks');
-const { CallError, text } = require('./errors');
-const { randomHash } = require('./node/values');
+const { Call, DEFAULT_TIMEOUT, FIND_CALLEES } = require('./calls');
+const { CallError } = require('./errors');
+const { byteLength } = require('./node/values');
 
 /** @import { CallAllOptions, Outcome } from '..' */
 /** @import { Caller } from './calls' */
@@ -13,8 +12,10 @@ const { randomHash } = require('./node/values');
 /** @import { Losses } from './warnings' */
 /** @typedef {{instance: string, session: number}} Callee */
 
-// The key of the method call of Service and TestClient as the package defines it. An override might drop the option CALLEE.
-const OWN_CALL = Symbol('call');
+// The key of the method of Service and TestClient that implements callAll. A name could be that of a method of a subclass.
+const CALL_ALL = Symbol('callAll');
+// Routers drop a transaction hash of more than 256 bytes, and each part adds a dot and a session of up to 16 digits.
+const MAX_HASH_OF_ALL = 256 - 17;
 
 /**
  * Performs a call that has an instance.
@@ -46,25 +47,48 @@ async function callInstance(call, caller, trace) {
  * @returns {Promise<Outcome[]>}
  */
 async function callAll(service, uri, args = [], options = {}) {
-  if (!service?.[OWN_CALL]) throw new TypeError('callAll takes a Service or a TestClient as its first argument');
-  checkUri(uri);
-  if ('instance' in options) throw new TypeError('callAll takes no instance: use call for one worker');
-  const { signal, timeout = DEFAULT_TIMEOUT } = options;
-  const hash = options.transactionHash || randomHash();
-  if (typeof hash !== 'string') throw new TypeError(`transactionHash: ${text(hash)} is not a string`);
-  const began = performance.now();
-  const callees = await listed(service[OWN_CALL](FIND_CALLEES, [uri], { idempotent: true, signal, timeout }));
+  if (!service?.[CALL_ALL]) throw new TypeError('callAll takes a Service or a TestClient as its first argument');
+  return service[CALL_ALL](uri, args, options);
+}
+
+/**
+ * Checks and encodes the arguments of callAll.
+ * @param {string} uri
+ * @param {readonly any[]} args
+ * @param {CallAllOptions} options
+ * @param {Losses} losses
+ */
+function newCallOfAll(uri, args, options, losses) {
+  const call = new Call(uri, args, options, DEFAULT_TIMEOUT, losses);
+  if (call.instance !== undefined) throw new TypeError('callAll takes no instance: use call for one worker');
+  const size = byteLength(options.transactionHash ?? '');
+  if (size > MAX_HASH_OF_ALL) {
+    const limit = `callAll takes at most ${MAX_HASH_OF_ALL}, because it appends each worker's session`;
+    throw new TypeError(`transactionHash has ${size} bytes: ${limit}`);
+  }
+  return call;
+}
+
+/**
+ * Lists the workers of a call, and performs a copy of the call for each.
+ * @param {Call} call
+ * @param {Losses} losses
+ * @param {(call: Call) => Promise<any>} perform
+ * @returns {Promise<Outcome[]>}
+ */
+async function callEach(call, losses, perform) {
+  const { signal } = call;
+  call.begin();
+  const callees = await listed(perform(new Call(FIND_CALLEES, [call.uri], { idempotent: true, signal }, call.timeout, losses)));
   signal?.throwIfAborted();
-  const left = timeout === null ? null : Math.max(1, Math.round(timeout - (performance.now() - began)));
-  // Each part has a signal of its own, because Node.js warns of a signal with many listeners.
-  const parts = callees.map((callee) => ({ ...callee, controller: new AbortController() }));
-  const onAbort = () => parts.forEach(({ controller }) => controller.abort(signal?.reason));
+  const parts = callees.map((callee) => ({ ...callee, part: call.partFor(callee.session, losses) }));
+  // One listener cancels all parts, because Node.js warns of a signal with many listeners.
+  const onAbort = () => parts.forEach(({ part }) => part.cancel(signal?.reason));
   signal?.addEventListener('abort', onAbort);
   try {
-    return await Promise.all(parts.map(async ({ instance, session, controller }) => {
-      const own = { [CALLEE]: session, signal: controller.signal, timeout: left, transactionHash: `${hash}.${session}` };
+    return await Promise.all(parts.map(async ({ instance, session, part }) => {
       try {
-        return { instance, session, result: await service[OWN_CALL](uri, args, { ...options, ...own }) };
+        return { instance, session, result: await perform(part) };
       } catch (error) {
         if (signal?.aborted || !(error instanceof CallError)) throw error;
         return { instance, session, error };
@@ -89,4 +113,4 @@ async function listed(answer) {
   }
 }
 
-module.exports = { OWN_CALL, callAll, callInstance };
+module.exports = { CALL_ALL, callAll, callEach, callInstance, newCallOfAll };

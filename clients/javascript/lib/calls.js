@@ -31,9 +31,8 @@ const { REFUSALS } = require('./session');
  */
 
 const OPTIONS = ['kwargs', 'idempotent', 'timeout', 'transactionHash', 'signal', 'routingKey', 'discloseMe', 'instance'];
-// The procedure that lists callees, and the key of the option with which callAll names one. See addressed.js.
+// The procedure that lists callees. See addressed.js.
 const FIND_CALLEES = 'wamp.registration.find_callees';
-const CALLEE = Symbol('callee');
 // A repeat of an addressed call would end in the same error, since a worker that returns has another session.
 const FINAL_IF_ADDRESSED = [NO_SUCH_PROCEDURE, NO_AVAILABLE_CALLEE, FEATURE_NOT_SUPPORTED];
 const DEFAULT_TIMEOUT = 10_000;
@@ -74,7 +73,7 @@ class Call {
   /**
    * @param {string} uri
    * @param {readonly any[]} args
-   * @param {CallOptions & {[CALLEE]?: number}} options
+   * @param {CallOptions} options
    * @param {number | null} defaultTimeout
    * @param {Losses} losses
    */
@@ -102,7 +101,6 @@ class Call {
     this.uri = uri;
     this.signal = signal;
     this.instance = instance;
-    this.callee = options[CALLEE];
     this.#payload = encodeArguments(args, options.kwargs, losses.inValues(uri));
     this.#idempotent = idempotent;
     this.#timeout = timeout ?? Infinity;
@@ -122,6 +120,25 @@ class Call {
   /** Starts the time of the call, unless it runs already. */
   begin() {
     if (this.#deadline === Infinity) this.#deadline = performance.now() + this.#timeout;
+  }
+
+  /**
+   * Returns a copy of a call that was never sent, for one callee, with a transaction hash of its own and without the signal.
+   * @param {number} session
+   * @param {Losses} losses
+   */
+  partFor(session, losses) {
+    const options = {
+      idempotent: this.#idempotent,
+      transactionHash: `${this.#transactionHash}.${session}`,
+      routingKey: this.#routingKey,
+      discloseMe: this.#discloseMe,
+    };
+    const part = new Call(this.uri, [], options, this.timeout, losses);
+    part.callee = session;
+    part.#payload = this.#payload;
+    part.#deadline = this.#deadline;
+    return part;
   }
 
   /**
@@ -292,4 +309,4 @@ function wireTimeout(milliseconds, unit) {
   return Math.max(1, Math.ceil(unit === 's' ? milliseconds / 1000 : milliseconds));
 }
 
-module.exports = { CALLEE, Call, DEFAULT_TIMEOUT, FIND_CALLEES, toValue };
+module.exports = { Call, DEFAULT_TIMEOUT, FIND_CALLEES, toValue };

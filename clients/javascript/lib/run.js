@@ -1,6 +1,6 @@
 // The time from one start of a Service to its stop.
 'use strict';
-const { callInstance } = require('./addressed');
+const { callEach, callInstance } = require('./addressed');
 const { Connection } = require('./connection');
 const { Deadlines } = require('./deadlines');
 const { notConnected } = require('./errors');
@@ -166,6 +166,25 @@ class Run {
   /** @param {Call} call */
   call(call) {
     if (!this.running || this.#closed.isSet) return this.#refuse();
+    return this.#perform(call);
+  }
+
+  /**
+   * Calls each worker. The list and the parts are one open request, so a stopping service finishes them all.
+   * @param {Call} call
+   */
+  async callAll(call) {
+    if (!this.running || this.#closed.isSet) await this.#refuse();
+    this.requests.add();
+    try {
+      return await callEach(call, this.losses, (each) => this.#perform(each));
+    } finally {
+      this.requests.done();
+    }
+  }
+
+  /** @param {Call} call */
+  #perform(call) {
     return sending(call.uri, { kind: 'CLIENT', connection: this.connection }, (trace) => (
       call.instance === undefined ? call.perform(this, trace) : callInstance(call, this, trace)
     ));

@@ -1,6 +1,6 @@
 // The class Service. index.d.ts documents its members.
 'use strict';
-const { OWN_CALL } = require('./addressed');
+const { CALL_ALL, newCallOfAll } = require('./addressed');
 const { refuseMisplacedAudience } = require('./audiences');
 const { Call, DEFAULT_TIMEOUT } = require('./calls');
 const { checkChoice, checkFunction, checkOptions, checkPositiveInteger, checkUri, isDuration } = require('./checks');
@@ -231,6 +231,15 @@ class Service {
   /**
    * @param {string} uri
    * @param {readonly any[]} args
+   * @param {api.CallAllOptions} options
+   */
+  [CALL_ALL](uri, args, options) {
+    return this.#run.current.callAll(newCallOfAll(uri, args, options, this.#settings.losses));
+  }
+
+  /**
+   * @param {string} uri
+   * @param {readonly any[]} args
    * @param {api.CallOptions} options
    * @param {unknown} [misplaced]
    */
@@ -317,7 +326,5 @@ class Service {
 function hide(service, name, value) {
   Object.defineProperty(service, name, { value, writable: true, enumerable: true, configurable: true });
 }
-
-Object.defineProperty(Service.prototype, OWN_CALL, { value: Service.prototype.call });
 
 module.exports = { Service, replaceRun };

@@ -1,6 +1,6 @@
 // The test client. testing.d.ts documents its members.
 'use strict';
-const { OWN_CALL } = require('./addressed');
+const { CALL_ALL, callEach, newCallOfAll } = require('./addressed');
 const { ATTRIBUTE_OPTIONS, admitsAttributes, attributeIn, toAttributeOptions } = require('./audiences');
 const { Call, DEFAULT_TIMEOUT } = require('./calls');
 const { checkFunction, checkOptions, checkUri, encodeArguments } = require('./checks');
@@ -98,6 +98,11 @@ class TestRun extends Run {
   /** @param {Call} call */
   call(call) {
     return this.invoke(call, (uri) => this.standIns.get(uri) ?? this.ownCallees(uri), { _term: scopes.getStore()?.term ?? 1 });
+  }
+
+  /** @param {Call} call */
+  callAll(call) {
+    return callEach(call, this.losses, (each) => this.call(each));
   }
 
   /** @param {Publication} publication */
@@ -233,6 +238,16 @@ class TestClient {
    * @param {readonly any[]} args
    * @param {api.TestCallOptions} options
    */
+  [CALL_ALL](uri, args, { caller, term = 1, ...options }) {
+    const { losses } = this.#run;
+    return callEach(newCallOfAll(uri, args, options, losses), losses, (each) => this.#invoke(each, caller, term));
+  }
+
+  /**
+   * @param {string} uri
+   * @param {readonly any[]} args
+   * @param {api.TestCallOptions} options
+   */
   stream(uri, args = [], { caller, term = 1, ...options } = {}) {
     const { losses, maxBacklog } = this.#run;
     return openStream(() => new Call(uri, args, options, null, losses), (call) => this.#invoke(call, caller, term), maxBacklog);
@@ -349,7 +364,5 @@ function matches(pattern, uri) {
   const parts = uri.split('.');
   return wanted.length === parts.length && wanted.every((part, i) => part === '' || part === parts[i]);
 }
-
-Object.defineProperty(TestClient.prototype, OWN_CALL, { value: TestClient.prototype.call });
 
 module.exports = { TestClient };

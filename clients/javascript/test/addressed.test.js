@@ -6,7 +6,7 @@ const { test } = require('node:test');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { ApplicationError, Service, callAll } = require('..');
 const { TestClient } = require('../testing');
-const { CALL, CANCEL, ERROR, RESULT, setUp } = require('./router');
+const { CALL, CANCEL, ERROR, GOODBYE, RESULT, setUp } = require('./router');
 
 const FIND = 'wamp.registration.find_callees';
 const ABLE = { x_addressed_calls: true };
@@ -55,6 +55,55 @@ test('parts have their own hashes, and end together', async (t) => {
   controller.abort();
   await assert.rejects(call, { name: 'AbortError' });
   for (const [, request] of parts) assert.equal((await peer.expect(CANCEL))[1], request);
+});
+
+test('a stop lets an open callAll finish', async (t) => {
+  const { service, join } = await setUp(t);
+  const peer = await join(ABLE);
+  await service.ready();
+  const call = callAll(service, 'com.p', [], { timeout });
+  const [, request] = await peer.expect(CALL, FIND);
+  service.stop();
+  await sleep(0); // a service without handlers refuses new requests from here on
+  await assert.rejects(callAll(service, 'com.late'), /the service has stopped/);
+  peer.send(RESULT, request, {}, [WORKERS]);
+  for (const { session } of WORKERS) await peer.answer('com.p', session);
+  assert.deepEqual(await call, WORKERS.map((worker) => ({ ...worker, result: worker.session })));
+  await peer.expect(GOODBYE);
+});
+
+test('callAll checks and encodes its arguments once, before the list', async (t) => {
+  const { service, join } = await setUp(t);
+  const peer = await join(ABLE);
+  await assert.rejects(callAll(service, 'com.mistyped', [], { idempotnet: true }), TypeError);
+  await assert.rejects(callAll(service, 'com.mistyped', [], { routingKey: 1.5 }), TypeError);
+  const args = [{ version: 1 }];
+  const kwargs = { force: true };
+  const call = callAll(service, 'com.p', args, { kwargs, timeout, routingKey: 'k', discloseMe: true });
+  args[0].version = 2;
+  kwargs.force = false;
+  assert.deepEqual(await peer.answer(FIND, WORKERS), ['com.p']);
+  for (const { session } of WORKERS) {
+    const [, request, options, , ...payload] = await peer.expect(CALL, 'com.p');
+    assert.deepEqual([options.x_callee, options.rkey, options.disclose_me], [session, 'k', true]);
+    assert.deepEqual(payload, [[{ version: 1 }], { force: true }]);
+    peer.send(RESULT, request, {});
+  }
+  await call;
+});
+
+test('a hash leaves room for the largest session', async (t) => {
+  const { service, join } = await setUp(t);
+  const peer = await join(ABLE);
+  for (const transactionHash of ['h'.repeat(240), 'é'.repeat(120)]) {
+    await assert.rejects(callAll(service, 'com.p', [], { transactionHash }), /has 240 bytes: callAll takes at most 239/);
+  }
+  const call = callAll(service, 'com.p', [], { transactionHash: 'h'.repeat(239), timeout });
+  await peer.answer(FIND, [{ session: Number.MAX_SAFE_INTEGER, instance: 'a' }]);
+  const [, request, options] = await peer.expect(CALL, 'com.p');
+  assert.equal(options.transaction_hash.length, 256);
+  peer.send(RESULT, request, {});
+  await call;
 });
 
 test('leaving a stream cancels the search for its instance', async (t) => {

@@ -3,7 +3,7 @@ const assert = require('node:assert/strict');
 const { once } = require('node:events');
 const { test } = require('node:test');
 const { setTimeout: sleep } = require('node:timers/promises');
-const { ApplicationError } = require('..');
+const { ApplicationError, callAll } = require('..');
 const { platform } = require('../lib/node/index');
 const {
   CALL, EVENT, GOODBYE, INVOCATION, RESULT, SUBSCRIBE, SUBSCRIBED, UNREGISTER, UNREGISTERED, YIELD, setUp, until,
@@ -11,14 +11,17 @@ const {
 
 const timeout = 600_000;
 
-/** Returns the result of outer, which runs in term 11 after it and one other procedure are unregistered. */
-async function answerWhileStopping(service, join, outer) {
+/**
+ * Returns the result of outer, which runs in term 11 after it and one other procedure are unregistered. routed has the URI and
+ * the result of each call that the router must get meanwhile.
+ */
+async function answerWhileStopping(service, join, outer, routed = []) {
   let unregistered = false;
   service.procedure('com.outer', async () => {
     await until(() => unregistered);
     return outer();
   });
-  const peer = await join();
+  const peer = await join({ x_addressed_calls: true });
   await peer.acceptRegistration(1);
   await peer.acceptRegistration(2);
   await service.ready();
@@ -26,6 +29,7 @@ async function answerWhileStopping(service, join, outer) {
   service.stop();
   for (let i = 0; i < 2; i++) peer.send(UNREGISTERED, (await peer.expect(UNREGISTER))[1]);
   unregistered = true;
+  for (const [uri, result] of routed) await peer.answer(uri, result);
   const answer = await peer.expect(YIELD);
   await peer.expect(GOODBYE);
   return answer[3][0];
@@ -45,6 +49,19 @@ test('an own procedure runs locally in the term of the outer call', async (t) =>
   });
   const result = await answerWhileStopping(service, join, () => service.call('com.inner', [new Date()], { kwargs: { depth: 1 } }));
   assert.deepEqual(result, ['string', 11, 'h']);
+});
+
+test('an addressed call never runs locally', async (t) => {
+  const { service, join } = await setUp(t);
+  service.procedure('com.inner', () => 'local');
+  async function outer() {
+    const one = await service.call('com.inner', [], { instance: 'other', timeout });
+    const [each] = await callAll(service, 'com.inner', [], { timeout });
+    return [one, each.result, await service.call('com.inner')];
+  }
+  const find = ['wamp.registration.find_callees', [{ session: 7, instance: 'other' }]];
+  const routed = [find, ['com.inner', 'one'], find, ['com.inner', 'all']];
+  assert.deepEqual(await answerWhileStopping(service, join, outer, routed), ['one', 'all', 'local']);
 });
 
 test('a local call fails like any other', async (t) => {

@@ -14,6 +14,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
+// maxHashOfAll is the largest size of the transaction hash of CallAll. Routers drop a hash of more than 256 bytes, and each
+// part adds a dot and a session of up to 16 digits.
+const maxHashOfAll = 256 - 17
+
 // Instance names the worker of a pool that gets a call. It stands among the arguments. The call reaches that worker or
 // fails, and needs the permission to call wamp.registration.find_callees.
 type Instance string
@@ -34,7 +38,7 @@ type Outcome struct {
 //
 // The arguments are those of [Client.Call], without Progress and Instance. CallOptions.Timeout and the context limit the
 // whole. Each worker gets a transaction hash of its own, which is CallOptions.TransactionHash or a random one, a dot, and the
-// worker's session.
+// worker's session. So CallOptions.TransactionHash has at most 239 bytes.
 func (c *Client) CallAll(ctx context.Context, procedure string, args ...any) ([]Outcome, error) {
 	return c.callAll(ctx, procedure, args, false)
 }
@@ -57,6 +61,11 @@ func (c *Client) callAll(ctx context.Context, procedure string, args []any, retr
 		return nil, errors.New("CallAll takes no Progress and no Instance")
 	}
 	what.call = cmp.Or(what.call, &CallOptions{})
+	given, _ := what.options["transaction_hash"].(string)
+	hash := cmp.Or(given, what.call.TransactionHash, rand.Text())
+	if len(hash) > maxHashOfAll {
+		return nil, fmt.Errorf("the transaction hash has %d bytes: CallAll takes at most %d, because it appends each worker's session", len(hash), maxHashOfAll)
+	}
 	what.call.Retry = what.call.Retry || retry
 	what.ofOnConnect = c.inOnConnect()
 	if c.cfg.Tracer != nil {
@@ -68,8 +77,6 @@ func (c *Client) callAll(ctx context.Context, procedure string, args []any, retr
 	if err != nil {
 		return nil, err
 	}
-	given, _ := what.options["transaction_hash"].(string)
-	hash := cmp.Or(given, what.call.TransactionHash, rand.Text())
 	outcomes := make([]Outcome, len(callees))
 	var parts sync.WaitGroup
 	for i, callee := range callees {

@@ -85,8 +85,28 @@ class AddressedTest(RouterTest):
         with self.assertRaises(TypeError):
             await self.service.call_all("com.p", AT_A)
 
+    async def test_hash_leaves_room_for_the_largest_session(self) -> None:
+        peer = await self.join(x_addressed_calls=True)
+        for too_long in "h" * 240, "é" * 120:
+            with self.assertRaisesRegex(ValueError, "has 240 bytes: call_all takes at most 239"):
+                await self.service.call_all("com.p", transaction_hash=too_long)
+        call = asyncio.create_task(self.service.call_all("com.p", transaction_hash="h" * 239, timeout=600))
+        await list_workers(peer, [{"session": 2**53, "instance": "a"}])
+        part = await peer.expect_call("com.p")
+        self.assertEqual(len(part[2]["transaction_hash"]), 256)
+        peer.send(RESULT, part[1], {})
+        await soon(call)
+
 
 class TestClientTest(unittest.IsolatedAsyncioTestCase):
+    async def test_subclass_keeps_its_own_call_all(self) -> None:
+        class Own(TestClient):
+            async def call_all(self, *args: Any, **options: Any) -> Any:
+                return "own"
+
+        async with Own(Service("ws://unused")) as client:
+            self.assertEqual(await client.call_all("com.p"), "own")
+
     async def test_service_is_a_pool_of_one_and_stand_ins_have_names(self) -> None:
         service = Service("ws://unused", instance="own")
         service.procedure("com.own")(lambda: 1)

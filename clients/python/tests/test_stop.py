@@ -3,7 +3,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 from typing import Any
 from unittest import mock
 
-from wamp_service import ApplicationError, CallError, Lease
+from wamp_service import ApplicationError, CallError, CallOptions, Lease
 
 from .router import (
     CALL,
@@ -23,8 +23,11 @@ from .test_jobs import grant
 
 
 class StopTest(RouterTest):
-    async def answer_while_stopping(self, outer: Callable[[], Awaitable[Any]]) -> Any:
-        """Returns the result of outer, which runs in term 11 after it and one other procedure are unregistered."""
+    async def answer_while_stopping(self, outer: Callable[[], Awaitable[Any]], *routed: tuple[str, Any]) -> Any:
+        """Returns the result of outer, which runs in term 11 after it and one other procedure are unregistered.
+
+        routed has the URI and the result of each call that the router must get meanwhile.
+        """
         unregistered = asyncio.Event()
 
         @self.service.procedure("com.outer")
@@ -32,7 +35,7 @@ class StopTest(RouterTest):
             await unregistered.wait()
             return await outer()
 
-        peer = await self.join()
+        peer = await self.join(x_addressed_calls=True)
         await peer.accept_registration(1)
         await peer.accept_registration(2)
         await soon(self.service.ready())
@@ -41,6 +44,8 @@ class StopTest(RouterTest):
         for _ in range(2):
             peer.send(UNREGISTERED, (await peer.expect(UNREGISTER))[1])
         unregistered.set()
+        for uri, result in routed:
+            peer.send(RESULT, (await peer.expect_call(uri))[1], {}, [result])
         answer = await peer.expect(YIELD)
         await peer.expect(GOODBYE)
         peer.drop()
@@ -56,6 +61,18 @@ class StopTest(RouterTest):
 
         result = await self.answer_while_stopping(lambda: self.service.call("com.inner", (1, 2), depth=1))
         self.assertEqual(result, ["list", 11, "h"])
+
+    async def test_addressed_call_never_runs_locally(self) -> None:
+        self.service.procedure("com.inner")(lambda: "local")
+
+        async def outer() -> list[Any]:
+            one = await self.service.call("com.inner", CallOptions(instance="other"), timeout=600)
+            [each] = await self.service.call_all("com.inner", timeout=600)
+            return [one, each.result, await self.service.call("com.inner")]
+
+        find = ("wamp.registration.find_callees", [{"session": 7, "instance": "other"}])
+        result = await self.answer_while_stopping(outer, find, ("com.inner", "one"), find, ("com.inner", "all"))
+        self.assertEqual(result, ["one", "all", "local"])
 
     async def test_local_call_fails_like_any_other(self) -> None:
         @self.service.procedure("com.inner")

@@ -13,6 +13,9 @@ from ._connection import Connection
 from ._errors import CallError
 from ._tasks import cancel
 
+# Routers drop a transaction hash of more than 256 bytes, and each part adds a dot and a session of up to 16 digits.
+_MAX_HASH_OF_ALL = 256 - 17
+
 
 @dataclass(frozen=True)
 class Outcome:
@@ -25,6 +28,14 @@ class Outcome:
     """What call would have returned, or None after an error."""
     error: CallError | None = None
     """What call would have raised, or None."""
+
+
+def check_hash_of_all(transaction_hash: str | None) -> None:
+    """Raises ValueError if a worker might not get the transaction hash of its part."""
+    size = len((transaction_hash or "").encode(errors="surrogatepass"))
+    if size > _MAX_HASH_OF_ALL:
+        limit = f"call_all takes at most {_MAX_HASH_OF_ALL}, because it appends each worker's session"
+        raise ValueError(f"transaction_hash has {size} bytes: {limit}")
 
 
 async def call_instance(call: Call, connection: Connection) -> Any:

@@ -7,6 +7,7 @@ import math
 from collections.abc import AsyncIterator, Callable, Mapping
 from typing import Any
 
+from ._addressed import Outcome
 from ._jobs import Lease
 from ._loopback import Published, Router
 from ._procedures import Procedure, ProcedureDeclaration
@@ -46,8 +47,6 @@ class TestClient:
         self._jobs: list[asyncio.Task[None]] = []
         self.call = self._client.call
         """Calls a procedure, like Service.call."""
-        self.call_all = self._client.call_all
-        """Calls the service, or else the stand-ins of a procedure, like Service.call_all."""
         self.stream = self._client.stream
         """Reads a stream, like Service.stream."""
         self.published: list[Published] = self._router.published
@@ -65,6 +64,10 @@ class TestClient:
     def log_in(self, authid: str | None, authrole: str | None = None, attributes: Mapping[str, str] = {}) -> None:
         """Sets who makes the following calls and events."""
         self._router.identity = {"authid": authid, "authrole": authrole, "attributes": dict(attributes)}
+
+    async def call_all(self, uri: str, /, *args: Any, **options: Any) -> list[Outcome]:
+        """Calls the service, or else the stand-ins of a procedure, like Service.call_all."""
+        return await self._client.call_all(uri, *args, **options)
 
     def stand_in(self, uri: str, handler: Callable[..., Any], *, match: Match = "exact", instance: str = "") -> None:
         """Answers the service's calls of a procedure with a handler. Without one, such a call fails at once.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -47,6 +48,23 @@ func TestCallAllHasOneTimeout(t *testing.T) {
 			if !errors.Is(o.Err, client.ErrTimeout) || errors.Is(o.Err, client.ErrNotExecuted) != (o.Instance == "busy") {
 				t.Errorf("%+v", o)
 			}
+		}
+	})
+}
+
+func TestCallAllRefusesAHashWithoutRoomForTheSession(t *testing.T) {
+	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		joinPool(t, c, 0, "worker", answersHash)
+		caller := dial(t, virtual(c, 0))
+		longest := strings.Repeat("h", 239)
+		for _, options := range []any{client.CallOptions{TransactionHash: longest + "h"}, client.Options{"transaction_hash": longest + "h"}} {
+			if _, err := caller.CallAll(t.Context(), "work", options); err == nil || !strings.Contains(err.Error(), "at most 239") {
+				t.Errorf("%T: %v", options, err)
+			}
+		}
+		outcomes, err := caller.CallAll(t.Context(), "work", client.CallOptions{TransactionHash: longest})
+		if err != nil || outcomes[0].Err != nil || outcomes[0].Result.Args()[0] != fmt.Sprint(longest, ".", outcomes[0].Session) {
+			t.Errorf("%+v, %v", outcomes, err)
 		}
 	})
 }

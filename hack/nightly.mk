@@ -31,7 +31,7 @@ NIGHTLY_seeds = $(call fresh,sim,30) $(call fresh,oracle,17) $(call fresh,rollou
 	$(call fresh,test-mixed,10) $(call fresh,properties,7) fuzz
 NIGHTLY_days = $(call fresh,day,30,DAY_FLAGS=-parallel=2) 'day FIRST=$(NIGHTLY_SEED) PREVIOUS=compare DAY_FLAGS=-parallel=4' \
 	'day-matrix SEEDS=$(call scaled,3)' test-streams test-pythons 'soak SOAKTIME=$(call scaled,30)m'
-NIGHTLY_long = test-race-long test-flaws 'search SEARCH_SEEDS=$(call scaled,500)' test-growth \
+NIGHTLY_long = test-race-long test-flaws 'search SEARCH_SEEDS=$(call scaled,500)' test-growth bench-call-all \
 	'flood FLOODTIME=$(call scaled,120)s FLOODSEED=$(NIGHTLY_SEED)' test-chaos chaos interop-previous test-arm64
 NIGHTLY_pods = e2e-long
 NIGHTLY_weekly = $(foreach day,$(WEEKDAYS),$(or $(WEEKLY_$(day)),$(error WEEKDAYS has "$(day)"; the days are 1 to 7)))
@@ -140,6 +140,11 @@ test-arm64:
 	@command -v qemu-aarch64 >/dev/null || hack/apt-install qemu-user
 	$(GO_TEST_ARM64) $(CONFORMANCE)/failover -v -run '$(ARM64_FAILOVER)'
 	$(GO_TEST_ARM64) -p 1 $(call share,packages,$(ARM64_PACKAGES))
+
+# Check that a call to all of 1,000 workers needs at most 15 times the routers' CPU time of one to 100.
+.PHONY: bench-call-all
+bench-call-all:
+	go test $(CONFORMANCE)/calls -timeout 0 -run '^$$' -bench '^BenchmarkCallAll$$' -benchtime 100x
 
 FLOODTIME ?= 2m
 # Which messages are sent: the test prints it. make flood FLOODSEED=7 repeats a run.

@@ -117,17 +117,9 @@ func allWorkers(t *testing.T, w *world) {
 	}
 
 	two.signal(syscall.SIGSTOP)
-	for attempt := 1; ; attempt++ { // a slow machine may miss the timeout with the list, or with the worker that runs
-		id := fmt.Sprint("frozen-", attempt)
-		answer := caller.do(callOf(id, work, id, 0).as("all").within(time.Duration(attempt) * time.Second))
-		if answer.Error == wamp.ErrTimeout || outcomesOf(t, answer)[0].Error == wamp.ErrTimeout {
-			continue
-		}
-		got = outcomesOf(t, answer)
-		if len(got) != 3 || got[0] != want[0] || got[1].Error == "" || got[2] != drained {
-			t.Errorf("with a frozen worker: %+v", got)
-		}
-		break
+	got = callBesideFrozen(t, caller)
+	if len(got) != 3 || got[0] != want[0] || !fitsFrozen(got[1]) || got[2] != drained {
+		t.Errorf("with a frozen worker: %+v", got)
 	}
 	two.signal(syscall.SIGCONT)
 
@@ -141,6 +133,32 @@ func allWorkers(t *testing.T, w *world) {
 	if !slices.Equal(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
+}
+
+// callBesideFrozen calls all workers with a timeout, which a frozen one uses up. A slow machine may miss that timeout with the
+// list, or with the first worker, which runs. The call is then repeated with a longer one.
+func callBesideFrozen(t *testing.T, caller *process) []outcome {
+	t.Helper()
+	const attempts = 8
+	for attempt := 1; attempt <= attempts; attempt++ {
+		id := fmt.Sprint("frozen-", attempt)
+		answer := caller.do(callOf(id, work, id, 0).as("all").within(time.Duration(attempt) * time.Second))
+		if answer.Error != wamp.ErrTimeout && outcomesOf(t, answer)[0].Error != wamp.ErrTimeout {
+			return outcomesOf(t, answer)
+		}
+	}
+	t.Fatalf("the list or the worker that runs has timed out %d times", attempts)
+	return nil
+}
+
+// fitsFrozen reports whether an entry is one that the frozen worker "two" may have. The router may end its session while it
+// has the call, or may have noticed its silence before.
+func fitsFrozen(o outcome) bool {
+	return slices.Contains([]outcome{
+		{Instance: "two", Error: wamp.ErrTimeout},
+		{Instance: "two", Error: wamp.ErrCanceled},
+		{Instance: "two", Error: wamp.ErrNoAvailableCallee, NotExecuted: true},
+	}, o)
 }
 
 // Through a rollout of the routers and one of the workers, each entry agrees with what its worker has executed.

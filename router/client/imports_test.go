@@ -15,7 +15,7 @@ func TestImports(t *testing.T) {
 		own + "internal/base/backlog", own + "internal/base/budget", own + "internal/base/password", own + "internal/base/socket",
 		own + "internal/base/bufcopy", own + "internal/base/semaphore",
 		own + "internal/base/eventloop", own + "wamp/internal/scan", own + "internal/base/cursor", own + "internal/base/liveness",
-		own + "internal/base/sizelimit",
+		own + "internal/base/sizelimit", own + "internal/base/addressed",
 		own + "internal/base/abilities", own + "internal/base/refusals", own + "internal/base/move",
 		own + "internal/base/contract", own + "internal/base/longcalls", own + "client/internal/inside",
 		"github.com/wamp-operator/wamp-operator/internal/reread",

@@ -1,7 +1,9 @@
 """A plain call of a stream gets a list of its items, if that fits into a message."""
 
+import importlib.util
 import itertools
-from collections.abc import AsyncIterator, Iterator
+import unittest
+from collections.abc import AsyncIterator, Iterable, Iterator
 from typing import Any
 
 from .router import ERROR, INVOCATION, YIELD, RouterTest
@@ -71,3 +73,17 @@ class CollectedStreamsTest(RouterTest):
         await self.serve(items)
         self.peer.send(INVOCATION, 1, 1, {})
         self.assertEqual((await self.peer.expect(YIELD))[3], [[[]] * 10])
+
+    @unittest.skipUnless(importlib.util.find_spec("pydantic"), "needs pydantic")
+    async def test_model_with_an_iterable_keeps_its_items(self) -> None:
+        import pydantic
+
+        class Page(pydantic.BaseModel):
+            rows: Iterable[int]
+
+        def pages() -> Iterator[Page]:
+            yield Page(rows=[1, 2])
+
+        await self.serve(pages)
+        self.peer.send(INVOCATION, 1, 1, {})
+        self.assertEqual((await self.peer.expect(YIELD))[3], [[{"rows": [1, 2]}]])

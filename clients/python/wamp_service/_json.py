@@ -71,6 +71,9 @@ def _converted(value: Any, convert: Callable[[Any], Any]) -> Any:
 
 
 _encoder = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, default=_to_json)
+_size_encoder = json.JSONEncoder(
+    separators=(",", ":"), ensure_ascii=False, default=lambda value: repr(value) if is_model(value) else _to_json(value)
+)
 
 
 def fields(*values: Any) -> bytes:
@@ -83,6 +86,14 @@ def fields(*values: Any) -> bytes:
         return b"," + text[1:-1].encode()
     except Exception as error:
         raise PayloadError(INVALID_PAYLOAD, f"not valid JSON: {error}") from None
+
+
+def estimate_size(value: Any) -> int:
+    """Returns about the bytes that a value adds to a list. It dumps no model, which would consume its iterators."""
+    try:
+        return len(_size_encoder.encode(value).encode()) + 1
+    except Exception:  # fields converts keys, or raises PayloadError
+        return len(fields(value))
 
 
 def payload(args: Sequence[Any], kwargs: Mapping[str, Any] | None = None) -> bytes:

@@ -295,7 +295,7 @@ async def _stream(
                 session.send(_json.YIELD, request, b',{"progress":true}' + _payload(item))
             else:
                 collected.append(item)
-                size += len(_json.fields(item))
+                size += _json.estimate_size(item)
                 if size > session.max_message_size:  # encode raises PayloadError, unless items have shrunk
                     size = len(_json.encode(_json.YIELD, request, _payload(collected), session.max_message_size))
             await session.wait_until_writable()

@@ -47,7 +47,7 @@ func (c *Client) Call(ctx context.Context, procedure string, args ...any) (_ *Re
 // Go calls a procedure without waiting for its result, which done gets, or the error. It is for programs with many
 // calls in flight, and costs less than Call in a goroutine of its own. Go waits only while the client is not
 // connected, earlier calls have yet to be repeated, or the connection takes no more. Progressive results are for Call alone.
-// A call with [CallOptions] takes a goroutine, and is not ordered with other calls. All others of a procedure keep their order,
+// A call with [CallOptions] takes a goroutine, and is not ordered with other calls. All others of one URI keep their order,
 // also when the client leaves a stopping router.
 //
 // Go keeps a copy of the encoded arguments until the call has ended, because a repeat needs them. So 500 open calls with the

@@ -86,7 +86,7 @@ func TestCancelingEndsAllParts(t *testing.T) {
 			t.Fatalf("%v, %v", outcomes, err)
 		}
 		for _, o := range outcomes {
-			receive(t, interrupted)
+			_ = receive(t, interrupted)
 			if !errors.Is(o.Err, context.Canceled) || errors.Is(o.Err, client.ErrNotExecuted) {
 				t.Errorf("%+v", o)
 			}
@@ -158,6 +158,6 @@ func TestAddressedCallOfAStoppingServiceStaysOutOfItsProcess(t *testing.T) {
 		if err != nil || result.Args()[0] != "other" {
 			t.Errorf("%v, %v", result, err)
 		}
-		receive(t, stopped)
+		_ = receive(t, stopped)
 	})
 }

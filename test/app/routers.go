@@ -55,7 +55,28 @@ func RoutersFromEnvironment() (Routers, error) {
 }
 
 // Join opens a session with one router.
+//
+// If a stopping router closes the connection before HELLO is written, nexus's client blocks for good. So an attempt that
+// outlasts all of that client's timeouts is left behind.
 func (r Routers) Join(ctx context.Context, name string) (*client.Client, error) {
+	type attempt struct {
+		session *client.Client
+		err     error
+	}
+	ended := make(chan attempt, 1)
+	go func() {
+		session, err := r.connect(ctx, name)
+		ended <- attempt{session, err}
+	}()
+	select {
+	case a := <-ended:
+		return a.session, a.err
+	case <-time.After(2*dialTimeout + callTimeout):
+		return nil, fmt.Errorf("joining realm %s at %s: the client library does not return", r.Realm, r.URL(name))
+	}
+}
+
+func (r Routers) connect(ctx context.Context, name string) (*client.Client, error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	c, err := client.ConnectNet(ctx, r.URL(name), client.Config{

@@ -83,7 +83,7 @@ func (s *site) enforcePolicies(t *testing.T, ctx context.Context) {
 	})
 }
 
-// copyToMirror gives the nodes a program as the mirror's copy of a router image.
+// copyToMirror loads a program into the nodes, as the mirror's copy of a router image.
 func (s *site) copyToMirror(t *testing.T, ctx context.Context, image, program string) {
 	t.Helper()
 	repository, tag, _ := strings.Cut(mirror+image, "/wamp-router:")

@@ -128,6 +128,37 @@ func TestPodsOfAService(t *testing.T) {
 	w.Eventually(w.marks(b)).Should(Equal(standbyMarks))
 }
 
+// A cluster without a serving router says nothing about the callees of another cluster in the namespace.
+func TestLabelMovesBesideAClusterThatDoesNotServe(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow; make test-slow runs it")
+	}
+	t.Parallel()
+	w := newWorld(t)
+	w.startDemo()
+	stranded := w.procedure("stranded", "com.stranded", "other", v1alpha1.InvokeFirst)
+	w.create(w.cluster("other", 1), w.realm("other-realm", "realm1", "other"), stranded)
+	w.startPods("other", 1)
+	w.routers.of("other-0").report(func(s *v1alpha1.RouterReplicaState) { s.Minority, s.Ready = true, false })
+	w.Eventually(w.condition(stranded, v1alpha1.ConditionProgrammed)).Should(HaveField("Reason", "NoRouters"))
+
+	billing := w.wampService("billing", "com.billing.")
+	a := w.calleePod("billing-a", "node-1")
+	b := w.calleePod("billing-b", "node-2")
+	w.create(billing)
+	w.runPod(a, "10.1.0.1")
+	w.runPod(b, "10.1.0.2")
+	state := instancesOf(billing, "billing-a", "billing-b")
+	w.reportService(state)
+	w.Eventually(w.marks(a)).Should(Equal(activeMarks))
+
+	state.Instances = state.Instances[1:]
+	state.Active = 1001
+	w.reportService(state)
+	w.Eventually(w.marks(b)).Should(Equal(activeMarks))
+	w.Expect(w.marks(a)()).To(Equal(standbyMarks))
+}
+
 // Only the address or the token of a callee connects it to a pod, and only a pod that opted in, in the namespace of
 // the declaration, is written.
 func TestWhichPodsAreWritten(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -19,9 +20,26 @@ const LabelActive = "wamp-operator.io/active"
 // default is 0. Any other value was set by someone else, and is left alone.
 const activeDeletionCost = "1000000"
 
-// moveLabels marks the pods of active callees, and unmarks others. Unless complete is set, a pod without a known
-// callee keeps its marks: the operator may merely be unable to reach the routers.
-func (r *Reconciler) moveLabels(ctx context.Context, namespace string, state *namespaceState, pods []*podRole, complete bool) error {
+// labeledPod is a pod with LabelActive.
+type labeledPod struct {
+	name string
+	// activeIn has the clusters in which the pod was last seen active. It is empty if an earlier operator set the label.
+	activeIn []types.NamespacedName
+}
+
+// mayBeActive reports whether the pod may have an active callee in one of the clusters whose callees are unknown.
+func (p labeledPod) mayBeActive(unknown map[types.NamespacedName]bool) bool {
+	if len(p.activeIn) == 0 {
+		return len(unknown) > 0
+	}
+	return slices.ContainsFunc(p.activeIn, func(cluster types.NamespacedName) bool { return unknown[cluster] })
+}
+
+// moveLabels marks the pods of active callees, and unmarks others. A pod without a known callee keeps its marks while the
+// callees of its cluster are unknown: the operator may merely be unable to reach the routers.
+func (r *Reconciler) moveLabels(
+	ctx context.Context, namespace string, state *namespaceState, pods []*podRole, unknown map[types.NamespacedName]bool,
+) error {
 	if state.labeled == nil {
 		labeled, err := r.listLabeled(ctx, namespace)
 		if err != nil {
@@ -36,41 +54,43 @@ func (r *Reconciler) moveLabels(ctx context.Context, namespace string, state *na
 
 	// The old label goes first, so that a Service which selects it never has two pods.
 	var errs []error
-	for uid, name := range state.labeled {
+	for uid, labeled := range state.labeled {
 		role, hasCallee := roles[uid]
-		if hasCallee && role.active || !hasCallee && !complete {
+		if hasCallee && len(role.activeIn) > 0 || !hasCallee && labeled.mayBeActive(unknown) {
 			continue
 		}
-		err := r.setActive(ctx, types.NamespacedName{Namespace: namespace, Name: name}, uid, false)
+		err := r.setActive(ctx, types.NamespacedName{Namespace: namespace, Name: labeled.name}, uid, false)
 		if err == nil {
 			delete(state.labeled, uid)
 		}
 		errs = append(errs, err)
 	}
 	for _, p := range pods {
-		if !p.active || state.labeled[p.uid] != "" {
+		if len(p.activeIn) == 0 {
 			continue
 		}
-		err := r.setActive(ctx, p.name, p.uid, true)
-		if err == nil {
-			state.labeled[p.uid] = p.name.Name
+		if _, labeled := state.labeled[p.uid]; !labeled {
+			if err := r.setActive(ctx, p.name, p.uid, true); err != nil {
+				errs = append(errs, err)
+				continue
+			}
 		}
-		errs = append(errs, err)
+		state.labeled[p.uid] = labeledPod{name: p.name.Name, activeIn: p.activeIn}
 	}
 	return errors.Join(errs...)
 }
 
-// listLabeled returns the names of the pods that an earlier operator has marked.
-func (r *Reconciler) listLabeled(ctx context.Context, namespace string) (map[types.UID]string, error) {
+// listLabeled returns the pods that an earlier operator has marked.
+func (r *Reconciler) listLabeled(ctx context.Context, namespace string) (map[types.UID]labeledPod, error) {
 	var list corev1.PodList
 	err := r.Live.List(ctx, &list, client.InNamespace(namespace), client.HasLabels{LabelActive})
 	if err != nil {
 		return nil, fmt.Errorf("listing the pods with the label %s: %w", LabelActive, err)
 	}
-	labeled := map[types.UID]string{}
+	labeled := map[types.UID]labeledPod{}
 	for i := range list.Items {
 		if optedIn(&list.Items[i]) {
-			labeled[list.Items[i].UID] = list.Items[i].Name
+			labeled[list.Items[i].UID] = labeledPod{name: list.Items[i].Name}
 		}
 	}
 	return labeled, nil

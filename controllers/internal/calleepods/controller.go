@@ -59,8 +59,8 @@ type namespaceState struct {
 	requests, repeats *rate.Limiter
 	// releases has the release of each revision that has a pod.
 	releases map[revision]release
-	// labeled has the name of each pod with LabelActive. It is nil until these pods have been listed.
-	labeled map[types.UID]string
+	// labeled has the pods with LabelActive. It is nil until these pods have been listed.
+	labeled map[types.UID]labeledPod
 }
 
 // Reconcile brings the pods of a namespace in line with its callees.
@@ -83,7 +83,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	pods := podsOf(state, declared.callees)
 	wait, gateErr := r.openGates(ctx, namespace, state, pods, declared)
 	r.publishLocations(state, declared.callees)
-	err = errors.Join(lookupErr, gateErr, r.moveLabels(ctx, namespace, state, pods, declared.complete))
+	err = errors.Join(lookupErr, gateErr, r.moveLabels(ctx, namespace, state, pods, declared.unknown))
 	if err != nil {
 		return ctrl.Result{}, err
 	}

@@ -44,8 +44,8 @@ type declarations struct {
 	count    int
 	callees  map[session]*callee
 	services []service
-	// complete reports that the callees of all declarations are known.
-	complete bool
+	// unknown has the clusters in which a declaration may have callees that are not known.
+	unknown map[types.NamespacedName]bool
 	// dispensable has the declarations that a pod need not register for although its predecessors do: they are optional
 	// as a whole, admit one callee only, or have more callees than the routers report.
 	dispensable map[snapshot.ObjectKey]bool
@@ -75,7 +75,8 @@ func (r *Reconciler) readDeclarations(ctx context.Context, namespace string, sta
 	state.clusters = clusters
 	r.mu.Unlock()
 
-	all := declarations{count: len(procedures.Items) + len(services), callees: map[session]*callee{}, complete: true}
+	all := declarations{count: len(procedures.Items) + len(services), callees: map[session]*callee{}}
+	all.unknown = map[types.NamespacedName]bool{}
 	all.dispensable = map[snapshot.ObjectKey]bool{}
 	for i := range procedures.Items {
 		if err := r.addProcedure(ctx, &all, &procedures.Items[i]); err != nil {
@@ -135,8 +136,8 @@ func (r *Reconciler) addService(ctx context.Context, all *declarations, object *
 	return nil
 }
 
-// isReported reports whether a declaration is accepted and its routers report its callees. It clears all.complete if
-// the declaration may have callees that are not known.
+// isReported reports whether a declaration is accepted and its routers report its callees. It adds the cluster to
+// all.unknown if the declaration may have callees that are not known.
 func (r *Reconciler) isReported(ctx context.Context, all *declarations, object client.Object, key snapshot.ObjectKey, ref v1alpha1.ClusterReference) (bool, error) {
 	facts, known, err := r.Resolver.Resolve(ctx, object, key, ref)
 	switch {
@@ -146,7 +147,7 @@ func (r *Reconciler) isReported(ctx context.Context, all *declarations, object c
 		return false, nil
 	// Without a serving router, the operator may be cut off together with a minority.
 	case !known || facts.Reachability != routerstate.Reachable || facts.Serving == 0:
-		all.complete = false
+		all.unknown[ref.Key(object.GetNamespace())] = true
 		return false, nil
 	}
 	return true, nil

@@ -218,7 +218,8 @@ func hasIP(object *corev1.Pod, ip netip.Addr) bool {
 // podRole is a pod that opted in, with what its sessions are to the declarations.
 type podRole struct {
 	*pod
-	active bool
+	// activeIn has the cluster of each active callee of the pod.
+	activeIn []types.NamespacedName
 	// declarations, procedures and lacksListed sum up those of its callees.
 	declarations map[snapshot.ObjectKey]bool
 	procedures   int
@@ -248,7 +249,9 @@ func podsOf(state *namespaceState, callees map[session]*callee) []*podRole {
 		}
 		l.pod = role.pod
 		c.role = role
-		role.active = role.active || c.active
+		if c.active {
+			role.activeIn = append(role.activeIn, id.cluster)
+		}
 		role.procedures += c.procedures
 		role.lacksListed = role.lacksListed.or(c.lacksListed)
 		for _, key := range c.declarations {

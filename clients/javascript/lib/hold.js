@@ -6,7 +6,7 @@
 // their order.
 'use strict';
 const { Flag, waitAny } = require('./flag');
-const { scopes } = require('./scope');
+const { platform } = require('./node/index');
 
 const MAX_HOLD = 1000;
 // A call waits at most this part of its remaining timeout.
@@ -19,6 +19,8 @@ class Hold {
   #turns = new Set();
   /** The number of calls that have not left wait, by URI. @type {Map<string, number>} */
   #uris = new Map();
+  /** Has a value in the steps. It is not the storage of scope.js, so that end can disable it. */
+  #inStep = platform.createStorage();
 
   get #active() {
     return performance.now() < this.#until;
@@ -33,14 +35,15 @@ class Hold {
     this.#until = -Infinity;
     for (const turn of this.#turns) turn.set();
     this.#turns.clear();
+    this.#inStep.disable?.();
   }
 
   /**
-   * Runs a step so that its calls pass. It uses a scope only where that matters, because the first one slows all promises down.
+   * Runs a step so that its calls pass. It uses the storage only where that matters, because an enabled one slows all promises down.
    * @param {() => unknown} step
    */
   runExempt(step) {
-    return this.#active ? scopes.run({ ...scopes.getStore(), exemptFrom: this }, step) : step();
+    return this.#active ? this.#inStep.run(true, step) : step();
   }
 
   /**
@@ -50,7 +53,7 @@ class Hold {
    */
   delays(uri, handedBack) {
     if (handedBack && this.#active) return true;
-    return Boolean(this.#uris.get(uri)) && scopes.getStore()?.exemptFrom !== this;
+    return Boolean(this.#uris.get(uri)) && !this.#inStep.getStore();
   }
 
   /**

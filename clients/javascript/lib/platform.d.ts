@@ -57,7 +57,7 @@ export interface Platform {
   login(options: ServiceOptions, environment: Environment): Login;
   dialer(options: ServiceOptions, environment: Environment): (address: string, listener: SocketListener) => Socket;
   /** Like AsyncLocalStorage. In a browser, a value lasts only until the function's first await. */
-  createStorage<T>(): { getStore(): T | undefined; run<R>(value: T, action: () => R): R };
+  createStorage<T>(): { getStore(): T | undefined; run<R>(value: T, action: () => R): R; disable?(): void };
   /** Resolves after the event loop has had a turn. */
   nextTurn(): Promise<void>;
   /** Calls a function at SIGTERM or Ctrl-C. The function that it returns is called when the services have stopped. */

@@ -8,7 +8,6 @@ const { platform } = require('./node/index');
  * @property {number} [term] in a procedure handler or job
  * @property {boolean} [inProcedure]
  * @property {JobScope} [job]
- * @property {object} [exemptFrom] the Hold of the session for which a step runs
  * @property {import('./traces').TraceOptions} [trace] what calls and publications continue
  */
 

@@ -1,6 +1,7 @@
 // What the repeats of a move wait for in their new session.
 'use strict';
 const assert = require('node:assert/strict');
+const { AsyncLocalStorage } = require('node:async_hooks');
 const { test } = require('node:test');
 const { CALL, ERROR, EVENT, PUBLISH, PUBLISHED, RESULT, SUBSCRIBE, SUBSCRIBED, setUp } = require('./router');
 
@@ -104,6 +105,21 @@ test('the calls of a step pass', async (t) => {
   call('com.p');
   await answer(await move(old), 'first', 'second', 0);
   await calls[0];
+});
+
+test('a move leaves no AsyncLocalStorage enabled, which would slow all promises down', async (t) => {
+  const { service, join, call, calls, move } = await begin(t);
+  const run = t.mock.method(AsyncLocalStorage.prototype, 'run');
+  const disable = t.mock.method(AsyncLocalStorage.prototype, 'disable');
+  service.onSession(() => {});
+  const old = await join();
+  call('com.p');
+  await answer(await move(old), 0);
+  await calls[0];
+  const enabled = new Set(run.mock.calls.map((each) => each.this));
+  assert.equal(enabled.size, 1);
+  for (const each of disable.mock.calls) enabled.delete(each.this);
+  assert.equal(enabled.size, 0);
 });
 
 test('a call waits for a quarter of its time or a second, and releases the earlier ones', async (t) => {

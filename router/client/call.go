@@ -47,7 +47,7 @@ func (c *Client) Call(ctx context.Context, procedure string, args ...any) (_ *Re
 // Go calls a procedure without waiting for its result, which done gets, or the error. It is for programs with many
 // calls in flight, and costs less than Call in a goroutine of its own. Go waits only while the client is not
 // connected, earlier calls have yet to be repeated, or the connection takes no more. Progressive results are for Call alone.
-// A call with [CallOptions] takes a goroutine, and is not ordered with other calls. All others of one URI keep their order,
+// A call with [CallOptions] takes a goroutine, and is not ordered with other calls. All others of one procedure keep their order,
 // also when the client leaves a stopping router.
 //
 // Go keeps a copy of the encoded arguments until the call has ended, because a repeat needs them. So 500 open calls with the
@@ -146,7 +146,7 @@ func (w *waiter) answered(s *session, request wamp.ID, m *wamp.Message, err erro
 	}
 	var position *repeat
 	if s.handsBack(m, err, w.policy) {
-		position = s.addRepeat(request, w.uri)
+		position = s.addRepeat(request, w.uri, m)
 		err = errGone
 	}
 	w.mu.Lock()
@@ -406,7 +406,7 @@ func (a *async) answered(s *session, request wamp.ID, m *wamp.Message, err error
 	}
 	switch {
 	case s.handsBack(m, err, a.what.policy):
-		a.what.repeat = s.addRepeat(request, a.procedure)
+		a.what.repeat = s.addRepeat(request, a.procedure, m)
 		go a.start()
 		return true
 	case err != nil:

@@ -75,7 +75,7 @@ type Config struct {
 
 	// OnConnect is called after each connection, the first included, when registrations and subscriptions
 	// are in place again. The client waits for it, so it must not call Close; nor must OnError.
-	// The calls that a move repeats wait up to a second for it, and so do later calls of the same URIs from other goroutines.
+	// The calls that a move repeats wait up to a second for it, and so do later calls of the same procedures from other goroutines.
 	OnConnect func(Session)
 	// OnError is called with what goes wrong while nobody waits for it: a connection was lost, or could not be made
 	// again; a registration was not restored yet. The client goes on trying.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"reflect"
 	"runtime"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -11,8 +13,8 @@ import (
 )
 
 // A callee may rely on what a session does first: its registrations, its subscriptions and OnConnect. So after a move, the
-// repeats wait for these. Later calls of the same URIs wait behind the repeats, unless OnConnect makes them. All other
-// requests pass, since OnConnect may depend on them. A call that cannot wait any longer releases itself and all earlier
+// repeats wait for these. Later calls of the same procedures wait behind the repeats, unless OnConnect makes them. All
+// other requests pass, since OnConnect may depend on them. A call that cannot wait any longer releases itself and all earlier
 // ones, which keeps their order.
 
 const (
@@ -24,9 +26,10 @@ const (
 
 // hold delays the repeats in the session that follows a move.
 type hold struct {
-	// uris has the procedures of the repeats. It does not change once listed is closed.
-	uris   map[string]bool
-	listed chan struct{}
+	// uris and prefixes have the procedures of the repeats. They do not change once listed is closed.
+	uris     map[string]bool
+	prefixes []string
+	listed   chan struct{}
 
 	mu      sync.Mutex
 	changed sync.Cond
@@ -52,8 +55,16 @@ func (c *Client) holdAfter(old *session) *hold {
 func (h *hold) list(repeats []*repeat) {
 	for _, r := range repeats {
 		h.uris[r.uri] = true
+		if r.isPrefix && !slices.Contains(h.prefixes, r.uri) {
+			h.prefixes = append(h.prefixes, r.uri)
+		}
 	}
 	close(h.listed)
+}
+
+// covers reports whether a call of a URI may be for the procedure of a repeat.
+func (h *hold) covers(uri string) bool {
+	return h.uris[uri] || slices.ContainsFunc(h.prefixes, func(prefix string) bool { return strings.HasPrefix(uri, prefix) })
 }
 
 // await returns when the repeat of a request may be sent.

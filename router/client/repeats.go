@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -30,7 +31,9 @@ const (
 type repeat struct {
 	from    *session
 	request wamp.ID
-	uri     string
+	// uri is the called URI. If isPrefix is set, it is what all URIs of the called procedure begin with.
+	uri      string
+	isPrefix bool
 	// turn gets the next session when the earlier repeats have been sent.
 	turn chan *session
 	done chan struct{}
@@ -54,14 +57,20 @@ func (s *session) handsBack(m *wamp.Message, err error, policy repeatPolicy) boo
 }
 
 // addRepeat lists a call that the session has handed back. It returns nil if the next session has already taken the list.
-// The call is then repeated like a new one.
-func (s *session) addRepeat(request wamp.ID, uri string) *repeat {
+// The call is then repeated like a new one. refusal is the router's ERROR, or nil.
+func (s *session) addRepeat(request wamp.ID, uri string, refusal *wamp.Message) *repeat {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.repeatsTaken {
 		return nil
 	}
 	r := &repeat{from: s, request: request, uri: uri, turn: make(chan *session, 1), done: make(chan struct{})}
+	if refusal != nil {
+		if prefix, ok := refusal.Dict.Str(move.PrefixKey); ok {
+			r.uri = strings.Clone(prefix)
+			r.isPrefix = true
+		}
+	}
 	s.repeats = append(s.repeats, r)
 	return r
 }
@@ -132,7 +141,7 @@ func (s *session) awaitRepeats(ctx context.Context, o order, what *content) erro
 		if err := s.c.await(ctx, s.hold.listed); err != nil {
 			return err
 		}
-		if o.what != wamp.Call || !s.hold.uris[o.uri] || what.ofOnConnect || s.c.inOnConnect() {
+		if o.what != wamp.Call || !s.hold.covers(o.uri) || what.ofOnConnect || s.c.inOnConnect() {
 			return nil
 		}
 		stop := s.hold.limit(ctx, wamp.MaxID)
@@ -184,7 +193,7 @@ func (s *session) shipRepeat(ctx context.Context, o order, what *content, r rece
 	what.repeat = nil // beforehand, since the answer may come before ship returns
 	id, err := s.ship(ctx, o, what, r)
 	if errors.Is(err, errGone) {
-		what.repeat = s.addRepeat(wamp.MaxID, o.uri) // behind the repeats that this session has sent
+		what.repeat = s.addRepeat(wamp.MaxID, o.uri, nil) // behind the repeats that this session has sent
 	}
 	return id, err
 }

@@ -64,5 +64,14 @@ func (r *Realm) Serving(uri string) wamp.ID {
 	return 0
 }
 
+// ServingKey returns the key of the procedure that gets a call of the URI now. It reports false if there is none.
+func (r *Realm) ServingKey(uri string) (ProcedureKey, bool) {
+	p := r.serving(uri)
+	if p == nil {
+		return ProcedureKey{}, false
+	}
+	return p.Key, true
+}
+
 // serving returns the procedure that gets a call of the URI now, or nil.
 func (r *Realm) serving(uri string) *registry.Procedure { return r.node.calls.Serving(r.name, uri) }

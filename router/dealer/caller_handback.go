@@ -2,6 +2,7 @@ package dealer
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
@@ -16,16 +17,16 @@ import (
 
 // HandBackCall is RefuseCall for a session that moves or ends.
 func (cl *callerSide) HandBackCall(m *wamp.Message, text string) {
-	cl.unhandledCall(m, wamp.ErrUnavailable).finish(cl.handedBack(text))
+	cl.unhandledCall(m, wamp.ErrUnavailable).finish(cl.handedBack(m.URI, text))
 }
 
 // HandBackWaitingCalls is RefuseWaitingCalls for a client that repeats the calls in its successor, and returns them.
 // They are not counted, since their repeats are.
 func (cl *callerSide) HandBackWaitingCalls(text string) (calls []ages.Call) {
-	a := cl.handedBack(text)
 	now := time.Now()
 	moment := backlog.Now()
 	for _, c := range cl.withdrawCalls(cl.dealer.realm.Withdraw) {
+		a := cl.handedBack(c.uri, text)
 		since := c.InheritedSince()
 		if since.IsZero() {
 			since = now.Add(time.Duration(c.since - moment))
@@ -43,13 +44,27 @@ func (cl *callerSide) HandBackWaitingCalls(text string) (calls []ages.Call) {
 	return calls
 }
 
-// handedBack returns the error for a call that is not executed because its session moves or ends.
-func (cl *callerSide) handedBack(text string) *cluster.Answer {
+// handedBack returns the error for a call of a URI that is not executed because its session moves or ends.
+func (cl *callerSide) handedBack(uri, text string) *cluster.Answer {
 	a := notExecuted(wamp.ErrUnavailable, text)
-	if cl.session.Has(session.CallerOrderedRepeats) {
-		a.Details = wamp.MustDict(cl.session.Format(), map[string]any{move.HandedBackKey: true})
+	if !cl.session.Has(session.CallerOrderedRepeats) {
+		return a
 	}
+	details := map[string]any{move.HandedBackKey: true}
+	if key, ok := cl.dealer.realm.ServingKey(uri); ok && key.Match != wamp.Exact {
+		details[move.PrefixKey] = commonPrefix(key.URI)
+	}
+	a.Details = wamp.MustDict(cl.session.Format(), details)
 	return a
+}
+
+// commonPrefix returns the part of a pattern before its first wildcard. That is all of a prefix.
+func commonPrefix(pattern string) string {
+	wildcard := strings.Index("."+pattern, "..")
+	if wildcard < 0 {
+		return pattern
+	}
+	return pattern[:wildcard]
 }
 
 // withdrawCalls ends each open call for whose number withdraw reports true, and returns these calls in their order. Each

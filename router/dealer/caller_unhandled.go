@@ -66,7 +66,7 @@ func (cl *callerSide) refuseWithdrawn(text string, withdraw func(call uint64) bo
 		if !cl.session.RepeatsCalls() { // a repeated call has not failed
 			refused.uri = c.uri
 		}
-		refused.finish(cl.handedBack(text))
+		refused.finish(cl.handedBack(c.uri, text))
 		cl.callEnded()
 	}
 }

@@ -65,6 +65,8 @@ class Call {
   #discloseMe;
   #deadline = Infinity;
   #backoff = FIRST_BACKOFF;
+  /** The detail x_prefix of the last refusal. See hold.js. @type {unknown} */
+  #prefix;
   /** A call that has delivered a partial result is never repeated: the caller would get that result twice. */
   #progressed = false;
   /** The attempt that is under way. @type {{session: Session | LocalSession, request: Request} | undefined} */
@@ -166,7 +168,7 @@ class Call {
         const atOnce = caller.localSession(this.uri, this.#addressed) ?? (ending ? undefined : connection.atOnce);
         const session = atOnce ?? (await connection.wait(patience, this.canceled, ticket, ending));
         if (session && 'hold' in session && session.hold.delays(this.uri, Boolean(ending))) {
-          await session.hold.wait(this.uri, this.#deadline, this.canceled);
+          await session.hold.wait(this.uri, this.#deadline, this.canceled, this.#prefix);
         }
         if (this.canceled.isSet) throw this.reason;
         if (!session) throw failure ?? notConnected(connection.failure, connection.refusal);
@@ -178,6 +180,7 @@ class Call {
           const repeat = this.#mayRepeat(error, session.abilities.x_marks_refusals === true);
           if (failure && !failure.notExecuted) error.notExecuted = false; // an earlier attempt may have been executed
           failure = error;
+          this.#prefix = this.#open?.request.errorDetails?.x_prefix;
           ending = this.#open?.request.handedBack || this.#open?.request.unsent ? session : undefined;
           const moved = ending && 'moving' in session && session.moving;
           if (repeat && moved && repeatUntil === Infinity) continue;

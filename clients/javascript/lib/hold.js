@@ -1,9 +1,9 @@
 // Delays the repeats of a move until their new session is prepared.
 //
 // A callee may rely on what a session does first: its registrations, its subscriptions and the steps of onSession. So the
-// repeats wait for these. Later calls of the same URIs wait behind the repeats, unless a step makes them. All other requests
-// pass, since a step may depend on them. A call that cannot wait any longer releases itself and all earlier ones, which keeps
-// their order.
+// repeats wait for these. Later calls of the same procedures wait behind the repeats, unless a step makes them. All other
+// requests pass, since a step may depend on them. A call that cannot wait any longer releases itself and all earlier ones,
+// which keeps their order.
 'use strict';
 const { Flag, waitAny } = require('./flag');
 const { platform } = require('./node/index');
@@ -19,6 +19,8 @@ class Hold {
   #turns = new Set();
   /** The number of calls that have not left wait, by URI. @type {Map<string, number>} */
   #uris = new Map();
+  /** What the URIs of each pattern among the repeats begin with. @type {Set<string>} */
+  #prefixes = new Set();
   /** Has a value in the steps. It is not the storage of scope.js, so that end can disable it. */
   #inStep = platform.createStorage();
 
@@ -53,7 +55,8 @@ class Hold {
    */
   delays(uri, handedBack) {
     if (handedBack && this.#active) return true;
-    return Boolean(this.#uris.get(uri)) && !this.#inStep.getStore();
+    if (this.#uris.size === 0 || this.#inStep.getStore()) return false;
+    return this.#uris.has(uri) || [...this.#prefixes].some((prefix) => uri.startsWith(prefix));
   }
 
   /**
@@ -61,8 +64,10 @@ class Hold {
    * @param {string} uri
    * @param {number} deadline
    * @param {Flag} canceled ends the wait
+   * @param {unknown} prefix the detail x_prefix with which the router has handed the call back
    */
-  async wait(uri, deadline, canceled) {
+  async wait(uri, deadline, canceled, prefix) {
+    if (typeof prefix === 'string') this.#prefixes.add(prefix);
     const now = performance.now();
     const patience = Math.min(this.#until - now, (deadline - now) * MAX_SHARE);
     const turn = new Flag();
@@ -81,7 +86,9 @@ class Hold {
    * @param {number} change
    */
   #count(uri, change) {
-    this.#uris.set(uri, (this.#uris.get(uri) ?? 0) + change);
+    const count = (this.#uris.get(uri) ?? 0) + change;
+    if (count > 0) this.#uris.set(uri, count);
+    else this.#uris.delete(uri);
   }
 
   /** @param {Flag} last */

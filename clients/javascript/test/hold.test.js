@@ -17,7 +17,7 @@ async function begin(t) {
     return setTimer(action, timers[delay] ? 600_000 : delay).unref();
   });
   const calls = [];
-  const world = { service, join, calls, timers, moved: false };
+  const world = { service, join, calls, timers, moved: false, details: {} };
   /** Begins a call whose argument is its number. */
   world.call = (uri, options) => calls.push(service.call(uri, [calls.length], { timeout: null, ...options }));
   world.addSlowStep = () => service.onSession(() => world.moved && new Promise((resolve) => (world.endStep = resolve)));
@@ -32,7 +32,7 @@ async function begin(t) {
     const move = await old.expect(CALL, 'wamp.session.move');
     world.moved = true;
     for (const uri of during) world.call(uri);
-    for (const request of requests) old.send(ERROR, CALL, request, {}, 'wamp.error.unavailable', [], { refused_by_router: true });
+    for (const request of requests) old.send(ERROR, CALL, request, world.details, 'wamp.error.unavailable', [], { refused_by_router: true });
     old.send(RESULT, move[1], {});
     return next;
   };
@@ -91,6 +91,22 @@ test('only later calls of the same URIs wait behind the repeats', async (t) => {
   }
   await answer(next, 0, 1, 3, 4, ...[...calls.keys()].slice(6));
   await Promise.allSettled(calls);
+});
+
+test('later calls of the same pattern wait behind the repeats', async (t) => {
+  const world = await begin(t);
+  const { join, call, calls, move, expectSilence } = world;
+  world.addSlowStep();
+  world.details = { x_handed_back: true, x_prefix: 'com.item.' };
+  const old = await join();
+  call('com.item.a');
+  const next = await move(old, 'com.item.b', 'com.other');
+  await answer(next, 2);
+  call('com.item.c');
+  await expectSilence(next);
+  world.endStep();
+  await answer(next, 0, 1, 3);
+  await Promise.all(calls);
 });
 
 test('the calls of a step pass', async (t) => {

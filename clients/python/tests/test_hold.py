@@ -14,6 +14,7 @@ class HoldTest(RouterTest):
         await super().asyncSetUp()
         self.calls: list[asyncio.Task[Any]] = []
         self.moved = False
+        self.details: dict[str, Any] = {}
         self.step_began = asyncio.Event()
         self.step_may_end = asyncio.Event()
         self.limit_hold(LONG)
@@ -44,7 +45,7 @@ class HoldTest(RouterTest):
         for uri in during:
             self.call(uri)
         for request in requests:
-            old.send(ERROR, CALL, request, {}, "wamp.error.unavailable", [], {"refused_by_router": True})
+            old.send(ERROR, CALL, request, self.details, "wamp.error.unavailable", [], {"refused_by_router": True})
         old.send(RESULT, move[1], {})
         return new
 
@@ -91,6 +92,19 @@ class HoldTest(RouterTest):
             self.call("com.a")
             await asyncio.sleep(0)
         await self.answer(new, 0, 1, 3, 4, *range(6, len(self.calls)))
+        await soon(asyncio.wait(self.calls))
+
+    async def test_later_calls_of_the_same_pattern_wait_behind_the_repeats(self) -> None:
+        self.service.on_session(self.slow_step)
+        self.details = {"x_handed_back": True, "x_prefix": "com.item."}
+        old = await self.join()
+        self.call("com.item.a")
+        new = await self.move(old, "com.item.b", "com.other")
+        await self.answer(new, 2)
+        self.call("com.item.c")
+        await self.expect_silence(new)
+        self.step_may_end.set()
+        await self.answer(new, 0, 1, 3)
         await soon(asyncio.wait(self.calls))
 
     async def test_calls_of_steps_pass(self) -> None:

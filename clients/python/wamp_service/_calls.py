@@ -84,6 +84,7 @@ class Call:
         self._timer: asyncio.TimerHandle | None = None  # ends the open attempt
         self._open: tuple[Session | LocalSession, Request] | None = None  # the attempt that is under way
         self._ending: Session | None = None  # the session that has handed the last attempt back
+        self._prefix: object = None  # the detail x_prefix of that refusal; see _hold
         self._backoff = _FIRST_BACKOFF
 
     async def perform(self, connection: Connection, local: Callable[[str], LocalSession | None]) -> Any:
@@ -145,7 +146,7 @@ class Call:
             if not session:
                 raise failure or connection.not_connected()
             if isinstance(session, Session) and session.hold.delays(self.uri, self._ending is not None):
-                await session.hold.wait(self.uri, self._deadline)
+                await session.hold.wait(self.uri, self._deadline, self._prefix)
             sent = time.monotonic()
             try:
                 return await self._attempt(session, options)
@@ -196,6 +197,7 @@ class Call:
             except CallError as error:
                 if isinstance(session, Session) and session.has_handed_back(request, error):
                     self._ending = session
+                    self._prefix = (request.error_details or {}).get("x_prefix")
                 raise
             except asyncio.CancelledError:
                 session.cancel(request)

@@ -1,7 +1,7 @@
 """Delays the repeats of a move until their new session is prepared.
 
 A callee may rely on what a session does first: its registrations, its subscriptions and the steps of on_session. So the
-repeats wait for these. Later calls of the same URIs wait behind the repeats, unless a step makes them. All other
+repeats wait for these. Later calls of the same procedures wait behind the repeats, unless a step makes them. All other
 requests pass, since a step may depend on them. A call that cannot wait any longer releases itself and all earlier ones,
 which keeps their order.
 """
@@ -27,6 +27,7 @@ class Hold:
         self._until = -math.inf  # in monotonic time
         self._turns: deque[asyncio.Future[None]] = deque()  # of the calls that are not released, the oldest first
         self._uris: Counter[str] = Counter()  # the calls that have not left wait, by URI
+        self._prefixes: set[str] = set()  # what the URIs of each pattern among the repeats begin with
 
     def begin(self) -> None:
         self._until = time.monotonic() + _MAX_HOLD
@@ -45,10 +46,17 @@ class Hold:
         """Reports whether a call has to wait."""
         if handed_back and time.monotonic() < self._until:
             return True
-        return bool(self._uris.get(uri)) and _exempt_from.get() is not self
+        if not self._uris or _exempt_from.get() is self:
+            return False
+        return uri in self._uris or uri.startswith(tuple(self._prefixes))
 
-    async def wait(self, uri: str, deadline: float | None) -> None:
-        """Returns when a call may be sent, and not before the calls that began to wait earlier."""
+    async def wait(self, uri: str, deadline: float | None, prefix: object) -> None:
+        """Returns when a call may be sent, and not before the calls that began to wait earlier.
+
+        prefix is the detail x_prefix with which the router has handed the call back.
+        """
+        if isinstance(prefix, str):
+            self._prefixes.add(prefix)
         now = time.monotonic()
         patience = min(self._until - now, ((deadline or math.inf) - now) * _MAX_SHARE)
         loop = asyncio.get_running_loop()
@@ -61,6 +69,8 @@ class Hold:
         finally:
             timer.cancel()
             self._uris[uri] -= 1
+            if not self._uris[uri]:
+                del self._uris[uri]
 
     def _release(self, last: "asyncio.Future[None]") -> None:
         while not last.done():

@@ -22,7 +22,7 @@
 //
 // With [RepeatFeature], waiting calls do not delay step 4. Step 5 hands back those that have reached no callee: each gets
 // wamp.error.unavailable with [HandedBackKey] before the result. The client repeats them in the successor, in the order in
-// which it made them and before any new call of their URIs. It may first spend a moment on preparing the successor, also
+// which it made them and before any new call of their procedures. It may first spend a moment on preparing the successor, also
 // with calls. The repeats keep their age in the queue: see package ages.
 //
 // Without the feature, only a call whose wait spec.queue ends before the router stops does not delay step 4. Step 5 waits
@@ -40,6 +40,9 @@ const (
 	// HandedBackKey is the entry of ERROR.Details for a call that is refused because its session moves or ends. Its value
 	// is true. Only callers with RepeatFeature get it, and it counts only together with the mark of package refusals.
 	HandedBackKey = "x_handed_back"
+	// PrefixKey accompanies HandedBackKey if the call is for a pattern. Its value is what all URIs of that procedure begin
+	// with, since the client has to keep the order of their calls too.
+	PrefixKey = "x_prefix"
 	// SucceedsKey is the entry of HELLO.Details.authextra with the id of the session that has got the notice.
 	SucceedsKey = "succeeds"
 	// NoticeSubscription is the subscription id of the notice: the largest id.

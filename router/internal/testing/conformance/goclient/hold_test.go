@@ -111,6 +111,42 @@ func TestOnlyLaterCallsOfTheSameProcedureWaitBehindRepeats(t *testing.T) {
 	})
 }
 
+// Each call has a URI of its own.
+func TestCallsOfAPatternKeepTheirOrderInAMove(t *testing.T) {
+	t.Parallel()
+	for _, pattern := range []struct{ uri, match, called string }{
+		{"jobs.item.", "prefix", "jobs.item.n%d"},
+		{"jobs..set", "wildcard", "jobs.n%d.set"},
+	} {
+		runBatchStage(t, "", 0, func(s *batchStage) {
+			_, err := dial(s.t, virtual(s.Cluster, 1)).Register(s.t.Context(), pattern.uri, func(_ context.Context, call *client.Invocation) (any, error) {
+				s.arrived.add(&call.Message)
+				time.Sleep(100 * time.Millisecond)
+				return nil, nil
+			}, client.Options{"match": pattern.match})
+			if err != nil {
+				s.t.Fatal(err)
+			}
+			caller := s.dialMover(func(*client.Client) { time.Sleep(300 * time.Millisecond) })
+			const calls = 200
+			for n := range calls {
+				if n == 50 {
+					s.open.Go(func() { <-s.Drain(0) })
+				}
+				s.open.Add(1)
+				caller.Go(s.t.Context(), func(_ *client.Result, err error) {
+					defer s.open.Done()
+					if err != nil {
+						s.t.Error(err)
+					}
+				}, fmt.Sprintf(pattern.called, n), n)
+				time.Sleep(30 * time.Millisecond)
+			}
+			s.expect(calls)
+		})
+	}
+}
+
 func TestCallsOfOnConnectPassRepeats(t *testing.T) {
 	t.Parallel()
 	step := func(h *heldCalls) {

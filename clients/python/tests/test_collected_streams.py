@@ -4,7 +4,10 @@ import importlib.util
 import itertools
 import unittest
 from collections.abc import AsyncIterator, Iterable, Iterator
+from datetime import date
 from typing import Any
+
+from wamp_service._json import estimate_size, fields
 
 from .router import ERROR, INVOCATION, YIELD, RouterTest
 
@@ -81,9 +84,23 @@ class CollectedStreamsTest(RouterTest):
         class Page(pydantic.BaseModel):
             rows: Iterable[int]
 
-        def pages() -> Iterator[Page]:
-            yield Page(rows=[1, 2])
+        def pages() -> Iterator[object]:
+            yield {date(2026, 1, 2): Page(rows=[1, 2])}
+            for _ in range(50):  # they nearly fill the message
+                yield Page(rows=[1, 2])
 
         await self.serve(pages)
         self.peer.send(INVOCATION, 1, 1, {})
-        self.assertEqual((await self.peer.expect(YIELD))[3], [[{"rows": [1, 2]}]])
+        page = {"rows": [1, 2]}
+        self.assertEqual((await self.peer.expect(YIELD))[3], [[{"2026-01-02": page}, *[page] * 50]])
+
+    @unittest.skipUnless(importlib.util.find_spec("pydantic"), "needs pydantic")
+    async def test_model_counts_with_the_fields_that_are_sent(self) -> None:
+        import pydantic
+
+        class Document(pydantic.BaseModel):
+            text: str = pydantic.Field(repr=False)
+            embedding: str = pydantic.Field(exclude=True)
+
+        document = Document(text="x" * 100, embedding="y" * 5000)
+        self.assertEqual(estimate_size(document), len(fields(document)))

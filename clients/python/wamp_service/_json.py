@@ -15,7 +15,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from ._errors import INVALID_PAYLOAD, PAYLOAD_SIZE_EXCEEDED, PayloadError
-from ._models import BINARY, dump, is_model
+from ._models import BINARY, as_objects, dump, is_model
 
 WELCOME = 2
 GOODBYE = 6
@@ -59,6 +59,18 @@ def _to_json(value: Any) -> Any:
     raise TypeError(f"a value of type {type(value).__name__} cannot be sent")
 
 
+def _to_size(value: Any) -> Any:
+    """Is _to_json for an estimate. It leaves out what only pydantic can write, since that may consume an iterator."""
+    if is_model(value):
+        return as_objects(value)
+    if isinstance(value, set | frozenset):
+        return list(value)
+    try:
+        return _to_json(value)
+    except TypeError:
+        return 0
+
+
 def _converted(value: Any, convert: Callable[[Any], Any]) -> Any:
     """Returns a copy in which convert has replaced each key and value that JSON does not have."""
     if isinstance(value, str | int | float | None):
@@ -71,9 +83,7 @@ def _converted(value: Any, convert: Callable[[Any], Any]) -> Any:
 
 
 _encoder = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, default=_to_json)
-_size_encoder = json.JSONEncoder(
-    separators=(",", ":"), ensure_ascii=False, default=lambda value: repr(value) if is_model(value) else _to_json(value)
-)
+_size_encoder = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, default=_to_size)
 
 
 def fields(*values: Any) -> bytes:
@@ -89,11 +99,15 @@ def fields(*values: Any) -> bytes:
 
 
 def estimate_size(value: Any) -> int:
-    """Returns about the bytes that a value adds to a list. It dumps no model, which would consume its iterators."""
+    """Returns about the bytes that a value adds to a list, or fewer. It leaves the value as it is."""
     try:
-        return len(_size_encoder.encode(value).encode()) + 1
-    except Exception:  # fields converts keys, or raises PayloadError
-        return len(fields(value))
+        try:
+            text = _size_encoder.encode(value)
+        except TypeError:  # the encoder converts values, but no keys
+            text = _size_encoder.encode(_converted(value, _to_size))
+        return len(text.encode()) + 1
+    except Exception:  # the list is encoded later, which reports the error
+        return 1
 
 
 def payload(args: Sequence[Any], kwargs: Mapping[str, Any] | None = None) -> bytes:

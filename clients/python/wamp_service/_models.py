@@ -25,13 +25,21 @@ def is_model(value: Any) -> bool:
     return dataclasses.is_dataclass(value) and "__pydantic_serializer__" in vars(type(value))
 
 
+def as_objects(model: Any) -> Any:
+    """Returns the fields that dump sends, as Python objects. Unlike dump, it consumes no iterator."""
+    return _writer(model)(by_alias=True)
+
+
+def _writer(model: Any) -> Any:
+    return getattr(model, "model_dump", None) or functools.partial(type(model).__pydantic_serializer__.to_python, model)
+
+
 def dump(model: Any) -> Any:
     """Returns a model as JSON's types and bytes."""
     kind: type[Any] = type(model)
-    write = getattr(model, "model_dump", None) or functools.partial(kind.__pydantic_serializer__.to_python, model)
-    objects = write(by_alias=True)
+    objects = as_objects(model)
     if not _has_bytes(objects):
-        return write(mode="json", by_alias=True)
+        return _writer(model)(mode="json", by_alias=True)
     written = _base64_serializer(kind).to_python(model, mode="json", by_alias=True)  # type: ignore[arg-type]
     plain_dump = sys.modules["pydantic"].BaseModel.model_dump
     if getattr(kind, "model_dump", plain_dump) is plain_dump:

@@ -145,3 +145,38 @@ class StartMethodsTest(RouterTest):
     async def test_keyboard_interrupt_without_a_signal_still_ends_run(self) -> None:
         ended = await start_python(INTERRUPTS_A_TASK % ("raise KeyboardInterrupt", self.address))
         self.assertIn("run was interrupted", ended.stdout, ended.stderr)
+
+    async def test_keyboard_interrupt_without_a_signal_waits_for_no_handler(self) -> None:
+        program = (
+            "import asyncio, wamp_service\n"
+            f"service = wamp_service.Service('{self.address}')\n"
+            "@service.procedure('com.p')\n"
+            "async def endless(interrupts):\n"
+            "    if interrupts: raise KeyboardInterrupt\n"
+            "    await asyncio.Event().wait()\n"
+            "service.run()"
+        )
+        running = start_python(program)
+        await self.welcome()
+        await self.peer.accept_registration()
+        self.peer.send(INVOCATION, 1, 1, {}, [False])
+        self.peer.send(INVOCATION, 2, 1, {}, [True])
+        self.assertIn("KeyboardInterrupt", (await soon(running)).stderr)
+
+    async def test_cleanup_that_cancels_all_tasks_keeps_the_exit_status(self) -> None:
+        task = "asyncio.get_running_loop().call_soon(exit, 4)\n    try: await asyncio.Event().wait()\n"
+        task += "    finally: [each.cancel() for each in asyncio.all_tasks()]"
+        ended = await start_python(INTERRUPTS_A_TASK % (task, self.address))
+        self.assertEqual(ended.returncode, 4, ended.stderr)
+
+    async def test_child_may_run_a_service_in_a_thread_while_it_imports(self) -> None:
+        program = (
+            "import multiprocessing, threading, wamp_service\n"
+            "multiprocessing.current_process()._inheriting = True\n"
+            "async def main(): print('ran')\n"
+            f"thread = threading.Thread(target=wamp_service.Service('{self.address}').run, args=[main])\n"
+            "thread.start()\n"
+            "thread.join()"
+        )
+        ended = await start_python(program)
+        self.assertEqual(ended.stdout, "ran\n", ended.stderr)

@@ -46,8 +46,13 @@ def _close(loop: asyncio.AbstractEventLoop) -> None:
         tasks = asyncio.all_tasks(loop)
         for task in tasks:
             task.cancel()
-        if tasks:
-            loop.run_until_complete(asyncio.wait(tasks))  # asyncio logs their errors, since nothing retrieves them
+        if tasks:  # gather is no task, so a cleanup that cancels all tasks does not cancel it
+            loop.run_until_complete(asyncio.gather(*tasks, return_exceptions=True))
+        for task in tasks:
+            error = None if task.cancelled() else task.exception()
+            if error:
+                message = "unhandled exception during asyncio.run() shutdown"
+                loop.call_exception_handler({"message": message, "exception": error, "task": task})
         loop.run_until_complete(loop.shutdown_asyncgens())
         loop.run_until_complete(loop.shutdown_default_executor())
     finally:

@@ -20,6 +20,8 @@ Stopping = Callable[[], list[asyncio.Event]]
 
 # Threads that still run this long after the end of the main thread are logged.
 _EXIT_PATIENCE = 2.0
+# A KeyboardInterrupt that no signal has followed for this long is the program's own.
+_SIGNAL_PATIENCE = 0.1
 
 
 class Startable(Protocol):
@@ -39,9 +41,12 @@ class _Signals:
         # What the signals do while the program has no handler of its own. None of these raises KeyboardInterrupt.
         self._own_handlers: list[Any] = []
         self._interrupt: KeyboardInterrupt | None = None  # the first one that has ended a task
+        self._overdue = False  # no signal has followed _interrupt
+        self._loop: asyncio.AbstractEventLoop | None = None
 
     def install(self) -> None:
         loop = asyncio.get_running_loop()
+        self._loop = loop
         numbers = (signal.SIGINT, signal.SIGTERM)
 
         def on_signal(received: int, *_: object) -> None:
@@ -62,19 +67,23 @@ class _Signals:
             _prepare_for_forks(original)
 
     def on_interrupt(self, interrupt: KeyboardInterrupt) -> bool:
-        """Begins a stop, unless the program handles a signal itself, and reports whether it did.
+        """Reports whether the event loop goes on, which it does unless the program handles a signal itself.
 
-        A child's error can arrive before the event loop has seen the signal, so this does not ask for one.
+        A child's error can arrive before the event loop has seen the signal, so the signal gets a moment to follow.
         """
         if any(signal.getsignal(number) not in self._own_handlers for number in (signal.SIGINT, signal.SIGTERM)):
             return False
-        self._interrupt = self._interrupt or interrupt
-        self.stop.set()
+        if self._overdue:
+            return False
+        if not self._interrupt and self._loop:
+            self._interrupt = interrupt
+            self._loop.call_later(_SIGNAL_PATIENCE, self.raise_own_interrupt)
         return True
 
     def raise_own_interrupt(self) -> None:
         """Raises a KeyboardInterrupt that no signal explains. The program has raised it in order to end."""
         if self._interrupt and not self._received:
+            self._overdue = True
             raise self._interrupt
 
 
@@ -93,7 +102,9 @@ def run_until_signal(services: Sequence[Startable], stopping: Stopping, main: Ma
 
 
 def _refuse_import_by_child() -> None:
-    """Unless it is forked, a child of multiprocessing imports the main program. It must not become an instance."""
+    """Unless it is forked, a child of multiprocessing imports the main program, and run would block that import."""
+    if threading.current_thread() is not threading.main_thread():
+        return
     multiprocessing = sys.modules.get("multiprocessing")
     if multiprocessing and getattr(multiprocessing.current_process(), "_inheriting", False):
         raise RuntimeError(

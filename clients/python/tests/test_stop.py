@@ -146,6 +146,12 @@ class StopTest(RouterTest):
         with self.assertRaisesRegex(CallError, "not_connected: no"):
             await call
 
+    async def test_stop_ends_while_a_test_has_replaced_sleep(self) -> None:
+        await self.service.start()
+        with mock.patch("asyncio.sleep", side_effect=[None] * 100) as sleep:
+            await soon(self.service.stop())
+        self.assertLess(sleep.call_count, 100)
+
     async def test_slow_stop_logs_the_handlers_that_it_waits_for(self) -> None:
         releases = {"call": asyncio.Event(), "event": asyncio.Event()}
 

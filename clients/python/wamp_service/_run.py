@@ -224,7 +224,7 @@ class Run:
         await self.stopping.wait()
         logged = ""
         while True:
-            await asyncio.sleep(_STOP_CHECK)
+            await wait_any(asyncio.Event(), timeout=_STOP_CHECK)  # a program's tests may have replaced asyncio.sleep
             awaited = self._awaited()
             if awaited and awaited != logged:
                 log.warning("still stopping: waiting for %s", awaited)

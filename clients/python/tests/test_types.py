@@ -3,8 +3,10 @@ import dataclasses
 import datetime
 import enum
 import importlib.util
+import sys
 import unittest
 import uuid
+from types import GenericAlias
 from typing import Annotated, Any, Literal
 
 from wamp_service import CallError, Service
@@ -138,6 +140,13 @@ class ValidationTest(RouterTest):
 
         want = {"a": dict[str, list[Line]] | None, "b": Annotated[set[Size], "Size"], "return": list[Literal["Line"]]}
         self.assertEqual(annotations_of(handler), want)
+
+    @unittest.skipUnless(sys.version_info < (3, 11), "later versions evaluate the strings themselves")
+    async def test_string_that_is_no_type_is_left_alone(self) -> None:
+        def handler() -> None: ...
+
+        handler.__annotations__["return"] = GenericAlias(tuple, ("order id", "price in cents"))
+        self.assertEqual(annotations_of(handler), handler.__annotations__)
 
     async def test_results_are_converted(self) -> None:
         peer = await self.join()

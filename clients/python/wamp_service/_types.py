@@ -130,7 +130,7 @@ def _with_names_resolved(hint: Any, namespace: dict[str, Any]) -> Any:
     args = []
     for arg in hint.__args__:
         if isinstance(arg, str) and isinstance(hint, GenericAlias):
-            with contextlib.suppress(NameError):  # pydantic reports the name if it needs the type
+            with contextlib.suppress(Exception):  # pydantic reports the string if it needs the type
                 arg = eval(arg, namespace)
         else:
             arg = _with_names_resolved(arg, namespace)

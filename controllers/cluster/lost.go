@@ -45,6 +45,21 @@ func mayServeUnheard(s *scope) bool {
 	return suspected && 2*silent > int(s.memory.routers)
 }
 
+// isLostToMostNodes reports whether routers on several nodes, and on more than half of them, report that they have lost
+// a pod's router. An operator that is cut off hears that only from its own node.
+func isLostToMostNodes(s *scope, lost *corev1.Pod) bool {
+	var all, witnesses []*corev1.Pod
+	for i := range s.pods {
+		pod := &s.pods[i]
+		all = append(all, pod)
+		replica := s.view.Replicas[pod.Name]
+		if replica.Serving() && !lostrouters.Marked(pod) && !slices.Contains(replica.State.Members, lost.Name) {
+			witnesses = append(witnesses, pod)
+		}
+	}
+	return 2*len(nodesOf(witnesses)) > max(len(nodesOf(all)), 2)
+}
+
 // lostRouters returns the state that names the lost routers, their nodes and the remedy, or nil. It includes pods that
 // are being deleted: Kubernetes evicts the pods of a lost node, but a StatefulSet replaces them only when the node is
 // back or declared dead.

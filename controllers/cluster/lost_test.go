@@ -124,6 +124,7 @@ func eachPartition(letters, prefix string, check func(routers string)) {
 	}
 }
 
+// A marked router is replaced only if the routers on most nodes have lost it too.
 func TestUpdateStopsNoRouterForItsSilence(t *testing.T) {
 	set := &appsv1.StatefulSet{Status: appsv1.StatefulSetStatus{UpdateRevision: "next"}}
 	eachPartition("Smrx", "", func(routers string) {
@@ -134,6 +135,12 @@ func TestUpdateStopsNoRouterForItsSilence(t *testing.T) {
 			view.pods = append(view.pods, rolloutPodOf(s, set, &s.pods[i], false))
 		}
 		got := decide(view)
+		if strings.Contains(routers, "x") && 2*strings.Count(routers, "S") > len(routers) {
+			if got.action != actionDrain || !strings.Contains("mx", string(routers[got.pod[len("demo-")]-'0'])) {
+				t.Errorf("%s: %+v, want the replacement of an unready router", routers, got)
+			}
+			return
+		}
 		if got.action == actionWait || !strings.ContainsAny(routers, "rx") {
 			return
 		}

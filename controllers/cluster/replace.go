@@ -248,7 +248,7 @@ func rolloutPodOf(s *scope, set *appsv1.StatefulSet, pod *corev1.Pod, stopped bo
 		stopping: stopped || !pod.DeletionTimestamp.IsZero(),
 		ready:    isReady(pod),
 		running:  routerRuns(pod),
-		marked:   lostrouters.Marked(pod),
+		marked:   lostrouters.Marked(pod) && !isLostToMostNodes(s, pod),
 		trouble:  text,
 		heard:    replica.Believed && replica.State != nil,
 		unheard:  strings.TrimRight(replica.Trouble, "."),

@@ -96,7 +96,7 @@ type rolloutPod struct {
 	// stopping: it is being deleted. ready: clients are sent to it. running: a router runs in it, whether it
 	// is ready or not.
 	stopping, ready, running bool
-	// marked reports that it is unready only because an operator does not reach it. That operator may be cut off.
+	// marked reports that it is unready only because an operator does not reach it, and that operator may be cut off.
 	marked bool
 	// trouble is why it does not get ready, where a person has to look at it.
 	trouble string

@@ -117,7 +117,8 @@ func load(file string, documents []string) (*config.Documents, []string, error) 
 	if err != nil {
 		return nil, nil, err
 	}
-	return docs, slices.Concat(unknown, adminWarnings(cfg), exposureWarnings(cfg, docs), countWarnings(peers, docs), warningsOf(docs)), nil
+	warnings := slices.Concat(unknown, adminWarnings(cfg), exposureWarnings(cfg, docs), countWarnings(peers, docs), numberWarnings(cfg, peers, docs))
+	return docs, append(warnings, warningsOf(docs)...), nil
 }
 
 // warningsOf returns what in documents is valid, but leaves a resource not Ready or is probably a mistake.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/majority"
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
@@ -49,6 +50,19 @@ func countWarnings(peers *v1alpha1.RouterPeers, docs *config.Documents) []string
 	}
 	return []string{fmt.Sprintf("%s has %s and WampCluster %s has %d, so routers disagree on what a majority is: set replicas to the same number in both",
 		v1alpha1.RouterPeersFile, count(int(peers.Replicas), "router"), docs.Cluster.Name, *docs.Cluster.Spec.Replicas)}
+}
+
+// numberWarnings returns a warning if this router's number keeps it out of every majority.
+func numberWarnings(cfg *v1alpha1.RouterConfiguration, peers *v1alpha1.RouterPeers, docs *config.Documents) []string {
+	if cfg.Cluster == nil || docs.Cluster == nil || docs.Cluster.Spec.PartitionPolicy != v1alpha1.PartitionMajority {
+		return nil
+	}
+	replicas := max(peers.Replicas, *docs.Cluster.Spec.Replicas)
+	if majority.MinSize(peers.NamePrefix, cfg.Cluster.Replica) <= int64(replicas) {
+		return nil
+	}
+	return []string{fmt.Sprintf("router %s counts in no majority, because its number is not below %d: number the routers from 0 without gaps, or remove namePrefix from %s",
+		cfg.Cluster.Replica, replicas, v1alpha1.RouterPeersFile)}
 }
 
 // isLoopback reports whether only this machine can reach an address to listen on.

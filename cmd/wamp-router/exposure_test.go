@@ -59,6 +59,34 @@ cluster: {name: shop, keyFile: key}
 	}
 }
 
+func TestCheckWarnsOfANumberThatNeverCounts(t *testing.T) {
+	for _, c := range []struct {
+		replica, policy string
+		warns           bool
+	}{
+		{"router-2", "Majority", false},
+		{"router-3", "Majority", true},
+		{"router-3", "Available", false},
+		{"host-3", "Majority", false},
+	} {
+		folder := t.TempDir()
+		for name, content := range map[string]string{
+			"router.yaml": "{apiVersion: wamp-operator.io/v1alpha1, kind: RouterConfiguration, documents: [wamp.yaml], cluster: {name: shop, replica: " + c.replica + "}}",
+			"peers.yaml":  "{apiVersion: wamp-operator.io/v1alpha1, kind: RouterPeers, replicas: 3, namePrefix: router-}",
+			"wamp.yaml":   strings.Replace(deployed, "namespace: shop}}", "namespace: shop}, spec: {partitionPolicy: "+c.policy+"}}", 1),
+		} {
+			if err := os.WriteFile(filepath.Join(folder, name), []byte(content), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		var out strings.Builder
+		err := run(t.Context(), &out, "check", "--config", filepath.Join(folder, "router.yaml"))
+		if err != nil || strings.Contains(out.String(), "counts in no majority") != c.warns {
+			t.Errorf("%+v: %v\n%s", c, err, &out)
+		}
+	}
+}
+
 func TestCheckTakesDeployedManifests(t *testing.T) {
 	deployment := file(t, "deployment.yaml", "{apiVersion: apps/v1, kind: Deployment, metadata: {name: greeter}}\n---\n{apiVersion: v1, kind: Service}")
 	arguments := []string{"check", "--strict", "-f", "../../examples/production.yaml", "-f", deployment}

@@ -48,4 +48,5 @@ func TestCallOneWorkerOrAll(t *testing.T) {
 	check(2, "", "--instance", "--instance", "")
 	check(2, "", "instance", "--all", "--instance", "one")
 	check(2, "", "progress", "--all", "--progress")
+	check(2, "", "use --timeout", "--all", "--option", "timeout=500")
 }

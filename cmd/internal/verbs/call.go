@@ -39,6 +39,9 @@ a row for each, and ends with code 1 if one has failed.
 			if err != nil {
 				return err
 			}
+			if _, given := m.options["timeout"]; given && all {
+				return errors.New("--all does not take the option timeout: use --timeout")
+			}
 			c, err := t.quiet(cmd)
 			if err != nil {
 				return err

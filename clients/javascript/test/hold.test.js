@@ -32,7 +32,9 @@ async function begin(t) {
     const move = await old.expect(CALL, 'wamp.session.move');
     world.moved = true;
     for (const uri of during) world.call(uri);
-    for (const request of requests) old.send(ERROR, CALL, request, world.details, 'wamp.error.unavailable', [], { refused_by_router: true });
+    for (const request of requests) {
+      old.send(ERROR, CALL, request, world.details, 'wamp.error.unavailable', [], { refused_by_router: true });
+    }
     old.send(RESULT, move[1], {});
     return next;
   };

@@ -65,7 +65,10 @@ func (s *session) addRepeat(request wamp.ID, uri string, refusal *wamp.Message) 
 		return nil
 	}
 	r := &repeat{from: s, request: request, uri: uri, turn: make(chan *session, 1), done: make(chan struct{})}
-	if refusal != nil {
+	if !s.abilities.AddressedCalls { // routers before 0.10.0 name no prefix, so any URI may belong to the procedure
+		r.uri = ""
+		r.isPrefix = true
+	} else if refusal != nil {
 		if prefix, ok := refusal.Dict.Str(move.PrefixKey); ok {
 			r.uri = strings.Clone(prefix)
 			r.isPrefix = true

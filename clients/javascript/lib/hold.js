@@ -15,6 +15,8 @@ const MAX_SHARE = 0.25;
 /** The calls that wait in one session. None does before begin. */
 class Hold {
   #until = -Infinity;
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #timer;
   /** Those of the calls that are not released, the oldest first. @type {Set<Flag>} */
   #turns = new Set();
   /** The number of calls that have not left wait, by URI. @type {Map<string, number>} */
@@ -30,11 +32,13 @@ class Hold {
 
   begin() {
     this.#until = performance.now() + MAX_HOLD;
+    this.#timer = setTimeout(() => this.end(), MAX_HOLD); // a step may last as long as the session
   }
 
   /** Releases all calls. */
   end() {
     this.#until = -Infinity;
+    clearTimeout(this.#timer);
     for (const turn of this.#turns) turn.set();
     this.#turns.clear();
     this.#inStep.disable?.();

@@ -7,7 +7,8 @@ const { CALL, ERROR, EVENT, PUBLISH, PUBLISHED, RESULT, SUBSCRIBE, SUBSCRIBED, s
 
 /** Stops the clock. The timers with the listed delays fire only when the test says so. */
 async function begin(t) {
-  const { service, join, welcome } = await setUp(t, { silenceTimeout: 600_000 });
+  const { service, join: joinWith, welcome } = await setUp(t, { silenceTimeout: 600_000 });
+  const join = (abilities = { x_addressed_calls: true }) => joinWith(abilities);
   const now = Math.ceil(performance.now());
   t.mock.method(performance, 'now', () => now);
   const timers = { 200: [], 800: [], 1000: [] };
@@ -111,6 +112,19 @@ test('later calls of the same pattern wait behind the repeats', async (t) => {
   await Promise.all(calls);
 });
 
+test('all later calls wait behind the repeats of an older router, which names no pattern', async (t) => {
+  const world = await begin(t);
+  const { join, call, calls, move, expectSilence } = world;
+  world.addSlowStep();
+  const old = await join({});
+  call('com.item.a');
+  const next = await move(old, 'com.item.b');
+  await expectSilence(next);
+  world.endStep();
+  await answer(next, 0, 1);
+  await Promise.all(calls);
+});
+
 test('the calls of a step pass', async (t) => {
   const world = await begin(t);
   const { service, join, call, calls, move } = world;
@@ -126,14 +140,19 @@ test('the calls of a step pass', async (t) => {
 });
 
 test('a move leaves no AsyncLocalStorage enabled, which would slow all promises down', async (t) => {
-  const { service, join, call, calls, move } = await begin(t);
+  const world = await begin(t);
+  const { join, call, calls, move, timers, expectSilence } = world;
   const run = t.mock.method(AsyncLocalStorage.prototype, 'run');
   const disable = t.mock.method(AsyncLocalStorage.prototype, 'disable');
-  service.onSession(() => {});
+  world.addSlowStep();
   const old = await join();
   call('com.p');
-  await answer(await move(old), 0);
+  const next = await move(old);
+  await expectSilence(next);
+  for (const fire of timers[1000]) fire();
+  await answer(next, 0);
   await calls[0];
+  t.after(world.endStep);
   const enabled = new Set(run.mock.calls.map((each) => each.this));
   assert.equal(enabled.size, 1);
   for (const each of disable.mock.calls) enabled.delete(each.this);

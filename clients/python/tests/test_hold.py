@@ -19,6 +19,9 @@ class HoldTest(RouterTest):
         self.step_may_end = asyncio.Event()
         self.limit_hold(LONG)
 
+    async def join(self, **abilities: Any) -> Peer:
+        return await super().join(**{"x_addressed_calls": True, **abilities})
+
     def limit_hold(self, seconds: float) -> None:
         patch = mock.patch("wamp_service._hold._MAX_HOLD", seconds)
         patch.start()
@@ -105,6 +108,16 @@ class HoldTest(RouterTest):
         await self.expect_silence(new)
         self.step_may_end.set()
         await self.answer(new, 0, 1, 3)
+        await soon(asyncio.wait(self.calls))
+
+    async def test_all_later_calls_wait_behind_the_repeats_of_an_older_router(self) -> None:
+        self.service.on_session(self.slow_step)
+        old = await self.join(x_addressed_calls=False)
+        self.call("com.item.a")
+        new = await self.move(old, "com.item.b")
+        await self.expect_silence(new)
+        self.step_may_end.set()
+        await self.answer(new, 0, 1)
         await soon(asyncio.wait(self.calls))
 
     async def test_calls_of_steps_pass(self) -> None:

@@ -198,6 +198,8 @@ class Call:
                 if isinstance(session, Session) and session.has_handed_back(request, error):
                     self._ending = session
                     self._prefix = (request.error_details or {}).get("x_prefix")
+                    if session.abilities.get(ADDRESSED_CALLS) is not True:
+                        self._prefix = ""  # routers before 0.10.0 name none, so any URI may belong to the procedure
                 raise
             except asyncio.CancelledError:
                 session.cancel(request)

@@ -236,7 +236,7 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, options Options) er
 		{v1alpha1.KindWampCluster, func() error {
 			return (&cluster.Reconciler{
 				Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Snapshots: snapshots, Watcher: watcher, Secrets: secretWatcher, Events: recorder,
-				Issuers: tokenIssuers, Namespaces: namespaces, Services: services,
+				Issuers: tokenIssuers, Namespaces: namespaces, Services: services, Node: options.Node,
 				Image: options.RouterImage, ImagePullSecrets: options.RouterImagePullSecrets, Resync: options.Resync, Now: time.Now,
 			}).SetupWithManager(mgr, concurrency(v1alpha1.KindWampCluster, 4))
 		}},

@@ -66,6 +66,8 @@ type Reconciler struct {
 	Image string
 	// ImagePullSecrets are the pull Secrets of clusters that name none.
 	ImagePullSecrets []string
+	// Node is the node of this operator pod, if that is known.
+	Node string
 	// Resync is how often a cluster is looked at when nothing happens: the Secrets that it owns
 	// are not watched, and a deleted one is found by it. Default one minute.
 	Resync time.Duration
@@ -92,6 +94,8 @@ type scope struct {
 	cluster *v1alpha1.WampCluster
 	memory  *memory
 	now     time.Time
+	// ownNode is Reconciler.Node.
+	ownNode string
 
 	pods []corev1.Pod
 	view routerstate.View
@@ -166,6 +170,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	r.elsewhere.Delete(request.NamespacedName)
 
 	s := &scope{
+		ownNode: r.Node,
 		name:    request.NamespacedName,
 		cluster: cluster,
 		memory:  r.memories.of(request.NamespacedName, cluster.UID),

@@ -45,8 +45,8 @@ func mayServeUnheard(s *scope) bool {
 	return suspected && 2*silent > int(s.memory.routers)
 }
 
-// isLostToMostNodes reports whether routers on several nodes, and on more than half of them, report that they have lost
-// a pod's router. An operator that is cut off hears that only from its own node.
+// isLostToMostNodes reports whether routers report that they have lost a pod's router, and they and the operator are on
+// several nodes, and on more than half of all. An operator that is cut off hears such a report only from its own node.
 func isLostToMostNodes(s *scope, lost *corev1.Pod) bool {
 	var all, witnesses []*corev1.Pod
 	for i := range s.pods {
@@ -57,7 +57,7 @@ func isLostToMostNodes(s *scope, lost *corev1.Pod) bool {
 			witnesses = append(witnesses, pod)
 		}
 	}
-	return 2*len(nodesOf(witnesses)) > max(len(nodesOf(all)), 2)
+	return 2*s.nodesWithOwn(witnesses) > max(s.nodesWithOwn(all), 2)
 }
 
 // lostRouters returns the state that names the lost routers, their nodes and the remedy, or nil. It includes pods that
@@ -80,7 +80,7 @@ func lostRouters(s *scope) *conditions.State {
 	if len(lost) == 0 {
 		return nil
 	}
-	onLargerSide := len(nodesOf(reached)) > len(nodesOf(lost))
+	onLargerSide := s.nodesWithOwn(reached) > len(nodesOf(lost))
 	var dead []*corev1.Pod
 	for _, pod := range lost {
 		wait := lostrouters.Unconfirmed(pod, s.now)
@@ -112,6 +112,15 @@ func withNodes(pods []*corev1.Pod) string {
 		names[i] = pod.Name + " on node " + pod.Spec.NodeName
 	}
 	return strings.Join(names, ", ")
+}
+
+// nodesWithOwn counts the nodes of some pods, and that of the operator. Without pods it returns 0.
+func (s *scope) nodesWithOwn(pods []*corev1.Pod) int {
+	nodes := nodesOf(pods)
+	if len(nodes) == 0 || s.ownNode == "" || slices.Contains(nodes, s.ownNode) {
+		return len(nodes)
+	}
+	return len(nodes) + 1
 }
 
 // nodesOf returns the nodes of some pods, each once.

@@ -150,6 +150,28 @@ func TestUpdateStopsNoRouterForItsSilence(t *testing.T) {
 	})
 }
 
+func TestOperatorsOwnNodeCountsForItsSide(t *testing.T) {
+	for _, test := range []struct {
+		routers, ownNode string
+		replaces         bool
+	}{
+		{"Sx", "third", true},
+		{"Sx", "node0", false},
+		{"Sx", "", false},
+		{"rx", "third", false},
+		{"Sxx", "third", false},
+		{"SSxx", "third", true},
+	} {
+		s := partitioned(test.routers)
+		s.ownNode = test.ownNode
+		got := isLostToMostNodes(s, &s.pods[len(s.pods)-1])
+		doubts := strings.Contains(lostRouters(s).Message, "may be cut off")
+		if got != test.replaces || doubts == test.replaces {
+			t.Errorf("%+v: lost to most nodes: %t; the message doubts the operator: %t", test, got, doubts)
+		}
+	}
+}
+
 // The operator hears a minority, and the silent routers serve. No step may take their majority.
 func TestScalingKeepsTheMajorityThatIsNotHeard(t *testing.T) {
 	eachPartition("mr", "", func(routers string) {

@@ -180,3 +180,18 @@ class StartMethodsTest(RouterTest):
         )
         ended = await start_python(program)
         self.assertEqual(ended.stdout, "ran\n", ended.stderr)
+
+    async def test_child_may_run_a_main_without_handlers_while_it_imports(self) -> None:
+        program = (
+            "import multiprocessing, wamp_service\n"
+            "multiprocessing.current_process()._inheriting = True\n"
+            "async def main(): print('ran')\n"
+            f"wamp_service.Service('{self.address}').run(main)"
+        )
+        ended = await start_python(program)
+        self.assertEqual(ended.stdout, "ran\n", ended.stderr)
+
+    async def test_keyboard_interrupt_outranks_a_later_error_of_main(self) -> None:
+        program = INTERRUPTS_A_TASK.replace("await asyncio.Event().wait()", "raise ValueError")
+        ended = await start_python(program % ("raise KeyboardInterrupt", self.address))
+        self.assertIn("run was interrupted", ended.stdout, ended.stderr)

@@ -88,20 +88,23 @@ class _Signals:
 
 
 def run_until_signal(services: Sequence[Startable], stopping: Stopping, main: Main | None) -> None:
-    _refuse_import_by_child()
     if not log.hasHandlers():
         logging.basicConfig(format="%(asctime)s %(levelname)s %(message)s")
         log.setLevel(logging.INFO)
     signals = _Signals()
     try:
         run_resuming(_run(services, stopping, main, signals), signals.on_interrupt)
+    except Exception:
+        signals.raise_own_interrupt()  # the interrupt came first, and has probably caused the error
+        raise
+    else:
         signals.raise_own_interrupt()
     finally:
         if threading.current_thread() is threading.main_thread() and lasting_threads():
             threading.Thread(target=_log_lasting_threads, name="wamp-exit", daemon=True).start()
 
 
-def _refuse_import_by_child() -> None:
+def refuse_import_by_child() -> None:
     """Unless it is forked, a child of multiprocessing imports the main program, and run would block that import."""
     if threading.current_thread() is not threading.main_thread():
         return

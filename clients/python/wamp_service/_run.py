@@ -53,6 +53,10 @@ class Declarations:
     steps: list[Callable[[], Any]] = field(default_factory=list)  # for each new session
     listeners: list[Listener] = field(default_factory=list)
 
+    @property
+    def has_handlers(self) -> bool:
+        return bool(self.procedures or self.subscriptions or self.jobs)
+
     def without_handlers(self) -> "Declarations":
         return Declarations(
             self.validate, self.threads, self.max_backlog, self.grace_period, self.validate_results, self.hooks

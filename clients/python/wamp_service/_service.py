@@ -18,7 +18,7 @@ from ._events import Event, SubscriptionDeclaration
 from ._jobs import Lease
 from ._lifecycle import Lifecycle
 from ._login import TokenFunction
-from ._main import run_until_signal
+from ._main import refuse_import_by_child, run_until_signal
 from ._middleware import Hook, check_hook
 from ._procedures import Invocation, ProcedureDeclaration
 from ._publications import Publication
@@ -506,4 +506,6 @@ def run(*services: Service, main: Callable[[], Awaitable[Any]] | None = None) ->
     main is canceled if it still runs when the services have stopped. If logging is not configured, the log is written
     to standard error.
     """
+    if main is None or any(service._wamp_service.declared.has_handlers for service in services):
+        refuse_import_by_child()
     run_until_signal(services, lambda: [service._wamp_service.run.stopping for service in services], main)

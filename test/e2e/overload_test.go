@@ -120,8 +120,16 @@ func (s *site) startDownloads(t *testing.T, ctx context.Context) *downloads {
 }
 
 func (d *downloads) download(t *testing.T, ctx context.Context, caller *client.Client) {
-	discard := client.Progress(func(*client.Result) {})
-	_, err := caller.Call(ctx, "com.shop.stock.catalog", discard, client.CallOptions{Timeout: catalogTimeout, Retry: true})
+	began := time.Now()
+	var items int
+	var firstItem time.Duration
+	count := client.Progress(func(*client.Result) {
+		if items == 0 {
+			firstItem = time.Since(began)
+		}
+		items++
+	})
+	_, err := caller.Call(ctx, "com.shop.stock.catalog", count, client.CallOptions{Timeout: catalogTimeout, Retry: true})
 	switch {
 	case err == nil:
 		d.answered.Add(1)
@@ -129,7 +137,7 @@ func (d *downloads) download(t *testing.T, ctx context.Context, caller *client.C
 		d.refused.Add(1)
 	default:
 		d.failed.Add(1)
-		t.Logf("a download failed: %v", err)
+		t.Logf("a download of %s failed with %d items, the first after %v: %v", began.Format("15:04:05.000"), items, firstItem, err)
 	}
 }
 

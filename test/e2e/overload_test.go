@@ -36,8 +36,10 @@ const (
 	// Two instances of stock send four catalogs each at once, and a catalog takes at least 3.2 s.
 	catalogPlaces   = 2 * 4
 	catalogDuration = 3200 * time.Millisecond
-	catalogTimeout  = 12 * time.Second
-	overloadFactor  = 5
+	// catalogTimeout leaves room for the longest wait that the manual allows. That is queue.timeout before and after a move,
+	// and a pause in which the instances of a stopping router finish their catalogs. On a busy machine a catalog takes 4 s.
+	catalogTimeout = 20 * time.Second
+	overloadFactor = 5
 )
 
 // shopOverloaded asks the shop's pool for five times the catalogs that it can send, and replaces the routers meanwhile.

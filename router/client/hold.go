@@ -16,6 +16,9 @@ import (
 // repeats wait for these. Later calls of the same procedures wait behind the repeats, unless OnConnect makes them. All
 // other requests pass, since OnConnect may depend on them. A call that cannot wait any longer releases itself and all earlier
 // ones, which keeps their order.
+//
+// The repeats from a router before 0.10.0 have the empty prefix, so a later call of another URI may or may not belong to
+// their procedure. Such a call releases the repeats and follows them: it neither waits for OnConnect nor overtakes them.
 
 const (
 	// maxHold is how long the repeats of a move wait at most.
@@ -55,8 +58,8 @@ func (c *Client) holdAfter(old *session) *hold {
 func (h *hold) list(repeats []*repeat) {
 	for _, r := range repeats {
 		h.uris[r.uri] = true
-		if r.isPrefix && !slices.Contains(h.prefixes, r.uri) {
-			h.prefixes = append(h.prefixes, r.uri)
+		if r.hasPrefix && !slices.Contains(h.prefixes, r.prefix) {
+			h.prefixes = append(h.prefixes, r.prefix)
 		}
 	}
 	close(h.listed)
@@ -65,6 +68,11 @@ func (h *hold) list(repeats []*repeat) {
 // covers reports whether a call of a URI may be for the procedure of a repeat.
 func (h *hold) covers(uri string) bool {
 	return h.uris[uri] || slices.ContainsFunc(h.prefixes, func(prefix string) bool { return strings.HasPrefix(uri, prefix) })
+}
+
+// mayBeUnrelated reports whether the empty prefix covers a URI that no repeat has.
+func (h *hold) mayBeUnrelated(uri string) bool {
+	return !h.uris[uri] && slices.Contains(h.prefixes, "")
 }
 
 // await returns when the repeat of a request may be sent.

@@ -31,9 +31,10 @@ const (
 type repeat struct {
 	from    *session
 	request wamp.ID
-	// uri is the called URI. If isPrefix is set, it is what all URIs of the called procedure begin with.
-	uri      string
-	isPrefix bool
+	uri     string
+	// prefix is what all URIs of the called procedure begin with, if hasPrefix is set.
+	prefix    string
+	hasPrefix bool
 	// turn gets the next session when the earlier repeats have been sent.
 	turn chan *session
 	done chan struct{}
@@ -66,12 +67,11 @@ func (s *session) addRepeat(request wamp.ID, uri string, refusal *wamp.Message) 
 	}
 	r := &repeat{from: s, request: request, uri: uri, turn: make(chan *session, 1), done: make(chan struct{})}
 	if !s.abilities.AddressedCalls { // routers before 0.10.0 name no prefix, so any URI may belong to the procedure
-		r.uri = ""
-		r.isPrefix = true
+		r.hasPrefix = true
 	} else if refusal != nil {
 		if prefix, ok := refusal.Dict.Str(move.PrefixKey); ok {
-			r.uri = strings.Clone(prefix)
-			r.isPrefix = true
+			r.prefix = strings.Clone(prefix)
+			r.hasPrefix = true
 		}
 	}
 	s.repeats = append(s.repeats, r)
@@ -146,6 +146,9 @@ func (s *session) awaitRepeats(ctx context.Context, o order, what *content) erro
 		}
 		if o.what != wamp.Call || !s.hold.covers(o.uri) || what.ofOnConnect || s.c.inOnConnect() {
 			return nil
+		}
+		if s.hold.mayBeUnrelated(o.uri) {
+			s.hold.end()
 		}
 		stop := s.hold.limit(ctx, wamp.MaxID)
 		defer stop()

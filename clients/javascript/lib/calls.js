@@ -180,9 +180,10 @@ class Call {
           const repeat = this.#mayRepeat(error, session.abilities.x_marks_refusals === true);
           if (failure && !failure.notExecuted) error.notExecuted = false; // an earlier attempt may have been executed
           failure = error;
-          // Routers before 0.10.0 name no prefix, so any URI may belong to the procedure.
-          this.#prefix = session.abilities.x_addressed_calls === true ? this.#open?.request.errorDetails?.x_prefix : '';
           ending = this.#open?.request.handedBack || this.#open?.request.unsent ? session : undefined;
+          // Routers before 0.10.0 name no prefix, so any URI may belong to the procedure.
+          const namesPrefix = session.abilities.x_addressed_calls === true;
+          this.#prefix = ending && !namesPrefix ? '' : this.#open?.request.errorDetails?.x_prefix;
           const moved = ending && 'moving' in session && session.moving;
           if (repeat && moved && repeatUntil === Infinity) continue;
           if (repeatUntil === Infinity) repeatUntil = performance.now() + DEFAULT_TIMEOUT;

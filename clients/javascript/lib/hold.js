@@ -4,6 +4,9 @@
 // repeats wait for these. Later calls of the same procedures wait behind the repeats, unless a step makes them. All other
 // requests pass, since a step may depend on them. A call that cannot wait any longer releases itself and all earlier ones,
 // which keeps their order.
+//
+// The repeats from a router before 0.10.0 have the empty prefix, so a later call of another URI may or may not belong to
+// their procedure. Such a call releases the repeats and follows them: it neither waits for a step nor overtakes them.
 'use strict';
 const { Flag, waitAny } = require('./flag');
 const { platform } = require('./node/index');
@@ -73,7 +76,8 @@ class Hold {
   async wait(uri, deadline, canceled, prefix) {
     if (typeof prefix === 'string') this.#prefixes.add(prefix);
     const now = performance.now();
-    const patience = Math.min(this.#until - now, (deadline - now) * MAX_SHARE);
+    const mayBeUnrelated = prefix === undefined && this.#prefixes.has('') && !this.#uris.has(uri);
+    const patience = mayBeUnrelated ? 0 : Math.min(this.#until - now, (deadline - now) * MAX_SHARE);
     const turn = new Flag();
     this.#turns.add(turn);
     this.#count(uri, 1);

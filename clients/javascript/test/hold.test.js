@@ -112,16 +112,18 @@ test('later calls of the same pattern wait behind the repeats', async (t) => {
   await Promise.all(calls);
 });
 
-test('all later calls wait behind the repeats of an older router, which names no pattern', async (t) => {
+test('a call of another URI releases the repeats of an older router, which names no pattern', async (t) => {
   const world = await begin(t);
   const { join, call, calls, move, expectSilence } = world;
   world.addSlowStep();
   const old = await join({});
   call('com.item.a');
-  const next = await move(old, 'com.item.b');
+  call('com.item.b');
+  const next = await move(old, 'com.item.a');
   await expectSilence(next);
+  call('com.item.c');
+  await answer(next, 0, 1, 2, 3);
   world.endStep();
-  await answer(next, 0, 1);
   await Promise.all(calls);
 });
 

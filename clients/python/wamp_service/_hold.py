@@ -4,6 +4,9 @@ A callee may rely on what a session does first: its registrations, its subscript
 repeats wait for these. Later calls of the same procedures wait behind the repeats, unless a step makes them. All other
 requests pass, since a step may depend on them. A call that cannot wait any longer releases itself and all earlier ones,
 which keeps their order.
+
+The repeats from a router before 0.10.0 have the empty prefix, so a later call of another URI may or may not belong to
+their procedure. Such a call releases the repeats and follows them: it neither waits for a step nor overtakes them.
 """
 
 import asyncio
@@ -59,6 +62,8 @@ class Hold:
             self._prefixes.add(prefix)
         now = time.monotonic()
         patience = min(self._until - now, ((deadline or math.inf) - now) * _MAX_SHARE)
+        if prefix is None and "" in self._prefixes and uri not in self._uris:
+            patience = 0
         loop = asyncio.get_running_loop()
         turn = loop.create_future()
         self._turns.append(turn)

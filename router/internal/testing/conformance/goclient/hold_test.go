@@ -1,8 +1,10 @@
 package goclient_test
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"net"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -13,8 +15,11 @@ import (
 
 // dialMover returns a caller at the first router. It runs step in OnConnect of each session but its first.
 func (s *batchStage) dialMover(step func(caller *client.Client)) *client.Client {
+	return s.dialMoverWith(virtual(s.Cluster, 0, 1), step)
+}
+
+func (s *batchStage) dialMoverWith(cfg client.Config, step func(caller *client.Client)) *client.Client {
 	var caller atomic.Pointer[client.Client]
-	cfg := virtual(s.Cluster, 0, 1)
 	cfg.OnConnect = func(client.Session) {
 		if c := caller.Load(); c != nil {
 			step(c)
@@ -36,11 +41,15 @@ type heldCalls struct {
 
 // runHeldCalls runs a test whose caller has a step. The callee registers at the beginning of that step.
 func runHeldCalls(t *testing.T, step, test func(*heldCalls)) {
+	runHeldCallsWith(t, func(s *batchStage) client.Config { return virtual(s.Cluster, 0, 1) }, step, test)
+}
+
+func runHeldCallsWith(t *testing.T, config func(*batchStage) client.Config, step, test func(*heldCalls)) {
 	runBatchStage(t, "hold: 1m", 0, func(s *batchStage) {
 		h := &heldCalls{batchStage: s, arrivals: make(chan time.Duration, 100)}
 		callee := dial(s.t, virtual(s.Cluster, 1))
 		stepped := make(chan struct{})
-		h.caller = s.dialMover(func(*client.Client) {
+		h.caller = s.dialMoverWith(config(s), func(*client.Client) {
 			defer close(stepped)
 			began := time.Now()
 			register(s.t, callee, "jobs.held", func(_ context.Context, call *client.Invocation) (any, error) {
@@ -111,12 +120,57 @@ func TestOnlyLaterCallsOfTheSameProcedureWaitBehindRepeats(t *testing.T) {
 	})
 }
 
+// prefixlessConn hides what routers before 0.10.0 do not send: an ability in WELCOME, and the prefix in a refusal.
+type prefixlessConn struct{ net.Conn }
+
+func (c prefixlessConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	copy(b, bytes.ReplaceAll(b[:n], []byte("x_addressed_calls"), []byte("x_irrelevant_name")))
+	copy(b, bytes.ReplaceAll(b[:n], []byte("x_prefix"), []byte("x_hidden")))
+	return n, err
+}
+
+// atOlderRouters returns the configuration of a caller to which the routers look like those before 0.10.0.
+func (s *batchStage) atOlderRouters() client.Config {
+	cfg := virtual(s.Cluster, 0, 1)
+	cfg.NetDial = func(ctx context.Context, network, address string) (net.Conn, error) {
+		nc, err := s.NetDial(ctx, network, address)
+		return prefixlessConn{nc}, err
+	}
+	return cfg
+}
+
+func TestCallOfAnotherURIReleasesTheRepeatsOfAnOlderRouter(t *testing.T) {
+	t.Parallel()
+	step := func(h *heldCalls) {
+		h.open.Go(func() { h.call(h.t.Context(), 1) })
+		h.open.Go(func() {
+			time.Sleep(300 * time.Millisecond)
+			began := time.Now()
+			if _, err := h.caller.Call(h.t.Context(), "wamp.session.count"); err != nil || time.Since(began) > 50*time.Millisecond {
+				h.t.Errorf("the call of another URI took %v: %v", time.Since(began), err)
+			}
+		})
+		time.Sleep(5 * time.Second)
+	}
+	runHeldCallsWith(t, (*batchStage).atOlderRouters, step, func(h *heldCalls) {
+		h.call(h.t.Context(), 0)
+		<-h.Drain(0)
+		h.expectAt(300, 300)
+	})
+}
+
 // Each call has a URI of its own.
 func TestCallsOfAPatternKeepTheirOrderInAMove(t *testing.T) {
 	t.Parallel()
-	for _, pattern := range []struct{ uri, match, called string }{
-		{"jobs.item.", "prefix", "jobs.item.n%d"},
-		{"jobs..set", "wildcard", "jobs.n%d.set"},
+	for _, pattern := range []struct {
+		uri, match, called string
+		olderRouter        bool
+	}{
+		{"jobs.item.", "prefix", "jobs.item.n%d", false},
+		{"jobs..set", "wildcard", "jobs.n%d.set", false},
+		{"jobs.item.", "prefix", "jobs.item.n%d", true},
+		{"jobs..set", "wildcard", "jobs.n%d.set", true},
 	} {
 		runBatchStage(t, "", 0, func(s *batchStage) {
 			_, err := dial(s.t, virtual(s.Cluster, 1)).Register(s.t.Context(), pattern.uri, func(_ context.Context, call *client.Invocation) (any, error) {
@@ -127,7 +181,11 @@ func TestCallsOfAPatternKeepTheirOrderInAMove(t *testing.T) {
 			if err != nil {
 				s.t.Fatal(err)
 			}
-			caller := s.dialMover(func(*client.Client) { time.Sleep(300 * time.Millisecond) })
+			cfg := virtual(s.Cluster, 0, 1)
+			if pattern.olderRouter {
+				cfg = s.atOlderRouters()
+			}
+			caller := s.dialMoverWith(cfg, func(*client.Client) { time.Sleep(300 * time.Millisecond) })
 			const calls = 200
 			for n := range calls {
 				if n == 50 {

@@ -59,7 +59,10 @@ func TestStreamIsASCIIAndKeepsItsContentType(t *testing.T) {
 }
 
 func TestPlainAnswerKeepsItsBytes(t *testing.T) {
-	compare(t, scenario{release: "0.9.0", long: true, realm: "http: {}", play: answerOverHTTP(""), outcome: `application/json {"args":["café"]}`})
+	compare(t, scenario{
+		release: "0.9.0", long: true, realm: "http: {}", play: answerOverHTTP(""),
+		outcome: `application/json; charset=utf-8 {"args":["café"]}`,
+	})
 }
 
 // endOfRun calls a procedure that interrupts its worker, and returns how run has ended.

@@ -34,10 +34,29 @@ endif
 VERSION ?= v$(CHART_TAG)
 LDFLAGS = -s -w -X main.version=$(VERSION)
 
-# Tests that generate their input start from this seed. make nightly takes a new one each day.
-TEST_SEED ?= 1
-export TEST_SEED
-export RAPID_SEED = $(TEST_SEED)
+# These choose tests; see test/README.md. LEVEL is short, gate or long: by default short for make test, and otherwise gate.
+LEVEL ?=
+# A pattern for -run, some packages such as ./router/dealer, and further flags for go test.
+RUN ?=
+PKG ?=
+TESTFLAGS ?=
+# The first seed of generated tests, and how many each plays. By default, the test chooses that number by the level.
+FIRST ?= 1
+SEEDS ?=
+$(if $(filter-out short gate long,$(LEVEL)),$(error LEVEL is "$(LEVEL)"; the levels are short, gate and long))
+export TEST_SEED = $(FIRST)
+export TEST_SEEDS = $(SEEDS)
+export RAPID_SEED = $(FIRST)
+
+DEFAULT_LEVEL := gate
+level = $(or $(LEVEL),$(DEFAULT_LEVEL))
+# at returns $(2) if the level is among $(1), and otherwise $(3).
+at = $(if $(filter $(1),$(level)),$(2),$(3))
+
+# LEVEL_ENV goes before go test, and CHOICE after its packages.
+# Under -short, rapid plays a fifth of its cases and half of its steps, so these are raised to give its defaults.
+LEVEL_ENV = TEST_LEVEL=$(level) $(call at,short,RAPID_CHECKS=500 RAPID_STEPS=60) $(call at,long,RAPID_CHECKS=5000)
+CHOICE = $(call at,short,-short) $(if $(value RUN),-run '$(value RUN)') $(TESTFLAGS)
 
 CONFORMANCE := ./router/internal/testing/conformance
 SIMULATION := ./router/cluster/internal/simulation
@@ -48,9 +67,6 @@ GROWTH := ./router/internal/testing/growth
 
 # packages returns the packages of this module that match some patterns, as relative paths.
 packages = $(shell go list $(1) | sed "s|^$$(go list -m)|.|")
-
-# packages_that_mention returns the packages of this module with a test file that matches a regular expression.
-packages_that_mention = $(sort $(patsubst %/,./%,$(dir $(shell grep -rlE '$(1)' --include '*_test.go' api charts cmd controllers internal router))))
 
 include hack/tools/tools.mk
 include hack/operator.mk
@@ -66,7 +82,7 @@ include examples/shop/shop.mk
 ##@ Build and check
 
 .PHONY: help
-help: ## List the targets for daily use; test/README.md has those of the gate and the night
+help: ## List the targets for daily use; test/README.md explains those of the tests
 	@awk -v first='demo dev build test lint generate-all e2e deploy' -f hack/help.awk $(MAKEFILE_LIST)
 
 .PHONY: build
@@ -89,64 +105,55 @@ dev: ## Run three replicas on this machine, without Kubernetes (ports 8080, 8090
 # The slowest packages start first. The operator's come last: in a first run, test-api-server has compiled their imports by then.
 # The tests of growth need the build of make test-growth.
 SLOWEST := $(SIMULATION) ./router/cluster $(CONFORMANCE)/... ./router/...
-API_SERVER_PACKAGES = $(call packages_that_mention,KUBEBUILDER_ASSETS|"HELM")
-OTHER_PACKAGES = $(filter-out $(API_SERVER_PACKAGES) $(GROWTH),$(call packages,$(SLOWEST) ./...))
+TESTED_PACKAGES = $(filter-out $(GROWTH),$(call packages,$(or $(PKG),$(SLOWEST) ./...)))
+# The tests in these directories get an API server, kubectl and Helm.
+NEED_KUBERNETES := ./charts/% ./controllers/envtest ./hack/release
 
-# report is go test -short with a line for each package as it ends. It keeps the results for the summary of make test.
-# Under -short, rapid plays a fifth of its cases and half of its steps, so these are raised to give its defaults.
+# report is go test with a line for each package as it ends. It keeps the results for the summary of make test.
 RESULTS := $(CURDIR)/bin/test-results
-report = RAPID_CHECKS=500 RAPID_STEPS=60 $(LESS_GC) $(GOTESTSUM) --format pkgname --format-hide-empty-pkg --hide-summary skipped --jsonfile $(RESULTS)/$@.json -- -vet=off -timeout 20m -short
+report = $(LEVEL_ENV) $(LESS_GC) $(GOTESTSUM) --format pkgname --format-hide-empty-pkg --hide-summary skipped --jsonfile $(RESULTS)/$@.json -- -vet=off -timeout 20m
+# Long tests need the machine for themselves, and so do those of the operator within their package.
+LONG_FLAGS = $(call at,long,-p 1 -count=1 -timeout 0)
+# Go's test cache does not see the files that kubectl and make read for the slow tests of the chart.
+KUBERNETES_FLAGS = $(call at,gate,-count=1) $(call at,long,-parallel 1)
 
+.PHONY: test test-packages test-api-server test-interfaces
+test test-packages test-api-server: DEFAULT_LEVEL := short
+
+ifeq ($(PKG),)
 # kube-tool is built first. Otherwise test-interfaces would start before test-api-server, and would compile the same packages
 # as test-packages at the same time.
-.PHONY: test
-test: $(GOTESTSUM) kube-tool ## Test router, simulation, controllers, chart and docs, without the slowest tests; needs only Go
+test: $(GOTESTSUM) kube-tool ## Run the tests beside the code, and check the manual and the released interfaces; needs only Go (LEVEL=short PKG= RUN= FIRST= SEEDS=)
 	@rm -rf $(RESULTS)
-	@$(MAKE) --no-print-directory --keep-going --assume-old=kube-tool -j 2 test-packages test-api-server test-interfaces; status=$$?; \
+	@$(MAKE) --no-print-directory --keep-going --assume-old=kube-tool -j $(call at,long,1,2) test-packages test-api-server test-interfaces; status=$$?; \
 		printf '\nSummary of make test:\n'; \
 		$(GOTESTSUM) --format none --hide-summary skipped,output --raw-command -- cat $(RESULTS)/*.json; \
 		[ $$status = 0 ] && echo PASS || { echo FAIL; exit 1; }
+else
+with_kubernetes = $(if $(filter $(NEED_KUBERNETES),$(TESTED_PACKAGES)),$(1))
+test: $(if $(filter test,$(MAKECMDGOALS)),$(call with_kubernetes,kube-tool))
+	@$(call with_kubernetes,$(WITH_KUBERNETES)) $(LEVEL_ENV) $(LESS_GC) $(GO_TEST) $(LONG_FLAGS) $(call with_kubernetes,$(KUBERNETES_FLAGS)) $(PKG) $(CHOICE)
+endif
 
 .PHONY: test-quick
 test-quick: ## Test calls and failover on whole routers, for a first verdict; downloads only Go modules
 	@$(LESS_GC) $(GO_TEST) -short $(CONFORMANCE)/calls $(CONFORMANCE)/failover
 
 # The parts of make test. Most tests wait, so more packages run at once than a small machine has cores.
-.PHONY: test-packages test-api-server test-interfaces
 test-packages: $(GOTESTSUM)
-	@$(report) -p 3 $(OTHER_PACKAGES)
+	@$(report) -p 3 $(LONG_FLAGS) $(filter-out $(NEED_KUBERNETES),$(TESTED_PACKAGES)) $(CHOICE)
 
 test-api-server: $(GOTESTSUM) kube-tool
-	@$(WITH_KUBERNETES) $(report) -p 2 $(API_SERVER_PACKAGES)
+	@$(WITH_KUBERNETES) $(report) -p 2 $(LONG_FLAGS) $(KUBERNETES_FLAGS) $(filter $(NEED_KUBERNETES),$(TESTED_PACKAGES)) $(CHOICE)
 
+# At higher levels these suites need more than Go, and are left to their own targets.
+test-interfaces: level := short
 test-interfaces: $(GOTESTSUM)
-	@cd test && $(report) -count=1 ./released/... ./docs/...
-
-.PHONY: test-slow
-test-slow: kube-tool ## Run the tests that make test leaves out, which call testing.Short
-	@$(MAKE) --no-print-directory --keep-going -j 2 slow-packages slow-chart slow-commands
-
-# The parts of test-slow. The tests of the chart and of the commands run one program after another.
-# They would end long after the others if those had the same priority.
-.PHONY: slow-packages slow-chart slow-commands
-slow-packages:
-	@slow=$$(hack/slow-tests api cmd controllers examples hack internal router) && \
-		$(WITH_KUBERNETES) $(LESS_GC) nice -n 5 $(GO_TEST) -p 3 $$slow
-
-# Go's test cache does not see the files that kubectl and make read for these tests.
-slow-chart:
-	@slow=$$(hack/slow-tests charts) && $(WITH_KUBERNETES) $(LESS_GC) $(GO_TEST) -count=1 $$slow
-
-slow-commands:
-	@cd test && $(LESS_GC) $(GO_TEST) -count=1 ./released
-
-.PHONY: gate
-gate: ## Run .ci/run, which each change has to pass; as root on Linux (GATE='code clients operations pods')
-	@.ci/run $(GATE)
+	@cd test && $(report) -count=1 ./released/... ./docs/... $(CHOICE)
 
 # The race detector makes a test five to ten times as slow. So of the slowest packages the gate runs the tests in RACE_SAMPLE,
 # which have routers and clients at work at the same time. Simulation, search, conversion and codecs use one goroutine.
-# The operator and kubectl-wamp are left to test-race-long: for them, Kubernetes' libraries would be compiled a second time.
+# The operator and kubectl-wamp are left to LEVEL=long: for them, Kubernetes' libraries would be compiled a second time.
 RACE_SAMPLED = ./router/cluster $(addprefix $(CONFORMANCE)/,access calls events failover fleet goclient http identity limits operations tenants)
 RACE_SAMPLE := ThreeReplicasActAsOne ReplicaLost Relay LinkReplaced BubbleDeath \
 	EveryTransportReachesEveryOther CallOfALostCalleeIsSentAgain RegroupingWaitsForOpenCalls CallsHaveTheTermOfTheLease \
@@ -156,60 +163,41 @@ RACE_SAMPLE := ThreeReplicasActAsOne ReplicaLost Relay LinkReplaced BubbleDeath 
 	RenewalPassesRequestsThatWait HTTPServiceWhileReplicasStop OutgoingWebhooks StreamsFollowPermissions \
 	ManyCallsAtOnce HandlersMayCall ProgressiveResults Cancel Events ConnectsAgain TakeOver Shutdown OnActive WhileActive \
 	ServiceHandsOverBeforeItUnregisters MovingInstanceKeepsItsPlace BusyCallerLeavesAStoppingRouter
+tests_in = $(shell grep -ohE '^func Test[A-Za-z0-9_]*' $(addsuffix /*_test.go,$(1)) | cut -c 6-)
 RACE_UNKNOWN = $(filter-out $(call tests_in,$(RACE_SAMPLED)),$(addprefix Test,$(RACE_SAMPLE)))
 RACE_WHOLE = $(filter-out $(RACE_SAMPLED) $(ORACLE) $(SIMULATION) $(ELECTION) $(TENURE) $(GROWTH) ./router/config/convert ./router/wamp,$(call packages,./router/... ./cmd/wamp-router/... ./cmd/wamp/...))
 
-# Test router and commands with the race detector; of the slowest packages, a sample.
+# With LEVEL=long the sizes and seeds are still those of the gate, since the race detector makes them long.
 .PHONY: test-race
-test-race:
+test-race: $(call at,long,kube-tool) ## Test a sample with the race detector; with LEVEL=long, all of router, operator, commands and chaos tools
+ifeq ($(LEVEL),long)
+	@$(WITH_KUBERNETES) TEST_LEVEL=gate $(GO_TEST_RACE) -p 2 -timeout 1h -skip 'TestSimulation|ManyMembers' \
+		$(or $(PKG),./router/... ./controllers/envtest ./controllers/... ./cmd/...) $(CHOICE)
+	@$(if $(PKG),,cd test && $(LEVEL_ENV) $(GO_TEST_RACE) -skip TestOldAndNewRouters ./chaos/... $(CHOICE))
+else
+	$(if $(PKG)$(value RUN),$(error The sample is fixed: add LEVEL=long to choose tests))
 	$(if $(RACE_UNKNOWN),$(error RACE_SAMPLE names tests that RACE_SAMPLED does not have: $(RACE_UNKNOWN)))
 	@$(GO_TEST_RACE) -p 3 $(RACE_SAMPLED) -run '^Test($(shell echo $(RACE_SAMPLE) | tr ' ' '|'))$$'
-	@$(GO_TEST_RACE) $(ORACLE) -args -oracle.seeds=2 -overload.seeds=0
+	@TEST_SEEDS=2 $(GO_TEST_RACE) $(ORACLE) -skip TestPoolUnderOverload
 	@RAPID_CHECKS=50 $(GO_TEST_RACE) -short -p 3 $(RACE_WHOLE)
-
-# Run all tests of router, controllers and commands with the race detector.
-.PHONY: test-race-long
-test-race-long: kube-tool
-	@$(WITH_KUBERNETES) $(GO_TEST_RACE) -p 2 -timeout 1h -skip 'TestSimulation|ManyMembers' \
-		$(call share,packages,$(call packages,./router/... ./controllers/envtest ./controllers/... ./cmd/...))
+endif
 
 FLAW_PACKAGES := ./router/cluster $(SIMULATION) $(ELECTION) $(TENURE)
 
 .PHONY: test-flaws
 test-flaws: ## Switch off one mechanism of the cluster at a time, and check that the generated tests notice
-	$(GO_TEST) -tags flaws $(FLAW_PACKAGES) -run '$(call share_of_tests,$(FLAW_PACKAGES),Flaw)'
-
-# Test with 100 members, 10,000 registrations at once, 5,000 procedures, more faults of the API server, the extremes of all fields, and no event loop.
-LONG_TESTS := long-burst long-members long-operator long-no-loop
-.PHONY: test-long $(LONG_TESTS)
-test-long:
-	@$(MAKE) --no-print-directory $(call share,tests,$(LONG_TESTS))
-
-long-burst:
-	$(GO_TEST) ./router/cluster -run TestBurstOfRegistrations -args -burst.registrations=10000
-
-long-members:
-	$(GO_TEST) $(SIMULATION) -run ManyMembers -args -swarm.members=100
-	$(GO_TEST) ./router/cluster -run ManyMembers -args -bubble.members=60
-
-long-operator: kube-tool
-	@$(WITH_KUBERNETES) $(GO_TEST) ./controllers/envtest -parallel 1 -run 'TestThousands|TestMany|TestFaults|TestExtremes' \
-		-args -large.procedures=5000 -burst.procedures=300 -fault.seeds=2 -fault.rounds=7 -fault.steps=40 -extremes.stride=1
-
-long-no-loop:
-	$(MAKE) --no-print-directory test-no-loop ROUTER_RUN=.
+	$(GO_TEST) -tags flaws $(FLAW_PACKAGES) -run Flaw $(CHOICE)
 
 # Further packages in which make test-growth counts work, such as slices,maps. All that import them are compiled anew.
 GROWTH_ALSO ?=
-GROWTH_RUN ?= .
 
-# Test that the work of routers does not grow with callees, calls, procedures, services and subscribers (GROWTH_RUN=Growth/standbys).
+# Test that the work of routers does not grow with callees, calls, procedures, services and subscribers (RUN=Growth/standbys).
 .PHONY: test-growth
 test-growth:
 	@mkdir -p bin
 	@counted=$$( (go list -deps ./router | grep "^$$(go list -m)/router"; printf '%s\n' $(GROWTH_ALSO)) | grep . | paste -s -d , -) && \
 		$(GO_TEST) -c -o bin/growth.test -covermode=atomic -coverpkg="$$counted" $(GROWTH)
-	printf '%s\n' 0 1 | xargs -P 2 -I PART bin/growth.test -test.timeout 20m -test.run '$(GROWTH_RUN)' -test.skip OfDeclarations -growth.parts=2 -growth.part=PART
+	printf '%s\n' 0 1 | xargs -P 2 -I PART bin/growth.test -test.timeout 20m -test.run '$(value RUN)' -test.skip OfDeclarations -growth.parts=2 -growth.part=PART
 
 # Test that no list or map of the CRDs causes more than n log n in check, operator and router.
 .PHONY: test-growth-crds
@@ -218,15 +206,13 @@ test-growth-crds:
 	@counted=$$(go list -deps ./router ./controllers/snapshot | grep "^$$(go list -m)/" | paste -s -d , -) && \
 		$(GO_TEST) -c -o bin/growth-crds.test -covermode=atomic -coverpkg="$$counted" $(GROWTH)
 	cd router/internal/testing/growth && printf '%s\n' 0 1 | \
-		xargs -P 2 -I PART $(CURDIR)/bin/growth-crds.test -test.timeout 30m -test.run OfDeclarations -growth.parts=2 -growth.part=PART
+		xargs -P 2 -I PART $(CURDIR)/bin/growth-crds.test -test.timeout 30m -test.run '$(or $(value RUN),OfDeclarations)' -growth.parts=2 -growth.part=PART
 
-ROUTER_RUN ?= EveryTransport|Drain|TLS|Behind|InOrder|Goodbye|OneAfter|Pace|Garbage
-
-# Test the router with a goroutine for each connection (ROUTER_RUN=. for all tests).
+# Test the router with a goroutine for each connection.
 .PHONY: test-no-loop
 test-no-loop:
-	ROUTER_TEST_EVENT_LOOP=off $(GO_TEST) ./router/transport
-	ROUTER_TEST_EVENT_LOOP=off $(GO_TEST) -p 4 ./router $(CONFORMANCE)/... ./router/cluster/internal/namehash -run '$(ROUTER_RUN)'
+	ROUTER_TEST_EVENT_LOOP=off $(GO_TEST) $(or $(PKG),./router/transport) $(CHOICE)
+	$(if $(PKG),,ROUTER_TEST_EVENT_LOOP=off $(GO_TEST) -p 4 ./router $(CONFORMANCE)/... ./router/cluster/internal/namehash $(CHOICE))
 
 ##@ Build and check
 

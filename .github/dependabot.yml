@@ -1,4 +1,4 @@
-# Some versions are old on purpose, and are not listed here: test/oldest, test/interop and hack/kube/build.
+# Some versions are old on purpose, and are not listed here: test/manifests/oldest, test/interop and hack/kube/build.
 version: 2
 updates:
 - package-ecosystem: gomod

@@ -14,7 +14,7 @@ CLIENTS_DEBIAN := python3-autobahn python3-argon2 python3-nacl python3-passlib p
 CLIENTS_DEBIAN += python3-requests haproxy
 OLDEST_PYTHON ?= /usr/bin/python3
 HAPROXY ?= $(or $(shell command -v haproxy),/usr/sbin/haproxy)
-CLIENTS_MODULES := clients/node_modules/.package-lock.json $(patsubst %,test/contract/%/node_modules/.package-lock.json,oldest node20 express)
+CLIENTS_MODULES := clients/node_modules/go.mod $(patsubst %,test/contract/%/node_modules/.package-lock.json,oldest node20 express typescript7 quicktype)
 
 PYTHON_SOURCES := clients/python/wamp_service clients/python/tests $(wildcard test/contract/programs/*.py) test/chaos/ledger/service.py examples/python \
 	examples/shop/orders $(wildcard test/day/programs/*.py)
@@ -24,62 +24,49 @@ GUIDE_SOURCES := $(wildcard examples/tutorial examples/guides/*)
 PYTHON_GUIDES := $(foreach folder,$(GUIDE_SOURCES),$(if $(wildcard $(folder)/*.py $(folder)/*/*.py),$(folder)))
 PYTHON_SCRIPTS := hack/apidocs/python.py hack/site/hooks.py
 
-CONTRACT = cd test && $(GO_TEST) -timeout 1h ./contract
-CONTRACT_FLAGS = -router '$(CURDIR)/bin/wamp-router' -python-oldest '$(OLDEST_PYTHON)' -python-newest '$(CLIENTS_ENV)/bin/python' -haproxy '$(HAPROXY)'
-CONTRACT_RUN ?= .
+NGINX := $(CURDIR)/bin/bench/nginx
 
-# The parts run side by side, because the tests often wait and each linter uses one processor.
-.PHONY: test-clients
-test-clients: ## Lint and test the packages, and run the contract suite in three languages (CONTRACT_RUN=Contract/go/Rollout); needs npm, and micromamba or conda
-	@$(MAKE) --no-print-directory -j 3 test-contract lint-clients test-clients-unit
-
-.PHONY: test-contract
-test-contract: clients-tools tested-programs
-	@$(CONTRACT) -count=1 -run '$(CONTRACT_RUN)' -args $(CONTRACT_FLAGS)
-
-# Run the contract suite three times, with each tested Autobahn, the shop's page in Chromium, and Bun, webpack and Next.js.
-.PHONY: test-clients-long
-test-clients-long: clients-tools tested-programs chromium test/contract/frameworks/node_modules/.package-lock.json
-	@export CHROMIUM="$(CHROMIUM)" && $(CONTRACT) -count=$(call scaled,3) -parallel 6 \
-		-run '$(if $(filter .,$(CONTRACT_RUN)),$(call share_of_tests,test/contract),$(CONTRACT_RUN))' -args $(CONTRACT_FLAGS) -long
-
-# Read streams over HTTP in Chromium and through nginx, during rollouts of routers and workers, and quiet ones through HAProxy.
-.PHONY: test-streams
-test-streams: clients-tools tested-programs chromium $(CURDIR)/bin/bench/nginx
-	@export CHROMIUM="$(CHROMIUM)" && $(CONTRACT) -count=1 -v -run TestHTTPStreams -args $(CONTRACT_FLAGS) -nginx '$(CURDIR)/bin/bench/nginx'
+test-contract: clients-tools tested-programs $(call at,long,chromium $(NGINX) test/contract/frameworks/node_modules/.package-lock.json)
+test-contract: SUITE_ENV = TEST_ROUTER='$(CURDIR)/bin/wamp-router' TEST_OLDEST_PYTHON='$(OLDEST_PYTHON)' \
+	TEST_NEWEST_PYTHON='$(CLIENTS_ENV)/bin/python' TEST_HAPROXY='$(HAPROXY)' TEST_NGINX='$(NGINX)'
+test-contract: SUITE_FLAGS = -timeout 1h $(call at,long,-parallel 6)
 
 # Age three routers, the three clients and the page, and fail if anything still grows in the second half.
 SOAKTIME ?= 30m
 .PHONY: soak
-soak: clients-tools tested-programs chromium
-	@export CHROMIUM="$(CHROMIUM)" && $(CONTRACT) -count=1 -v -timeout 0 -artifacts -outputdir '$(CURDIR)/bin' -run TestSoak \
-		-args $(CONTRACT_FLAGS) -soak $(SOAKTIME)
+soak: chromium
+	@$(MAKE) --no-print-directory test-contract PKG=./test/contract RUN=TestSoak TESTFLAGS="-v -timeout 0 -artifacts -outputdir '$(CURDIR)/bin' -soak $(SOAKTIME)"
 
 # Measure the CPU time of a small call with the packages and with bare Autobahn.
 .PHONY: bench-clients
-bench-clients: clients-tools tested-programs
-	@$(CONTRACT) -count=1 -v -run TestCost -args $(CONTRACT_FLAGS) -cost
+bench-clients:
+	@$(MAKE) --no-print-directory test-contract PKG=./test/contract RUN=TestCost TESTFLAGS='-v -cost'
 
-.PHONY: test-clients-unit
-test-clients-unit: clients-tools
+.PHONY: test-clients
+test-clients: clients-tools ## Run the unit tests of the Python and JavaScript packages; with LEVEL=long on more Pythons. Needs npm, and micromamba or conda
 	cd clients/python && '$(OLDEST_PYTHON)' -B -m unittest
 	cd clients/python && '$(CLIENTS_ENV)/bin/python' -B -m unittest
 	cd examples/shop/orders && LEDGER=:memory: PYTHONPATH='$(CURDIR)/clients/python' '$(CLIENTS_ENV)/bin/python' -B -m unittest
 	node --test --test-reporter=dot clients/javascript/test/*.test.js
+	@rm -rf examples/shop/front/node_modules/wamp-service # an outdated copy
+	@mkdir -p .cache/modules && ln -sfn '$(CURDIR)/clients/javascript' .cache/modules/wamp-service
+	NODE_PATH='$(CURDIR)/.cache/modules' node --test --test-reporter=dot examples/shop/front/*.test.js
+ifeq ($(LEVEL),long)
+	$(call test_python,$(PYTHON_CONDA_oldest))
+	$(call test_python,$(PYTHON_CONDA_newest))
+endif
 
 # The oldest and the newest supported Python, each with the newest Autobahn that conda-forge has for it.
 PYTHON_CONDA_oldest := python=3.10 autobahn=24.4.2 pydantic=2.13.3 multiprocess=0.70.19
 PYTHON_CONDA_newest := python=3.14 autobahn=25.12.2 pydantic=2.13.5 multiprocess=0.70.19
 
-# Run the Python package's tests on both, and those with child processes for each start method.
-.PHONY: test-pythons test-python-oldest test-python-newest
-test-pythons: test-python-oldest test-python-newest
-test-python-oldest test-python-newest: PYTHON_ENV = $(call conda_env,$(PYTHON_CONDA_$*))
-test-python-oldest test-python-newest: test-python-%:
-	@$(call conda_install,$(PYTHON_CONDA_$*))
-	cd clients/python && START_METHOD=spawn '$(PYTHON_ENV)/bin/python' -B -m unittest
-	cd clients/python && START_METHOD=forkserver '$(PYTHON_ENV)/bin/python' -B -m unittest tests.test_start_methods
-	cd clients/python && START_METHOD=fork '$(PYTHON_ENV)/bin/python' -B -m unittest tests.test_start_methods
+# test_python runs the package's tests with the conda packages $(1), and those with child processes for each start method.
+define test_python
+	@$(call conda_install,$(1))
+	cd clients/python && START_METHOD=spawn '$(call conda_env,$(1))/bin/python' -B -m unittest
+	cd clients/python && START_METHOD=forkserver '$(call conda_env,$(1))/bin/python' -B -m unittest tests.test_start_methods
+	cd clients/python && START_METHOD=fork '$(call conda_env,$(1))/bin/python' -B -m unittest tests.test_start_methods
+endef
 
 # Run Ruff, mypy, ESLint and tsc on the packages and the programs that use them, and on the manual's scripts.
 .PHONY: lint-clients
@@ -96,9 +83,12 @@ lint-clients: clients-tools $(MKDOCS_ENV)/installed $(TYPEDOC)
 	clients/node_modules/.bin/tsc --project clients/tsconfig.guides.json
 	clients/node_modules/.bin/tsc --project hack
 
+# A package of npm has Go files, which ./... must not match.
+clients/node_modules/go.mod: clients/node_modules/.package-lock.json
+	@touch $@
+
 .PHONY: clients-tools
 clients-tools: $(CLIENTS_MODULES)
-	@touch clients/node_modules/go.mod # a package of npm has Go files, which ./... must not match
 	@'$(OLDEST_PYTHON)' -c 'import setuptools, autobahn, argon2, nacl, passlib, pip, wheel, requests' 2>/dev/null && [ -x '$(HAPROXY)' ] || \
 		hack/apt-install $(CLIENTS_DEBIAN)
 	@$(call conda_install,$(CLIENTS_CONDA))

@@ -5,8 +5,9 @@ FNR == 1 { group = "Other" }
 
 /^##@ / { group = substr($0, 5) }
 
-/^[a-z0-9-]+:.*## / {
+/^[a-z0-9%-]+:.*## / {
 	target = substr($0, 1, index($0, ":") - 1)
+	sub(/%/, "NAME", target)
 	line[target] = sprintf("  %-18s %s\n", target, substr($0, index($0, "## ") + 3))
 	if (index(" " first " ", " " target " ") == 0) {
 		if (!(group in lines))

@@ -49,20 +49,11 @@ check-generated:
 
 ##@ Tests
 
-# Lint the chart, test what it renders, and install it on an API server (envtest).
-.PHONY: chart-lint
-chart-lint: kube-tool
-	@$(WITH_KUBERNETES) $(GO_TEST) ./charts/...
-
-.PHONY: test-operator
-test-operator: kube-tool ## Run all tests of the operator
-	@$(WITH_KUBERNETES) $(GO_TEST) ./api/... ./controllers/... ./cmd/wamp-operator/...
-
-# Repair and scale generated clusters with Kubernetes' scheduler and controllers (PLACEMENT_SEEDS=11).
+# Repair and scale generated clusters with Kubernetes' scheduler and controllers.
 .PHONY: test-placement
 test-placement: MORE_PROGRAMS := kube-scheduler kube-controller-manager
 test-placement: kube-tool
-	@$(WITH_KUBERNETES) WAMP_SCHEDULER=1 $(GO_TEST) ./controllers/envtest -run TestWithScheduler -args -placement.seeds=$(or $(PLACEMENT_SEEDS),11)
+	@$(WITH_KUBERNETES) WAMP_SCHEDULER=1 TEST_TARGET=$@ $(LEVEL_ENV) $(GO_TEST) ./controllers/envtest -run TestWithScheduler $(CHOICE)
 
 ##@ Tests on pods
 

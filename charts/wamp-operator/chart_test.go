@@ -18,17 +18,16 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/yaml"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// helm runs helm, which `make chart-lint` puts into HELM.
+// helm runs helm, which `make test` puts into HELM.
 func helm(t *testing.T, args ...string) ([]byte, error) {
 	t.Helper()
 	program := os.Getenv("HELM")
 	if program == "" {
-		if os.Getenv("WAMP_REQUIRE_HELM") != "" {
-			t.Fatal("HELM is not set: it has to name the helm program; `make chart-lint` sets it")
-		}
-		t.Skip("HELM does not name the helm program; `make chart-lint` builds one")
+		testrun.Missing(t, "HELM is not set: it has to name the helm program; `make test` sets it")
 	}
 	command := exec.CommandContext(t.Context(), program, args...)
 	var stderr bytes.Buffer
@@ -270,9 +269,7 @@ func TestNamespaces(t *testing.T) {
 
 // Values that cannot be meant are refused by the schema.
 func TestSchemaRefuses(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	for set, says := range map[string]string{
 		"image.tagg=1":                            "tagg",
 		"logLevel=loud":                           "logLevel",

@@ -12,6 +12,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // kustomize renders a folder of config/.
@@ -75,9 +77,7 @@ func strip(at any, key string) {
 
 // The chart and kustomize install the same, but for what the chart's README tells.
 func TestSameAsKustomize(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	for _, c := range []struct{ folder, sets string }{
 		{"default", ""},
 		{"prometheus", "metrics.serviceMonitor.enabled=true,metrics.prometheusRule.enabled=true"},

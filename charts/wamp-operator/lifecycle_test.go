@@ -26,6 +26,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers"
 	"github.com/wamp-operator/wamp-operator/controllers/installation"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 const (
@@ -203,9 +204,7 @@ func (r *release) has(procedures map[string]v1alpha1.InvocationPolicy, realms ..
 // The WampCluster of the values is made by helm install, changed by helm upgrade and helm rollback, and
 // left to the garbage collector by helm uninstall; the rights of the Job and of the test are enough.
 func TestLifecycle(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	if _, err := helm(t, "version"); err != nil {
 		t.Fatal(err)
 	}
@@ -324,9 +323,7 @@ func (r *release) tested() {
 
 // helm upgrade goes on without one of watchNamespaces that is gone, and makes the role there when it is back.
 func TestUpgradeWithoutNamespace(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	if _, err := helm(t, "version"); err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // runMake runs a target of the Makefile on the API server of the test.
@@ -23,9 +25,7 @@ func (r *release) runMake(target string, variables ...string) {
 
 // The release of make deploy accepts the CRDs of make install, and a further make install leaves them to that release.
 func TestMakeInstallUndeployAndUninstall(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	r := installer(t)
 	chart := lightChart(t)
 	folder := filepath.Join(chart, "files", "crds")

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 var (
@@ -15,15 +17,13 @@ var (
 	// upgradeFlags removes the flags of helm upgrade that helm template lacks.
 	upgradeFlags = strings.NewReplacer(" --install", "", " --reset-then-reuse-values", "")
 	// serverless are kinds that no API server knows, since they are for files, and those of other projects. make e2e-keda
-	// applies those of KEDA, and make test-gateway those of Gateway API.
+	// applies those of KEDA, and make test-manifests those of Gateway API.
 	serverless = regexp.MustCompile(`(?m)^kind: (RouterConfiguration|RouterPeers|Gateway|Kustomization)$|^# kustomization\.yaml|^apiVersion: keda\.sh|^- seriesQuery`)
 )
 
 // The manifests that the pages show are accepted by an API server, and helm accepts the commands.
 func TestPagesWorkAsPrinted(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	if _, err := helm(t, "version"); err != nil {
 		t.Fatal(err)
 	}

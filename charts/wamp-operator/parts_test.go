@@ -15,6 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // parent makes a chart that has this one as a part, under an alias if there is one, and gives its folder.
@@ -105,9 +106,7 @@ func TestReusedValuesOfAnEarlierChart(t *testing.T) {
 
 // The notes say what to do when the routers would have another tag than the operator.
 func TestNotesAboutTags(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	r := &release{serve(t), t}
 	r.namespace(t, releaseNamespace)
 	const advice = "--reset-then-reuse-values --set router.image.tag=dev"

@@ -6,13 +6,13 @@ import (
 
 	rbacv1 "k8s.io/api/rbac/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // An account without a right to nodes cannot grant it, so an upgrade does not add it unasked.
 func TestUpgradeKeepsTheRightToNodesAsItIs(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	const namespace = "node-rights"
 	r := &release{serve(t), t}
 	r.namespace(t, namespace)

@@ -24,6 +24,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/controllers"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // server is an API server without nodes and controllers. It is started for the first test that wants it.
@@ -88,10 +89,7 @@ func start() (*server, error) {
 func serve(t *testing.T) *server {
 	t.Helper()
 	if os.Getenv("KUBEBUILDER_ASSETS") == "" {
-		if os.Getenv("WAMP_REQUIRE_HELM") != "" {
-			t.Fatal("KUBEBUILDER_ASSETS is not set: it has to name the folder with etcd, kube-apiserver and kubectl; `make chart-lint` sets it")
-		}
-		t.Skip("KUBEBUILDER_ASSETS does not name a folder with etcd, kube-apiserver and kubectl; `make chart-lint` builds them")
+		testrun.Missing(t, "KUBEBUILDER_ASSETS is not set: it has to name the folder with etcd, kube-apiserver and kubectl; `make test` sets it")
 	}
 	wanted.Store(true)
 	s, err := started()
@@ -140,9 +138,7 @@ spec:
 // What the chart renders, and config/default, is taken by an API server that is asked to be strict, and
 // no pod would violate the Restricted Pod Security Standard.
 func TestServerTakesIt(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	s := serve(t)
 	for _, namespace := range []string{"wamp-operator-system", "one", "two"} {
 		s.namespace(t, namespace)

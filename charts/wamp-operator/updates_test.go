@@ -11,6 +11,8 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // rightsIn returns each right of some rules as "VERB RESOURCE", sorted.
@@ -28,9 +30,7 @@ func rightsIn(rules []rbacv1.PolicyRule) (rights []string) {
 
 // An account can grant only the rights that it has, so an upgrade adds none to those of 0.6.0 unasked.
 func TestUpgradeAddsNoRights(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	data, err := os.ReadFile("testdata/rules-0.6.0.yaml")
 	if err != nil {
 		t.Fatal(err)

@@ -9,6 +9,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // effects has for each value what to set it to, what has to be set for it to matter, and where what it
@@ -79,9 +81,7 @@ const digest = "sha256:012345678901234567890123456789012345678901234567890123456
 
 // Every value has an effect, and one that is tested.
 func TestEveryValue(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	data, err := os.ReadFile("values.yaml")
 	if err != nil {
 		t.Fatal(err)

@@ -10,6 +10,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // installer returns a release on an API server of the test. Install it without hooks: there is no node to run their pods.
@@ -25,9 +27,7 @@ func installer(t *testing.T) *release {
 
 // What Argo CD and `helm template | kubectl apply` get is what helm install makes, hooks included.
 func TestTemplateHasWhatInstallMakes(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	r := installer(t)
 	values := []string{"--set", "crds.install=false,cluster.enabled=true,replicas=2"}
 	r.must(slices.Concat([]string{"install", "ways", ".", "--no-hooks"}, values)...)
@@ -66,9 +66,7 @@ func TestTemplateHasWhatInstallMakes(t *testing.T) {
 // helm upgrade --reuse-values goes on from the chart of the previous version. From one that lacks values it names the flag
 // that does.
 func TestUpgradeWithReusedValues(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	r := installer(t)
 	r.must("install", "previous", "../../test/e2e/testdata/wamp-operator-0.1.0.tgz", "--no-hooks", "--set", "crds.install=false,logLevel=debug")
 	r.must("upgrade", "previous", ".", "--no-hooks", "--reuse-values")
@@ -102,9 +100,7 @@ func TestUpgradeWithReusedValues(t *testing.T) {
 // After the operator of `make demo` was uninstalled the definitions are still its own. Another one is installed with the
 // flag that the demonstration, the notes and docs/kubernetes-reference.md name.
 func TestInstallAfterAnotherRelease(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	r := installer(t)
 	r.namespace(t, "shown")
 	chart := lightChart(t)

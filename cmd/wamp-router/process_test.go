@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -106,9 +107,7 @@ func TestFatalErrorEndsARouterWithAFullLog(t *testing.T) {
 }
 
 func TestBlockedRouterExitsWithItsStacks(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds a router, and waits 30 s")
-	}
+	testrun.Need(t, testrun.Long) // builds a router, and waits 30 s
 	t.Parallel()
 	cmd := serveCommandLine(t, buildWithDeadlock(t), "127.0.0.1:0")
 	log, err := cmd.CombinedOutput()

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/internal/shellwords"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -21,7 +22,7 @@ echo ready
 // inBash starts an interactive bash in an empty folder, with this program as wamp.
 func inBash(t *testing.T) (term *terminal, folder string) {
 	if _, err := exec.LookPath("bash"); err != nil {
-		t.Skip(err)
+		testrun.Missing(t, err)
 	}
 	self, err := os.Executable()
 	must(t, err)

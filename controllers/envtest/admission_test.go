@@ -18,6 +18,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/controllers"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/placement"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // parsed returns a value that is written in YAML.
@@ -66,9 +67,7 @@ func (w *world) routerAndSet(before, after string) (*corev1.Pod, *appsv1.Statefu
 
 // The answer is the same by a dry run and by the estimate, wherever the estimate can know it.
 func TestAdmissionOfASuccessor(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	const (
 		small   = "{requests: {memory: 64Mi}}"

@@ -15,6 +15,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // clusterObjects returns the objects that have the label of a WampCluster, without pods.
@@ -59,9 +60,7 @@ func (w *world) grantAdoption() {
 // After a restore the operator owns its objects again, with the same keys, and later changes arrive: also the removal
 // of a field that the backup tool has written.
 func TestRestoredObjectsAreAdopted(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 1)

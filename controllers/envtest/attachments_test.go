@@ -14,6 +14,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // Of two procedures for the same key the older one is served; the younger one says which stands
@@ -90,9 +91,7 @@ func TestUnwatchedNamespace(t *testing.T) {
 // Any of the objects can be deleted at any time: nothing waits for anything, and what is left says
 // what it misses.
 func TestDeletionInAnyOrder(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 0)
@@ -128,11 +127,9 @@ func TestDeletionInAnyOrder(t *testing.T) {
 
 // Many procedures applied in a row are a few snapshots, and each of them has a status soon after.
 func TestManyProcedures(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	n := min(*largeProcedures/2, 400)
+	n := testrun.ByLevel(20, 20, 400)
 	w := newWorld(t)
 	w.create(w.cluster("demo", 2), w.realm("realm1", "realm1", "demo"))
 	w.startPods("demo", 2)

@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 const (
@@ -68,9 +69,7 @@ func (w *world) marks(pod *corev1.Pod) func() podMarks {
 
 // The gate opens at the registration and stays open. Label and deletion cost follow the active instance.
 func TestPodsOfAService(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.startDemo()
@@ -130,9 +129,7 @@ func TestPodsOfAService(t *testing.T) {
 
 // A cluster without a serving router says nothing about the callees of another cluster in the namespace.
 func TestLabelMovesBesideAClusterThatDoesNotServe(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.startDemo()
@@ -162,9 +159,7 @@ func TestLabelMovesBesideAClusterThatDoesNotServe(t *testing.T) {
 // Only the address or the token of a callee connects it to a pod, and only a pod that opted in, in the namespace of
 // the declaration, is written.
 func TestWhichPodsAreWritten(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	other := newNamespace(t, nil)
 	w := newWorld(t, other)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 func ownedLists() []client.ObjectList {
@@ -44,9 +45,7 @@ func (w *world) template(cluster string) corev1.PodTemplateSpec {
 // Scaling, realms, procedures and a restarted operator leave the pod template as it is: no router
 // is restarted. A new image is the counterexample.
 func TestNothingRestartsRoutersWithoutNeed(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 3)
@@ -190,9 +189,7 @@ func TestContradictionIsUndone(t *testing.T) {
 // What the schema lets pass and Kubernetes refuses is a condition that names it, and keeps nobody
 // from hearing the routers that run, an operator that has just started included.
 func TestRefusedByKubernetes(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster, realm := w.cluster("demo", 1), w.realm("realm1", "realm1", "demo")
@@ -345,9 +342,7 @@ func TestRestartOfTheOperatorIsNotSeen(t *testing.T) {
 
 // Routers that do not agree for a while are a condition that says what to look at.
 func TestDisagreement(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 2)

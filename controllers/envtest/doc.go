@@ -2,6 +2,6 @@
 // There is no kubelet and no controller manager: the tests make the pods, and routers are HTTP
 // servers that speak the admin stream. Only the test of examples/production.yaml runs real routers.
 //
-// `make test-operator` provides the API server. Where KUBEBUILDER_ASSETS is not set the tests are
-// skipped, unless WAMP_REQUIRE_ENVTEST says that they must not be.
+// `make test` provides the API server. Where KUBEBUILDER_ASSETS is not set the tests are
+// skipped, unless TEST_LEVEL is gate or long.
 package envtest

@@ -1,7 +1,6 @@
 package envtest
 
 import (
-	"flag"
 	"fmt"
 	"net/http"
 	"slices"
@@ -16,9 +15,8 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
-
-var burstProcedures = flag.Int("burst.procedures", 75, "how many procedures change at once in TestManyTransitionsAtOnce")
 
 // latencies keeps how long writes take, by resource.
 type latencies struct {
@@ -60,11 +58,9 @@ func (l *latencies) since() (out []string) {
 // number of events is written, one tells of the rest, and a metric counts it. The same event about the same
 // object, once more, is no other event. Times are printed and not judged.
 func TestManyTransitionsAtOnce(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	n := *burstProcedures
+	n := testrun.ByLevel(75, 75, 300)
 	w := newQuietWorld(t)
 	w.SetDefaultEventuallyTimeout(time.Duration(n)*40*time.Millisecond + patient)
 	w.SetDefaultEventuallyPollingInterval(100 * time.Millisecond)

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // events polls the events about an object: type, reason, action, and the pod that it is about.
@@ -54,9 +55,7 @@ func (w *world) notes(o client.Object, reason string) (out []string) {
 // Events tell of transitions of all kinds, once; an operator that is started anew repeats none; and what
 // is done to pods is told with the pod.
 func TestEventsTellOfTransitions(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.startKubernetes("com.example.add")

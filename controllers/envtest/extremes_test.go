@@ -2,7 +2,6 @@ package envtest
 
 import (
 	"bytes"
-	"flag"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -18,14 +17,13 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/schemas/schematest"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
-
-var extremesStride = flag.Int("extremes.stride", 12, "TestExtremesAffectOneObject tries every nth field")
 
 // someFields returns every nth of some fields that have extremes.
 func someFields(fields []schematest.Field) (some []schematest.Field) {
 	fields = slices.DeleteFunc(fields, func(f schematest.Field) bool { return len(schematest.Extremes(f)) == 0 })
-	for group := range slices.Chunk(fields, *extremesStride) {
+	for group := range slices.Chunk(fields, testrun.ByLevel(12, 12, 1)) {
 		some = append(some, group[0])
 	}
 	return some
@@ -41,9 +39,7 @@ type extremes struct {
 
 // Whatever the API server admits, the operator keeps serving the other objects, and starts while those are stored.
 func TestExtremesAffectOneObject(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	e := &extremes{world: newQuietWorld(t), stored: map[string]string{}}
 	e.resync = patient
@@ -181,9 +177,7 @@ func (e *extremes) expectServed(name string) {
 }
 
 func TestLargeNumberStallsItsClusterAndKeepsItsRouters(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.startKubernetes()

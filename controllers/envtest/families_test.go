@@ -10,6 +10,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // bothFamilies returns a test an API server of its own, whose Services have IPv4 and, when they ask for it, IPv6.
@@ -40,9 +41,7 @@ func bothFamilies(t *testing.T) {
 // What the spec says no more of IP families is undone: the second address is released, and a Service that had another
 // family first than others have is made anew.
 func TestFamiliesThatAreAskedForNoMore(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	bothFamilies(t)
 	w := newWorld(t)
 	cluster := w.cluster("demo", 0)

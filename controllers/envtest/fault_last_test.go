@@ -14,6 +14,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // testLastFaults lets one thing happen to each of a few clusters, and then nothing more: what is to be done
@@ -39,7 +40,8 @@ func testLastFaults(t *testing.T, seed uint64) {
 	actions := l.actions()
 	l.Shuffle(len(actions), func(i, j int) { actions[i], actions[j] = actions[j], actions[i] })
 	var want map[string]string
-	for round := 1; len(actions) > 0 && round <= *faultRounds; round++ {
+	rounds := testrun.ByLevel(1, 1, 7) // seven have all actions
+	for round := 1; len(actions) > 0 && round <= rounds; round++ {
 		patience := 1300 * time.Millisecond
 		f.narrow.Store(uint64(2 * round))
 		f.on.Store(true)

@@ -2,7 +2,6 @@ package envtest
 
 import (
 	"encoding/json"
-	"flag"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -19,14 +18,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-)
-
-var (
-	faultSeeds  = flag.Int("fault.seeds", 1, "how many seeds TestFaults runs")
-	faultFirst  = flag.Uint64("fault.first", 1, "the first seed of TestFaults")
-	faultSeed   = flag.Uint64("fault.seed", 0, "the only seed of TestFaults, unless 0")
-	faultRounds = flag.Int("fault.rounds", 1, "in how many rounds at most things happen in TestFaults/last; 7 are all")
-	faultSteps  = flag.Int("fault.steps", 12, "how many steps users take in TestFaults")
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // Whatever an API server answers, or does not, while users change things: when it is well again, all
@@ -34,23 +26,14 @@ var (
 // Users walk about for a while (walk); or one thing happens at a time, and faults meet all that is done
 // about it, its last step included (last).
 //
-// A seed that fails runs again, alone and with the operator's log, by
-//
-//	OPERATOR_LOG=1 go test ./controllers/envtest -run TestFaults/last -args -fault.seed=SEED
+// OPERATOR_LOG=1 shows the operator's log.
 func TestFaults(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
 	t.Parallel()
-	first, seeds := *faultFirst, uint64(*faultSeeds)
-	if *faultSeed != 0 {
-		first, seeds = *faultSeed, 1
-	}
 	// They wait for most of the time, so that more of them run at once than there are processors.
 	const atOnce = 4
 	room := make(chan struct{}, atOnce)
 	var running sync.WaitGroup
-	for seed := first; seed < first+seeds; seed++ {
+	for _, seed := range testrun.Seeds(t, 0, 1, 2) {
 		for _, kind := range []struct {
 			name string
 			run  func(*testing.T, uint64)
@@ -58,7 +41,10 @@ func TestFaults(t *testing.T) {
 			room <- struct{}{}
 			running.Go(func() {
 				defer func() { <-room }()
-				t.Run(fmt.Sprintf("%s/seed=%d", kind.name, seed), func(t *testing.T) { kind.run(t, seed) })
+				t.Run(fmt.Sprintf("%s/seed=%d", kind.name, seed), func(t *testing.T) {
+					testrun.ReplayOnFailure(t, seed)
+					kind.run(t, seed)
+				})
 			})
 		}
 	}
@@ -85,7 +71,7 @@ func testFaults(t *testing.T, seed uint64) {
 	f.on.Store(true)
 	w.create(w.cluster("a", 2), w.cluster("b", 1), w.realm("realm0", "realm1", "a"), w.realm("realm1", "realm1", "b"))
 	for range 4 {
-		users.walk(*faultSteps / 4)
+		users.walk(testrun.ByLevel(3, 3, 10))
 		switch users.IntN(3) {
 		case 0: // an API server that is away for a while
 			f.down.Store(true)

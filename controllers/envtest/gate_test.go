@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // release creates a ReplicaSet of the Deployment billing, in a later second than all earlier ones.
@@ -52,9 +53,7 @@ func (w *world) gate(pod *corev1.Pod) func() string {
 
 // In a pool, a later release must have what the earlier one serves, and a rollback only what the manifest lists.
 func TestGateOfAPool(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.startDemo()

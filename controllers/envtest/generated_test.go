@@ -1,7 +1,6 @@
 package envtest
 
 import (
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"regexp"
@@ -19,27 +18,24 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
-)
-
-var (
-	placementSeeds = flag.Uint64("placement.seeds", 11, "how many clusters TestWithScheduler generates")
-	placementFirst = flag.Uint64("placement.first", 1, "the first of their seeds")
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // slot is the resource of which each pod of these tests takes one.
 const slot corev1.ResourceName = "example.com/slot"
 
 func TestWithScheduler(t *testing.T) {
+	seeds := testrun.Seeds(t, 0, 11, 11)
 	startScheduler(t)
 	var moved atomic.Int64
 	t.Run("all", func(t *testing.T) {
 		t.Run("defaults", testDefaultSpread)
-		for seed := *placementFirst; seed < *placementFirst+*placementSeeds; seed++ {
+		for _, seed := range seeds {
 			t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { moved.Add(int64(testGeneratedCluster(t, seed))) })
 			t.Run(fmt.Sprint("quota ", seed), func(t *testing.T) { testGeneratedQuota(t, seed) })
 		}
 	})
-	if moved.Load() == 0 && *placementSeeds >= 10 {
+	if moved.Load() == 0 && len(seeds) >= 10 {
 		t.Error("no router was moved in any cluster")
 	}
 }
@@ -163,6 +159,7 @@ func (c *census) count() (running, seen int) {
 // testGeneratedCluster starts routers on too few nodes, surrounds them with further nodes, pods and a quota, and lets the
 // operator repair, update and scale. It returns how many routers were moved.
 func testGeneratedCluster(t *testing.T, seed uint64) (moved int) {
+	testrun.ReplayOnFailure(t, seed)
 	t.Parallel()
 	rng := rand.New(rand.NewPCG(seed, 64))
 	w := newWorld(t)

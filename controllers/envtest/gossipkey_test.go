@@ -13,6 +13,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // gossipKeys returns the fingerprints of the keys in the Secret, none when it cannot be read.
@@ -54,9 +55,7 @@ func (w *world) requestKey(cluster *v1alpha1.WampCluster, value string) {
 // The key is replaced step by step, each when all routers have done the one before, across a restart
 // of the operator, an edit by hand, a pod that goes, and a second request; no pod is restarted for it.
 func TestGossipKeyIsReplacedOnRequest(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 3)
@@ -118,9 +117,7 @@ func TestGossipKeyIsReplacedOnRequest(t *testing.T) {
 // Where no router runs there is nobody to wait for; a cluster that is made with a request has a new key
 // anyway; and a pod whose router does not run is not waited for either.
 func TestGossipKeyWithoutRouters(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 0)

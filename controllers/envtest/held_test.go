@@ -14,6 +14,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 const nextImage = "example.com/wamp-router:next"
@@ -30,9 +31,7 @@ func (w *world) followAdvice(message string) {
 }
 
 func TestUpdateWithoutRoomIsStalled(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.startKubernetes()
@@ -74,9 +73,7 @@ func (w *world) platformBudget() {
 }
 
 func TestSecondBudget(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.startKubernetes()
@@ -104,9 +101,7 @@ func TestSecondBudget(t *testing.T) {
 }
 
 func TestBudgetThatTheOperatorMayNotDelete(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newQuietWorld(t)
 	w.withoutUpdateRights()

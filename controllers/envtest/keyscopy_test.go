@@ -9,14 +9,13 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // A deleted Secret that routers use is back within seconds with what it had, without waiting for the next resync. One
 // that is deleted or changed while no operator runs is back when the operator is.
 func TestDeletedKeysComeBack(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newQuietWorld(t)
 	w.resync = time.Hour

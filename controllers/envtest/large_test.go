@@ -1,7 +1,6 @@
 package envtest
 
 import (
-	"flag"
 	"fmt"
 	"maps"
 	"net/http"
@@ -23,9 +22,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	applyconfiguration "github.com/wamp-operator/wamp-operator/api/v1alpha1/applyconfiguration/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
-
-var largeProcedures = flag.Int("large.procedures", 40, "how many procedures TestThousandsOfProcedures declares")
 
 // writes counts what an operator writes, by resource, but for the Leases that it renews all the time. What the API
 // server refused changed nothing and is counted by itself.
@@ -87,14 +85,12 @@ func (f roundTripper) RoundTrip(request *http.Request) (*http.Response, error) {
 // Thousands of procedures in one cluster: what is there when the operator starts is published with one
 // write for each part of the snapshot, and each status is written a bounded number of times; an operator
 // that starts anew changes nothing at all; a change of one procedure is one snapshot and one status; and
-// many changes at once are few snapshots. With the 5000 of `make test-long` the snapshot is larger than a
+// many changes at once are few snapshots. With the 5000 of `make test LEVEL=long` the snapshot is larger than a
 // ConfigMap. Times are printed and not judged.
 func TestThousandsOfProcedures(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	n := *largeProcedures
+	n := testrun.ByLevel(40, 40, 5000)
 	w := newQuietWorld(t)
 	w.SetDefaultEventuallyTimeout(time.Duration(n)*40*time.Millisecond + patient)
 	w.SetDefaultEventuallyPollingInterval(100 * time.Millisecond)

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // tlsSecret returns a Secret with a new certificate for the given hosts, valid for a day, and its key.
@@ -38,9 +39,7 @@ func (w *world) tlsSecret(name string, hosts ...string) *corev1.Secret {
 // A certificate that cannot be used is told before somebody needs it, while the routers go on with the one
 // that they have; and no router that serves is stopped for one that is not there.
 func TestUnusableCertificate(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	k := w.startKubernetes("com.example.add")

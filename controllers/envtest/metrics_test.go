@@ -9,15 +9,14 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // What the operator shows of a cluster to Prometheus: how many routers it has in which state, whether
 // they are heard, what they are told to serve, and how many procedures are ready, however many there are
 // without a series for each. It goes when the cluster does.
 func TestMetricsOfClusters(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 3)

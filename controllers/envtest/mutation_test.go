@@ -21,6 +21,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // mirror is the prefix that admission gives to images.
@@ -82,9 +83,7 @@ func (w *world) awaitPass(cluster *v1alpha1.WampCluster) {
 }
 
 func TestTrialRunsWhereAdmissionRewritesImages(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.mutateTemplates(pointToMirror)
@@ -139,9 +138,7 @@ func withImage(w *world, template corev1.PodTemplateSpec, image string) []byte {
 
 // The operator applies the same template again, whatever admission has made of it.
 func TestMutationIsNoReasonForAnotherTemplate(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for name, change := range map[string]func(*corev1.PodTemplateSpec){
 		"image": pointToMirror,

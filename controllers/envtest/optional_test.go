@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // forbid creates a quota that allows no object of these resources.
@@ -26,9 +27,7 @@ func (w *world) forbid(resources ...corev1.ResourceName) *corev1.ResourceQuota {
 }
 
 func TestRefusedOptionalObjectIsAWarning(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newQuietWorld(t)
 	quota := w.forbid("count/poddisruptionbudgets.policy", "count/networkpolicies.networking.k8s.io")

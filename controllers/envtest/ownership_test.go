@@ -12,6 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/ownership"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // beside returns an operator of another name and another release that looks at the same namespace.
@@ -44,9 +45,7 @@ func (w *world) routerImage(cluster string) string {
 // The second operator on a namespace writes nothing there and names the owner. It takes the namespace over when the
 // first one is gone for good, and keeps it when the first one is back.
 func TestTwoOperatorsOnOneNamespace(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newQuietWorld(t)
 	w.name, w.image, w.ownership = "first", "example.com/wamp-router:first", 4*time.Second

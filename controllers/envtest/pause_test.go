@@ -10,14 +10,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // The objects of a paused WampCluster stay as they are, also after a restart of the operator. The status says what is
 // withheld, and all of it is applied when the pause ends.
 func TestPause(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 1)
@@ -55,9 +54,7 @@ func TestPause(t *testing.T) {
 
 // A backup lacks the routers' ConfigMap. The operator creates it for a paused WampCluster too, and then leaves it alone.
 func TestPausedClusterIsRestored(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 3)

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // node creates a ready node. Nodes have no namespace, so its name and its label "test" have that of the world.
@@ -51,9 +52,7 @@ func (w *world) crowded(spreads *atomic.Bool) *v1alpha1.WampCluster {
 }
 
 func TestPlacementIsRepaired(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	var spreads atomic.Bool
@@ -83,9 +82,7 @@ func TestPlacementIsRepaired(t *testing.T) {
 
 // If the scheduler puts the router back, the next repair waits, also for an operator that has restarted.
 func TestRepairsBackOff(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.crowded(&atomic.Bool{})

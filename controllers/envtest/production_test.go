@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router"
 	wamp "github.com/wamp-operator/wamp-operator/router/client"
 )
@@ -22,9 +23,7 @@ import (
 // The manifest of docs/production.md works as that page describes. The API server accepts it, real routers run with
 // the files that the operator writes for it, and the operator reads their state.
 func TestManifestForProduction(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	certificate := w.tlsSecret("example-tls", "example")

@@ -9,14 +9,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // Why Kubernetes does not make a pod stands in the WampCluster, in Kubernetes's words: nobody looks for the
 // StatefulSet's events at night. The operator may read them with the role that an installation gives it.
 func TestRefusedPod(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 2)

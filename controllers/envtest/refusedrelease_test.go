@@ -6,13 +6,12 @@ import (
 	. "github.com/onsi/gomega"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // A release renames a procedure, so each instance lacks one that the other has.
 func TestNoSwitchoverIsAdvisedToARefusedRelease(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.startDemo()

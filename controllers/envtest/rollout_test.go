@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // pods returns the UID and the image of each router pod.
@@ -66,9 +67,7 @@ func (w *world) statusOf(cluster *v1alpha1.WampCluster) func() string {
 // agree; an operator that is started in the middle goes on; and an image that cannot be had costs one
 // pod, which a corrected image replaces at once.
 func TestRollout(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	const second, third = "example.com/wamp-router:2", "example.com/wamp-router:3"
 	w := newWorld(t)
@@ -129,9 +128,7 @@ func TestRollout(t *testing.T) {
 // A StatefulSet of an operator that left the replacement to Kubernetes is taken over: no pod is touched,
 // and what somebody else wrote into its template stays.
 func TestStatefulSetIsTakenOver(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.startKubernetes()
@@ -162,9 +159,7 @@ func TestStatefulSetIsTakenOver(t *testing.T) {
 // Another version of the operator with the same router image touches nothing; with another router image
 // of its own the routers are replaced, of clusters that name none.
 func TestUpgradeOfTheOperator(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.startKubernetes()

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 var testdata = filepath.Join("..", "..", "api", "v1alpha1", "testdata")
@@ -44,9 +45,7 @@ func apply(t *testing.T, u *unstructured.Unstructured, namespace string, options
 
 // Every rule of the schema refuses what it is there for, and says what to write instead.
 func TestTheServerRefuses(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	namespace := newNamespace(t, nil)
 	refused := documents(t, filepath.Join(testdata, "refused.yaml"))

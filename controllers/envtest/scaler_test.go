@@ -27,6 +27,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/scaler"
 	"github.com/wamp-operator/wamp-operator/controllers/scaler/externalscaler"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // loadReport is what a router reports at /v1/load.
@@ -120,9 +121,7 @@ func (k *keda) calls(ref *externalscaler.ScaledObjectRef) func() (float64, error
 
 // The scaler answers KEDA with the calls of all routers, and reports the first one that waits at once.
 func TestScaler(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	k := newKEDA(t)
 	add := k.procedure("add", "com.example.add", "demo", v1alpha1.InvokeRandom)

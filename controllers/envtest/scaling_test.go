@@ -8,13 +8,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // A router counts when it has joined, also for an operator that has restarted meanwhile.
 func TestScalingWaitsForTheNewRouter(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 3)
@@ -51,9 +50,7 @@ func TestScalingWaitsForTheNewRouter(t *testing.T) {
 // The routers still have the first count of two, and their kubelets may yet write the count of one. So no third router
 // starts until they report the second count of two.
 func TestCountThatWasTakenBackIsAwaitedAgain(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 2)

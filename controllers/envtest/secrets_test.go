@@ -14,6 +14,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // credentials polls what the routers are given of a Secret, by key.
@@ -123,9 +124,7 @@ func (w *world) expectNowhere(secrets ...string) {
 // What is missing is said in the realm's status, and goes away as soon as it is there; other realms
 // and the rest of the realm are served meanwhile.
 func TestMissingSecret(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	realm := w.principals("realm1", "realm1", "demo", map[string]v1alpha1.SecretKeyReference{

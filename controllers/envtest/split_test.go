@@ -13,15 +13,14 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // A snapshot that grows beyond a ConfigMap goes on in a second one, without another pod template; what
 // others put beside a part is removed; an operator that starts anew finds all as it left it; and when the
 // snapshot fits into one ConfigMap again, the second is empty and the first as it was before.
 func TestSplitSnapshot(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 1)

@@ -50,15 +50,15 @@ var (
 func TestMain(m *testing.M) { os.Exit(run(m)) }
 
 func run(m *testing.M) int {
+	testrun.Parallel(6)
 	if os.Getenv("KUBEBUILDER_ASSETS") == "" {
-		if os.Getenv("WAMP_REQUIRE_ENVTEST") != "" {
-			fmt.Fprintln(os.Stderr, "KUBEBUILDER_ASSETS is not set: it has to name the folder with etcd and kube-apiserver; `make test-operator` sets it")
+		if testrun.ToolsRequired() {
+			fmt.Fprintln(os.Stderr, "KUBEBUILDER_ASSETS is not set: it has to name the folder with etcd and kube-apiserver; `make test` sets it")
 			return 1
 		}
-		fmt.Println("skipped: KUBEBUILDER_ASSETS does not name a folder with etcd and kube-apiserver; `make test-operator` builds both")
+		fmt.Println("skipped: KUBEBUILDER_ASSETS does not name a folder with etcd and kube-apiserver; `make test` builds both")
 		return 0
 	}
-	testrun.Parallel(6)
 	// Trade memory for processor time, here and in the API server.
 	debug.SetGCPercent(300)
 	if err := os.Setenv("GOGC", "300"); err != nil {

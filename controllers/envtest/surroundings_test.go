@@ -10,6 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/discovery"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // set polls the StatefulSet of a cluster.
@@ -34,9 +36,7 @@ func security(set *appsv1.StatefulSet) *corev1.PodSecurityContext {
 // Where there are security context constraints, as on OpenShift, pods of new clusters leave their user to them. Those of a
 // cluster that runs stay as they are, and those that Kubernetes refuses for their user get another one.
 func TestUserOnOpenShift(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	w := newWorld(t)
 	runs, refused := w.cluster("runs", 1), w.cluster("refused", 1)
 	w.create(runs, refused)
@@ -88,9 +88,7 @@ func (w *world) observed(cluster string) {
 // Sidecars leave alone what routers say to one another. The pods of a cluster that an earlier operator has made get the
 // annotations with the next image.
 func TestBesideSidecars(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 1)

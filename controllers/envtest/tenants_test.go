@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // Objects that the API server admits and routers cannot load are refused alone, until they are corrected.
@@ -38,9 +39,7 @@ func TestOffendersAreRefusedAlone(t *testing.T) {
 
 // A realm that running routers refuse is left out until they are replaced.
 func TestRealmThatOlderRoutersRefuse(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.startKubernetes()
@@ -65,9 +64,7 @@ func TestRealmThatOlderRoutersRefuse(t *testing.T) {
 
 // Routers would pass the sessions and stored events of a realm to the next namespace that has its name.
 func TestRealmOfAnotherNamespaceWaitsForRouters(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	other := newNamespace(t, nil)
 	w := newWorld(t, other)
@@ -86,9 +83,7 @@ func TestRealmOfAnotherNamespaceWaitsForRouters(t *testing.T) {
 }
 
 func TestQuantitiesThatCannotBeDecoded(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newQuietWorld(t)
 	first := &unstructured.Unstructured{}

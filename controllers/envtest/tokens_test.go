@@ -19,6 +19,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // loginServer is an OpenID Connect issuer with one key, whose id can be changed.
@@ -54,9 +55,7 @@ func newLoginServer(t *testing.T) *loginServer {
 // The keys of issuers reach the routers, also new ones, and stay there while an issuer is down and an
 // operator is replaced.
 func TestIssuerKeysReachRouters(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	login := newLoginServer(t)
@@ -88,9 +87,7 @@ func TestIssuerKeysReachRouters(t *testing.T) {
 }
 
 func TestUnknownKeyMakesTheOperatorReadAgain(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newQuietWorld(t)
 	w.readIssuers = time.Hour

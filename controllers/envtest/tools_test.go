@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // seen is what kstatus and Argo CD take an object for.
@@ -20,9 +21,7 @@ type seen struct{ kstatus, argo string }
 // Tools that know nothing of this API read new objects as under way, those that are ready as such, and
 // those that somebody has to change as failed, of all kinds.
 func TestToolsReadTheConditions(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newQuietWorld(t)
 	inProgress, current, failed := seen{"InProgress", "Progressing"}, seen{"Current", "Healthy"}, seen{"Failed", "Degraded"}

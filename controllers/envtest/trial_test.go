@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // upgradeTo restarts the operator with another default image.
@@ -49,9 +50,7 @@ func (w *world) routerUIDs(cluster *v1alpha1.WampCluster) map[string]types.UID {
 }
 
 func TestMissingDefaultImageCostsOneRouter(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.startKubernetes()
@@ -84,9 +83,7 @@ func TestMissingDefaultImageCostsOneRouter(t *testing.T) {
 }
 
 func TestFailedTrialOutlivesTheRescueOfItsCluster(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.startKubernetes()
@@ -112,9 +109,7 @@ func TestFailedTrialOutlivesTheRescueOfItsCluster(t *testing.T) {
 
 // The WampCluster that could spare a router is held by its budgets. So the single router goes first.
 func TestStuckClusterPassesTheTrialOn(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.startKubernetes()
@@ -130,9 +125,7 @@ func TestStuckClusterPassesTheTrialOn(t *testing.T) {
 }
 
 func TestRollbackWaitsForNoTrial(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.startKubernetes()
@@ -159,9 +152,7 @@ func TestRollbackWaitsForNoTrial(t *testing.T) {
 
 // A policy that came after the routers refuses their StatefulSet until it has another image.
 func TestRefusedRecordHoldsNoUpdate(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.startKubernetes()
@@ -189,9 +180,7 @@ spec:
 }
 
 func TestStatusShowsTheVersions(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 2)

@@ -18,6 +18,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/scaler/externalscaler"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // wampService returns a service of the cluster demo with all procedures below a prefix.
@@ -170,9 +171,7 @@ func TestServiceStatus(t *testing.T) {
 
 // A WampProcedure inside a service refines it. A conflict shows on the younger object, and ends with its cause.
 func TestServiceAndProcedures(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.startDemo()
@@ -196,9 +195,7 @@ func TestServiceAndProcedures(t *testing.T) {
 
 // Beside a router of an earlier release, each declaration says what does not hold, and other objects stay ready.
 func TestServiceBesideOlderRouters(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	billing := w.wampService("billing", "com.billing.")
@@ -261,9 +258,7 @@ func (s withoutServices) RoundTrip(request *http.Request) (*http.Response, error
 
 // An operator that is upgraded before its CRDs or its role serves all other kinds, and services without a restart.
 func TestOperatorWithoutTheServiceKind(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for name, forbidden := range map[string]bool{"no CRD": false, "no permission": true} {
 		t.Run(name, func(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/placement"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // silentWebhook installs a webhook for the world's new pods that never answers.
@@ -52,9 +53,7 @@ func TestOnlyARequiredWebhookIsAnObstacle(t *testing.T) {
 
 // The webhook has Kubernetes' default timeout, so the dry run takes 10 s.
 func TestUpdateWaitsForASilentWebhook(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.startKubernetes()

@@ -9,13 +9,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // A restore creates the losers of conflicts first. They stay refused, and the realm is never served for another team.
 func TestRestoreKeepsTheWinners(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	otherTeam := newNamespace(t, nil)
 	w := newWorld(t, otherTeam)

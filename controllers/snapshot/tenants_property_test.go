@@ -2,7 +2,6 @@ package snapshot
 
 import (
 	"cmp"
-	"flag"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -12,12 +11,11 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/outgoing"
 )
-
-var tenantSeeds = flag.Uint64("tenants.seeds", 60, "number of generated clusters")
 
 const fullRealm = withTicket + `, http: {}, eventHistory: [{uri: t}], anonymous: {role: r},
  roles: [{name: r, permissions: [{uri: a, allow: [call]}], authorizer: {procedure: may}}],
@@ -70,12 +68,10 @@ func mutate(rnd *rand.Rand, spec any) {
 // Whatever other namespaces write, shop is served as declared. The objects are not filtered by the CRDs, so the
 // property does not depend on their rules.
 func TestGeneratedTenantsStopNoOther(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
 	t.Parallel()
-	for seed := range *tenantSeeds {
+	for _, seed := range testrun.Seeds(t, 0, 60, 60) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
+			testrun.ReplayOnFailure(t, seed)
 			rnd := rand.New(rand.NewPCG(seed, 0))
 			realms, procedures := generateTenants(t, rnd)
 			s := new(Compiler).Compile(sharedCluster(), realms, procedures)

@@ -20,13 +20,5 @@ shop-types: clients/node_modules/.package-lock.json ## Generate the types of the
 			--output examples/shop/front/generated/$$service.d.ts >/dev/null || exit; \
 	done
 
-.PHONY: test-shop-front
-test-shop-front: clients/node_modules/.package-lock.json
-	@rm -rf examples/shop/front/node_modules/wamp-service # an outdated copy
-	@mkdir -p .cache/modules && ln -sfn '$(CURDIR)/clients/javascript' .cache/modules/wamp-service
-	NODE_PATH='$(CURDIR)/.cache/modules' node --test --test-reporter=dot examples/shop/front/*.test.js
-
-# The checks of the client packages include the front. Its types are tested with TypeScript 5 and 7, and with quicktype.
+# The linters of the client packages also check the front.
 lint-clients: shop-types
-test-clients-unit: test-shop-front
-test-contract test-clients-long test-behavior-long: $(patsubst %,test/contract/%/node_modules/.package-lock.json,typescript7 quicktype)

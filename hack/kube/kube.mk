@@ -33,7 +33,7 @@ KUBE := $(WAMP_CACHE)/kube-tool
 # Put before a command whose tests need an API server or helm. It gets them the first time.
 # A target can name further programs in MORE_PROGRAMS.
 WITH_KUBERNETES = bin="$$($(KUBE) binaries etcd kube-apiserver kubectl helm $(MORE_PROGRAMS))" && \
-	export KUBEBUILDER_ASSETS="$$bin" HELM="$$bin/helm" WAMP_REQUIRE_ENVTEST=1 WAMP_REQUIRE_HELM=1 \
+	export KUBEBUILDER_ASSETS="$$bin" HELM="$$bin/helm" \
 		KUBEBUILDER_CONTROLPLANE_START_TIMEOUT=2m KUBEBUILDER_CONTROLPLANE_STOP_TIMEOUT=2m &&
 
 ##@ Local Kubernetes

@@ -18,8 +18,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-
-	"github.com/wamp-operator/wamp-operator/internal/testing/share"
 )
 
 const (
@@ -82,24 +80,14 @@ func run(dir string, flags []string) error {
 		return fmt.Errorf("the tests fail without a mutant: %w\n%s", err, output)
 	}
 	var survivors []mutant
-	played := share.Of("mutants", mutants)
-	for i, m := range played {
+	for i, m := range mutants {
 		_, err := test(i + 1)
 		if err == nil {
 			survivors = append(survivors, m)
 		}
 	}
-	fmt.Printf("the tests catch %d of %d mutants\n", len(played)-len(survivors), len(played))
-	listed = withoutUnplayed(listed, mutants[len(played):], survivors)
+	fmt.Printf("the tests catch %d of %d mutants\n", len(mutants)-len(survivors), len(mutants))
 	return judge(len(mutants), survivors, listed)
-}
-
-// withoutUnplayed removes the mutants that were not played from the listed survivors. Mutants can share a name.
-func withoutUnplayed(listed []string, unplayed, survivors []mutant) []string {
-	has := func(mutants []mutant, name string) bool {
-		return slices.ContainsFunc(mutants, func(m mutant) bool { return m.name == name })
-	}
-	return slices.DeleteFunc(listed, func(name string) bool { return has(unplayed, name) && !has(survivors, name) })
 }
 
 // compile builds the tests of a package with all mutants, in the directory work.

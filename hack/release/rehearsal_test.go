@@ -28,6 +28,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/hack/internal/home"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 var realPrograms = flag.Bool("rehearsal.programs", false, "rehearse with the real programs for Linux instead of placeholders")
@@ -45,11 +46,12 @@ type rehearsal struct {
 // TestRehearsal publishes a release under another owner's name, and installs it with the commands of its notes.
 // make release-check runs it with the real programs.
 func TestRehearsal(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
+	testrun.Need(t, testrun.Gate)
+	if runtime.GOOS != "linux" {
+		t.Skip("this test needs Linux")
 	}
-	if os.Getenv("KUBEBUILDER_ASSETS") == "" || runtime.GOOS != "linux" {
-		t.Skip("this test needs Linux, an API server, helm and kubectl: run `make release-check`")
+	if os.Getenv("KUBEBUILDER_ASSETS") == "" {
+		testrun.Missing(t, "this test needs an API server, helm and kubectl: run `make test LEVEL=gate`")
 	}
 	r := publishLocally(t)
 	r.startAPIServer()

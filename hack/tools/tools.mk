@@ -16,10 +16,6 @@ TOOLS := $(CONTROLLER_GEN) $(GOLANGCI_LINT) $(CRD_REF_DOCS) $(HELM_DOCS)
 GOTESTSUM_VERSION := v1.13.0
 GOTESTSUM := $(WAMP_CACHE)/tools/gotestsum-$(GOTESTSUM_VERSION)/gotestsum
 
-# Build the pinned generators, golangci-lint and gotestsum.
-.PHONY: tools
-tools: $(TOOLS) $(GOTESTSUM)
-
 $(GOTESTSUM):
 	@echo "building $(@F)"
 	@GOBIN=$(@D) $(LESS_GC) go install gotest.tools/gotestsum@$(GOTESTSUM_VERSION)

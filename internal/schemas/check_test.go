@@ -14,6 +14,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/schemas"
 	"github.com/wamp-operator/wamp-operator/internal/schemas/schematest"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
@@ -93,9 +94,7 @@ func compare(t *testing.T, server *apiServer, what string, file []byte) bool {
 }
 
 func TestCheckRefusesWhatTheAPIServerRefuses(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, kind := range schematest.Kinds {
 		t.Run(kind, func(t *testing.T) {

@@ -1,29 +1,21 @@
 package cluster
 
 import (
-	"flag"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
-)
-
-var (
-	foundingSeeds = flag.Int("founding.seeds", 10, "how many seeds the test of starts runs")
-	foundingFirst = flag.Uint64("founding.first", 1, "the first of them")
 )
 
 // However replicas start, are replaced and scaled, and whatever DNS answers meanwhile, there is one dealer;
 // and in the end all of them serve.
 func TestFounding(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
 	t.Parallel()
-	for seed := *foundingFirst; seed < *foundingFirst+uint64(*foundingSeeds); seed++ {
+	for _, seed := range testrun.Seeds(t, 0, 10, 100) {
 		if k := playFounding(t, seed, registry.FlawNone); len(k.failed) > 0 {
-			t.Errorf("go test ./router/cluster -run 'TestFounding$' -v -args -founding.first=%d -founding.seeds=1: %v", seed, k)
+			t.Errorf("%v\n%s", k, testrun.Replay(t, seed))
 		}
 	}
 }

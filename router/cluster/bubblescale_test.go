@@ -1,26 +1,24 @@
 package cluster
 
 import (
-	"flag"
 	"testing"
 	"time"
-)
 
-var bubbleMembers = flag.Int("bubble.members", 22, "how many whole nodes the test of many members starts")
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+)
 
 // Many members find one another, settle, and are rid of ten that die at once.
 func TestBubbleManyMembers(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
+	members := testrun.ByLevel(22, 22, 60)
 	inBubble(t, 5, func(b *bubble) {
-		for len(b.nodes) < *bubbleMembers {
+		for len(b.nodes) < members {
 			b.add()
 		}
 		start := time.Now()
 		b.settled(30 * time.Second)
-		t.Logf("%d members are one cluster after %v", *bubbleMembers, time.Since(start))
+		t.Logf("%d members are one cluster after %v", members, time.Since(start))
 		b.load.begin()
 		time.Sleep(time.Second)
 		live := b.live()

@@ -6,15 +6,15 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 var bubbleStorm = flag.Duration("bubble.storm", 16*time.Second, "how long the storm over five whole nodes lasts; over nine half as long")
 
 // One misfortune after another, at random.
 func TestBubbleStorm(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for n, lasts := range map[int]time.Duration{5: *bubbleStorm, 9: *bubbleStorm / 2} {
 		inBubble(t, n, func(b *bubble) {

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -12,14 +11,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/calls"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
-)
-
-var (
-	bubbleSeed   = flag.Uint64("bubble.seed", 0, "the seed of the first world of whole nodes; 0: the one in the test")
-	bubbleWorlds = flag.Int("bubble.worlds", 1, "how many worlds each test of whole nodes runs")
 )
 
 // bubble is a cluster of whole nodes, with memberlist and links as in production, over a network in
@@ -55,8 +50,7 @@ func inBubble(t *testing.T, n int, play func(b *bubble)) {
 	t.Helper()
 	inFlawedBubble(t, n, registry.FlawNone, play, func(b *bubble) {
 		if len(b.failed) > 0 {
-			t.Errorf("%d nodes, seed %d (-bubble.seed=%d; what the scheduler decides does not repeat):\n%s",
-				n, b.seed, b.seed, strings.Join(b.failed, "\n"))
+			t.Errorf("%d nodes (what the scheduler decides does not repeat):\n%s", n, strings.Join(b.failed, "\n"))
 		}
 	})
 }
@@ -64,12 +58,13 @@ func inBubble(t *testing.T, n int, play func(b *bubble)) {
 // inFlawedBubble does so with nodes that lack a mechanism, and hands over what came of each world.
 func inFlawedBubble(t *testing.T, n int, f registry.Flaw, play, judge func(b *bubble)) {
 	t.Helper()
-	first := uint64(n)
-	if *bubbleSeed != 0 {
-		first = *bubbleSeed
-	}
-	for seed := first; seed < first+uint64(*bubbleWorlds) && !t.Failed(); seed++ {
+	for _, given := range testrun.Seeds(t, 1, 1, 1) {
+		if t.Failed() {
+			return
+		}
+		seed := given + uint64(n) - 1 // clusters of different sizes get different worlds
 		synctest.Test(t, func(t *testing.T) {
+			testrun.ReplayOnFailure(t, given)
 			b := newBubble(t, seed)
 			b.flaw = f
 			if seed%3 == 0 {

@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"log/slog"
@@ -300,13 +299,11 @@ func TestReplicaIsBackAtOnce(t *testing.T) {
 	t.Logf("ready after %v", time.Since(start))
 }
 
-var burstRegistrations = flag.Int("burst.registrations", 2000, "how many procedures TestBurstOfRegistrations registers")
-
 // The burst of an application that registers everything it has at once.
 func TestBurstOfRegistrations(t *testing.T) {
 	t.Parallel()
 	nodes := startNodes(t, 3)
-	count := *burstRegistrations
+	count := testrun.ByLevel(2000, 2000, 10000)
 	done := make(chan error, count)
 	start := time.Now()
 	for i := range count {

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -155,9 +156,7 @@ func (c *memoryClient) answerSome() {
 
 // Whatever becomes of calls, the memory that was taken for them is given back.
 func TestMemoryOfCallsIsGivenBack(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	for seed := range uint64(20) {
 		synctest.Test(t, func(t *testing.T) {
 			w := newMemoryWorld(t, seed, 8<<10, 30<<10)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -112,9 +113,7 @@ func TestCompressionNegotiation(t *testing.T) {
 // A small message that decompresses to a huge one costs no more than the limit; what cannot be
 // decompressed, and bits that mean nothing, close the connection.
 func TestCompressionFaults(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	const limit = 100_000
 	for what, c := range map[string]struct {
 		frames string

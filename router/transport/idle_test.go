@@ -6,14 +6,14 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // An idle connection is small: 12 KiB are for the whole session. What is measured includes the
 // test's own end of each connection, about 1.5 KiB.
 func TestIdleConnectionIsSmall(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	if raceDetector() {
 		t.Skip("the race detector takes memory of its own")
 	}

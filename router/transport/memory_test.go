@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -38,9 +39,7 @@ func allGiven(t *testing.T, memory *budget.Budget) {
 // Many large messages at a time, of which each has a part of the memory, all arrive in the end, whatever way
 // they come, and all memory is given back.
 func TestLargeMessagesTakeTurns(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	const size, clients, rounds = 1 << 20, 12, 3
 	for name, c := range map[string]struct {
 		scheme string

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/wamp/internal/scan"
 )
 
@@ -77,9 +78,7 @@ func compareScanners(t *testing.T, f Format, b []byte) {
 }
 
 func TestScanAgreesWithTheParser(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, f := range Formats {
 		for _, sample := range scanSamples(t, f) {
@@ -102,9 +101,7 @@ func TestScanAgreesWithTheParser(t *testing.T) {
 
 // Vector instructions read 64 bytes at a time, so every token and fault is tried at every offset of a block.
 func TestScanAcrossBlocks(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	r := rand.New(rand.NewPCG(3, 4))
 	samples := append(scanSamples(t, JSON), []byte(`{"`+strings.Repeat("k", 200)+`"`+strings.Repeat(" ", 140)+`:1`+strings.Repeat("0", 140)+`.5e1}`),

@@ -24,11 +24,6 @@ bench: bench-build ## Compare speed with nexus, nats-server and HAProxy, in abou
 	@command -v haproxy >/dev/null || hack/apt-install haproxy || true
 	@$(BENCH_BIN)/bench $(BENCH)
 
-# Compare speed for one work: 8 callers with 16 small calls in flight, in about a minute.
-.PHONY: bench-quick
-bench-quick: bench-build
-	@$(BENCH_BIN)/bench -only '8x16 16 B' -duration 3s -warmup 1s $(BENCH)
-
 # nginx comes from its Debian package, which is unpacked and not installed.
 $(BENCH_BIN)/nginx:
 	@mkdir -p $(BENCH_BIN)/packages

@@ -9,15 +9,15 @@ CHAOS ?=
 
 ##@ Search for faults
 
-.PHONY: chaos-build
-chaos-build: $(dir $(CHAOS_SRC))interop/autobahn/node_modules/.package-lock.json python-client
-	@mkdir -p $(CHAOS_BIN)
-	@go build -ldflags '$(LDFLAGS)' -o $(CHAOS_BIN)/ ./cmd/wamp-router
-	@cd $(CHAOS_SRC)/.. && go build -o $(CHAOS_BIN)/ ./cmd/chaos
+# Package upgrade expects an exact rotation, which routers that are starved of CPU can miss.
+test-chaos: SUITE_FLAGS = $(call at,long,-p 1)
+
+CHAOS_LIBRARIES := test/interop/autobahn/node_modules/.package-lock.json python-client
 
 .PHONY: chaos
-chaos: chaos-build ## Break clusters of router processes under load, as root, in about a quarter of an hour (CHAOS='-scenario split -seed 7')
-	@go build -ldflags '$(LDFLAGS)' -o $(CHAOS_BIN)/ ./cmd/wamp
+chaos: $(CHAOS_LIBRARIES) ## Break clusters of router processes under load, as root, in about a quarter of an hour (CHAOS='-scenario split -seed 7')
+	@go build -ldflags '$(LDFLAGS)' -o $(CHAOS_BIN)/ ./cmd/wamp-router ./cmd/wamp
+	@cd $(CHAOS_SRC) && go build -o $(CHAOS_BIN)/ ./cmd/chaos
 	@$(CHAOS_BIN)/chaos -router $(CHAOS_BIN)/wamp-router -wamp $(CHAOS_BIN)/wamp $(CHAOS)
 
 ##@ Measurements
@@ -28,8 +28,8 @@ ONLY ?=
 GUARANTEES ?=
 
 .PHONY: guarantees
-guarantees: chaos-build ## Measure the figures of test/figures/README.md, as root (ONLY=visible,killed for some)
+guarantees: $(CHAOS_LIBRARIES) ## Measure the figures of test/chaos/figures/README.md, as root (ONLY=visible,killed for some)
 	@command -v haproxy >/dev/null || hack/apt-install haproxy
-	@cd $(CHAOS_SRC)/.. && go build -o $(CHAOS_BIN)/ ./cmd/guarantees ./chaos/ledger
-	@go build -o $(CHAOS_BIN)/ ./examples/go/caller
+	@cd $(CHAOS_SRC) && go build -o $(CHAOS_BIN)/ ./cmd/guarantees ./ledger
+	@go build -ldflags '$(LDFLAGS)' -o $(CHAOS_BIN)/ ./cmd/wamp-router ./examples/go/caller
 	@$(CHAOS_BIN)/guarantees -router $(CHAOS_BIN)/wamp-router -only '$(ONLY)' $(GUARANTEES)

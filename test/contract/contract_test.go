@@ -1,6 +1,10 @@
 package contract
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+)
 
 var scenarios = []struct {
 	name string
@@ -58,7 +62,7 @@ func TestContract(t *testing.T) {
 			t.Parallel()
 			command, env := l.prepare(t)
 			for _, s := range scenarios {
-				if l.variant && !s.library && !*long {
+				if l.variant && !s.library && !testrun.AtLeast(testrun.Long) {
 					continue
 				}
 				t.Run(s.name, func(t *testing.T) {

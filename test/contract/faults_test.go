@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -25,7 +26,7 @@ func rollout(t *testing.T, w *world) {
 	}
 	l.flows()
 	l.verify(one, two)
-	if !*long { // routers that are starved of CPU take each other for dead, which ends leases
+	if !testrun.AtLeast(testrun.Long) { // routers that are starved of CPU take each other for dead, which ends leases
 		return
 	}
 	for _, e := range slices.Concat(one.all("job_ended", ""), two.all("job_ended", "")) {

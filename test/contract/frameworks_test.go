@@ -12,6 +12,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // pythonProject copies a folder of testdata out of the checkout, and installs the wheel with its extra there. The
@@ -19,7 +21,7 @@ import (
 func pythonProject(t *testing.T, name string) (project, interpreter string) {
 	t.Helper()
 	if *pythonNewest == "" {
-		t.Skip("no interpreter is given; make test-clients installs one")
+		testrun.Missing(t, "no interpreter is given; make test-contract installs one")
 	}
 	project = t.TempDir()
 	must(t, os.CopyFS(project, os.DirFS(filepath.Join("testdata", name))))

@@ -1,6 +1,7 @@
 package contract
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"net"
@@ -13,11 +14,12 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 var (
-	nginxProgram   = flag.String("nginx", "", "the program nginx; without it, TestHTTPStreams is skipped")
-	haproxyProgram = flag.String("haproxy", "/usr/sbin/haproxy", "the program haproxy")
+	nginxProgram   = flag.String("nginx", os.Getenv("TEST_NGINX"), "the program nginx")
+	haproxyProgram = flag.String("haproxy", cmp.Or(os.Getenv("TEST_HAPROXY"), "/usr/sbin/haproxy"), "the program haproxy")
 )
 
 const streamingTenants = `- name: worker
@@ -65,8 +67,9 @@ http {
 
 // Two tenants read streams from a pool, in Chromium and through nginx, with the code and the settings of docs/http-reference.md.
 func TestHTTPStreams(t *testing.T) {
+	testrun.Need(t, testrun.Long)
 	if *nginxProgram == "" {
-		t.Skip("make test-streams runs this")
+		testrun.Missing(t, "no nginx is given; make test-contract LEVEL=long gets one")
 	}
 	t.Run("Rollouts", func(t *testing.T) {
 		t.Parallel()

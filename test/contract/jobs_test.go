@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -38,7 +39,7 @@ func sigterm(t *testing.T, w *world) {
 	standby := w.service("standby", "JOBS=slow")
 	began := time.Now()
 	standby.stop()
-	if took := time.Since(began); *long && took > 30*time.Second {
+	if took := time.Since(began); testrun.AtLeast(testrun.Long) && took > 30*time.Second {
 		t.Errorf("the standby stopped after %v: it has waited for the answer to its request for the lease", took)
 	}
 	two := w.service("two", "JOBS=steady")

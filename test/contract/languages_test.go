@@ -1,6 +1,7 @@
 package contract
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"os"
@@ -12,11 +13,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
+// make test-contract sets the variables.
 var (
-	long         = flag.Bool("long", false, "run all scenarios with each version of Autobahn, and make the checks that need an idle machine")
-	routerFlag   = flag.String("router", "", "the program wamp-router; by default it is built")
-	pythonOldest = flag.String("python-oldest", "/usr/bin/python3", "a Python with the oldest supported Autobahn, pip and venv")
-	pythonNewest = flag.String("python-newest", "", "a Python with the newest Autobahn; without it, that variant is skipped")
+	routerFlag   = flag.String("router", os.Getenv("TEST_ROUTER"), "the program wamp-router; by default it is built")
+	pythonOldest = flag.String("python-oldest", cmp.Or(os.Getenv("TEST_OLDEST_PYTHON"), "/usr/bin/python3"), "a Python with the oldest supported Autobahn, pip and venv")
+	pythonNewest = flag.String("python-newest", os.Getenv("TEST_NEWEST_PYTHON"), "a Python with the newest Autobahn")
 )
 
 // scratch holds what is built once for all tests.
@@ -53,7 +54,7 @@ var languages = []language{
 	{name: "javascript-node20", variant: true, prepare: func(t *testing.T) ([]string, []string) { return javascript(t, node20Modules) }},
 }
 
-// make test-clients installs these.
+// make test-contract installs these.
 const (
 	newestModules = "../../clients/node_modules"
 	oldestModules = "oldest/node_modules"
@@ -63,7 +64,7 @@ const (
 func python(t *testing.T, interpreter string) (command, env []string) {
 	t.Helper()
 	if interpreter == "" {
-		t.Skip("no interpreter is given; make test-clients installs one")
+		testrun.Missing(t, "no interpreter is given; make test-contract installs one")
 	}
 	return []string{interpreter, "-B", "programs/program.py"}, []string{"PYTHONPATH=../../clients/python"}
 }
@@ -71,7 +72,7 @@ func python(t *testing.T, interpreter string) (command, env []string) {
 func javascript(t *testing.T, modules string) (command, env []string) {
 	t.Helper()
 	if _, err := os.Stat(modules); err != nil {
-		t.Fatalf("%v: run make test-clients", err)
+		t.Fatalf("%v: run make test-contract", err)
 	}
 	return []string{"node", "programs/program.js"}, []string{"NODE_PATH=" + built(t, javascriptPackage) + ":" + modules}
 }

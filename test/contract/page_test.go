@@ -19,6 +19,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // bundlers build the shop's page in a project into the folder dist.
@@ -150,11 +151,9 @@ func (p *page) answers(clicks int) []string {
 	return answers
 }
 
-// The page has the package's default timeouts, which a starved machine can exceed. So these tests need -long.
+// The page has the package's default timeouts, which a starved machine can exceed. So these tests need LEVEL=long.
 func TestShopPage(t *testing.T) {
-	if !*long {
-		t.Skip("make test-clients-long runs this")
-	}
+	testrun.Need(t, testrun.Long)
 	// The services stay at router 2, so that only the page's own connection is under test.
 	open := func(t *testing.T, bundler string) (*world, *page) {
 		t.Helper()

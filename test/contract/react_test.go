@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -19,11 +20,9 @@ stringData: {ann: sesame}
 `
 
 // A React page in StrictMode, built from the archive, logs in, and opens and closes views through a rollout of routers.
-// It has the package's default timeouts, so the test needs -long.
+// It has the package's default timeouts, so the test needs LEVEL=long.
 func TestReactPage(t *testing.T) {
-	if !*long {
-		t.Skip("make test-clients-long runs this")
-	}
+	testrun.Need(t, testrun.Long)
 	w := newWorld(t)
 	w.start(setup{
 		routers: 3, documents: annsSecret,

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/testport"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -36,7 +37,7 @@ var streamedTexts = []string{
 func TestStreamReaders(t *testing.T) {
 	t.Parallel()
 	if *pythonNewest == "" {
-		t.Skip("no interpreter is given; make test-clients installs one")
+		testrun.Missing(t, "no interpreter is given; make test-contract installs one")
 	}
 	w := newWorld(t)
 	w.start(setup{realm: "http: {}"})

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/test/previous"
+	"github.com/wamp-operator/wamp-operator/test/released/previous"
 )
 
 // typedReleases each have a program in testdata/released, which never changes. They begin with 0.5.0.

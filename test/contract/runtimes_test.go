@@ -11,20 +11,19 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// nightlyModule returns the first path that matches a pattern in the modules that only make test-clients-long installs.
+// nightlyModule returns the first path that matches a pattern in the modules that only make test-contract LEVEL=long installs.
 func nightlyModule(t *testing.T, pattern string) string {
 	t.Helper()
-	if !*long {
-		t.Skip("make test-clients-long runs this")
-	}
+	testrun.Need(t, testrun.Long)
 	pattern, err := filepath.Abs(filepath.Join("frameworks/node_modules", pattern))
 	must(t, err)
 	found, _ := filepath.Glob(pattern)
 	if len(found) == 0 {
-		t.Fatalf("%s is missing: run make test-clients-long", pattern)
+		t.Fatalf("%s is missing: run make test-contract LEVEL=long", pattern)
 	}
 	return found[0]
 }

@@ -101,7 +101,7 @@ func ancestry(spans []span, what string) []string {
 // program in Go has no tracer, and only passes the context on.
 func TestShopTrace(t *testing.T) {
 	t.Parallel()
-	python(t, *pythonNewest) // skips without one
+	python(t, *pythonNewest) // ends the test without one
 	w := newWorld(t)
 	listener, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", net.JoinHostPort(w.ip, "0"))
 	must(t, err)

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // compilers are the folders with TypeScript 5 and 7.
@@ -95,7 +97,7 @@ for name in result:
 func TestGeneratedModels(t *testing.T) {
 	t.Parallel()
 	if *pythonNewest == "" {
-		t.Skip("no interpreter is given; make test-clients installs one")
+		testrun.Missing(t, "no interpreter is given; make test-contract installs one")
 	}
 	quicktype, err := filepath.Abs("quicktype/node_modules/.bin/quicktype")
 	must(t, err)

@@ -20,6 +20,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -159,9 +160,7 @@ func (v *visitor) seesOwnOrders() {
 // of the routers, until its user logs out.
 func TestTenantsOfADjangoSite(t *testing.T) {
 	recipe := readCookieRecipe(t)
-	if !*long {
-		t.Skip("make test-clients-long runs this")
-	}
+	testrun.Need(t, testrun.Long)
 	s := startWebsite(t, recipe)
 	ann := s.visit("ann")
 	bob := s.visit("bob")

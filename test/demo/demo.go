@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/test/app"
+	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
 // Where things are installed.
@@ -171,7 +171,7 @@ func (d *Demo) StartCallees(ctx context.Context) error {
 	if err := d.await(ctx, "condition=Ready", "wampprocedures", "--all"); err != nil {
 		return err
 	}
-	d.Say("In the pod %s, of which the image is built from test/cmd/wamp-demo:", clientPod)
+	d.Say("In the pod %s, of which the image is built from test/demo/cmd/wamp-demo:", clientPod)
 	d.Say("alice at demo-0, then bob at demo-1, then carol at demo-2 register the procedures.")
 	return nil
 }

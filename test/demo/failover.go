@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/test/app"
+	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
 const (

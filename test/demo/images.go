@@ -34,7 +34,7 @@ type Images struct {
 const chartRepository = "ghcr.io/wamp-operator"
 
 // imageSources are arguments of hack/images, imageNames the names in them.
-var imageSources = []string{"wamp-operator=./cmd/wamp-operator", "wamp-router=./cmd/wamp-router", "wamp-demo=./test/cmd/wamp-demo"}
+var imageSources = []string{"wamp-operator=./cmd/wamp-operator", "wamp-router=./cmd/wamp-router", "wamp-demo=./test/demo/cmd/wamp-demo"}
 
 var imageNames = []string{"wamp-operator", "wamp-router", "wamp-demo"}
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router"
-	"github.com/wamp-operator/wamp-operator/test/app"
+	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
 const (

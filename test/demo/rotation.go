@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/wamp-operator/wamp-operator/test/app"
+	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
 // RotationCalls is how many calls show the rotation.

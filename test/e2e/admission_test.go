@@ -16,7 +16,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/wamp-operator/wamp-operator/test/demo"
-	"github.com/wamp-operator/wamp-operator/test/previous"
+	"github.com/wamp-operator/wamp-operator/test/released/previous"
 )
 
 // mirror is the prefix that admission gives to the images of routers. No registry answers there.

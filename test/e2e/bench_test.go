@@ -5,12 +5,11 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/testing/share"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/test/demo"
 )
 
@@ -22,57 +21,32 @@ type bench struct {
 	tokens  tokenSteps
 	// examplesApplied is set while the WampCluster of exampleSite exists.
 	examplesApplied bool
-	// short is set in the gate, which runs only shortSteps and does not judge times.
+	// short is set in the gate, which does not judge times.
 	short bool
-	// setUpAt is when the first step ended. cutShort is set once a step was skipped for lack of time.
-	setUpAt  time.Time
-	cutShort bool
+	// long is set in the long run of TestOneDealer, which has to measure every budget, and extends no wait.
+	long bool
 }
 
 // stepPatience bounds a step in which something waits forever; what is measured has bounds of its own.
 // With cold caches a step also compiles programs.
 const stepPatience = 15 * time.Minute
 
-// longRun is about how long all steps take. They build on one another, so a share of them is those that begin in that share of this time.
-const longRun = 45 * time.Minute
-
-// shortSteps are the steps of the gate, which has about five minutes for them. The other steps of TestOneDealer need
-// -long, or -run with their names.
-var shortSteps = []string{
-	"Set up",
-	"Every column is filled",
-	"Rotation is exact",
-	"Failover",
-	"Rotation is exact after failover",
-	"Refusals",
-	"Traffic",
-	"Another image",
-	"A pod network fails",
-	"helm uninstall while everything serves",
-	"Upgrade from the previous version",
-	"README",
-}
-
 // stepsSelected reports whether -run names steps.
 func stepsSelected() bool { return strings.Contains(flag.Lookup("test.run").Value.String(), "/") }
 
-// outOfTime reports whether the share of a run that PERCENT selects is over.
-func (b *bench) outOfTime() bool {
-	limit := longRun * time.Duration(share.Percent()) / share.Whole
-	return limit < longRun && !b.setUpAt.IsZero() && time.Since(b.setUpAt) > limit
-}
-
-// step runs one scenario. The ones after it need what it leaves, so the first that fails ends the test,
-// after everything that may say why was printed.
+// step runs a scenario of the long run.
 func (b *bench) step(t *testing.T, name string, run func(t *testing.T, ctx context.Context)) {
 	t.Helper()
+	b.stepAt(t, testrun.Long, name, run)
+}
+
+// stepAt runs a scenario from a level on, or if -run names it. The ones after it need what it leaves, so the first that
+// fails ends the test, after everything that may say why was printed.
+func (b *bench) stepAt(t *testing.T, level testrun.Level, name string, run func(t *testing.T, ctx context.Context)) {
+	t.Helper()
 	ok := t.Run(name, func(t *testing.T) {
-		if b.short && !stepsSelected() && !slices.Contains(shortSteps, name) {
-			t.Skip("`make e2e-long` runs this step")
-		}
-		if b.outOfTime() {
-			b.cutShort = true
-			t.Skipf("%d %% of %s are over", share.Percent(), longRun)
+		if !stepsSelected() {
+			testrun.Need(t, level)
 		}
 		ctx, cancel := context.WithTimeoutCause(t.Context(), stepPatience, fmt.Errorf("%q was not over after %s", name, stepPatience))
 		defer cancel()
@@ -87,16 +61,19 @@ func (b *bench) step(t *testing.T, name string, run func(t *testing.T, ctx conte
 	if !ok {
 		t.FailNow()
 	}
-	if b.setUpAt.IsZero() {
-		b.setUpAt = time.Now()
-	}
 }
 
 // local is a step that needs the Kubernetes of hack/kube, where processes and networks can be ended.
 func (b *bench) local(t *testing.T, name string, run func(t *testing.T, ctx context.Context)) {
 	t.Helper()
+	b.localAt(t, testrun.Long, name, run)
+}
+
+// localAt is local for a step that runs from a level on.
+func (b *bench) localAt(t *testing.T, level testrun.Level, name string, run func(t *testing.T, ctx context.Context)) {
+	t.Helper()
 	if b.Cluster.Local() {
-		b.step(t, name, run)
+		b.stepAt(t, level, name, run)
 	}
 }
 
@@ -160,7 +137,7 @@ func (b *bench) took(t *testing.T, name string, d time.Duration) {
 // report prints all figures beside their budgets. When all steps ran, each budget has a figure.
 func (b *bench) report(t *testing.T) {
 	b.Step("The figures")
-	all := *long && b.Cluster.Local() && !stepsSelected() && !b.cutShort
+	all := b.long && b.Cluster.Local() && !stepsSelected()
 	for _, bound := range Budgets {
 		value, ok := b.figures[bound.Name]
 		if !ok {
@@ -177,10 +154,10 @@ func (b *bench) report(t *testing.T) {
 }
 
 // eventually looks until look is content, and says what it saw last when that does not come about
-// within the time. Without -long that time is at least three minutes, since a busy machine can miss a shorter one.
+// within the time. Outside the long run that time is at least three minutes, since a busy machine can miss a shorter one.
 func (b *bench) eventually(t *testing.T, ctx context.Context, within time.Duration, what string, look func() (done bool, seen string)) {
 	t.Helper()
-	if !*long {
+	if !b.long {
 		within = max(within, 3*time.Minute)
 	}
 	began, before := time.Now(), ""
@@ -198,14 +175,14 @@ func (b *bench) eventually(t *testing.T, ctx context.Context, within time.Durati
 		case time.Since(began) > within:
 			t.Fatalf("after %s there is still not: %s; last seen: %s", within, what, seen)
 		}
-		calm(ctx, lookPause())
+		calm(ctx, b.lookPause())
 	}
 }
 
 // lookPause returns the pause between two looks. A look runs kubectl, whose CPU time the pods lack, so it is
 // short only when times are judged.
-func lookPause() time.Duration {
-	if *long {
+func (b *bench) lookPause() time.Duration {
+	if b.long {
 		return lookEvery
 	}
 	return 5 * lookEvery

@@ -1,14 +1,11 @@
 package e2e
 
 import (
-	"fmt"
 	"math"
 	"strconv"
-	"strings"
 )
 
-// Budget bounds a figure that the end-to-end test measures on real pods. test/README.md quotes
-// all of them.
+// Budget bounds a figure that the end-to-end test measures on real pods.
 type Budget struct {
 	Name string
 	// Unit of the figure and of Bound: s, calls, pods, changes.
@@ -157,16 +154,6 @@ func budget(name string) (Budget, bool) {
 		}
 	}
 	return Budget{}, false
-}
-
-// Table is the table in test/README.md.
-func Table() string {
-	var out strings.Builder
-	out.WriteString("| figure | at most | what is measured |\n|---|---|---|\n")
-	for _, b := range Budgets {
-		fmt.Fprintf(&out, "| `%s` | %s | %s |\n", b.Name, b.most(), strings.ReplaceAll(b.Sentence, "|", `\|`))
-	}
-	return out.String()
 }
 
 func (b Budget) most() string { return b.with(b.Bound) }

@@ -12,31 +12,40 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/test/demo"
 )
 
+// make test-e2e sets the variables.
 var (
-	repo       = flag.String("repo", "", "root of the repository")
-	tool       = flag.String("kube", "", "program of hack/kube")
-	kubeconfig = flag.String("kubeconfig", "", "cluster that somebody else runs")
-	images     = flag.String("images", "", "directory of image archives")
-	long       = flag.Bool("long", false, "run all steps, and judge times by their budgets")
-	registry   = flag.String("image-registry", "", "prefix of image names")
+	repo       = flag.String("repo", os.Getenv("TEST_REPO"), "root of the repository")
+	tool       = flag.String("kube", os.Getenv("TEST_KUBE"), "program of hack/kube")
+	kubeconfig = flag.String("kubeconfig", os.Getenv("TEST_KUBECONFIG"), "cluster that somebody else runs")
+	images     = flag.String("images", os.Getenv("TEST_IMAGES"), "directory of image archives")
+	registry   = flag.String("image-registry", os.Getenv("TEST_IMAGE_REGISTRY"), "prefix of image names")
 )
+
+// needKubernetes skips a test on pods below its level, and ends it if make has not prepared it.
+func needKubernetes(t *testing.T, level testrun.Level) {
+	t.Helper()
+	testrun.Need(t, level)
+	if *tool == "" {
+		testrun.Missing(t, "this test needs a Kubernetes: run `make test-e2e`, which starts one")
+	}
+}
 
 // The steps build on one another, so the first one that fails ends the test.
 func TestOneDealer(t *testing.T) {
-	if os.Getenv("WAMP_E2E") == "" {
-		t.Skip("this test needs a Kubernetes: run `make e2e`, which starts one and sets WAMP_E2E=1")
-	}
-	b := &bench{short: !*long, figures: map[string]float64{}, Demo: &demo.Demo{
+	needKubernetes(t, testrun.Gate)
+	long := testrun.AtLeast(testrun.Long)
+	b := &bench{short: !long, long: long, figures: map[string]float64{}, Demo: &demo.Demo{
 		Screen:  demo.NewScreen(os.Stdout),
 		Cluster: &demo.Cluster{Repo: *repo, Tool: *tool, Kubeconfig: *kubeconfig, Nodes: 2, DNS: "cached"},
 		Images:  &demo.Images{Dir: *images, Repository: *registry},
 	}}
 	b.guard(t)
-	b.step(t, "Set up", func(t *testing.T, ctx context.Context) { setUp(t, ctx, b) })
-	b.step(t, "Every column is filled", func(t *testing.T, ctx context.Context) {
+	b.stepAt(t, testrun.Gate, "Set up", func(t *testing.T, ctx context.Context) { setUp(t, ctx, b) })
+	b.stepAt(t, testrun.Gate, "Every column is filled", func(t *testing.T, ctx context.Context) {
 		tables, err := b.Look(ctx)
 		must(t, err)
 		for _, table := range tables {
@@ -51,23 +60,23 @@ func TestOneDealer(t *testing.T) {
 	b.step(t, "Starts with cached DNS", func(t *testing.T, ctx context.Context) { founding(t, ctx, b) })
 	b.local(t, "Starts without DNS", func(t *testing.T, ctx context.Context) { foundingWithoutDNS(t, ctx, b) })
 	b.step(t, "Deleting in any order", func(t *testing.T, ctx context.Context) { deleteInAnyOrder(t, ctx, b.Demo) })
-	b.step(t, "helm uninstall while everything serves", func(t *testing.T, ctx context.Context) { uninstall(t, ctx, b) })
+	b.stepAt(t, testrun.Gate, "helm uninstall while everything serves", func(t *testing.T, ctx context.Context) { uninstall(t, ctx, b) })
 	upgrades(t, b)
 	b.local(t, "Under admission", func(t *testing.T, ctx context.Context) { underAdmission(t, ctx, b) })
 	b.local(t, "All in one", func(t *testing.T, ctx context.Context) { allInOne(t, ctx, b) })
 	onThreeNodes(t, b)
-	b.local(t, "README", func(t *testing.T, ctx context.Context) { followREADME(t, ctx, b) })
+	b.localAt(t, testrun.Gate, "README", func(t *testing.T, ctx context.Context) { followREADME(t, ctx, b) })
 	b.report(t)
 }
 
 // demonstrated are the steps of the demonstration, and those of an operator's day without an accident.
 func demonstrated(t *testing.T, b *bench) {
 	main := b.main()
-	b.step(t, "Rotation is exact", func(t *testing.T, ctx context.Context) { rotation(t, ctx, b.Demo) })
-	b.step(t, "Failover", func(t *testing.T, ctx context.Context) { failover(t, ctx, main) })
+	b.stepAt(t, testrun.Gate, "Rotation is exact", func(t *testing.T, ctx context.Context) { rotation(t, ctx, b.Demo) })
+	b.stepAt(t, testrun.Gate, "Failover", func(t *testing.T, ctx context.Context) { failover(t, ctx, main) })
 	b.step(t, "Failover to the next standby", func(t *testing.T, ctx context.Context) { failover(t, ctx, main) })
-	b.step(t, "Rotation is exact after failover", func(t *testing.T, ctx context.Context) { rotation(t, ctx, b.Demo) })
-	b.step(t, "Refusals", func(t *testing.T, ctx context.Context) { refusals(t, ctx, b.Demo) })
+	b.stepAt(t, testrun.Gate, "Rotation is exact after failover", func(t *testing.T, ctx context.Context) { rotation(t, ctx, b.Demo) })
+	b.stepAt(t, testrun.Gate, "Refusals", func(t *testing.T, ctx context.Context) { refusals(t, ctx, b.Demo) })
 	b.step(t, "Principals", func(t *testing.T, ctx context.Context) { principals(t, ctx, b) })
 	b.step(t, "Another gossip key", func(t *testing.T, ctx context.Context) { replaceKey(t, ctx, b) })
 	b.local(t, "kubectl wamp", func(t *testing.T, ctx context.Context) { pluginTells(t, ctx, main) })
@@ -82,30 +91,31 @@ func demonstrated(t *testing.T, b *bench) {
 func broken(t *testing.T, b *bench) {
 	main := b.main()
 	defer b.tokens.stopIssuer()
-	b.local(t, "Traffic", func(t *testing.T, ctx context.Context) {
+	b.localAt(t, testrun.Gate, "Traffic", func(t *testing.T, ctx context.Context) {
 		must(t, b.Cluster.Apply(ctx, main.namespace, trafficManifest(main.cluster)))
 		main.kubectl(t, ctx, "wait", "--for=condition=Programmed", "--timeout=60s", "wampprocedures", "--all")
 	})
 	for _, one := range []struct {
-		name string
-		run  func(*testing.T, context.Context, *site)
+		level testrun.Level
+		name  string
+		run   func(*testing.T, context.Context, *site)
 	}{
-		{"Tokens", b.tokens.admit},
-		{"A procedure is deleted and created again", procedureAgain},
-		{"Scale", scale},
-		{"Another image", rollout},
-		{"Other people's clients stay", clientsStay},
-		{"Tokens of a new key", b.tokens.rotated},
-		{"The operator is killed", operatorKilled},
-		{"The API server is down", apiServerDown},
-		{"A node is lost", nodeLost},
-		{"The node of a callee is lost", calleeNodeLost},
-		{"A pod network fails", podNetworkFails},
-		{"A node loses its power", nodeKilled},
-		{"A node is drained", drainNode},
-		{"Tokens after the outages", b.tokens.afterOutages},
+		{testrun.Long, "Tokens", b.tokens.admit},
+		{testrun.Long, "A procedure is deleted and created again", procedureAgain},
+		{testrun.Long, "Scale", scale},
+		{testrun.Gate, "Another image", rollout},
+		{testrun.Long, "Other people's clients stay", clientsStay},
+		{testrun.Long, "Tokens of a new key", b.tokens.rotated},
+		{testrun.Long, "The operator is killed", operatorKilled},
+		{testrun.Long, "The API server is down", apiServerDown},
+		{testrun.Long, "A node is lost", nodeLost},
+		{testrun.Long, "The node of a callee is lost", calleeNodeLost},
+		{testrun.Gate, "A pod network fails", podNetworkFails},
+		{testrun.Long, "A node loses its power", nodeKilled},
+		{testrun.Long, "A node is drained", drainNode},
+		{testrun.Long, "Tokens after the outages", b.tokens.afterOutages},
 	} {
-		b.local(t, one.name, func(t *testing.T, ctx context.Context) { one.run(t, ctx, main) })
+		b.localAt(t, one.level, one.name, func(t *testing.T, ctx context.Context) { one.run(t, ctx, main) })
 	}
 }
 

@@ -33,7 +33,7 @@ func (b *bench) exampleSite(t *testing.T, ctx context.Context) *site {
 	}
 	b.Step("The examples")
 	build := b.Cluster.Command(ctx, "go", "run", "./hack/images", "-out", s.exampleDir(), "-repo", "docker.io/library", "-tag", "dev",
-		"greeter-go=./examples/go/service,./examples/go/caller,./examples/go/subscriber,./test/cmd/slow-start")
+		"greeter-go=./examples/go/service,./examples/go/caller,./examples/go/subscriber,./test/demo/cmd/slow-start")
 	out, err := build.CombinedOutput()
 	if err != nil {
 		t.Fatalf("building the Go example: %v\n%s", err, out)

@@ -15,17 +15,16 @@ import (
 	"github.com/gammazero/nexus/v3/wamp"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/wamp-operator/wamp-operator/test/app"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/test/demo"
+	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
 // TestFounding starts routers again and again on real pods, with DNS that keeps its answers and with DNS
 // that does not answer. Each router is asked for the same procedure with policy single the moment it is
-// ready: only one dealer grants it once. `make e2e-founding` runs it.
+// ready: only one dealer grants it once.
 func TestFounding(t *testing.T) {
-	if os.Getenv("WAMP_E2E_FOUNDING") == "" {
-		t.Skip("this test needs a Kubernetes: run `make e2e-founding`, which starts one")
-	}
+	needKubernetes(t, testrun.Long)
 	b := &bench{figures: map[string]float64{}, Demo: &demo.Demo{
 		Screen:  demo.NewScreen(os.Stdout),
 		Cluster: &demo.Cluster{Repo: *repo, Tool: *tool, Kubeconfig: *kubeconfig, Nodes: 2, DNS: "cached"},

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/test/app"
+	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
 // javascript are the libraries whose users leave it to them to connect again.

@@ -13,12 +13,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/test/demo"
 )
 
 // kedaOverlay installs KEDA without its webhooks, from the manifests of its module and with the images
-// that `make keda` builds.
+// that `make e2e-keda` builds.
 const kedaOverlay = `
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
@@ -41,6 +42,7 @@ patches:
 // TestKEDA scales callees with the real KEDA: from none by the first calls, with the load, and back to
 // none. No call fails. `make e2e-keda` runs it.
 func TestKEDA(t *testing.T) {
+	needKubernetes(t, testrun.Long)
 	version := os.Getenv("WAMP_E2E_KEDA")
 	if version == "" {
 		t.Skip("this test needs a Kubernetes and KEDA: run `make e2e-keda`, which has both")

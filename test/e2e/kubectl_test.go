@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/test/app"
+	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
 const nobodyManifest = `

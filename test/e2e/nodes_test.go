@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/test/app"
+	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
 // further is the node that is lost and drained. The first one has the way to this machine, and the pod

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/test/app"
 	"github.com/wamp-operator/wamp-operator/test/demo"
+	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
 // principals lets people in by what is in a Secret, changes it, and takes it away.

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/test/day"
 )
 
@@ -35,7 +36,7 @@ func runShop(t *testing.T, ctx context.Context, b *bench, title string, run func
 	must(t, day.BuildPackages(ctx, repo, repo, programs.Packages))
 
 	table := day.Heading()
-	options := day.Options{Programs: programs, Seed: 1, Timed: *long, Dir: dir, Report: func(row day.Row) {
+	options := day.Options{Programs: programs, Seed: 1, Timed: testrun.AtLeast(testrun.Long), Dir: dir, Report: func(row day.Row) {
 		table += row.String()
 		if len(row.Violations) > 0 {
 			t.Errorf("%s: %q; %s has the journal", row.Step, row.Violations, dir)

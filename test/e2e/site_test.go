@@ -13,8 +13,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/test/app"
 	"github.com/wamp-operator/wamp-operator/test/demo"
+	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
 // site is one WampCluster. Clients of the tests run on this machine, which reaches the addresses of

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/test/app"
 	"github.com/wamp-operator/wamp-operator/test/demo"
+	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
 // takeover has callers at some routers call a procedure of policy first all the time while lose takes the

@@ -11,9 +11,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/test/chaos/load"
 	"github.com/wamp-operator/wamp-operator/test/demo"
-	"github.com/wamp-operator/wamp-operator/test/previous"
+	"github.com/wamp-operator/wamp-operator/test/released/previous"
 )
 
 const upgradeManifest = `
@@ -44,7 +45,7 @@ type upgraded struct {
 // they do for a user.
 func upgrades(t *testing.T, b *bench) {
 	u := &upgraded{site: &site{bench: b, namespace: "wamp-upgrade", cluster: "demo"}}
-	b.local(t, "Upgrade from the previous version", func(t *testing.T, ctx context.Context) {
+	b.localAt(t, testrun.Gate, "Upgrade from the previous version", func(t *testing.T, ctx context.Context) {
 		u.installPrevious(t, ctx)
 		u.upgradeOperator(t, ctx)
 		u.upgradeRouters(t, ctx)
@@ -89,7 +90,7 @@ func (u *upgraded) upgradeOperator(t *testing.T, ctx context.Context) {
 	upgrade()
 	u.rollback(t, ctx)
 	u.keepsRouters(t, ctx, u.previousOperator)
-	if *long {
+	if testrun.AtLeast(testrun.Long) {
 		upgrade()
 	}
 	u.figure(t, upgradeRestarts, restarted(before, u.lives(t, ctx)))
@@ -116,7 +117,7 @@ func (u *upgraded) upgradeRouters(t *testing.T, ctx context.Context) {
 	calls := u.traffic(t, ctx, nil)
 	// Old and new routers are all ready only for a moment, which a busy machine can miss.
 	var mixed func() []string
-	if *long {
+	if testrun.AtLeast(testrun.Long) {
 		mixed = u.mixtures(t, ctx, u.previousRouter)
 	}
 	u.upgradeAsPrinted(t, ctx, valuesFile(t))
@@ -154,7 +155,7 @@ func (u *upgraded) rollBackRouters(t *testing.T, ctx context.Context) {
 // WampCluster, because each revision would wait for its Job.
 func ownValues() []string {
 	values := []string{"podAnnotations.team=platform"}
-	if *long {
+	if testrun.AtLeast(testrun.Long) {
 		values = append(values, "cluster.enabled=true", "cluster.spec.replicas=0")
 	}
 	return values
@@ -164,7 +165,7 @@ func ownValues() []string {
 func valuesFile(t *testing.T) string {
 	t.Helper()
 	content := "podAnnotations: {team: platform}\n"
-	if *long {
+	if testrun.AtLeast(testrun.Long) {
 		content += "cluster: {enabled: true, spec: {replicas: 0}}\n"
 	}
 	path := filepath.Join(t.TempDir(), "values.yaml")

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/test/app"
 	"github.com/wamp-operator/wamp-operator/test/demo"
+	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
 // The application of the demonstration shows the same without Kubernetes: one rotation from all

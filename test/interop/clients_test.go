@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // library is somebody else's WAMP client, with what it can.
@@ -39,10 +41,10 @@ func nodeDriver(name, dir string) func() (*driver, error) {
 	return func() (*driver, error) {
 		program, err := exec.LookPath("node")
 		if err != nil {
-			return nil, fmt.Errorf("node is not in PATH: install Node.js with npm (apt-get install nodejs npm), then run `make interop`")
+			return nil, fmt.Errorf("node is not in PATH: install Node.js with npm (apt-get install nodejs npm), then run `make test-interop`")
 		}
 		if _, err := os.Stat(dir + "/node_modules"); err != nil {
-			return nil, fmt.Errorf("%s is not installed: run `make interop`, which installs it with npm", name)
+			return nil, fmt.Errorf("%s is not installed: run `make test-interop`, which installs it with npm", name)
 		}
 		return startProcess(name, dir, []string{"NODE_EXTRA_CA_CERTS=" + certificates.ca, "NODE_NO_WARNINGS=1"}, program, "driver.js")
 	}
@@ -63,7 +65,7 @@ var python = sync.OnceValues(func() (string, error) {
 			return program, nil
 		}
 	}
-	return "", fmt.Errorf("Autobahn|Python is not installed: run `make interop`, which installs it with apt-get (packages python3-autobahn, python3-argon2 and python3-cbor2)")
+	return "", fmt.Errorf("Autobahn|Python is not installed: run `make test-interop`, which installs it with apt-get (packages python3-autobahn, python3-argon2 and python3-cbor2)")
 })
 
 // use gives the running driver.
@@ -173,7 +175,7 @@ func TestClients(t *testing.T) {
 func runOnLayouts(t *testing.T, l *library, d *driver, all []scenario) {
 	for i, at := range layouts {
 		for j, speech := range l.speaks {
-			if !*long && (j+1)%len(layouts) != i {
+			if !testrun.AtLeast(testrun.Long) && (j+1)%len(layouts) != i {
 				continue
 			}
 			t.Run(at.name+"/"+strings.ReplaceAll(speech, "/", " "), func(t *testing.T) {

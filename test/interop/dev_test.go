@@ -6,7 +6,6 @@ package interop
 import (
 	"bufio"
 	"context"
-	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -34,8 +33,6 @@ var (
 
 // program is the wamp-router that is tested.
 var program string
-
-var long = flag.Bool("long", false, "run each scenario in all combinations, and make the checks that need an idle machine")
 
 func TestMain(m *testing.M) {
 	testrun.Parallel(10) // tests wait for programs, for leases, and for the late answers to wrong log-ins

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	own "github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -53,7 +54,7 @@ func TestExamplesLeaveADeadRouter(t *testing.T) {
 			died := time.Now()
 			service.prints("the router sent nothing for")
 			caller.prints("the router sent nothing for")
-			if took := time.Since(died); *long && took > 9*time.Second {
+			if took := time.Since(died); testrun.AtLeast(testrun.Long) && took > 9*time.Second {
 				t.Errorf("the dead router was found after %v", took)
 			}
 			caller.prints("Hello world, from one")

@@ -7,6 +7,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // secure are two replicas that speak TLS and ask for client certificates. They are `wamp-router
@@ -84,7 +85,7 @@ func TestClientsOverTLS(t *testing.T) {
 			d := l.use(t)
 			t.Parallel()
 			for _, speech := range l.speaks {
-				if !*long && !strings.HasSuffix(speech, "/json") { // TLS is below the serialization
+				if !testrun.AtLeast(testrun.Long) && !strings.HasSuffix(speech, "/json") { // TLS is below the serialization
 					continue
 				}
 				t.Run(strings.ReplaceAll(speech, "/", " "), func(t *testing.T) {

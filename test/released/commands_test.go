@@ -17,6 +17,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // programs are the released programs, with the subcommands that their help lists in a way of its own.
@@ -64,9 +66,7 @@ func TestMain(m *testing.M) {
 
 // program returns the path of a program. Under -short it skips the test, since linking the programs is slow.
 func program(t *testing.T, name string) string {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	if err := build(); err != nil {
 		t.Fatal(err)
 	}

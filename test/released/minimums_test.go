@@ -10,7 +10,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/version"
 
-	"github.com/wamp-operator/wamp-operator/test/previous"
+	"github.com/wamp-operator/wamp-operator/test/released/previous"
 )
 
 // sharedModules are the entries of go.mod that programs with the Go client often use themselves, with their names in the changelog.

@@ -26,7 +26,7 @@ var cost = flag.Duration("cost", 0, "measure the cost of the page for so long wi
 // browser: with 15,000 procedures of three callees each, and 1000 calls a second.
 func TestCost(t *testing.T) {
 	if *cost == 0 {
-		t.Skip("no duration given: -args -cost 20s")
+		t.Skip("no duration given: make test-ui RUN=TestCost TESTFLAGS='-v -cost 20s'")
 	}
 	const port, all = 18480, 15000
 	binary := filepath.Join(t.TempDir(), "wamp-router")

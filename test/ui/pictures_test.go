@@ -32,7 +32,7 @@ var takeover = flag.String("takeover", "", "file to write the picture of a take-
 // TestTakeoverPicture takes the picture of the README, with its manifest and the version of the chart.
 func TestTakeoverPicture(t *testing.T) {
 	if *takeover == "" {
-		t.Skip("no file given: -args -takeover FILE")
+		t.Skip("no file given: make test-ui RUN=TestTakeoverPicture TESTFLAGS=-takeover=$PWD/docs/takeover.png")
 	}
 	manifest, err := os.ReadFile("../../examples/standby/greet.yaml")
 	if err != nil {

@@ -1,4 +1,4 @@
-"""Children of multiprocessing, and Ctrl-C. make test-pythons sets START_METHOD to each method in turn."""
+"""Children of multiprocessing, and Ctrl-C. make test-clients LEVEL=long sets START_METHOD to each method in turn."""
 
 import asyncio
 import contextlib

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/internal/majority"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // router is a pod of the model.
@@ -196,9 +197,7 @@ func TestSteps(t *testing.T) {
 
 // spec.replicas changes at any moment, also back, and new pods may lack room.
 func TestOneMajorityAtEachMoment(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	for seed := range uint64(200) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		m := newModel(1 + rng.IntN(6))
@@ -225,9 +224,7 @@ func TestOneMajorityAtEachMoment(t *testing.T) {
 
 // Routers are lost and return while spec.replicas changes.
 func TestOneMajorityWithLostRouters(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	for seed := range uint64(200) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		m := newModel(1 + rng.IntN(5))

@@ -4,6 +4,8 @@ import (
 	"flag"
 	"slices"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 var searchRouters = flag.Int("search.routers", 5, "the largest cluster of the search, at most 7; with -short it is 4")
@@ -181,7 +183,7 @@ func TestSearchFindsNoSecondMajority(t *testing.T) {
 	}
 	s := search{most: *searchRouters, judge: judge}
 	if testing.Short() {
-		s.most = 4 // make test-slow searches all
+		s.most = 4
 	}
 	if s.most > mostRouters {
 		t.Fatalf("-search.routers is %d, and the limit is %d", s.most, mostRouters)
@@ -194,9 +196,7 @@ func TestSearchFindsNoSecondMajority(t *testing.T) {
 }
 
 func TestSearchNoticesMissingMechanisms(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	for name, s := range map[string]search{
 		"two routers are left out":         {allHaveDocuments: true, overlooksLeftOver: true, judge: under(currentRule)},
 		"a voter without documents counts": {judge: under(sideRule(0))},

@@ -1,4 +1,7 @@
-// Package testrun sets up test binaries.
+// Package testrun sets up test binaries, and tells tests how much to run.
+//
+// make passes its variables LEVEL, FIRST and SEEDS as TEST_LEVEL, TEST_SEED and TEST_SEEDS. Ask for them only while a test
+// runs: Go's test cache does not notice a variable that is read before m.Run.
 package testrun
 
 import (

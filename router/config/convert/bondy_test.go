@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 )
 
@@ -153,7 +154,7 @@ func TestGeneratedBondyRealmsDecideAlikeOrMoreStrictlyWithAWarning(t *testing.T)
 	for i := 0; strings.Count(uris[i], ".") < 2; i++ {
 		uris = append(uris, uris[i]+".a", uris[i]+".b", uris[i]+".bb")
 	}
-	for seed := range *convertSeeds {
+	for _, seed := range testrun.Seeds(t, 150, 150, 150) {
 		source := generateBondyHeir(rand.New(rand.NewPCG(seed, 0)))
 		text, err := json.Marshal([]object{source.prototype.file, source.own.file})
 		if err != nil {
@@ -166,14 +167,14 @@ func TestGeneratedBondyRealmsDecideAlikeOrMoreStrictlyWithAWarning(t *testing.T)
 			user, method, _ := strings.Cut(login, " ")
 			role, admitted := roles[login]
 			if admitted != source.admits(user, method) {
-				t.Fatalf("seed %d: %s is admitted: %t\n%s\n%s", seed, login, admitted, text, result.Documents)
+				t.Fatalf("%s\n%s is admitted: %t\n%s\n%s", testrun.Replay(t, seed), login, admitted, text, result.Documents)
 			}
 			for _, uri := range uris {
 				for name, action := range routerActions {
 					before := admitted && source.allows(user, string(name), uri)
 					after := rules.Role(role).Allows(action, uri)
 					if after != before && (after || !warnsOf(result.Hints, role, string(name), uri)) {
-						t.Fatalf("seed %d: %s may %s %s: %t\n%s\n%s", seed, user, name, uri, after, text, result.Documents)
+						t.Fatalf("%s\n%s may %s %s: %t\n%s\n%s", testrun.Replay(t, seed), user, name, uri, after, text, result.Documents)
 					}
 				}
 			}

@@ -2,18 +2,16 @@ package convert
 
 import (
 	"encoding/json"
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
-
-var convertSeeds = flag.Uint64("convert.seeds", 150, "number of generated configurations of each router")
 
 type object = map[string]any
 
@@ -47,7 +45,8 @@ func TestGeneratedConfigurationsOpenNothing(t *testing.T) {
 	for name, generate := range map[string]func(*rand.Rand) model{"Crossbar": generateNode, "Bondy": generateBondy, "nexus": generateNexus} {
 		t.Run(name, func(t *testing.T) {
 			allowed := 0
-			for seed := range *convertSeeds {
+			seeds := testrun.Seeds(t, 150, 150, 150)
+			for _, seed := range seeds {
 				source := generate(rand.New(rand.NewPCG(seed, 0)))
 				text, err := json.Marshal(source.configuration())
 				if err != nil {
@@ -56,10 +55,10 @@ func TestGeneratedConfigurationsOpenNothing(t *testing.T) {
 				result, docs := converted(t, string(text))
 				n, err := compareAccess(source, docs)
 				if allowed += n; err != nil {
-					t.Fatalf("seed %d: %v\n%s\n%s", seed, err, text, result.Documents)
+					t.Fatalf("%s\n%v\n%s\n%s", testrun.Replay(t, seed), err, text, result.Documents)
 				}
 			}
-			if allowed < int(*convertSeeds) {
+			if allowed < len(seeds) {
 				t.Errorf("the results allow only %d requests, which shows nothing", allowed)
 			}
 		})

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 	"github.com/wamp-operator/wamp-operator/test/chaos/client"
@@ -87,6 +88,7 @@ func register(t *testing.T, s *client.Session, procedure string) wamp.ID {
 
 // Every call has its own answer, however many are in flight.
 func TestCallsInFlightGetTheirAnswers(t *testing.T) {
+	testrun.Need(t, testrun.Long)
 	routers, _ := cluster(t, 1)
 	callee, caller := join(t, routers[0], doubler{}), join(t, routers[0], client.Silent{})
 	registration := register(t, callee, "double")
@@ -116,6 +118,7 @@ func TestCallsInFlightGetTheirAnswers(t *testing.T) {
 
 // Calls that are lost with the connection must not look like calls that the router left unanswered.
 func TestEachCallOfABrokenConnectionEndsOnce(t *testing.T) {
+	testrun.Need(t, testrun.Long)
 	routers, _ := cluster(t, 1)
 	callee, caller := join(t, routers[0], mute{}), join(t, routers[0], client.Silent{})
 	register(t, callee, "mute")
@@ -144,6 +147,7 @@ func (mute) Invoked(*client.Session, wamp.ID, []byte) {}
 
 // A client that is told to leave is at the next replica, and its connection to the first is closed.
 func TestClientMovesOnWhenItsReplicaStops(t *testing.T) {
+	testrun.Need(t, testrun.Long)
 	routers, all := cluster(t, 2)
 	ctx, cancel := context.WithCancel(t.Context())
 	joined, ended := make(chan *client.Session, 10), make(chan bool, 10)

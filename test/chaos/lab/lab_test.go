@@ -8,6 +8,8 @@ import (
 	"os"
 	"testing"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // newLab makes the network of three replicas without the routers.
@@ -15,7 +17,7 @@ func newLab(t *testing.T) *Lab {
 	t.Helper()
 	l, err := New(Config{Replicas: 3, Dir: t.TempDir(), Router: "/bin/false", Seed: 1})
 	if errors.Is(err, ErrNotAllowed) || errors.Is(err, os.ErrPermission) || errors.Is(err, os.ErrNotExist) {
-		t.Skip(err)
+		testrun.Missing(t, err)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -75,6 +77,7 @@ func dialFrom(t *testing.T, n *namespace, address string) (conn net.Conn, err er
 // The faults between replicas are real only if there is no other way between them, and they must not
 // touch the clients.
 func TestReplicasMeetOnlyOverTheSwitch(t *testing.T) {
+	testrun.Need(t, testrun.Long)
 	l := newLab(t)
 	echo(t, l, 1, ":7000")
 	between, err := dialFrom(t, l.spaces[0], "198.18.0.2:7000")
@@ -107,6 +110,7 @@ func TestReplicasMeetOnlyOverTheSwitch(t *testing.T) {
 
 // What tests make must not stay on the machine, nor be seen by it.
 func TestNothingIsVisibleOutside(t *testing.T) {
+	testrun.Need(t, testrun.Long)
 	before, err := net.Interfaces()
 	if err != nil {
 		t.Fatal(err)

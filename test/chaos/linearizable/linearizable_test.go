@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // script writes a history as lines of "START END REPLICA WHAT", where END is - when no answer came.
@@ -267,6 +268,7 @@ func TestLinearizablePerSide(t *testing.T) {
 // Histories of the size that the chaos run makes are judged in time, and those of a dealer that is
 // right are never found wrong.
 func TestLinearizableOfRandomRuns(t *testing.T) {
+	testrun.Need(t, testrun.Long)
 	var ops []history.Op
 	for seed := range uint64(200) {
 		ops = append(ops, randomRun(seed)...)

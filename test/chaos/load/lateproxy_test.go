@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/test/chaos/client"
 )
@@ -160,6 +161,7 @@ func startReplica(t *testing.T, name, documents string, others []*replica) *repl
 // A rolling update of three replicas behind a load balancer that sends clients to the old ones for seconds after they
 // were told to stop: with drainDelay no connection is refused and no call fails.
 func TestRollingUpdateBehindALateProxy(t *testing.T) {
+	testrun.Need(t, testrun.Long)
 	documents := t.TempDir() + "/documents.yaml"
 	text := openRealm
 	for i := range heldLanes {

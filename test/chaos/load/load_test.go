@@ -12,6 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/test/chaos/linearizable"
 )
@@ -63,6 +64,7 @@ func awaitCalls(t *testing.T, w *World, n int64) {
 
 // The books must balance, and where nothing breaks nothing may be found broken.
 func TestLoadFindsNothingWhereNothingBreaks(t *testing.T) {
+	testrun.Need(t, testrun.Long)
 	w, _ := world(t, 2)
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
@@ -98,6 +100,7 @@ func TestLoadFindsNothingWhereNothingBreaks(t *testing.T) {
 // Clients that lose their replica come back to another one, with their registrations, and each
 // call ends.
 func TestLoadGoesOnWhenAReplicaIsLost(t *testing.T) {
+	testrun.Need(t, testrun.Long)
 	w, dev := world(t, 3)
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()

@@ -7,12 +7,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/internal/testing/share"
-	"github.com/wamp-operator/wamp-operator/test/previous"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/test/released/previous"
 )
 
 var (
-	scope  = flag.String("behavior", "", "quick or all: which tests of the releases to run; files only compiles all")
 	only   = flag.String("behavior.tests", "", "run only the tests of the releases that match this expression")
 	commit = flag.String("behavior.commit", "", "test the product of this commit, and not that of the working tree")
 )
@@ -29,6 +28,11 @@ var suitePatterns = []string{
 // quickSuites need nothing but Go, and end within a minute together.
 var quickSuites = []string{"wamp", "wamp-router", "failover", "goclient"}
 
+func TestMain(m *testing.M) {
+	testrun.Parallel(3)
+	m.Run()
+}
+
 func TestEachReleaseHasCorrections(t *testing.T) {
 	for _, r := range previous.Releases {
 		readCorrections(t, r)
@@ -36,15 +40,10 @@ func TestEachReleaseHasCorrections(t *testing.T) {
 }
 
 func TestReleases(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	chosen := previous.Releases
-	switch *scope {
-	case "":
-		t.Skip("make test-behavior runs this test")
-	case "quick":
+	if !testrun.AtLeast(testrun.Long) {
 		chosen = chosen[len(chosen)-1:]
-	case "all", "files":
-	default:
-		t.Fatalf("-behavior=%s: write quick, all or files", *scope)
 	}
 	for _, r := range chosen {
 		t.Run("v"+r.Tag, func(t *testing.T) { testRelease(t, r) })
@@ -59,13 +58,9 @@ func testRelease(t *testing.T, r previous.Release) {
 			t.Errorf("%s lists %s %s, which the release does not have", correctionsFile(r), c.suite, c.test)
 		}
 	}
-	suites := tree.suites
-	if *scope == "all" {
-		suites = share.Of("suites", suites)
-	}
-	for _, dir := range suites {
+	for _, dir := range tree.suites {
 		name := path.Base(dir)
-		if *scope == "quick" && !slices.Contains(quickSuites, name) {
+		if !testrun.AtLeast(testrun.Long) && !slices.Contains(quickSuites, name) {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {
@@ -73,9 +68,6 @@ func testRelease(t *testing.T, r previous.Release) {
 			s := compile(t, tree.place(t, dir))
 			for file, message := range unlisted(corrections, name, s.leftOut) {
 				t.Errorf("%s does not compile. Restore what it needs, or list it in %s if that is internal: %s", file, correctionsFile(r), message)
-			}
-			if *scope == "files" {
-				return
 			}
 			for test, output := range s.failures(t, *only, skipped(corrections, name)) {
 				t.Errorf("%s fails. Restore the behavior, or list the test in %s if it demands a wrong result:\n%s",

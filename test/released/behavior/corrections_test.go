@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/test/previous"
+	"github.com/wamp-operator/wamp-operator/test/released/previous"
 )
 
 // correction is a test of a release that demands a wrong result. test may name a subtest, or a file that no longer compiles.

@@ -8,9 +8,7 @@
 // A test may fail only if it demands a wrong result. testdata has a file for each release that lists those tests, which
 // are skipped, with the result that was corrected.
 //
-//	make test-behavior        the quick part of the previous release's tests
-//	make test-behavior-long   all tests of all releases
-//	make test-behavior-files  only compile them, and name the files that are missing from the lists
+// The gate runs a quick part of the previous release's tests, and LEVEL=long all tests of all releases. To repeat a failure:
 //
-// To repeat a failure: make test-behavior-long BEHAVIOR_RUN=v0.5.0/failover BEHAVIOR_TESTS=TestName
+//	make test-released LEVEL=long PKG=./test/released/behavior RUN=TestReleases/v0.5.0/failover TESTFLAGS=-behavior.tests=TestName
 package behavior

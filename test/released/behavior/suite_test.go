@@ -85,6 +85,8 @@ func (s *suite) command(t *testing.T, name string, args ...string) *exec.Cmd {
 	cmd.Dir = s.dir
 	// The tests would take these for the programs to test, and build them from the tree otherwise.
 	cmd.Env = append(cmd.Environ(), "WAMP_ROUTER=", "WAMP=", "GOWORK=off", "GOFLAGS=-buildvcs=false "+os.Getenv("GOFLAGS"))
+	// They run as under a plain go test, whatever the level and the seeds of this run are. GOGC saves processor time.
+	cmd.Env = append(cmd.Env, "TEST_LEVEL=", "TEST_SEED=", "TEST_SEEDS=", "GOGC=400")
 	return cmd
 }
 

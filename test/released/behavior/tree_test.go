@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/test/previous"
+	"github.com/wamp-operator/wamp-operator/test/released/previous"
 )
 
 const module = "github.com/wamp-operator/wamp-operator/"

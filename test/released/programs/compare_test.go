@@ -2,26 +2,24 @@ package programs
 
 import (
 	"cmp"
-	"flag"
+	"os"
 	"path/filepath"
 	"slices"
 	"testing"
 
 	"go.uber.org/goleak"
 
-	"github.com/wamp-operator/wamp-operator/test/previous"
-)
-
-var (
-	bin    = flag.String("programs.bin", "", "the folder with wamp-router and wamp of this source")
-	python = flag.String("programs.python", "/usr/bin/python3", "a Python that has Autobahn")
-	long   = flag.Bool("programs.long", false, "also run the long scenarios")
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/test/released/previous"
 )
 
 // repository is the root of the repository.
 const repository = "../../.."
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	testrun.Parallel(4)
+	goleak.VerifyTestMain(m)
+}
 
 // product is what a scenario runs with: this source, or a release.
 type product struct {
@@ -64,16 +62,18 @@ func compare(t *testing.T, s scenario) {
 	if s.remedy+s.remedyDocuments != "" && !slices.Contains(releasesWithRemedies, s.release) {
 		t.Fatalf("a program of %s needs a remedy, so the change has to be opt-in", s.release)
 	}
-	if *bin == "" {
-		t.Skip("make test-programs runs this test")
+	testrun.Need(t, testrun.Gate)
+	if s.long {
+		testrun.Need(t, testrun.Long)
 	}
-	if s.long && !*long {
-		t.Skip("make test-programs PROGRAMS_LONG=true runs this test")
+	bin := os.Getenv("TEST_BIN")
+	if bin == "" {
+		testrun.Missing(t, "TEST_BIN does not name the folder with wamp-router and wamp; make test-released sets it")
 	}
 	t.Parallel()
 	t.Run("today", func(t *testing.T) {
 		t.Parallel()
-		today := product{router: filepath.Join(*bin, "wamp-router"), wamp: filepath.Join(*bin, "wamp"), source: absolute(t, repository)}
+		today := product{router: filepath.Join(bin, "wamp-router"), wamp: filepath.Join(bin, "wamp"), source: absolute(t, repository)}
 		got := s.play(newWorld(t, today, s))
 		if got != s.outcome {
 			t.Errorf("a program of %s behaves differently:\n got %s\nwant %s", s.release, got, s.outcome)

@@ -10,5 +10,5 @@
 // release's result as wrongOutcome, and the program that liked the old behavior. Both releases get the same program and
 // manifest: a program that needs a remedy proves a break. Only scenarios of releases before 0.8.0 have one.
 //
-//	make test-programs PROGRAMS_RUN=Testament
+//	make test-released RUN=Testament
 package programs

@@ -195,7 +195,7 @@ func (w *world) start(file, instance string, env ...string) *program {
 		"PACKAGE="+filepath.Join(w.source, "clients/javascript"), "NODE_PATH="+absolute(w.t, repository+"/clients/node_modules"))
 	interpreter := "node"
 	if filepath.Ext(file) == ".py" {
-		interpreter = *python
+		interpreter = cmp.Or(os.Getenv("TEST_OLDEST_PYTHON"), "/usr/bin/python3")
 	}
 	p := &program{
 		w: w, cmd: w.command(env, interpreter, filepath.Join("testdata", file)),

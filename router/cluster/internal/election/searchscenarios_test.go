@@ -2,19 +2,16 @@ package election
 
 import (
 	"cmp"
-	"flag"
 	"fmt"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 
-	"github.com/wamp-operator/wamp-operator/internal/testing/share"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
-
-var searchLarge = flag.Bool("search.large", false, "search the large scenarios too")
 
 // edit is a change of the declarations. Each version lists the elections: "name:ab" is a service with the procedures svc.a
 // and svc.b, "name:*" one with the prefix "svc.", and ":a" is svc.a on its own. A trailing "!" drains the instance A.
@@ -163,7 +160,7 @@ func gate() []*scenario {
 	}, divided(bound{faults: 1, window: 1}).combine(majorityOnly, "merge"))
 }
 
-// large returns the scenarios that make search adds.
+// large returns the scenarios that LEVEL=long adds.
 func large() []*scenario {
 	oneFault := bound{faults: 1}
 	all := slices.Concat(
@@ -299,12 +296,10 @@ func (s *scenario) declarations(version int) map[Key]*registry.Declaration {
 }
 
 func TestSearch(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	scenarios := gate()
-	if *searchLarge {
-		scenarios = share.Of("scenarios", append(scenarios, large()...))
+	if testrun.AtLeast(testrun.Long) {
+		scenarios = append(scenarios, large()...)
 	}
 	var total atomic.Int64
 	t.Cleanup(func() { t.Logf("%d states in all", total.Load()) })

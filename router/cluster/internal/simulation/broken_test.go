@@ -5,19 +5,15 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // TestSimulationOfBrokenNetworks adds the faults of simbroken_test.go, and other values of linkTimeout, to the seeds of the
 // simulations of calls and of failover.
 func TestSimulationOfBrokenNetworks(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
 	t.Parallel()
-	seeds := max(*simSeeds/8, 1)
-	if *simSeeds == simDefaultSeeds {
-		seeds = 2 // make sim plays more
-	}
+	seeds := testrun.Seeds(t, 0, 2, 25)
 	for name, given := range map[string][]simOption{"default": {withBrokenNetwork}, "timeouts": {withBrokenNetwork, withLinkTimeouts}} {
 		t.Run("calls,"+name, func(t *testing.T) {
 			eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simWorld {
@@ -35,9 +31,7 @@ func TestSimulationOfBrokenNetworks(t *testing.T) {
 }
 
 func TestSimulationNoticesDeadConnectionsThatAreKept(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for seed := range uint64(20) {
 		w := newSimWorld(seed, available(simTrouble{stop: time.Second}))

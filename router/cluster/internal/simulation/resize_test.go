@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
@@ -28,15 +29,8 @@ const (
 // term nor the job, and under faults, where it may not break P8.
 func TestSimulationOfResizing(t *testing.T) {
 	t.Parallel()
-	seeds := *simSeeds
-	switch {
-	case seeds != simDefaultSeeds:
-	case testing.Short():
-		seeds = 4
-	default:
-		seeds = 24
-	}
-	t.Run("ordinary", func(t *testing.T) { eachSeed(t, max(seeds/8, 1), &simStats{}, playOrdinaryResizing) })
+	seeds := testrun.Seeds(t, 4, 24, 200)
+	t.Run("ordinary", func(t *testing.T) { eachSeed(t, seeds[:max(len(seeds)/8, 1)], &simStats{}, playOrdinaryResizing) })
 	t.Run("faults", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, playTroubledResizing) })
 }
 

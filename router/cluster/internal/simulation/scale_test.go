@@ -2,7 +2,6 @@ package simulation
 
 import (
 	"cmp"
-	"flag"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -11,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/core"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
@@ -18,17 +18,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-var swarmMembers = flag.Int("swarm.members", 30, "how many members TestManyMembers starts")
-
 // A cluster of many members comes together, registers, loses a tenth at once and settles: all
 // within a time that does not get out of hand with the number of members, on the clock of the
 // cluster and on that of the machine that runs it.
 func TestManyMembers(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	members := *swarmMembers
+	members := testrun.ByLevel(30, 30, 100)
 	lost, procedures := members/10, 20*members
 	began := time.Now()
 	s := newSwarm(1)

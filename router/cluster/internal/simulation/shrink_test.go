@@ -3,15 +3,14 @@ package simulation
 import (
 	"testing"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // TestSimulationOfShrinking takes a cluster with Majority from three routers to one, with any values of linkTimeout.
 func TestSimulationOfShrinking(t *testing.T) {
 	t.Parallel()
-	seeds := max(*simSeeds/8, 1)
-	if *simSeeds == simDefaultSeeds {
-		seeds = 4
-	}
+	seeds := testrun.Seeds(t, 4, 4, 25)
 	t.Run("ordinary", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, playOrdinaryShrinking) })
 	t.Run("replaced", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, playShrinkingToAReplacedHolder) })
 }

@@ -11,11 +11,11 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 var (
-	simSeeds   = flag.Int("sim.seeds", simDefaultSeeds, "how many seeds the simulation runs")
-	simFirst   = flag.Uint64("sim.first", 1, "the first seed")
 	simTrace   = flag.Int("sim.trace", 150, "how many lines of the trace of a failed seed are shown")
 	simRepeats = flag.Uint64("sim.repeats", 3, "how many seeds are played twice and compared")
 	simCalm    = flag.Bool("sim.calm", false, "play the load without faults, so that almost no exception applies")
@@ -27,10 +27,7 @@ var (
 // TestSimulation runs clusters of three, five and nine routers through crashes, restarts, pauses, splits and a
 // steady load of calls and registrations, and checks the promises P1 to P7. A seed goes the same way every time.
 func TestSimulation(t *testing.T) {
-	seeds := *simSeeds
-	if testing.Short() {
-		seeds = min(seeds, 8) // make test-slow plays all
-	}
+	seeds := testrun.Seeds(t, 8, 30, 200)
 	var total simStats
 	failed := eachSeed(t, seeds, &total, func(seed uint64, options ...simOption) *simWorld {
 		if *simCalm {
@@ -44,19 +41,19 @@ func TestSimulation(t *testing.T) {
 		return w
 	})
 	t.Logf("%v", &total)
-	if !failed && seeds >= 200 && !*simCalm && !*simFocus {
+	if !failed && len(seeds) >= 200 && !*simCalm && !*simFocus {
 		total.check(t)
 	}
 }
 
-// eachSeed plays a number of seeds on all processors, and adds up what they went through. It reports whether one has
+// eachSeed plays consecutive seeds on all processors, and adds up what they went through. It reports whether one has
 // failed, and shows the trace of the first.
-func eachSeed(t *testing.T, seeds int, total *simStats, play func(uint64, ...simOption) *simWorld) bool {
+func eachSeed(t *testing.T, seeds []uint64, total *simStats, play func(uint64, ...simOption) *simWorld) bool {
 	var mu sync.Mutex
 	var failed []uint64
 	var next atomic.Uint64
-	next.Store(*simFirst)
-	end := *simFirst + uint64(seeds)
+	next.Store(seeds[0])
+	end := seeds[0] + uint64(len(seeds))
 	var workers sync.WaitGroup
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
@@ -69,7 +66,7 @@ func eachSeed(t *testing.T, seeds int, total *simStats, play func(uint64, ...sim
 				total.add(w.stats)
 				if w.net.failed != nil {
 					failed = append(failed, seed)
-					t.Errorf("%s\nreplay it: make sim SEEDS=1 FIRST=%d", w.failure(), seed)
+					t.Errorf("%s\n%s", w.failure(), testrun.Replay(t, seed))
 					if !*simGoOn {
 						next.Store(end)
 					}
@@ -91,9 +88,7 @@ func traced(w *simWorld) { w.net.tracing = true }
 
 // A seed that fails is of use only if it fails again.
 func TestSimulationRepeatsItself(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for seed := uint64(1); seed <= *simRepeats; seed++ {
 		a := newSimWorld(seed, traced)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/config"
@@ -44,16 +45,10 @@ type simEditedRouter struct {
 
 // TestSimulationOfEditedServices plays the scenarios of package servicetest.
 func TestSimulationOfEditedServices(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
 	t.Parallel()
 	var mu sync.Mutex
 	var total servicetest.Stats
-	seeds := *simSeeds
-	if seeds == simDefaultSeeds {
-		seeds = min(seeds, 16)
-	}
+	seeds := testrun.Seeds(t, 0, 16, 200)
 	failed := eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simWorld {
 		w := playEdits(t, seed, options...)
 		mu.Lock()
@@ -62,15 +57,13 @@ func TestSimulationOfEditedServices(t *testing.T) {
 		return w.simWorld
 	})
 	t.Logf("%+v", total)
-	if !failed && seeds >= 16 && min(total.Edits, total.NestedCalls, total.FinishedJobs, 8*total.Switchovers) < seeds {
+	if !failed && len(seeds) >= 16 && min(total.Edits, total.NestedCalls, total.FinishedJobs, 8*total.Switchovers) < len(seeds) {
 		t.Error("too few edits, nested calls, finished jobs or switchovers")
 	}
 }
 
 func TestSimulationOfEditedServicesRepeatsItself(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for seed := range *simRepeats {
 		first := playEdits(t, seed, traced).net.trace

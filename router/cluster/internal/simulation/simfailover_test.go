@@ -12,6 +12,7 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
@@ -252,14 +253,8 @@ func (w *simFailover) judgeQuiet() {
 
 // TestSimulationOfFailover checks P8, and that every procedure comes to rest with one active callee.
 func TestSimulationOfFailover(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
 	t.Parallel()
-	seeds := *simSeeds
-	if seeds == simDefaultSeeds {
-		seeds = min(seeds, 12)
-	}
+	seeds := testrun.Seeds(t, 0, 12, 200)
 	var activations, leases atomic.Int64
 	eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simWorld {
 		w := playFailover(seed, options...)
@@ -268,7 +263,7 @@ func TestSimulationOfFailover(t *testing.T) {
 		return w.simWorld
 	})
 	t.Logf("%d activations of exclusive procedures and services, %d renewals of leases", activations.Load(), leases.Load())
-	if seeds > 1 && min(activations.Load(), leases.Load()) < int64(seeds) {
+	if len(seeds) > 1 && min(activations.Load(), leases.Load()) < int64(len(seeds)) {
 		t.Error("too few activations or leases")
 	}
 }

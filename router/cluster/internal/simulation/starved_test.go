@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
@@ -20,17 +21,14 @@ const starvedFor = 16 * time.Second
 // a call, and beside the other faults, where they may break no promise.
 func TestSimulationOfStarvedRouters(t *testing.T) {
 	t.Parallel()
-	seeds := max(*simSeeds/8, 1)
-	if *simSeeds == simDefaultSeeds {
-		seeds = 6 // one of each kind of starvedScene
-	}
+	seeds := testrun.Seeds(t, 6, 6, 25) // six have each kind of starvedScene
 	for name, play := range map[string]func(*testing.T, uint64, ...simOption) *simWorld{
 		"term": playStarvedTerm, "rotation": playStarvedRotation, "failover": playStarvedFailover,
 		"edits": playStarvedEdits, "calls": playStarvedCalls,
 	} {
 		t.Run(name, func(t *testing.T) {
-			if testing.Short() && name != "term" && name != "rotation" {
-				t.Skip("slow; make test-slow runs it")
+			if name != "term" && name != "rotation" {
+				testrun.Need(t, testrun.Gate)
 			}
 			eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simWorld { return play(t, seed, options...) })
 		})

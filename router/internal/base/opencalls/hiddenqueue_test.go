@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // generateCached returns a storm at a procedure with a cache, and the time that its workers need for the storm.
@@ -53,9 +55,7 @@ func TestStormBehindACacheEndsAtThreeRouters(t *testing.T) {
 }
 
 func TestGeneratedStormsBehindACache(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	for seed := range uint64(40) {
 		s, work := generateCached(seed)
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { checkCachedStorm(t, s, work) })
@@ -98,9 +98,7 @@ func TestMistakenQueueIsSoonDisproved(t *testing.T) {
 
 // A fifth of the calls time out, and the others are answered ever later, although there is no queue.
 func TestBurstAtASlowParallelProcedureWithACache(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	for seed := range uint64(6) {
 		s := scenario{
 			seed: seed, speed: speed{from: 500 * ms, to: 6 * time.Second}, burst: 1000, inCache: 0.1, cachedEvery: 500 * ms,

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 const ms = time.Millisecond
@@ -89,9 +91,7 @@ func check(t *testing.T, s scenario) outcome {
 }
 
 func TestHealthyClientsInGeneratedScenarios(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	for seed := range uint64(120) {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { check(t, generate(seed)) })
 	}
@@ -112,9 +112,7 @@ func TestClientsThatShareASubject(t *testing.T) {
 }
 
 func TestLargeFleetAtAParallelProcedure(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	check(t, scenario{speed: speeds[2], burst: 10_000, deadline: time.Minute})
 	check(t, scenario{speed: fast, burst: 5000, troubled: 5000, refusal: hangs, every: time.Second, lasts: 15 * time.Second, deadline: time.Minute})
 }
@@ -134,9 +132,7 @@ func TestRareHealthyClientAmongHangingOnes(t *testing.T) {
 }
 
 func TestStormEndsWithAboutOneRequestForEachClient(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	for _, c := range []struct {
 		workers, clients int
 		each, stall      time.Duration

@@ -1,7 +1,6 @@
 package access_test
 
 import (
-	"flag"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -10,18 +9,18 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
-
-var seeds = flag.Uint64("access.seeds", 12, "how many roles TestEveryWayInAgreesWithTheModel generates")
 
 // Generated roles and authorizers give the decisions of the model by every way in, and again after both
 // were replaced. Every other seed has an attribute in its permissions, so that b and ab are other tenants.
 func TestEveryWayInAgreesWithTheModel(t *testing.T) {
 	t.Parallel()
-	for seed := range *seeds {
+	for _, seed := range testrun.Seeds(t, 12, 12, 12) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			testrun.ReplayOnFailure(t, seed)
 			random := rand.New(rand.NewPCG(seed, 0))
 			first, second := newModel(random), newModel(random)
 			if seed%2 == 1 {

@@ -12,7 +12,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 	"github.com/wamp-operator/wamp-operator/internal/schemas/schematest"
-	"github.com/wamp-operator/wamp-operator/internal/testing/share"
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
@@ -41,7 +40,7 @@ func TestGrowthOfDeclarations(t *testing.T) {
 	if testing.CoverMode() != "atomic" {
 		t.Skip("needs the coverage counters: make test-growth-crds")
 	}
-	for i, c := range share.Of("inputs", declarationCases(t)) {
+	for i, c := range declarationCases(t) {
 		if i%*parts == *part {
 			t.Run(c.name, func(t *testing.T) { checkGrowth(t, c.generate(1), c.generate(scale)) })
 		}

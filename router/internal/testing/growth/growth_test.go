@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"testing"
-
-	"github.com/wamp-operator/wamp-operator/internal/testing/share"
 )
 
 // The counters belong to the process, so situations can only run in parallel in several processes.
@@ -140,7 +138,7 @@ func TestGrowth(t *testing.T) {
 	if testing.CoverMode() != "atomic" {
 		t.Skip("needs the coverage counters: make test-growth")
 	}
-	for i, s := range share.Of("situations", situations) {
+	for i, s := range situations {
 		if i%*parts != *part {
 			continue
 		}

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-
-	"github.com/wamp-operator/wamp-operator/internal/testing/share"
 )
 
 // sizedRequest is a request whose length the client chooses.
@@ -42,7 +40,7 @@ func TestGrowthWithSize(t *testing.T) {
 	if testing.CoverMode() != "atomic" {
 		t.Skip("needs the coverage counters: make test-growth")
 	}
-	for i, request := range share.Of("requests", sizedRequests) {
+	for i, request := range sizedRequests {
 		if i%*parts != *part {
 			continue
 		}

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 var (
@@ -67,7 +69,8 @@ func TestMixedReleases(t *testing.T) {
 	transit = 100 * ms
 	// First attempts share the machine. A repetition has it alone, since the other seeds may have caused the stall.
 	var machine sync.RWMutex
-	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
+	// 13 seeds have each kind of load once, and 156 have it on each mixture, with and without faults.
+	for _, seed := range testrun.Seeds(t, 0, 13, 26) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			repeat := false
@@ -124,7 +127,7 @@ func runMixed(t *testing.T, seed uint64, mayRepeat bool) (repeat bool) {
 		t.Logf("repeating the seed, because the test or a router stalled for %v:\n%s", stall, found)
 		return true
 	default:
-		t.Errorf("make test-mixed FIRST=%d MIXED_SEEDS=1 (longest stall: %v)\n%s%v", seed, stall, found, p)
+		t.Errorf("%s\nlongest stall: %v\n%s%v", testrun.Replay(t, seed), stall, found, p)
 	}
 	return false
 }

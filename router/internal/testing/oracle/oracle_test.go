@@ -1,18 +1,14 @@
 package oracle
 
 import (
-	"flag"
 	"fmt"
 	"maps"
 	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
-)
 
-var (
-	firstSeed = flag.Uint64("oracle.first", 1, "the first seed")
-	seeds     = flag.Uint64("oracle.seeds", 13, "how many applications to generate")
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 func TestMain(m *testing.M) {
@@ -21,7 +17,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestOneReplicaIsTheOracle(t *testing.T) {
-	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
+	for _, seed := range testrun.Seeds(t, 13, 13, 100) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			p := generate(seed)
@@ -30,7 +26,7 @@ func TestOneReplicaIsTheOracle(t *testing.T) {
 			one, three := execute(t, p, 1, nil), execute(t, p, 3, nil)
 			three.compare(one)
 			if found := one.report("one") + three.report("three") + execute(t, p, 3, p.faults).report("faults"); found != "" {
-				t.Errorf("make oracle FIRST=%d SEEDS=1\n%s%v", seed, found, p)
+				t.Errorf("%s\n%s%v", testrun.Replay(t, seed), found, p)
 			}
 		})
 	}

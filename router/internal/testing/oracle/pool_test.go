@@ -1,40 +1,33 @@
 package oracle
 
 import (
-	"flag"
 	"fmt"
 	"strconv"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-var (
-	poolSeeds   = flag.Uint64("overload.seeds", 6, "how many pools to generate")
-	poolWorkers = flag.Int("overload.workers", 10, "the most workers of a pool")
-)
-
 // refusedByQueue is the outcome of a call that has waited as long as spec.queue allows.
 const refusedByQueue = "refused"
 
 func TestPoolUnderOverload(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
-	for seed := *firstSeed; seed < *firstSeed+*poolSeeds; seed++ {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { testPool(t, seed, generatePool(seed, *poolWorkers)) })
-		t.Run(fmt.Sprint("uneven-", seed), func(t *testing.T) { testPool(t, seed, generateUnevenPool(seed, *poolWorkers)) })
+	mostWorkers := testrun.ByLevel(10, 10, 500)
+	for _, seed := range testrun.Seeds(t, 0, 6, 20) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { testPool(t, seed, generatePool(seed, mostWorkers)) })
+		t.Run(fmt.Sprint("uneven-", seed), func(t *testing.T) { testPool(t, seed, generateUnevenPool(seed, mostWorkers)) })
 	}
 }
 
 func testPool(t *testing.T, seed uint64, p *poolPlan) {
 	t.Parallel()
-	t.Logf("make overload FIRST=%d SEEDS=1 WORKERS=%d\n%v", seed, *poolWorkers, p)
+	t.Logf("%s\n%v", testrun.Replay(t, seed), p)
 	routertest.Run(t, routertest.Config{Replicas: 3, Seed: seed, Documents: p.documents()}, func(t *testing.T, c *routertest.Cluster) {
 		c.Net.SetDelay(p.roundTrip/2, 100*time.Microsecond)
 		r := &poolRun{poolPlan: p, t: t, cluster: c, calls: make([]poolCall, len(p.arrivals))}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/servicetest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -25,10 +26,7 @@ var traceLines = flag.Int("oracle.trace", 80, "how many lines TestEditedServices
 // TestEditedServices plays the scenarios of package servicetest on whole routers. Those with nothing but edits run on
 // one replica too, by the same rules.
 func TestEditedServices(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
-	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
+	for _, seed := range testrun.Seeds(t, 0, 13, 100) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			scenario := servicetest.Generate(seed)
@@ -80,8 +78,8 @@ func playServices(t *testing.T, scenario *servicetest.Scenario, seed uint64, rep
 		r.play(servicetest.New(scenario, r, replicas))
 	})
 	if r.failure != "" {
-		t.Errorf("make oracle FIRST=%d SEEDS=1\n%v, on %d replicas\n%s\n%s",
-			seed, scenario, replicas, r.failure, strings.Join(r.trace[max(0, len(r.trace)-*traceLines):], "\n"))
+		t.Errorf("%s\n%v, on %d replicas\n%s\n%s",
+			testrun.Replay(t, seed), scenario, replicas, r.failure, strings.Join(r.trace[max(0, len(r.trace)-*traceLines):], "\n"))
 	}
 }
 

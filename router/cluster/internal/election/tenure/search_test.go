@@ -1,23 +1,16 @@
 package tenure
 
 import (
-	"flag"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/wamp-operator/wamp-operator/internal/testing/share"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
-)
-
-var (
-	searchSeeds = flag.Uint64("search.seeds", 500, "how many random runs to search")
-	searchFirst = flag.Uint64("search.first", 1, "the seed of the first run")
-	searchLarge = flag.Bool("search.large", false, "search the orders of packets on all three links too")
 )
 
 // advance makes the step that a sensible policy would make for a candidate.
@@ -210,21 +203,22 @@ func TestSearchWithArbitraryClaims(t *testing.T) {
 	table := registry.New()
 	leases := 0
 	resumed := 0
-	for seed := *searchFirst; seed < *searchFirst+*searchSeeds; seed++ {
+	seeds := testrun.Seeds(t, 500, 500, 5000)
+	for _, seed := range seeds {
 		w := randomRun(table, seed, nil)
 		leases += w.leases
 		resumed += w.resumed
 		if w.failure != "" {
 			var trace []string
 			randomRun(table, seed, &trace)
-			t.Fatalf("seed %d:\n%s", seed, strings.Join(trace, "\n"))
+			t.Fatalf("%s\n%s", testrun.Replay(t, seed), strings.Join(trace, "\n"))
 		}
 	}
-	t.Logf("%d runs with %d leases, and %d terms that went on after a suspension", *searchSeeds, leases, resumed)
-	if resumed < int(*searchSeeds)/100 {
+	t.Logf("%d runs with %d leases, and %d terms that went on after a suspension", len(seeds), leases, resumed)
+	if resumed < len(seeds)/100 {
 		t.Error("too few terms went on after a suspension to show anything")
 	}
-	if leases < int(*searchSeeds) {
+	if leases < len(seeds) {
 		t.Error("too few leases were granted to show anything")
 	}
 }
@@ -311,8 +305,8 @@ func TestSearchOfEveryOrderOfPackets(t *testing.T) {
 	t.Parallel()
 	table := registry.New()
 	networks := []bool{false}
-	if *searchLarge {
-		networks = share.Of("networks", []bool{false, true})
+	if testrun.AtLeast(testrun.Long) {
+		networks = append(networks, true)
 	}
 	for _, linked := range networks {
 		seen := map[[3]uint64]bool{}

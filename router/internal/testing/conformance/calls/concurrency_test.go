@@ -5,6 +5,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -149,9 +150,7 @@ func TestDeclaredConcurrencyChanges(t *testing.T) {
 
 // Calls that come faster than their callee may have them are all answered, whatever replica they come from.
 func TestDeclaredConcurrencyRefusesNothing(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	suite.Declared(t, suite.Declaration("concurrency: 1"), func(t *testing.T, dev *router.Dev, _ func(string)) {
 		callee := suite.Join(t, dev, 0)

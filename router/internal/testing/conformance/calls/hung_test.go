@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -12,9 +13,7 @@ import (
 
 // The declared timeout is 30 s, and every caller gives up sooner.
 func TestHungCalleeOfImpatientCallers(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	const second = time.Second
 	never := func(*wamptest.Client, *wamptest.Message) {}

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -18,9 +19,7 @@ import (
 // Calls with one key reach one callee, from every replica and in every serialization; when a callee
 // leaves, only its keys go to others.
 func TestSelectionByKey(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, invoke := range []string{"random", "roundrobin"} {
 		suite.Declared(t, suite.Declaration("invoke: "+invoke, "selection: {by: Key, key: {argument: 0}}"), func(t *testing.T, dev *router.Dev, _ func(string)) {
@@ -169,9 +168,7 @@ func TestSelectionLeastBusy(t *testing.T) {
 // Without a concurrency, calls are dealt evenly from the first one on, and later ones avoid a callee that
 // keeps its calls, wherever it is.
 func TestLeastBusyAvoidsASlowCallee(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	const each = 5
 	for slow := range 3 {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -55,9 +56,7 @@ func callFromAllReplicas(t *testing.T, c *routertest.Cluster, open int) {
 }
 
 func TestCanaryGetsItsShare(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	for name, fields := range map[string]string{
 		"roundrobin":              "invoke: roundrobin",
 		"random":                  "invoke: random",

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -115,9 +116,7 @@ var linePolicies = []string{"invoke: first", "invoke: roundrobin", "invoke: rand
 var spreadURIs = strings.Fields("a.a a.b a.c a.d a.e a.f a.g a.h a.i a.j a.k a.l")
 
 func TestBurstWaitsInOrderAndIsCountedOnce(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, policy := range linePolicies {
 		t.Run(policy, func(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
@@ -51,9 +52,7 @@ func TestResultStaysBehindQueuedEvents(t *testing.T) {
 
 // One subscriber that is slower than a feed holds up neither another subscriber nor the calls to the publisher.
 func TestSlowSubscriberHoldsUpNoOneElse(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	const size, interval = 50_000, 10 * time.Millisecond // 5 MB/s
 	for _, test := range []struct {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -58,9 +59,7 @@ func TestCallIsHeldUntilThereIsACallee(t *testing.T) {
 // When the hold is over, the answer names it; a call with less time ends before, and a canceled one at
 // once.
 func TestHeldCallEnds(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	const hold = 5 * time.Second
 	suite.Declared(t, suite.Declaration("invoke: single", "hold: 5s"), func(t *testing.T, dev *router.Dev, _ func(string)) {
@@ -182,9 +181,7 @@ func TestQueuedCallsAreHeldWhenTheirCalleeLeaves(t *testing.T) {
 // All replicas are restarted one after the other, and with them the connections of all callees: with a
 // hold no call fails.
 func TestRollingRestartFailsNoHeldCall(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for policy, callees := range map[string]int{"single": 1, "roundrobin": 2} {
 		t.Run(policy, func(t *testing.T) {

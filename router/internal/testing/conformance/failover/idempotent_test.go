@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -177,9 +178,7 @@ func TestCallWithAPartOfItsResultIsNotSentAgain(t *testing.T) {
 // A replica is killed without a word, with calls in flight at its callees: no call of an idempotent
 // procedure fails.
 func TestNoIdempotentCallFailsWhenAReplicaIsKilled(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, policy := range []string{"first", "roundrobin"} {
 		t.Run(policy, func(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
@@ -64,9 +65,7 @@ func (h *leaseHolder) hasNever(t *testing.T) {
 
 // The job may be asked to finish, and starts again in a new term unless its procedure has no election any more.
 func TestDeclarationKeepsTheInstanceAndLetsItsJobFinish(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for name, declarations := range declarationChanges {
 		for _, order := range [][]int{{0, 1, 2}, {1, 2, 0}} {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -252,9 +253,7 @@ func eachStep(t *testing.T, cluster, policy string, test func(w *workday, step s
 }
 
 func TestUndeclaredWorkRunsOut(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for name, work := range longWorks {
 		t.Run(name, func(t *testing.T) {
@@ -284,9 +283,7 @@ func TestUndeclaredWorkRunsOut(t *testing.T) {
 }
 
 func TestOverlappingWorkDelaysNothing(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, name := range []string{"calls of 15 s", "streams of 5 to 15 s", "rare calls among short ones"} {
 		t.Run(name, func(t *testing.T) {
@@ -410,9 +407,7 @@ func TestEntryAppliesToTheCallsOfAPatternRegistration(t *testing.T) {
 }
 
 func TestImportFinishesAndEndlessStreamEnds(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	eachStep(t, "", "Wait", func(w *workday, step string, take func() string) {
 		w.expect(w.call(workURI, 30*time.Second, 0, true), false)
 		endless := w.call(workURI, forever, 0, true)
@@ -449,9 +444,7 @@ func TestOldStreamIsNotWaitedFor(t *testing.T) {
 }
 
 func TestNearlyFinishedExportOutlastsAHandover(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	eachStep(t, "", "Wait", func(w *workday, step string, take func() string) {
 		w.expect(w.call(workURI, 80*time.Second, 0, true), false)
 		time.Sleep(62 * time.Second)
@@ -467,9 +460,7 @@ func TestNearlyFinishedExportOutlastsAHandover(t *testing.T) {
 
 // These are the two ways to have the caller of an old stream reach the successor at once.
 func TestOldStreamEndsAtOnceWithEndOrExclusive(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for policy, cluster := range map[string]string{"End": "", "Wait": majorityOfThree} {
 		t.Run(policy, func(t *testing.T) {
@@ -485,9 +476,7 @@ func TestOldStreamEndsAtOnceWithEndOrExclusive(t *testing.T) {
 }
 
 func TestHungInstanceGetsNoRunOut(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	eachStep(t, "", "Wait", func(w *workday, _ string, take func() string) {
 		w.expect(w.call(workURI, 0, packageTimeout, false), true)
 		w.running.Go(func() {
@@ -501,9 +490,7 @@ func TestHungInstanceGetsNoRunOut(t *testing.T) {
 
 // The usual calls of the procedure would time out if they waited for the outlier, whenever it has begun.
 func TestOutlierAmongSlowCallsPausesThemBriefly(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, age := range []time.Duration{500 * time.Millisecond, 3 * time.Second, 8 * time.Second} {
 		t.Run(age.String(), func(t *testing.T) {
@@ -520,9 +507,7 @@ func TestOutlierAmongSlowCallsPausesThemBriefly(t *testing.T) {
 
 // Calls that would time out while they wait are not paused for a failback.
 func TestFailbackFailsNoLongCall(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
 		w.begin(longWork{every: time.Second, least: 15 * time.Second, most: 15 * time.Second, timeout: 20 * time.Second})
 		plannedSteps["failback"](w)
@@ -534,9 +519,7 @@ func TestFailbackFailsNoLongCall(t *testing.T) {
 
 // The long calls could afford a pause, but the previews among them could not.
 func TestFailbackHeedsTheShortestTimeout(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
 		w.running.Go(func() {
 			w.repeat(500*time.Millisecond, func() { w.expect(w.call(workURI, 1500*time.Millisecond, packageTimeout, false), false) })
@@ -552,9 +535,7 @@ func TestFailbackHeedsTheShortestTimeout(t *testing.T) {
 
 // While the job stops, the calls of the first pause are delivered with what is left of their timeouts.
 func TestFailbackPausesAgainAfterASlowJob(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
 		w.mu.Lock()
 		w.jobs[0].finishing = 5 * time.Second
@@ -614,9 +595,7 @@ func TestCallbackPassesAPausedProcedure(t *testing.T) {
 
 // Workers make one long call after another, of a procedure that also gets short calls. They leave no gap by themselves.
 func TestLongCallsInARowAmongShortOnes(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	const takes = 12 * time.Second
 	for name, c := range map[string]struct {
@@ -655,9 +634,7 @@ func TestLongCallsInARowAmongShortOnes(t *testing.T) {
 
 // A call that began soon after one that has ended may be far longer. The short calls of its procedure do not wait for that.
 func TestPauseForATrailingCallIsGivenUp(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	eachStep(t, "", "Wait", func(w *workday, step string, take func() string) {
 		w.callShort(workURI)
 		first := 5 * time.Second

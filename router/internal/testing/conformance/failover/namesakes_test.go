@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
@@ -21,9 +22,7 @@ func (s *standbyService) expectOpen(callee *wamptest.Client, want bool) {
 }
 
 func TestReturningInstanceReplacesItsGhost(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, c := range []struct {
 		invoke, fields string

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
@@ -58,9 +59,7 @@ func runningJob(t *testing.T, jobs map[string]*job) (name string, term uint64) {
 }
 
 func TestOneInstanceOfAPoolRunsTheJob(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	withPool(t, "", func(t *testing.T, f *fenced, _ func(string)) {
 		instances := map[string]*instance{}
 		jobs := map[string]*job{}
@@ -87,9 +86,7 @@ func TestOneInstanceOfAPoolRunsTheJob(t *testing.T) {
 }
 
 func TestDrainedInstanceOfAPoolHandsItsLeaseOver(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	withPool(t, "", func(t *testing.T, f *fenced, declare func(string)) {
 		old := f.start(0, "a").runJob("svc.a", 2*time.Second)
 		time.Sleep(2 * time.Second)
@@ -109,9 +106,7 @@ func TestDrainedInstanceOfAPoolHandsItsLeaseOver(t *testing.T) {
 
 // The canary has registered before the stable standby, and gets as many calls as the stable instances together.
 func TestCanaryGetsTheLeaseLast(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	withPool(t, "traffic: [{instances: canary, percent: 50}]", func(t *testing.T, f *fenced, _ func(string)) {
 		first := f.start(0, "a")
 		first.runJob("svc.a", 0)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -51,9 +52,7 @@ func TestLeaseAfterASplitHasTheTermOfItsProcedure(t *testing.T) {
 }
 
 func TestRegroupingWaitsForOpenCalls(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	together := serviceOf("svc", belowSvc)
 	procedures := routertest.Procedure("svc.a", "invoke: first, failover: {}") + routertest.Procedure("svc.b", "invoke: first, failover: {}")
@@ -143,9 +142,7 @@ func TestMergeWaitsForACallFromOneServiceToTheOther(t *testing.T) {
 
 // A handler of svc.a calls svc.b, whose active instance has stopped during the merge of the two services.
 func TestMergeWithAServiceThatLosesItsActiveInstance(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	eachPartitionPolicy(t, func(t *testing.T, cluster string) {
 		for _, name := range []string{"one", "two", "merged"} {

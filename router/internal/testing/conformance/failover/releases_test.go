@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -226,9 +227,7 @@ func TestCanaryWithMoreProceduresDoesNotGetTheJob(t *testing.T) {
 }
 
 func TestJobOfAPoolMovesWhenItsHolderStopsAsking(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	withPool(t, "", func(t *testing.T, f *fenced, _ func(string)) {
 		broken := f.start(0, "broken")
 		runOnce := func() (held bool) {

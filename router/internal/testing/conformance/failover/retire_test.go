@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -77,9 +78,7 @@ func (r *rollout) steadily(from *wamptest.Client, uri string, work time.Duration
 }
 
 func TestBusyServicesAreSentAwayWithoutAFailedCall(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	const short, long = 200 * time.Millisecond, 8 * time.Second
 	documents := routertest.OpenRealm + routertest.Procedure("a.job", "hold: 1s, concurrency: 1")

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -116,9 +117,7 @@ func waitedAtMost(t *testing.T, longest, limit time.Duration) {
 }
 
 func TestStreamAndLongCallStopNoShortCall(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	eachPlannedHandover(t, func(t *testing.T, f *fenced, old *job, handOver func() func()) {
 		viewer := f.c.Join(2)
 		_, stream := viewer.StartOptions("svc.watch", map[string]any{"receive_progress": true}, func(*wamptest.Message) {})
@@ -169,9 +168,7 @@ func wasEndedByHandover(t *testing.T, stream <-chan *wamptest.Message) {
 
 // Each visitor of a web page opens the same endless stream, so one of them is always within finishWithin.
 func TestNewViewersOfAnEndlessStreamDelayNoHandover(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	eachPlannedHandover(t, func(t *testing.T, f *fenced, _ *job, handOver func() func()) {
 		stop := f.load()
 		streams := []<-chan *wamptest.Message{f.openStream(2, "svc.watch")}
@@ -192,9 +189,7 @@ func TestNewViewersOfAnEndlessStreamDelayNoHandover(t *testing.T) {
 
 // Each pattern keeps a long call open at all times. The fence fails the test if a term changes under one of them.
 func TestHandoverBetweenLongCalls(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for name, c := range map[string]struct{ every, takes, wait, within time.Duration }{
 		"overlapping calls of 2 s":        {time.Second, 2 * time.Second, 2500 * time.Millisecond, 8 * time.Second},
@@ -229,9 +224,7 @@ func TestHandoverBetweenLongCalls(t *testing.T) {
 
 // No pause that is short enough for the waiting calls can succeed here. Calls of two procedures hide that from the estimate.
 func TestFailbackWaitsForAGapBetweenLongCalls(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	const busy = 3 * time.Minute
 	for name, c := range map[string]struct {
@@ -285,9 +278,7 @@ func TestFailbackBetweenCallsThatFollowEachOther(t *testing.T) {
 
 // The handover stays due when the drain is withdrawn, and must lose the right to a last pause.
 func TestWithdrawnDrainLeavesAnOrdinaryFailback(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	const failback = "failover: {prefer: [b], failbackAfter: 1s}"
 	withFenced(t, "first", serviceWith("svc", belowSvc, failback), func(t *testing.T, f *fenced) {
 		f.start(0, "a")
@@ -306,9 +297,7 @@ func TestWithdrawnDrainLeavesAnOrdinaryFailback(t *testing.T) {
 
 // Kubernetes kills an instance 30 s after SIGTERM, with the calls that it has accepted since.
 func TestLeavingInstanceEndsWithinTheGracePeriod(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		every, takes time.Duration
@@ -356,9 +345,7 @@ func TestLateCallThatOutlastsFinishWithinFailsNoSwitchover(t *testing.T) {
 }
 
 func TestMergeKeepsServingThePartWithoutAStream(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	withFenced(t, "first", majorityOfThree+serviceOf("one", "{uri: svc.a}, {uri: svc.watch}")+serviceOf("two", "{uri: svc.b}"), func(t *testing.T, f *fenced) {
 		a := f.start(0, "a", "svc.a")
 		a.offerStream("svc.watch")

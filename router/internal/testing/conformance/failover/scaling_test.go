@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
@@ -16,9 +17,7 @@ var scaleTo = flag.Int("scale.to", 4, "to how many routers TestScalingInStepsFai
 // The steps are those of the operator (controllers/internal/scaling), and routers get each count at different moments.
 // The exclusive service keeps its instance and its term, and the rotation continues without a hold.
 func TestScalingInStepsFailsNoCall(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	peers := filepath.Join(t.TempDir(), "peers.yaml")
 	err := os.WriteFile(peers, []byte("{apiVersion: wamp-operator.io/v1alpha1, kind: RouterPeers, replicas: 1, namePrefix: r}"), 0o600)

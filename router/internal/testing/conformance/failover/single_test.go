@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
@@ -28,9 +29,7 @@ func (i *instance) keepRegistering(pause time.Duration, uris ...string) {
 
 // The first instance asks for its procedures more often than the complete one, and must not get them back.
 func TestCompleteInstanceOfSingleReplacesAnyPart(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for part := 2; part < len(fiveProcedures); part++ {
 		t.Run(fmt.Sprint(part, " of 5"), func(t *testing.T) {

@@ -2,7 +2,6 @@ package failover_test
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -11,15 +10,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
-)
-
-var (
-	operateSeeds = flag.Uint64("operate.seeds", 3, "how many seeds TestOperatedService runs")
-	operateFirst = flag.Uint64("operate.first", 1, "its first seed")
 )
 
 const (
@@ -345,13 +340,11 @@ func (o *operated) run(t *testing.T, c *routertest.Cluster) {
 // TestOperatedService combines settings with switchovers, rollouts and token expiries that coincide. No call may
 // fail or stall. Unless something crashes, two instances never work for one procedure or key at a time.
 func TestOperatedService(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
 	t.Parallel()
-	for seed := *operateFirst; seed < *operateFirst+*operateSeeds; seed++ {
+	for _, seed := range testrun.Seeds(t, 0, 3, 3) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
+			testrun.ReplayOnFailure(t, seed)
 			o := newOperated(seed)
 			routertest.Run(t, routertest.Config{Replicas: 3, Documents: o.documents(), Seed: seed}, o.run)
 		})

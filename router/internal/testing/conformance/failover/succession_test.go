@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -235,9 +236,7 @@ func TestDrainWithoutASuccessorIsReported(t *testing.T) {
 
 // The switch from blue to green is one edit, which reaches the router of one of them much later.
 func TestRoutersThatDisagreeOnADrainCauseNoGap(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	eachPartitionPolicy(t, func(t *testing.T, cluster string) {
 		for first, name := range []string{"blue first", "green first", "caller first"} {

@@ -7,15 +7,14 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
 // Each router that sees another one end refers to it for a while. If routers keep restarting, those references must not
 // form a chain of all that there ever were.
 func TestMembersAreForgottenWhileRestartsGoOn(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	if info, _ := debug.ReadBuildInfo(); slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
 		t.Skip("the census reads the memory of idle routers without their locks")
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -103,9 +104,7 @@ func TestConnectsAgain(t *testing.T) {
 
 // While one replica after the other stops, each call is answered.
 func TestNoCallIsLostWhenRoutersStop(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	dev := start(t, 3)
 	addresses := []string{raw(dev.Routers[0]), raw(dev.Routers[1]), raw(dev.Routers[2])}
 	for _, first := range []int{0, 2} { // one of the callees is always there

@@ -2,7 +2,6 @@ package goclient_test
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -14,13 +13,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
-)
-
-var (
-	rolloutSeeds = flag.Uint64("rollout.seeds", 4, "how many rollouts to generate")
-	firstRollout = flag.Uint64("rollout.first", 1, "the seed of the first rollout")
 )
 
 const rolloutRouters = 3
@@ -58,7 +53,7 @@ func generateRollout(seed uint64) rolloutPlan {
 // Each call is executed once and answered, and each worker gets the calls of a caller in their order (P5, P7).
 func TestRolloutKeepsTheOrderOfEachCaller(t *testing.T) {
 	t.Parallel()
-	for seed := *firstRollout; seed < *firstRollout+*rolloutSeeds; seed++ {
+	for _, seed := range testrun.Seeds(t, 4, 4, 50) {
 		p := generateRollout(seed)
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { p.run(t, seed) })
 		if p.redirects() > 0 {
@@ -75,7 +70,7 @@ func (p rolloutPlan) byKey() rolloutPlan {
 
 func (p rolloutPlan) run(t *testing.T, seed uint64) {
 	t.Parallel()
-	t.Logf("make rollouts FIRST=%d SEEDS=1\n%+v", seed, p)
+	t.Logf("%s\n%+v", testrun.Replay(t, seed), p)
 	documents := routertest.OpenRealm + "  http: {}\n" + routertest.Service("jobs", "concurrency: 1, "+p.service)
 	routertest.Run(t, routertest.Config{Replicas: rolloutRouters, Seed: seed, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
 		c.Net.SetDelay(p.roundTrip/4, p.roundTrip/2)

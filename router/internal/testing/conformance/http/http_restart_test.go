@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 )
 
@@ -104,9 +105,7 @@ func postOnce(ctx context.Context, url, body string) (string, error) {
 // All replicas are replaced one after the other, and with them the connections of the only callee. No HTTP
 // request fails, although none is repeated by its client.
 func TestReplacedRoutersFailNoRequest(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	replicas := suite.Processes(t, 3, suite.Declaration("invoke: single", "hold: 1m", "idempotent: true"))
 	service := newService(t, replicas)

@@ -1,6 +1,7 @@
 package limits_test
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"io"
@@ -18,14 +19,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 var (
-	floodTime = flag.Duration("flood.time", 6*time.Second, "how long TestFlood floods a router")
-	floodSeed = flag.Uint64("flood.seed", 1, "what decides the messages of TestFlood")
+	floodTime = flag.Duration("flood.time", 0, "how long TestFlood floods a router; by default the level decides")
 	floodFrom = flag.Int("flood.from", 0, "the first round of TestFlood, to repeat one that failed")
 )
 
@@ -86,11 +87,9 @@ spec: {clusterRef: {name: dev}, realm: realm1, uri: ` + floodDeaf + `, invoke: r
 
 // Whatever clients send, and however many of them at once, a router stays below the memory of its container
 // and answers others; and when they are gone, so is what it kept for them. A round that fails is repeated with
-// go test ./router/internal/testing/conformance/limits -run 'TestFlood$' -args -flood.seed=SEED -flood.from=ROUND -flood.time=1s
+// TEST_SEED=SEED go test ./router/internal/testing/conformance/limits -run 'TestFlood$' -args -flood.from=ROUND -flood.time=1s
 func TestFlood(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	if info, _ := debug.ReadBuildInfo(); slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
 		t.Skip("the race detector takes memory of its own")
 	}
@@ -105,11 +104,12 @@ func TestFlood(t *testing.T) {
 		floodByHTTP(t, r)
 		floodByReaders(t, r)
 	}
-	t.Logf("seed %d", *floodSeed)
+	seed := testrun.Seed(t)
+	lasts := cmp.Or(*floodTime, testrun.ByLevel(6*time.Second, 6*time.Second, 2*time.Minute))
 	round, longest := *floodFrom, time.Duration(0)
 	sent := int64(0)
-	for began := time.Now(); time.Since(began) < *floodTime || round < len(known); round++ {
-		random := rand.New(rand.NewPCG(*floodSeed, uint64(round)))
+	for began := time.Now(); time.Since(began) < lasts || round < len(known); round++ {
+		random := rand.New(rand.NewPCG(seed, uint64(round)))
 		plans := plansOf(round, random)
 		t.Logf("round %d:%s", round, listPlans(plans))
 		wave, over := floodWith(r, plans, random.Uint64())

@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -130,9 +131,7 @@ func stalls(t *testing.T, dev *router.Dev) (n int) {
 // A callee that stops reading is dropped after the time that is stated, and whoever called it gets an
 // answer; those who called another are not held up.
 func TestCalleeThatStopsReading(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	impatient(t, func(t *testing.T, dev *router.Dev) {
 		const procedure, calls = "com.example.deaf", 150
@@ -182,9 +181,7 @@ func TestCalleeThatStopsReading(t *testing.T) {
 // A subscriber that stops reading is dropped after the time that is stated; the publisher and other
 // subscribers lose nothing.
 func TestSubscriberThatStopsReading(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	impatient(t, func(t *testing.T, dev *router.Dev) {
 		const topic, events = "com.example.deaf", 150

@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
@@ -20,9 +21,7 @@ import (
 // A hundred clients that each send most of a message of 15 MB, before they have logged in and after, do not fill
 // a router, and others get their answers meanwhile.
 func TestUnfinishedMessagesDoNotFillARouter(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	const clients, promised, sent, limit = 100, 15<<20 + 1000, 15 << 20, 32 << 20
 	for name, opening := range map[string]string{
 		"HELLO": "\x7f\xf2\x00\x00" + string([]byte{0, promised >> 16, promised >> 8 & 0xff, promised & 0xff}) + "\x93\x01\xda\xff\xff",

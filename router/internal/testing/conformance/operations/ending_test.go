@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -61,9 +62,7 @@ const helloInJSON = `[1,"realm1",{"roles":{"caller":{},"subscriber":{}}}]`
 // Whoever's connection the router ends is told why: by ABORT or GOODBYE, and on a WebSocket by its close code,
 // which stands alone where libraries would take a message for the end of the application.
 func TestConnectionsEndWithAReason(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	type ending struct {
 		name   string

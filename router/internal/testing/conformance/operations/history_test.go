@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/incidents"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -64,9 +65,7 @@ func incidentsAfter(t *testing.T, c *routertest.Cluster, after time.Time) string
 
 // Each fault is one incident, which the routers that remain still know much later.
 func TestHistoryHasOneIncidentForAFault(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	var uris []string
 	for i := range 50 {
 		uris = append(uris, fmt.Sprint("orders.p", i))

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -198,9 +199,7 @@ func TestSlowCallIsListed(t *testing.T) {
 
 // Whatever a client calls, and however it logs in, it raises no alarm.
 func TestMistakesOfClientsAreNotices(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	runShop(t, routertest.Config{}, "standbys: 0, latencyTarget: 1s", func(s *shop) {
 		s.Declare(strings.Replace(routertest.OpenRealm, "      permissions:\n", "      permissions:\n        - {uri: orders.purge, allow: [register]}\n", 1) +
 			routertest.Service("orders", "standbys: 0, latencyTarget: 1s"))

@@ -1,7 +1,6 @@
 package tenants_test
 
 import (
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"runtime"
@@ -9,12 +8,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
-
-var heapSeed = flag.Uint64("heap.seed", 1, "what decides the requests of TestCountedMemoryIsTheLiveHeap")
 
 func liveHeap() float64 {
 	runtime.GC()
@@ -26,9 +24,7 @@ func liveHeap() float64 {
 
 // The test measures the heap of the process, so it is not parallel.
 func TestCountedMemoryIsTheLiveHeap(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow; make test-slow runs it")
-	}
+	testrun.Need(t, testrun.Gate)
 	const (
 		sessions = 4
 		factor   = 1.5
@@ -51,8 +47,9 @@ func TestCountedMemoryIsTheLiveHeap(t *testing.T) {
 		{"held calls", wamp.Call, "com.held", nil, false, 1},
 	} {
 		t.Run(kind.name, func(t *testing.T) {
+			seed := testrun.Seed(t)
 			routertest.Run(t, routertest.Config{Replicas: kind.replicas, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
-				random := rand.New(rand.NewPCG(*heapSeed, uint64(i)))
+				random := rand.New(rand.NewPCG(seed, uint64(i)))
 				count := 1000 + random.IntN(500)
 				padding := strings.Repeat("x", 1+random.IntN(100))
 				var clients []*wamptest.Client
@@ -82,7 +79,7 @@ func TestCountedMemoryIsTheLiveHeap(t *testing.T) {
 				heap := liveHeap() - heapBefore
 				counted := c.Metrics().Sum("client_memory_bytes") - countedBefore
 				items := float64(sessions * count)
-				t.Logf("seed %d: %.0f bytes of heap for each, %.0f counted", *heapSeed, heap/items, counted/items)
+				t.Logf("seed %d: %.0f bytes of heap for each, %.0f counted", seed, heap/items, counted/items)
 				if heap > factor*counted || counted > factor*heap {
 					t.Errorf("heap and count differ by more than a factor of %v", factor)
 				}

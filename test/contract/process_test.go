@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -14,6 +13,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
 )
 
 // patience bounds each wait. It only ends a test that would otherwise hang, and is shorter than the default lease.
@@ -99,24 +100,7 @@ func (p *process) prints(text string) {
 
 func (p *process) signal(signal syscall.Signal) {
 	p.t.Helper()
-	must(p.t, p.cmd.Process.Signal(signal))
-	// A process stops only when the thread that gets the signal runs. Until then its other threads can answer calls.
-	deadline := time.Now().Add(10 * time.Second)
-	for signal == syscall.SIGSTOP && !p.frozen() && time.Now().Before(deadline) {
-		time.Sleep(time.Millisecond)
-	}
-}
-
-// frozen reports whether all threads of the process have stopped. It is true on a system without /proc.
-func (p *process) frozen() bool {
-	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/status", p.cmd.Process.Pid))
-	for _, thread := range threads {
-		status, err := os.ReadFile(thread)
-		if err == nil && !strings.Contains(string(status), "State:\tT") {
-			return false
-		}
-	}
-	return true
+	must(p.t, routerproc.Signal(p.cmd.Process, signal))
 }
 
 func (p *process) running() bool {

@@ -86,7 +86,7 @@ func (p *Process) Running() bool {
 }
 
 // Signal sends a signal. It fails if the process has ended.
-func (p *Process) Signal(s syscall.Signal) error { return p.process.Signal(s) }
+func (p *Process) Signal(s syscall.Signal) error { return Signal(p.process, s) }
 
 // Kill sends SIGKILL and waits until the process has ended. It fails if the process had ended before.
 func (p *Process) Kill() error {

@@ -33,3 +33,24 @@ func TestCalleeCountsAllocateNothingForAProcedure(t *testing.T) {
 		t.Errorf("%d procedures with %d callees were counted in %.0f allocations", counted, callees, allocations)
 	}
 }
+
+func TestCalleeCountsStopWithTheLoop(t *testing.T) {
+	const procedures = 2*countBatch + 1
+	node := startNodes(t, 1)[0]
+	realm := node.Realm("realm1")
+	for i := range procedures {
+		if err := register(t, realm, fmt.Sprint("com.p", i), registry.First, 1, &echo{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, wanted := range []int{1, countBatch, countBatch + 1, procedures} {
+		yielded := 0
+		node.CalleeCounts(func(string, int) bool {
+			yielded++
+			return yielded < wanted
+		})
+		if yielded != wanted {
+			t.Errorf("%d procedures were yielded to a loop that ended after %d", yielded, wanted)
+		}
+	}
+}

@@ -84,7 +84,8 @@ type Failover struct {
 type ActiveCause string
 
 const (
-	// CauseRegistered means that the first callee has registered or, with invoke last, a newer callee has registered.
+	// CauseRegistered means that a callee has registered and become active. It is the first callee, it adds or restores
+	// procedures of a service, or with invoke last it is the newest callee.
 	CauseRegistered ActiveCause = "Registered"
 	// CauseCalleeLeft means that the previous callee unregistered, or its session ended.
 	CauseCalleeLeft ActiveCause = "CalleeLeft"

@@ -14,7 +14,7 @@ var (
 	descTimedOut = describe("calls_timed_out_total", "Calls that timed out. Counted at the caller's router.", "realm")
 	descRerouted = describe("calls_rerouted_total", "Calls that a callee declined with wamp.error.unavailable. Counted at the callee's router.", "realm")
 	descAgain    = describe("calls_sent_again_total", "Times that an idempotent call was sent again because its callee was lost. Counted at the caller's router.", "realm")
-	descCrowded  = describe("sessions_refused_total", "Sessions refused because their principal had reached limits.sessionsPerPrincipal.")
+	descCrowded  = describe("sessions_refused_total", "Sessions refused because their principal had reached limits.sessionsPerPrincipal, or their realm its limit in realmLimits.")
 	descLogins   = describe("authentications_total", "Log-in attempts. The result is ok, denied or failed. failed means that the router could not check the "+
 		"credentials, or that the client did not finish logging in. Unknown realms and methods get the label value "+
 		"other.", "realm", "method", "result")

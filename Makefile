@@ -113,7 +113,7 @@ NEED_KUBERNETES := ./charts/% ./controllers/envtest ./hack/release
 RESULTS := $(CURDIR)/bin/test-results
 report = $(LEVEL_ENV) $(LESS_GC) $(GOTESTSUM) --format pkgname --format-hide-empty-pkg --hide-summary skipped --jsonfile $(RESULTS)/$@.json -- -vet=off -timeout 20m
 # Long tests need the machine for themselves, and so do those of the operator within their package.
-LONG_FLAGS = $(call at,long,-p 1 -count=1 -timeout 0)
+LONG_FLAGS = $(call at,long,-p 1 -count=1 -timeout 90m)
 # Go's test cache does not see the files that kubectl and make read for the slow tests of the chart.
 KUBERNETES_FLAGS = $(call at,gate,-count=1) $(call at,long,-parallel 1)
 

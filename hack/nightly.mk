@@ -10,12 +10,14 @@ PARTS ?= seeds days code suites released pods weekly
 fresh = 'seeds MINUTES=$(1) FIRST=$(NIGHTLY_SEED) $(2)'
 NIGHTLY_seeds = $(call fresh,30,OF=sim) $(call fresh,17,OF=oracle) $(call fresh,10,OF=test-mixed) \
 	$(call fresh,10,PKG=$(ORACLE) RUN=TestPoolUnderOverload) $(call fresh,3,PKG=$(CONFORMANCE)/goclient RUN=TestRolloutKeepsTheOrder) \
-	$(call fresh,5,PKG=./router/cluster RUN=TestFounding) $(call fresh,5,PKG=$(TENURE) RUN=TestSearchWithArbitraryClaims) fuzz
+	$(call fresh,5,PKG=./router/cluster RUN=TestFounding) $(call fresh,5,PKG=$(TENURE) RUN=TestSearchWithArbitraryClaims) \
+	$(call fresh,7,PKG=./router/wamp) fuzz
 NIGHTLY_days = $(call fresh,30,OF=day DAY_FLAGS=-parallel=2) 'day FIRST=$(NIGHTLY_SEED) PREVIOUS=compare DAY_FLAGS=-parallel=4' day-matrix soak
 NIGHTLY_code = 'test LEVEL=long FIRST=$(NIGHTLY_SEED)' 'test-race LEVEL=long' test-flaws test-growth bench-call-all test-arm64
 NIGHTLY_suites = $(foreach suite,clients $(filter-out released e2e,$(SUITES)),'test-$(suite) LEVEL=long') chaos
 NIGHTLY_released = 'test-released LEVEL=long'
-NIGHTLY_pods = 'test-e2e LEVEL=long'
+# The long scenario is a step of its own, so that the other tests get a new cluster and their own timeout.
+NIGHTLY_pods = e2e-long 'test-e2e LEVEL=long TESTFLAGS=-skip=TestOneDealer'
 NIGHTLY_weekly = $(foreach day,$(WEEKDAYS),$(or $(WEEKLY_$(day)),$(error WEEKDAYS has "$(day)"; the days are 1 to 7)))
 
 # The rarer steps take turns. Monday is 1.

@@ -107,7 +107,7 @@ func TestFatalErrorEndsARouterWithAFullLog(t *testing.T) {
 }
 
 func TestBlockedRouterExitsWithItsStacks(t *testing.T) {
-	testrun.Need(t, testrun.Long) // builds a router, and waits 30 s
+	testrun.Need(t, testrun.Gate) // builds a router, and waits 30 s
 	t.Parallel()
 	cmd := serveCommandLine(t, buildWithDeadlock(t), "127.0.0.1:0")
 	log, err := cmd.CombinedOutput()

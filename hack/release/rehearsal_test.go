@@ -231,10 +231,10 @@ func (r *rehearsal) checkKrew() {
 	}
 }
 
-// has reports whether a program is installed. Only the rehearsal with placeholders may do without it.
+// has reports whether a program is installed. Only a rehearsal with placeholders in a plain go test may do without it.
 func (r *rehearsal) has(program string) bool {
 	_, err := exec.LookPath(program)
-	if err != nil && *realPrograms {
+	if err != nil && (*realPrograms || testrun.ToolsRequired()) {
 		r.t.Errorf("%v: run make clients-tools", err)
 	}
 	return err == nil

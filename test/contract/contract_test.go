@@ -9,7 +9,7 @@ import (
 var scenarios = []struct {
 	name string
 	run  func(*testing.T, *world)
-	// library reports that the scenario depends much on the library below a package. Without -long, only these run
+	// library reports that the scenario depends much on the library below a package. Below LEVEL=long, only these run
 	// with a second version of Autobahn.
 	library bool
 }{

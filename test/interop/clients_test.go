@@ -170,7 +170,7 @@ func TestClients(t *testing.T) {
 	}
 }
 
-// runOnLayouts runs scenarios with each transport and serialization of a library. Without -long, these take turns on
+// runOnLayouts runs scenarios with each transport and serialization of a library. Below LEVEL=long, these take turns on
 // the layouts.
 func runOnLayouts(t *testing.T, l *library, d *driver, all []scenario) {
 	for i, at := range layouts {

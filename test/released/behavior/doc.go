@@ -11,4 +11,6 @@
 // The gate runs a quick part of the previous release's tests, and LEVEL=long all tests of all releases. To repeat a failure:
 //
 //	make test-released LEVEL=long PKG=./test/released/behavior RUN=TestReleases/v0.5.0/failover TESTFLAGS=-behavior.tests=TestName
+//
+// With a name that no test has, that command only reports the files that no longer compile.
 package behavior

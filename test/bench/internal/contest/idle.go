@@ -72,7 +72,7 @@ func (cfg Config) hold(ctx context.Context, i idler) (*load.IdleReport, error) {
 		}
 		more += fmt.Sprintf("tls: {certFile: %q, keyFile: %q}\n", file, file)
 	}
-	s := &set{policy: cfg.Policy, address: map[wire.Protocol][]string{}}
+	s := &set{policy: cfg.Policy, linkTimeout: cfg.LinkTimeout, address: map[wire.Protocol][]string{}}
 	defer s.stop()
 	if err := startRouters(ctx, cfg.Bin, dir, 1, more, s); err != nil {
 		return nil, err

@@ -86,3 +86,14 @@ func TestLateAnswerMakesADeferredVoteCount(t *testing.T) {
 		expect(t, "the vote counts after the answer", b.answer(b.r2, true, true), !relinks)
 	}
 }
+
+// The holder keeps asking for as long as it is suspended, so the answers must not pile up.
+func TestRepeatedVoteIsDeferredOnce(t *testing.T) {
+	b := suspendedBench(t)
+	for range 3 {
+		linkUp(b.r2, b.now)
+		b.answer(b.r2, true, true)
+		b.answer(b.r2, true, true)
+	}
+	expect(t, "deferred votes", len(b.ballots[ours].deferred), 1)
+}

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Level says how much runs. Each level includes the lower ones.
+// Level is the extent of a test run. Each level includes the lower ones.
 type Level int
 
 const (

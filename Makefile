@@ -116,6 +116,8 @@ report = $(LEVEL_ENV) $(LESS_GC) $(GOTESTSUM) --format pkgname --format-hide-emp
 LONG_FLAGS = $(call at,long,-p 1 -count=1 -timeout 90m)
 # Go's test cache does not see the files that kubectl and make read for the slow tests of the chart.
 KUBERNETES_FLAGS = $(call at,gate,-count=1) $(call at,long,-parallel 1)
+# internal/shellwords tests its quoting in real shells.
+INSTALL_SHELLS = $(call at,gate long,{ command -v zsh && command -v fish; } >/dev/null || hack/apt-install zsh fish)
 
 .PHONY: test test-packages test-api-server test-interfaces
 test test-packages test-api-server: DEFAULT_LEVEL := short
@@ -124,6 +126,7 @@ ifeq ($(PKG),)
 # kube-tool is built first. Otherwise test-interfaces would start before test-api-server, and would compile the same packages
 # as test-packages at the same time.
 test: $(GOTESTSUM) kube-tool ## Run the tests beside the code, and check the manual and the released interfaces; needs only Go (LEVEL=short PKG= RUN= FIRST= SEEDS=)
+	@$(INSTALL_SHELLS)
 	@rm -rf $(RESULTS)
 	@$(MAKE) --no-print-directory --keep-going --assume-old=kube-tool -j $(call at,long,1,2) test-packages test-api-server test-interfaces; status=$$?; \
 		printf '\nSummary of make test:\n'; \

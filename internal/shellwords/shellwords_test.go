@@ -4,6 +4,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 func TestIsPlainName(t *testing.T) {
@@ -32,7 +34,7 @@ func TestLineKeepsWordsAsText(t *testing.T) {
 	for _, shell := range []string{"sh", "bash", "zsh", "fish"} {
 		t.Run(shell, func(t *testing.T) {
 			if _, err := exec.LookPath(shell); err != nil {
-				t.Skip(err)
+				testrun.Missing(t, err)
 			}
 			out, err := exec.CommandContext(t.Context(), shell, "-c", line).Output()
 			if want := strings.Join(words, "|") + "|"; err != nil || string(out) != want {

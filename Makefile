@@ -104,7 +104,7 @@ dev: ## Run three replicas on this machine, without Kubernetes (ports 8080, 8090
 
 # The slowest packages start first. The operator's come last: in a first run, test-api-server has compiled their imports by then.
 # The tests of growth need the build of make test-growth.
-SLOWEST := $(SIMULATION) ./router/cluster $(CONFORMANCE)/... ./router/...
+SLOWEST := $(SIMULATION) ./router/cluster $(CONFORMANCE)/... ./cmd/wamp-router ./router/...
 TESTED_PACKAGES = $(filter-out $(GROWTH),$(call packages,$(or $(PKG),$(SLOWEST) ./...)))
 # The tests in these directories get an API server, kubectl and Helm.
 NEED_KUBERNETES := ./charts/% ./controllers/envtest ./hack/release
@@ -168,7 +168,9 @@ RACE_SAMPLE := ThreeReplicasActAsOne ReplicaLost Relay LinkReplaced BubbleDeath 
 	ServiceHandsOverBeforeItUnregisters MovingInstanceKeepsItsPlace BusyCallerLeavesAStoppingRouter
 tests_in = $(shell grep -ohE '^func Test[A-Za-z0-9_]*' $(addsuffix /*_test.go,$(1)) | cut -c 6-)
 RACE_UNKNOWN = $(filter-out $(call tests_in,$(RACE_SAMPLED)),$(addprefix Test,$(RACE_SAMPLE)))
-RACE_WHOLE = $(filter-out $(RACE_SAMPLED) $(ORACLE) $(SIMULATION) $(ELECTION) $(TENURE) $(GROWTH) ./router/config/convert ./router/wamp,$(call packages,./router/... ./cmd/wamp-router/... ./cmd/wamp/...))
+# The slowest package starts first, so that it does not run alone at the end.
+RACE_PACKAGES = $(call packages,$(CONFORMANCE)/network ./cmd/wamp-router/... ./cmd/wamp/... ./router/...)
+RACE_WHOLE = $(filter-out $(RACE_SAMPLED) $(ORACLE) $(SIMULATION) $(ELECTION) $(TENURE) $(GROWTH) ./router/config/convert ./router/wamp,$(RACE_PACKAGES))
 
 # With LEVEL=long the sizes and seeds are still those of the gate, since the race detector makes them long.
 .PHONY: test-race

@@ -8,6 +8,7 @@ import sys
 import threading
 import time
 from collections.abc import Awaitable, Callable, Sequence
+from contextlib import AbstractAsyncContextManager, AsyncExitStack
 from typing import Any, Protocol
 
 from ._interrupts import run_resuming
@@ -15,6 +16,7 @@ from ._tasks import cancel, log, wait_any
 from ._threads import lasting_threads
 
 Main = Callable[[], Awaitable[Any]]
+Lifespan = Callable[[], AbstractAsyncContextManager[Any]]
 # Returns the events that are set when the started services begin to stop.
 Stopping = Callable[[], list[asyncio.Event]]
 
@@ -87,13 +89,17 @@ class _Signals:
             raise self._interrupt
 
 
-def run_until_signal(services: Sequence[Startable], stopping: Stopping, main: Main | None) -> None:
+def run_until_signal(
+    services: Sequence[Startable], stopping: Stopping, main: Main | None, lifespan: Lifespan | None
+) -> None:
+    if isinstance(lifespan, AbstractAsyncContextManager):
+        raise TypeError("lifespan is a context manager; pass the function that returns it")
     if not log.hasHandlers():
         logging.basicConfig(format="%(asctime)s %(levelname)s %(message)s")
         log.setLevel(logging.INFO)
     signals = _Signals()
     try:
-        run_resuming(_run(services, stopping, main, signals), signals.on_interrupt)
+        run_resuming(_run(services, stopping, main, lifespan, signals), signals.on_interrupt)
     except Exception:
         signals.raise_own_interrupt()  # the interrupt came first, and has probably caused the error
         raise
@@ -130,10 +136,39 @@ def _name_of(thread: threading.Thread) -> str:
     return thread.name
 
 
-async def _run(services: Sequence[Startable], stopping: Stopping, main: Main | None, signals: _Signals) -> None:
-    stop = signals.stop
+async def _run(
+    services: Sequence[Startable], stopping: Stopping, main: Main | None, lifespan: Lifespan | None, signals: _Signals
+) -> None:
     if threading.current_thread() is threading.main_thread():  # no other thread gets signals
         signals.install()
+    async with AsyncExitStack() as stack:
+        if lifespan is not None:
+            await _unless_stopped(stack.enter_async_context(lifespan()), signals.stop)
+        if not signals.stop.is_set():
+            await _serve(services, stopping, main, signals)
+
+
+async def _unless_stopped(start: Awaitable[Any], stop: asyncio.Event) -> None:
+    """Awaits start, and cancels it at a stop. It stays in this task, to which task groups and variables belong."""
+    task = asyncio.current_task()
+    assert task
+
+    async def cancel_at_stop() -> None:
+        await stop.wait()
+        task.cancel()
+
+    watching = asyncio.create_task(cancel_at_stop())
+    try:
+        await start
+    except asyncio.CancelledError:
+        if not stop.is_set():
+            raise
+    finally:
+        watching.cancel()
+
+
+async def _serve(services: Sequence[Startable], stopping: Stopping, main: Main | None, signals: _Signals) -> None:
+    stop = signals.stop
     program = None
     try:
         for service in services:

@@ -4,6 +4,7 @@ import asyncio
 import functools
 import ssl
 from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine, Mapping, Sequence
+from contextlib import AbstractAsyncContextManager
 from typing import Any, Generic, Literal, TypeVar, cast, overload
 
 from autobahn.asyncio.wamp import ApplicationSession
@@ -533,9 +534,18 @@ class Service:
         run = self._wamp_service.run_for_request()
         await on_loop(run.loop, wait_any(run.ready, run.stopping))
 
-    def run(self, main: Callable[[], Awaitable[Any]] | None = None) -> None:
-        """Runs the service until SIGTERM or Ctrl-C, or until `main` has returned."""
-        run(self, main=main)
+    def run(
+        self,
+        main: Callable[[], Awaitable[Any]] | None = None,
+        *,
+        lifespan: Callable[[], AbstractAsyncContextManager[Any]] | None = None,
+    ) -> None:
+        """Runs the service until SIGTERM or Ctrl-C, or until `main` has returned.
+
+        `lifespan()` is entered before the service connects, and left after its handlers, jobs and `main` have ended.
+        Open a database pool there. A signal cancels a start that is still waiting.
+        """
+        run(self, main=main, lifespan=lifespan)
 
     async def start(self) -> None:
         """Starts the service in the running event loop, also after a stop. It does not wait for a router."""
@@ -553,12 +563,16 @@ class Service:
         await self.stop()
 
 
-def run(*services: Service, main: Callable[[], Awaitable[Any]] | None = None) -> None:
+def run(
+    *services: Service,
+    main: Callable[[], Awaitable[Any]] | None = None,
+    lifespan: Callable[[], AbstractAsyncContextManager[Any]] | None = None,
+) -> None:
     """Runs services until SIGTERM or Ctrl-C, or until `main` has returned. A second signal ends the process at once.
 
     `main` is canceled if it still runs when the services have stopped. If logging is not configured, the log is
-    written to standard error.
+    written to standard error. `lifespan` is as in `Service.run`.
     """
     if main is None or any(service._wamp_service.declared.has_handlers for service in services):
         refuse_import_by_child()
-    run_until_signal(services, lambda: [service._wamp_service.run.stopping for service in services], main)
+    run_until_signal(services, lambda: [service._wamp_service.run.stopping for service in services], main, lifespan)

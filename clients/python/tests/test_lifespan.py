@@ -1,0 +1,104 @@
+"""The context manager around run."""
+
+import asyncio
+import contextlib
+import os
+import signal
+import unittest
+from collections.abc import AsyncIterator
+from contextvars import ContextVar
+from typing import Any
+
+from wamp_service import Service, run
+
+from .router import GOODBYE, INVOCATION, UNREGISTER, UNREGISTERED, YIELD, RouterTest, soon
+from .test_threads import start_python
+
+# The placeholders are the address and a signal.
+SLOW_START = """
+import asyncio, contextlib, signal
+from wamp_service import Service
+
+service = Service("%s")
+service.on_state(print)
+
+@contextlib.asynccontextmanager
+async def lifespan():
+    try:
+        signal.raise_signal(%d)
+        await asyncio.sleep(100)
+        yield
+    finally:
+        await asyncio.sleep(0)
+        print("cleaned up")
+
+service.run(lifespan=lifespan)
+"""
+
+
+class LifespanTest(RouterTest):
+    async def test_lifespan_surrounds_the_connection_the_handlers_and_main(self) -> None:
+        steps: list[str] = []
+        pool: ContextVar[str] = ContextVar("pool")
+
+        @contextlib.asynccontextmanager
+        async def lifespan() -> AsyncIterator[None]:
+            await asyncio.sleep(0)
+            token = pool.set("the pool")
+            steps.append("opened")
+            yield
+            pool.reset(token)  # it fails in another task
+            steps.append("closed")
+
+        @self.service.procedure("com.p")
+        async def handler() -> str:
+            steps.append("called")
+            await self.until(lambda: "unregistered" in steps)
+            return pool.get()
+
+        async def main() -> None:
+            try:
+                await asyncio.Event().wait()
+            finally:
+                steps.append("main ended")
+
+        self.service.on_state(lambda state, _: steps.append(state))
+        running = asyncio.create_task(asyncio.to_thread(self.service.run, main, lifespan=lifespan))
+        await self.until(lambda: steps or running.done())
+        self.assertFalse(running.done(), running)
+        peer = await self.welcome()
+        await peer.accept_registration()
+        await soon(self.service.ready())
+        peer.send(INVOCATION, 1, 1, {})
+        await self.until(lambda: "called" in steps)
+        stopping = asyncio.create_task(self.service.stop())
+        peer.send(UNREGISTERED, (await peer.expect(UNREGISTER))[1])
+        steps.append("unregistered")
+        self.assertEqual((await peer.expect(YIELD))[3], ["the pool"])
+        await peer.expect(GOODBYE)
+        peer.drop()
+        await soon(asyncio.gather(running, stopping))
+        self.assertEqual(
+            steps, ["opened", "connecting", "ready", "called", "unregistered", "stopped", "main ended", "closed"]
+        )
+
+    async def test_failed_start_is_raised_and_starts_no_service(self) -> None:
+        class Database(contextlib.AsyncExitStack):
+            async def __aenter__(self) -> Any:
+                raise OSError("no database")
+
+        states = []
+        self.service.on_state(lambda state, _: states.append(state))
+        with self.assertRaisesRegex(OSError, "no database"):
+            await soon(asyncio.to_thread(run, self.service, lifespan=Database))
+        self.assertEqual(states, [])
+
+    @unittest.skipUnless(os.name == "posix", "needs signals")
+    async def test_signal_ends_a_slow_start(self) -> None:
+        program = await start_python(SLOW_START % (self.address, signal.SIGTERM))
+        self.assertEqual((program.returncode, program.stdout), (0, "cleaned up\n"))
+
+    def test_context_manager_in_place_of_its_function_is_refused(self) -> None:
+        manager: Any = contextlib.AsyncExitStack()
+        with self.assertRaisesRegex(TypeError, "pass the function"):
+            Service(self.address).run(lifespan=manager)

@@ -415,7 +415,8 @@ class Session {
       const refused = this.#isRefusal(message[4], message[6]);
       // Routers before 0.9.0 do not send the detail.
       request.handedBack = refused && message[4] === UNAVAILABLE && (this.moving || message[3].x_handed_back === true);
-      request.reject(new CallError(message[4], message[5], message[6], refused));
+      const args = message[5] ?? []; // with the detail enc_algo, bytes take the place of the array
+      request.reject(new CallError(message[4], Array.isArray(args) ? args : [args], message[6], refused));
     } else {
       request.resolve(message);
     }

@@ -13,6 +13,7 @@ const { fields } = require('./json');
 const { Line } = require('./line');
 const { CALL } = require('./messages');
 const { platform } = require('./node/index');
+const { redact } = require('./passwords');
 const { MAX_BACKOFF, Route } = require('./route');
 const { Session } = require('./session');
 const { renewToken } = require('./tokens');
@@ -211,7 +212,7 @@ class Connection {
    * @param {string} [refusal]
    */
   #fail(address, cause, refusal) {
-    this.failure = `${address}: ${cause}`;
+    this.failure = `${redact(address)}: ${redact(cause)}`; // a browser's error may quote the address
     this.#refusals.delete(address);
     if (refusal) this.#refusals.set(address, refusal);
     if (this.#leaving.isSet) return;
@@ -225,7 +226,7 @@ class Connection {
    * @param {Session} session
    */
   async #keep(session) {
-    this.#settings.logger.info(`connected to ${session.address}`);
+    this.#settings.logger.info(`connected to ${redact(session.address)}`);
     this.#logged.clear();
     this.#refusals.clear();
     if (this.#session?.moving) session.hold.begin();
@@ -259,7 +260,7 @@ class Connection {
     }
     try {
       await session.request(CALL, fields({}, 'wamp.session.prepare_move')).answer;
-      this.failure = `${session.address}: the router is stopping`;
+      this.failure = `${redact(session.address)}: the router is stopping`;
       session.moving = true;
       await session.request(CALL, fields({}, 'wamp.session.move')).answer;
       session.retire();

@@ -13,6 +13,7 @@ const NO_AVAILABLE_CALLEE = 'wamp.error.no_available_callee';
 const INVALID_ARGUMENT = 'wamp.error.invalid_argument';
 const INVALID_PAYLOAD = 'wamp.error.invalid_payload';
 const PAYLOAD_SIZE_EXCEEDED = 'wamp.error.payload_size_exceeded';
+const MAX_CAUSES = 10;
 
 class ApplicationError extends Error {
   /**
@@ -102,15 +103,30 @@ function text(value) {
 }
 
 /**
+ * Returns the chain of errors and texts that have caused an error. Of an AggregateError it follows the first.
+ * @param {unknown} error
+ */
+function causesOf(error) {
+  const chain = [error];
+  while (error instanceof Error && chain.length <= MAX_CAUSES) {
+    error = error.cause ?? (error.name === 'AggregateError' ? /** @type {AggregateError} */ (error).errors?.[0] : undefined);
+    if (chain.includes(error)) break;
+    if (error instanceof Error || typeof error === 'string') chain.push(error);
+  }
+  return chain.slice(1);
+}
+
+/**
  * Describes a thrown value for the log. It leaves out an error's properties, where HTTP libraries keep credentials.
  * @param {unknown} error
  */
 function trace(error) {
-  return (error instanceof Error && error.stack) || text(error);
+  const first = (error instanceof Error && error.stack) || text(error);
+  return [first, ...causesOf(error).map(text)].join('\ncaused by ');
 }
 
 module.exports = {
   CANCELED, FEATURE_NOT_SUPPORTED, INVALID_ARGUMENT, INVALID_PAYLOAD, NO_AVAILABLE_CALLEE, NO_SUCH_PROCEDURE, PAYLOAD_SIZE_EXCEEDED,
   TIMEOUT, UNAVAILABLE,
-  ApplicationError, CallError, NoTokenError, PayloadError, SessionLostError, notConnected, text, trace,
+  ApplicationError, CallError, NoTokenError, PayloadError, SessionLostError, causesOf, notConnected, text, trace,
 };

@@ -4,6 +4,7 @@ const { DEFAULT_LIMIT } = require('./backlog');
 const { checkOptions, checkPositiveInteger, isDuration } = require('./checks');
 const { NoTokenError, text } = require('./errors');
 const { platform } = require('./node/index');
+const { redactInvalid } = require('./passwords');
 const { Losses } = require('./warnings');
 
 /** @import { Logger, ServiceOptions } from '..' */
@@ -60,7 +61,9 @@ function addresses(given, variable) {
   if (found.length === 0) throw new TypeError(`${source} has no address`);
   for (const address of found) {
     if (!/^wss?:\/\/[^/#][^#]*$/.test(address) || !isUrl(address)) {
-      throw new TypeError(`${source}: "${address}" is not a URL such as ws://host:8080/ws or wss://host/ws`);
+      // A comma or space in a password has split its address, so only the whole value shows where the password is.
+      const shown = redactInvalid(typeof value === 'string' && value.includes('@') ? value : String(address));
+      throw new TypeError(`${source}: "${shown}" is not a URL such as ws://host:8080/ws or wss://host/ws`);
     }
   }
   return found;

@@ -13,6 +13,8 @@ const { read } = require('./files');
 const MAX_UNREAD = 1 << 20;
 const READ_PING = 'read';
 const READ_WAIT = 1000;
+// How Node.js reports a server that answers the handshake of TLS in plain text, or hangs up.
+const NO_TLS = /wrong version number|packet length too long|before secure TLS connection/;
 
 /** @implements {Socket} */
 class NodeSocket {
@@ -52,7 +54,7 @@ class NodeSocket {
       this.#frames++;
       if (data.toString() === READ_PING) this.#onCaughtUp();
     });
-    this.#socket.on('error', (error) => listener.onClose(error.message || text(/** @type {any} */ (error).code)));
+    this.#socket.on('error', (error) => listener.onClose(describeFailure(error)));
     this.#socket.on('close', (code, reason) => listener.onClose(`the connection was closed (${`${code} ${reason}`.trim()})`));
   }
 
@@ -104,6 +106,12 @@ class NodeSocket {
     if (reading) this.#socket.resume();
     else this.#socket.pause();
   }
+}
+
+/** @param {NodeJS.ErrnoException} error */
+function describeFailure({ message, code }) {
+  if (NO_TLS.test(message)) return `${message.trim()} (the port may not use TLS)`;
+  return message || text(code);
 }
 
 /**

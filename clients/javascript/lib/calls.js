@@ -3,7 +3,7 @@
 const { checkOptions, checkUri, encodeArguments, isDuration } = require('./checks');
 const {
   CANCELED, CallError, FEATURE_NOT_SUPPORTED, NO_AVAILABLE_CALLEE, NO_SUCH_PROCEDURE, PAYLOAD_SIZE_EXCEEDED, SessionLostError, TIMEOUT,
-  notConnected, text,
+  duringStop, notConnected, text,
 } = require('./errors');
 const { Flag, waitAny } = require('./flag');
 const { CALL } = require('./messages');
@@ -25,6 +25,7 @@ const { REFUSALS } = require('./session');
  * @typedef {object} Caller
  * @property {Connection} connection
  * @property {Deadlines} deadlines
+ * @property {Flag} [stopping]
  * @property {Counter} requests keeps the connection open
  * @property {(uri: string, addressed: boolean) => LocalSession | undefined} localSession an attempt goes to the routers unless this
  * returns one
@@ -195,6 +196,8 @@ class Call {
         }
         if (!ending) await waitAny([this.canceled], Math.min(this.#nextPause(), repeatUntil - performance.now() - MIN_ATTEMPT));
       }
+    } catch (error) {
+      throw caller.stopping?.isSet ? duringStop(error) : error;
     } finally {
       requests.done();
       this.signal?.removeEventListener('abort', onAbort);

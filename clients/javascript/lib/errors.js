@@ -92,6 +92,26 @@ function notConnected(cause, refusal) {
   return new CallError('wamp.error.not_connected', [cause], refusal ? { cause: refusal } : {}, true);
 }
 
+/** The errors of requests that a stop has refused or cut off. @type {WeakSet<any>} */
+const stopErrors = new WeakSet();
+
+/**
+ * Records the error of a request that has failed during or after a stop, unless a callee gave it. It returns the error.
+ * @param {unknown} error
+ */
+function duringStop(error) {
+  if (error instanceof SessionLostError || (error instanceof CallError && error.notExecuted)) stopErrors.add(error);
+  return error;
+}
+
+/**
+ * Reports whether a stop has caused an error.
+ * @param {unknown} error
+ */
+function isFromStop(error) {
+  return [error, ...causesOf(error)].some((each) => stopErrors.has(each));
+}
+
 /**
  * Describes any value in one line, also one that refers to itself.
  * @param {unknown} value
@@ -128,5 +148,5 @@ function trace(error) {
 module.exports = {
   CANCELED, FEATURE_NOT_SUPPORTED, INVALID_ARGUMENT, INVALID_PAYLOAD, NO_AVAILABLE_CALLEE, NO_SUCH_PROCEDURE, PAYLOAD_SIZE_EXCEEDED,
   TIMEOUT, UNAVAILABLE,
-  ApplicationError, CallError, NoTokenError, PayloadError, SessionLostError, causesOf, notConnected, text, trace,
+  ApplicationError, CallError, NoTokenError, PayloadError, SessionLostError, duringStop, isFromStop, notConnected, text, trace,
 };

@@ -1,5 +1,6 @@
 // Runs services as the main program.
 'use strict';
+const { isFromStop, trace } = require('./errors');
 const { Flag, settled, waitAny } = require('./flag');
 const { platform } = require('./node/index');
 
@@ -33,6 +34,23 @@ async function run(services, main) {
     onStopped();
   }
   if (returned.isSet) await program;
+  else program?.catch((error) => reportLateFailure(error, latestRuns.get(services[0])?.logger ?? console, signaled.isSet));
+}
+
+/**
+ * Reports an error of main that run cannot throw, because it has returned. It does not wait for main, which may never end.
+ * @param {any} error
+ * @param {import('..').Logger} logger
+ * @param {boolean} signaled
+ */
+function reportLateFailure(error, logger, signaled) {
+  if (isFromStop(error)) return;
+  if (error?.name === 'AbortError') { // that is how a program ends its main on purpose
+    logger.warn(`main was aborted: ${trace(error)}`);
+    return;
+  }
+  logger.error(`main failed: ${trace(error)}`);
+  if (!signaled) platform.markFailed?.();
 }
 
 module.exports = { latestRuns, run };

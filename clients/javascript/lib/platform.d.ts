@@ -62,6 +62,8 @@ export interface Platform {
   nextTurn(): Promise<void>;
   /** Calls a function at SIGTERM or Ctrl-C. The function that it returns is called when the services have stopped. */
   onSignal(signaled: (signal: string) => void): () => void;
+  /** Sets the exit status to 1, unless the program has chosen one. */
+  markFailed?(): void;
   Result: typeof Result;
   /** Reports whether a thrown value is an error of the library below the package, with a URI and arguments. */
   isLibraryError(error: unknown): boolean;

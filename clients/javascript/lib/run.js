@@ -3,7 +3,7 @@
 const { callEach, callInstance } = require('./addressed');
 const { Connection } = require('./connection');
 const { Deadlines } = require('./deadlines');
-const { notConnected } = require('./errors');
+const { duringStop, notConnected } = require('./errors');
 const { Counter, Flag, settled, waitAny } = require('./flag');
 const { Handlers } = require('./handlers');
 const { Jobs } = require('./jobs');
@@ -197,6 +197,8 @@ class Run {
     try {
       const { connection } = this;
       await sending(publication.topic, { kind: 'PRODUCER', connection }, (trace) => this.#publisher.publish(publication, trace));
+    } catch (error) {
+      throw this.stopping.isSet ? duringStop(error) : error;
     } finally {
       this.requests.done();
     }
@@ -206,7 +208,7 @@ class Run {
   async #refuse() {
     if (!this.running) throw new Error('the Service is not started: use run(main) or start()');
     await waitAny([], STOPPED_PAUSE);
-    throw notConnected('the service has stopped');
+    throw duringStop(notConnected('the service has stopped'));
   }
 
   #reportOffline() {

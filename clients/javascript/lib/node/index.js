@@ -41,6 +41,9 @@ const platform = {
       if (received) setTimeout(() => process.exit(), EXIT_AFTER).unref();
     };
   },
+  markFailed() {
+    process.exitCode ??= 1;
+  },
   Result: autobahn.Result,
   isLibraryError: (error) => error instanceof autobahn.Error,
   createGuest: (host) => new AutobahnGuest(host),

@@ -1,0 +1,56 @@
+// The exit status and the log of scripts whose main fails after the stop.
+'use strict';
+const assert = require('node:assert/strict');
+const { execFile } = require('node:child_process');
+const { test } = require('node:test');
+const { CALL, ERROR, GOODBYE, setUp } = require('./router');
+
+/** Runs a script whose main does some work, and then stops the service and closes something else. */
+function runScript(address, work) {
+  const script = `
+    const { setTimeout: sleep } = require('node:timers/promises');
+    const service = new (require('..').Service)({ address: '${address}', redialAfter: 60_000 });
+    service.run(async () => {
+      try {
+        ${work};
+      } finally {
+        await service.stop();
+        await sleep(1);
+      }
+    });`;
+  return new Promise((resolve) => {
+    execFile(process.execPath, ['-e', script], { cwd: __dirname }, (error, _, log) => resolve({ status: error ? error.code : 0, log }));
+  });
+}
+
+const wrapped = 'service.publish("com.t").catch((cause) => { throw new Error("not sent", { cause }); })';
+const signaled = 'process.kill(process.pid); while (!service.stopping) await sleep(1)';
+
+for (const [name, work, status, logged] of [
+  ['a call that found no router before the stop', 'await service.call("com.p", [], { timeout: 1 })', 1, /ERROR .*not_connected/],
+  ['an error after a signal', `${signaled}; throw new Error("no disk")`, 0, /ERROR .*no disk/],
+  ['an abort', 'await sleep(1, null, { signal: AbortSignal.abort() })', 0, /WARNING .*AbortError/],
+  ['a call that the stop has ended', 'service.stop({ timeout: 0 }); await service.call("com.p")', 0],
+  ['a publication that the stop has ended', `service.stop({ timeout: 0 }); await ${wrapped}`, 0],
+  ['a call after the stop', 'await service.stop(); await service.call("com.p")', 0],
+]) {
+  test(`${name} gives the exit status ${status}`, async (t) => {
+    const { address } = await setUp(t);
+    const outcome = await runScript(address, work);
+    assert.equal(outcome.status, status, outcome.log);
+    if (logged) assert.match(outcome.log, logged);
+    else assert.doesNotMatch(outcome.log, /main/);
+  });
+}
+
+test('the error of a callee fails the script, also during the stop', async (t) => {
+  const { address, welcome } = await setUp(t);
+  const running = runScript(address, 'await service.ready(); service.stop(); await service.call("com.p", [], { timeout: null })');
+  const peer = await welcome();
+  peer.send(ERROR, CALL, (await peer.expect(CALL))[1], {}, 'com.error.disk_full');
+  await peer.expect(GOODBYE);
+  peer.socket.terminate();
+  const { status, log } = await running;
+  assert.equal(status, 1);
+  assert.match(log, /com\.error\.disk_full/);
+});

@@ -3,7 +3,9 @@
 const autobahn = require('autobahn');
 const { INVALID_PAYLOAD, PayloadError, trace } = require('../errors');
 const { fields, programFields } = require('../json');
-const { ERROR, EVENT, GOODBYE, HELLO, INVOCATION, SUBSCRIBED, UNSUBSCRIBE, UNSUBSCRIBED, WELCOME, YIELD } = require('../messages');
+const {
+  ERROR, EVENT, GOODBYE, HELLO, INVOCATION, SUBSCRIBED, UNREGISTER, UNREGISTERED, UNSUBSCRIBE, UNSUBSCRIBED, WELCOME, YIELD,
+} = require('../messages');
 
 /** @import { Guest } from '../platform' */
 /** @import { Session } from '../session' */
@@ -63,6 +65,8 @@ class AutobahnGuest {
       this.#host.leave(rest[0], rest[1]);
     } else if (type === UNSUBSCRIBE && this.#host.subscribers.has(rest[1])) {
       queueMicrotask(() => this.#transport.onmessage([UNSUBSCRIBED, rest[0]]));
+    } else if (type === UNREGISTER && this.#host.callees.has(rest[1])) {
+      queueMicrotask(() => this.#transport.onmessage([UNREGISTERED, rest[0]]));
     } else if (type === ERROR) {
       this.#answer(ERROR, rest[1], rest.slice(2));
     } else if (type === YIELD && !rest[1].progress) {

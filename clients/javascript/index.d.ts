@@ -48,6 +48,8 @@ export interface ServiceOptions {
   keyFile?: string;
   /** The name in the router's certificate, if it is not the address's host (`WAMP_SERVER_NAME`). */
   serverName?: string;
+  /** An HTTP proxy for Node.js, such as `http://user:password@host:3128` (`WAMP_PROXY`). An empty string means none. */
+  proxy?: string;
   /**
    * The milliseconds for which a router may be silent before the Service reconnects (`WAMP_SILENCE_TIMEOUT`, in seconds).
    * The default is 2,000, or 30,000 for a router that announces no heartbeats. In a browser it is 4,000.

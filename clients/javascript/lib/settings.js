@@ -13,7 +13,7 @@ const { Losses } = require('./warnings');
 
 const OPTIONS = [
   'address', 'realm', 'instance', 'authid', 'authmethod', 'ticketFile', 'secretFile', 'caFile', 'certFile', 'keyFile',
-  'serverName', 'silenceTimeout', 'redialAfter', 'spread', 'maxMessageSize', 'maxBacklog', 'logger', 'token', 'freshToken',
+  'serverName', 'silenceTimeout', 'redialAfter', 'spread', 'maxMessageSize', 'maxBacklog', 'logger', 'token', 'freshToken', 'proxy',
 ];
 
 /** @param {string} level */

@@ -35,6 +35,7 @@ const platform = {
     return { method: authmethod, authid, authenticator: () => ({}) };
   },
   dialer(options) {
+    if (options.proxy) throw new TypeError('proxy is not available in a browser, which has its own proxy settings');
     const given = NODE_OPTIONS.find((name) => options[name]);
     if (given) throw new TypeError(`${given} is not available in a browser; to log in, use the option token`);
     return (address, listener) => new BrowserSocket(address, listener);

@@ -4,6 +4,7 @@ const { createSecureContext } = require('node:tls');
 const { WebSocket } = require('ws');
 const { text } = require('../errors');
 const { read } = require('./files');
+const { Tunnel, readProxy } = require('./proxy');
 
 /** @import { Platform, Socket, SocketListener } from '../platform' */
 /** @typedef {{ca?: string, cert?: string, key?: string}} TlsFiles */
@@ -19,6 +20,7 @@ const NO_TLS = /wrong version number|packet length too long|before secure TLS co
 /** @implements {Socket} */
 class NodeSocket {
   #socket;
+  #tunnel;
   /** @type {import('node:net').Socket | undefined} */
   #stream;
   /** Whether a message was sent in this turn of the event loop. Further ones are written together at its end. */
@@ -36,11 +38,15 @@ class NodeSocket {
 
   /**
    * @param {string} address
-   * @param {object} tls
+   * @param {object | undefined} tls
+   * @param {Tunnel | undefined} tunnel
    * @param {SocketListener} listener
    */
-  constructor(address, tls, listener) {
-    this.#socket = new WebSocket(address, ['wamp.2.json'], { ...tls, perMessageDeflate: false, maxPayload: 0 });
+  constructor(address, tls, tunnel, listener) {
+    this.#tunnel = tunnel;
+    /** @type {object | undefined} */
+    const transport = tunnel ? { createConnection: tunnel.open.bind(tunnel) } : tls;
+    this.#socket = new WebSocket(address, ['wamp.2.json'], { ...transport, perMessageDeflate: false, maxPayload: 0 });
     this.#socket.on('upgrade', (response) => {
       this.#stream = response.socket;
     });
@@ -95,6 +101,7 @@ class NodeSocket {
     this.#onCaughtUp();
     this.#flush();
     this.#socket.terminate();
+    this.#tunnel?.cancel();
   }
 
   ping() {
@@ -126,7 +133,11 @@ function dialer(options, env) {
   };
   checkTls(files);
   const servername = options.serverName || env.WAMP_SERVER_NAME || undefined;
-  return (address, listener) => new NodeSocket(address, address.startsWith('wss:') ? { ...readTls(files), servername } : {}, listener);
+  const proxy = options.proxy === undefined ? readProxy('WAMP_PROXY', env.WAMP_PROXY) : readProxy('proxy', options.proxy);
+  return (address, listener) => {
+    const tls = address.startsWith('wss:') ? { ...readTls(files), servername } : undefined;
+    return new NodeSocket(address, tls, proxy && new Tunnel(proxy, tls), listener);
+  };
 }
 
 /** @param {TlsFiles} files */

@@ -29,6 +29,8 @@ export interface ServiceOptions {
   authid?: string;
   /** How to log in (`WAMP_AUTHMETHOD`). The default is `ticket` if there is a ticket or token. */
   authmethod?: 'anonymous' | 'ticket' | 'wampcra' | 'cryptosign' | 'tls';
+  /** Data for the realm's authenticator. The package's own entries, such as `instance`, take precedence. */
+  authextra?: Kwargs;
   /** A file with the ticket or token (`WAMP_TICKET_FILE`). */
   ticketFile?: string;
   /**
@@ -523,7 +525,7 @@ export class Service<out Api = any> {
  */
 export function run(services: Pick<Service, 'start' | 'stop'>[], main?: () => unknown): Promise<void>;
 
-// callAll is no method, because one more would break the fakes of Service, and subclasses that have the name.
+// callAll and identityOf are no methods, because one more would break the fakes of Service, and subclasses that have the name.
 
 /**
  * Calls each worker of a pool at the same time, and resolves with an Outcome for each that is registered now. It rejects with
@@ -535,6 +537,19 @@ export function callAll<T = any>(
   args?: readonly any[],
   options?: CallAllOptions,
 ): Promise<Outcome<T>[]>;
+
+/** Returns the identity of the Service's current session, or undefined while there is none. */
+export function identityOf(service: Service<any>): SessionIdentity | undefined;
+
+/** What the router has given a session at its log-in. */
+export interface SessionIdentity {
+  /** The client's authid. */
+  readonly authid: string;
+  /** The client's role. */
+  readonly authrole: string;
+  /** The authenticator's data for the client. It may be empty. */
+  readonly authextra: Kwargs;
+}
 
 // Without this line, the helper types would be exported too.
 export {};

@@ -7,6 +7,7 @@ const { checkChoice, checkFunction, checkOptions, checkPositiveInteger, checkUri
 const { describe, streams } = require('./describe');
 const { PayloadError, text } = require('./errors');
 const { waitAny } = require('./flag');
+const { WELCOME_DETAILS } = require('./identity');
 const { latestRuns, run } = require('./main');
 const { platform } = require('./node/index');
 const { Publication } = require('./publications');
@@ -113,6 +114,10 @@ class Service {
   /** @returns {api.AutobahnSession | null} */
   get session() {
     return this.#run.current.connection.session?.autobahn ?? null;
+  }
+
+  [WELCOME_DETAILS]() {
+    return this.#run.current.connection.session?.abilities;
   }
 
   get stopping() {

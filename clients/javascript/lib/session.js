@@ -323,7 +323,8 @@ class Session {
 
   #hello() {
     const { instance, login, realm } = this.settings;
-    const authextra = { instance, repeats_calls: true, moves: true, succeeds: this.#predecessor, ...this.#authenticator.authextra };
+    const own = { instance, repeats_calls: true, moves: true, succeeds: this.#predecessor };
+    const authextra = { ...this.settings.authextra, ...own, ...this.#authenticator.authextra };
     this.connected.set();
     this.#write([messages.HELLO, realm, { roles: ROLES, authmethods: [login.method], authid: login.authid, authextra }]);
   }

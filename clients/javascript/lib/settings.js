@@ -3,6 +3,7 @@
 const { DEFAULT_LIMIT } = require('./backlog');
 const { checkOptions, checkPositiveInteger, isDuration } = require('./checks');
 const { NoTokenError, text } = require('./errors');
+const { readAuthExtra } = require('./identity');
 const { platform } = require('./node/index');
 const { redactInvalid } = require('./passwords');
 const { Losses } = require('./warnings');
@@ -12,7 +13,7 @@ const { Losses } = require('./warnings');
 /** @typedef {ReturnType<typeof readSettings>} Settings */
 
 const OPTIONS = [
-  'address', 'realm', 'instance', 'authid', 'authmethod', 'ticketFile', 'secretFile', 'caFile', 'certFile', 'keyFile',
+  'address', 'realm', 'instance', 'authid', 'authmethod', 'authextra', 'ticketFile', 'secretFile', 'caFile', 'certFile', 'keyFile',
   'serverName', 'silenceTimeout', 'redialAfter', 'spread', 'maxMessageSize', 'maxBacklog', 'logger', 'token', 'freshToken', 'proxy',
 ];
 
@@ -33,12 +34,14 @@ function readSettings(options, env) {
   checkPositiveInteger('maxBacklog', options.maxBacklog);
   const defaults = platform.defaults();
   const logger = options.logger ?? defaultLogger;
+  const losses = new Losses(logger);
   return {
     addresses: addresses(options.address, env.WAMP_ADDRESS || defaults.address),
     realm: options.realm || env.WAMP_REALM || 'realm1',
     instance: options.instance || env.INSTANCE || defaults.instance,
     dial: platform.dialer(options, env),
     login: login(options, env),
+    authextra: readAuthExtra(options.authextra, losses),
     /** If it is undefined, the choice depends on what the router announces. */
     silenceTimeout: duration(options.silenceTimeout, 'silenceTimeout', env, 'WAMP_SILENCE_TIMEOUT'),
     redialAfter: duration(options.redialAfter, 'redialAfter', env, 'WAMP_REDIAL_AFTER') ?? defaults.redialAfter,
@@ -46,7 +49,7 @@ function readSettings(options, env) {
     maxMessageSize: options.maxMessageSize ?? 16 << 20,
     maxBacklog: options.maxBacklog ?? DEFAULT_LIMIT,
     logger,
-    losses: new Losses(logger),
+    losses,
   };
 }
 

@@ -5,6 +5,7 @@
 const { Call, DEFAULT_TIMEOUT, FIND_CALLEES } = require('./calls');
 const { CallError } = require('./errors');
 const { byteLength } = require('./node/values');
+const { abortReason, throwIfAborted } = require('./signals');
 
 /** @import { CallAllOptions, Outcome } from '..' */
 /** @import { Caller } from './calls' */
@@ -80,10 +81,10 @@ async function callEach(call, losses, perform) {
   const { signal } = call;
   call.begin();
   const callees = await listed(perform(new Call(FIND_CALLEES, [call.uri], { idempotent: true, signal }, call.timeout, losses)));
-  signal?.throwIfAborted();
+  throwIfAborted(signal);
   const parts = callees.map((callee) => ({ ...callee, part: call.partFor(callee.session, losses) }));
   // One listener cancels all parts, because Node.js warns of a signal with many listeners.
-  const onAbort = () => parts.forEach(({ part }) => part.cancel(signal?.reason));
+  const onAbort = () => parts.forEach(({ part }) => part.cancel(abortReason(signal)));
   signal?.addEventListener('abort', onAbort);
   try {
     return await Promise.all(parts.map(async ({ instance, session, part }) => {

@@ -10,6 +10,7 @@ const { CALL } = require('./messages');
 const { platform } = require('./node/index');
 const { randomHash } = require('./node/values');
 const { REFUSALS } = require('./session');
+const { abortReason, throwIfAborted } = require('./signals');
 
 /** @import { CallOptions } from '..' */
 /** @import { Connection } from './connection' */
@@ -152,8 +153,8 @@ class Call {
    */
   async perform(caller, trace) {
     const { connection, deadlines, requests } = caller;
-    this.signal?.throwIfAborted();
-    const onAbort = () => this.cancel(this.signal?.reason);
+    throwIfAborted(this.signal);
+    const onAbort = () => this.cancel(abortReason(this.signal));
     this.signal?.addEventListener('abort', onAbort);
     this.begin();
     let repeatUntil = this.#deadline;

@@ -1,5 +1,6 @@
 // Decides which results of a handler are streams, and reads them.
 'use strict';
+const { abortReason, throwIfAborted } = require('./signals');
 
 /**
  * Reports whether a handler's result is sent item by item. toJSON and the option returns each state that it is one value.
@@ -78,14 +79,14 @@ async function* readUntilAborted(source, signal) {
   const { next, release } = open(source);
   /** Fails the wait for the next item. Promise.race would keep each item until the abort. @type {(reason: unknown) => void} */
   let interrupt = () => {};
-  signal.addEventListener('abort', () => interrupt(signal.reason));
+  signal.addEventListener('abort', () => interrupt(abortReason(signal)));
   let ended = false;
   try {
     while (!ended) {
       const { done, value } = await new Promise((resolve, reject) => {
         interrupt = reject;
         next().then(resolve, reject);
-        signal.throwIfAborted(); // after next, because an iterator that has not begun may skip its cleanup
+        throwIfAborted(signal); // after next, because an iterator that has not begun may skip its cleanup
       });
       ended = done;
       if (!done) yield value;

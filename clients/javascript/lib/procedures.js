@@ -11,6 +11,7 @@ const { runHooks, sender } = require('./middleware');
 const { platform } = require('./node/index');
 const { byteLength } = require('./node/values');
 const { ArgumentError, validate, validateResult } = require('./schemas');
+const { throwIfAborted } = require('./signals');
 const { handling } = require('./traces');
 const { Throttle } = require('./warnings');
 
@@ -269,7 +270,7 @@ async function stream(session, request, items, { details, signal }, onLoss) {
   const collected = [];
   let size = 0; // of collected in JSON. It is an estimate, because an item can change after it was yielded
   for await (const item of itemsOf(items, signal)) {
-    signal.throwIfAborted();
+    throwIfAborted(signal);
     if (details.receive_progress) {
       session.send(YIELD, request, `,{"progress":true}${toPayload(item, onLoss)}`);
     } else {
@@ -282,7 +283,7 @@ async function stream(session, request, items, { details, signal }, onLoss) {
     while (session.backlog > MAX_BACKLOG && !signal.aborted) await waitAny([], BACKLOG_POLL);
     if ('protectLease' in session) await session.protectLease();
     await platform.nextTurn(); // a generator that never waits must not block renewals of the lease
-    signal.throwIfAborted();
+    throwIfAborted(signal);
   }
   return details.receive_progress ? new platform.Result() : collected;
 }

@@ -6,6 +6,7 @@ const { Backlog } = require('./backlog');
 const { toValue } = require('./calls');
 const { CANCELED, CallError } = require('./errors');
 const { Flag, settled, waitAny } = require('./flag');
+const { throwIfAborted } = require('./signals');
 
 /** @import { Call } from './calls' */
 
@@ -65,7 +66,7 @@ async function* read(call, perform, limit) {
       await waitAny([arrived, ended]);
       continue;
     }
-    call.signal?.throwIfAborted(); // also after the call has ended
+    throwIfAborted(call.signal); // also after the call has ended
     const item = toValue(/** @type {any[]} */ (items.pop().message));
     call.setBehind(items.halfFull);
     yield item;

@@ -7,7 +7,9 @@ const { test } = require('node:test');
 const { runInNewContext } = require('node:vm');
 const { buildSync } = require('esbuild');
 const { WebSocket, WebSocketServer } = require('ws');
-const { AUTHENTICATE, CALL, CHALLENGE, ERROR, HELLO, Peer, RESULT, UNSUBSCRIBE, WELCOME, until } = require('./router');
+const {
+  AUTHENTICATE, CALL, CANCEL, CHALLENGE, ERROR, HELLO, INTERRUPT, INVOCATION, Peer, RESULT, UNSUBSCRIBE, WELCOME, YIELD, until,
+} = require('./router');
 
 const { outputFiles: [bundle] } = buildSync({
   entryPoints: [join(__dirname, '..', 'index.js')], bundle: true, platform: 'browser', globalName: 'exported', write: false,
@@ -22,7 +24,7 @@ class PageWebSocket extends WebSocket {
 }
 
 /** Returns a started service in a page, the page's clock, and a function that logs its next connection in. */
-async function setUp(t, options) {
+async function setUp(t, options, globals = {}, declare = () => {}) {
   const server = new WebSocketServer({ host: '127.0.0.1', port: 0 });
   await once(server, 'listening');
   const connections = on(server, 'connection');
@@ -34,10 +36,12 @@ async function setUp(t, options) {
     Date: clock,
     crypto: { getRandomValues: (bytes) => bytes.fill(1) }, // as on a page without TLS
     location: { protocol: 'http:', host: `127.0.0.1:${server.address().port}` },
+    ...globals,
   });
   let tokens = 0;
   const logger = { info() {}, warn() {}, error() {} };
   const service = new Service({ token: async () => `token-${++tokens}`, redialAfter: 60_000, logger, ...options });
+  declare(service);
   service.start();
   t.after(async () => {
     server.close();
@@ -87,4 +91,50 @@ for (const alive of [true, false]) {
 test('a page refuses settings that name files', async (t) => {
   const { service } = await setUp(t);
   assert.throws(() => new service.constructor({ ticketFile: 'token' }), /ticketFile is not available in a browser/);
+});
+
+test('a page refuses a proxy', async (t) => {
+  const { service } = await setUp(t);
+  assert.throws(() => new service.constructor({ proxy: 'http://proxy.invalid' }), /proxy is not available in a browser/);
+});
+
+/** As in React Native, the signal has neither a reason nor throwIfAborted. */
+class BareAbortController extends AbortController {
+  constructor() {
+    super();
+    Object.defineProperties(this.signal, { reason: { value: undefined }, throwIfAborted: { value: undefined } });
+  }
+}
+
+test('events, streams and signals work with the globals of React Native', async (t) => {
+  const globals = { AbortController: BareAbortController, MessageChannel: undefined, Date };
+  const events = [];
+  const { service, logIn } = await setUp(t, { silenceTimeout: 600_000 }, globals, (created) => {
+    created.subscribe('com.t', ([value]) => events.push(value));
+    created.procedure('com.items', () => new ReadableStream({ start: (items) => items.enqueue('first') }));
+  });
+  const peer = await logIn('token-1');
+  await peer.acceptSubscription(1, [{}, 'news']);
+  await peer.acceptRegistration(1);
+
+  peer.send(INVOCATION, 1, 1, { receive_progress: true });
+  assert.deepEqual((await peer.expect(YIELD))[3], ['first']);
+  peer.send(INTERRUPT, 1, {});
+  assert.equal((await peer.expect(ERROR))[4], 'wamp.error.canceled');
+  assert.deepEqual(events, ['news']);
+
+  const controller = new BareAbortController();
+  const stream = service.stream('com.p', [], { signal: controller.signal });
+  const first = stream.next();
+  peer.send(RESULT, (await peer.expect(CALL))[1], { progress: true }, [1]);
+  assert.equal((await first).value, 1);
+  controller.abort();
+  await assert.rejects(stream.next(), { name: 'AbortError' });
+  await peer.expect(CANCEL);
+  await assert.rejects(service.call('com.p', [], { signal: controller.signal }), { name: 'AbortError' });
+});
+
+test('without crypto, a call asks for its polyfill', async (t) => {
+  const { service } = await setUp(t, {}, { crypto: undefined });
+  await assert.rejects(service.call('com.p'), /crypto.getRandomValues is missing.*polyfill/);
 });

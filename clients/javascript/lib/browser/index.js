@@ -56,8 +56,12 @@ const platform = {
       },
     };
   },
-  // Not a timer, which a hidden tab would delay by a second.
   nextTurn: () => new Promise((resolve) => {
+    if (typeof MessageChannel === 'undefined') { // as in React Native
+      setTimeout(resolve, 0);
+      return;
+    }
+    // Not a timer, which a hidden tab would delay by a second.
     const { port1, port2 } = /** @type {any} */ (new MessageChannel());
     port1.onmessage = () => {
       port1.close();

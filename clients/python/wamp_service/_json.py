@@ -38,6 +38,9 @@ INVOCATION = 68
 INTERRUPT = 69
 YIELD = 70
 
+# UTF-8 has no form for half a surrogate pair. This error handler writes it as an escape of JSON.
+_ESCAPE = "backslashreplace"
+
 # A Message is the list of its fields, beginning with its type.
 Message = list[Any]
 
@@ -93,9 +96,14 @@ def fields(*values: Any) -> bytes:
             text = _encoder.encode(values)
         except TypeError:  # the encoder converts values, but no keys
             text = _encoder.encode(_converted(values, _to_json))
-        return b"," + text[1:-1].encode()
+        return b"," + text[1:-1].encode("utf-8", _ESCAPE)
     except Exception as error:
         raise PayloadError(INVALID_PAYLOAD, f"not valid JSON: {error}") from None
+
+
+def dumps(value: Any) -> bytes:
+    """Returns one value as JSON. It raises PayloadError."""
+    return fields(value)[1:]
 
 
 def estimate_size(value: Any) -> int:
@@ -105,7 +113,7 @@ def estimate_size(value: Any) -> int:
             text = _size_encoder.encode(value)
         except TypeError:  # the encoder converts values, but no keys
             text = _size_encoder.encode(_converted(value, _to_size))
-        return len(text.encode()) + 1
+        return len(text.encode("utf-8", _ESCAPE)) + 1
     except Exception:  # the list is encoded later, which reports the error
         return 1
 
@@ -129,8 +137,19 @@ def encode(kind: int, request: int, rest: bytes, max_size: int) -> bytes:
 
 
 def decode(data: bytes) -> Message:
-    message: Message = json.loads(data.decode())
+    try:
+        message: Message = json.loads(data.decode())
+    except ValueError:
+        message = json.loads(data.decode(), parse_int=_integer_or_digits)
     return _with_bytes(message) if b'"\\u0000' in data else message
+
+
+def _integer_or_digits(digits: str) -> int | str:
+    """Keeps an integer as text if it has more digits than Python converts."""
+    try:
+        return int(digits)
+    except ValueError:
+        return digits
 
 
 def _with_bytes(value: Any) -> Any:

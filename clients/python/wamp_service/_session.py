@@ -16,11 +16,21 @@ from autobahn.wamp.role import DEFAULT_CLIENT_ROLES
 from autobahn.wamp.types import ComponentConfig
 
 from . import _json
-from ._errors import AUTHENTICATION_FAILED, TIMEOUT, UNAVAILABLE, CallError, PayloadError, SessionLostError
+from ._autobahn import deliverable, describe_keywords
+from ._errors import (
+    AUTHENTICATION_FAILED,
+    INVALID_ARGUMENT,
+    TIMEOUT,
+    UNAVAILABLE,
+    CallError,
+    PayloadError,
+    SessionLostError,
+)
 from ._hold import Hold
 from ._json import Message
 from ._login import TokenFunction, fetch_token
 from ._settings import Settings
+from ._tasks import log
 from ._transport import Protocol
 
 REFUSALS = ("wamp.error.no_such_procedure", "wamp.error.no_available_callee", UNAVAILABLE)
@@ -169,7 +179,18 @@ class Session(ApplicationSession):
             self.end(_cause(msg))  # Autobahn expects ABORT only before WELCOME
         elif not self.ended.is_set():
             with contextlib.suppress(Disconnected):
-                super().onMessage(msg)
+                self._pass_to_autobahn(msg)
+
+    def _pass_to_autobahn(self, msg: Any) -> None:
+        try:
+            super().onMessage(deliverable(msg))
+        except TypeError as error:  # a keyword argument has the name of a parameter on the way to the handler
+            if not getattr(msg, "kwargs", None):
+                raise
+            text = describe_keywords(error)
+            log.error("dropped a message for a handler of Service.session: %s", text)
+            if isinstance(msg, message.Invocation):
+                self.send(_json.ERROR, msg.request, _json.fields({}, INVALID_ARGUMENT, [text]))
 
     def retire(self) -> None:
         """Marks the session as moved. It gets only the answers to its open calls from now on."""

@@ -8,9 +8,9 @@ from collections.abc import Callable
 from typing import Any
 
 from autobahn.asyncio.websocket import WampWebSocketClientFactory, WampWebSocketClientProtocol
-from autobahn.wamp.serializer import JsonSerializer
 from autobahn.websocket.xormasker import create_xor_masker
 
+from ._autobahn import TolerantSerializer
 from ._settings import Settings
 from ._tasks import log, wait_any
 
@@ -165,7 +165,7 @@ def _xor_table(key: int) -> bytes:
 async def dial(address: str, settings: Settings, session: Any) -> Protocol:
     """Connects to a router. The WebSocket handshake follows, and then Autobahn opens the session."""
     loop = asyncio.get_running_loop()
-    factory = WampWebSocketClientFactory(lambda: session, url=address, serializers=[JsonSerializer()], loop=loop)
+    factory = WampWebSocketClientFactory(lambda: session, url=address, serializers=[TolerantSerializer()], loop=loop)
     factory.protocol = Protocol
     # The caller has a timeout. Decoding a message checks its UTF-8, much faster than Autobahn does.
     factory.setProtocolOptions(openHandshakeTimeout=0, utf8validateIncoming=False)

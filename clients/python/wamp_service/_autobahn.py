@@ -1,0 +1,58 @@
+"""Guards against values for which Autobahn would end the session.
+
+Autobahn reads the messages of the log-in, and those for what a program does through Service.session.
+"""
+
+from typing import Any
+
+from autobahn.wamp import message
+from autobahn.wamp.exception import ApplicationError
+from autobahn.wamp.serializer import JsonObjectSerializer, JsonSerializer, Serializer
+from autobahn.wamp.types import CallResult
+
+from . import _json
+from ._errors import INVALID_PAYLOAD
+
+# Autobahn passes these to CallResult beside the keyword arguments of a result.
+_RESULT_DETAILS = dict.fromkeys(["callee", "callee_authid", "callee_authrole", "forward_for"])
+
+
+class _Codec(JsonObjectSerializer):
+    def serialize(self, obj: Any) -> Any:
+        try:
+            return super().serialize(obj)
+        except UnicodeEncodeError:
+            return _json.dumps(obj)
+
+    def unserialize(self, payload: bytes) -> Any:
+        try:
+            return super().unserialize(payload)
+        except ValueError:
+            return [_json.decode(payload)]
+
+
+class TolerantSerializer(JsonSerializer):
+    """Autobahn's JSON, with the package's own for the values that Autobahn refuses."""
+
+    def __init__(self) -> None:
+        Serializer.__init__(self, _Codec())
+
+
+def describe_keywords(error: Exception) -> str:
+    return f"Autobahn cannot pass on these keyword arguments: {error!r}"
+
+
+def deliverable(msg: Any) -> Any:
+    """Returns the message, or an ERROR for the answer to a call with a keyword that Autobahn reserves.
+
+    The check comes first, because Autobahn forgets the call before it fails.
+    """
+    try:
+        if isinstance(msg, message.Result) and msg.kwargs and not msg.progress:
+            CallResult(**_RESULT_DETAILS, **msg.kwargs)
+        elif isinstance(msg, message.Error) and msg.kwargs and msg.request_type == _json.CALL:
+            ApplicationError(msg.error, **msg.kwargs)
+    except (TypeError, AssertionError) as error:
+        uri = msg.error if isinstance(msg, message.Error) else INVALID_PAYLOAD
+        return message.Error(_json.CALL, msg.request, uri, [describe_keywords(error)])
+    return msg

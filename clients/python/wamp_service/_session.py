@@ -155,7 +155,7 @@ class Session(ApplicationSession):
         return self._authenticator.on_welcome(self, welcome.authextra) if self._authenticator else None
 
     def onJoin(self, details: Any) -> None:
-        self.protocol.on_send = self._share
+        self.protocol.intercept_sent = self._intercept_sent
         self.joined.set()
 
     def onLeave(self, details: Any) -> None:
@@ -256,9 +256,13 @@ class Session(ApplicationSession):
             self.send(_json.CANCEL, request.id, b",{}")
             self.set_behind(request, False)
 
-    def _share(self) -> None:
+    def _intercept_sent(self, msg: Any) -> bool:
         self.shared = True
         self._regulate()
+        if isinstance(msg, message.Unsubscribe) and msg.subscription in self.subscribers:  # the package still needs it
+            self.onMessage(message.Unsubscribed(msg.request))
+            return True
+        return False
 
     def set_behind(self, request: Request, behind: bool) -> None:
         """Records whether the reader of a stream is far behind."""

@@ -43,7 +43,8 @@ class Protocol(WampWebSocketClientProtocol):
         self.writable.set()
         # Gets each message first, and reports whether Autobahn is to be spared it.
         self.intercept: Callable[[bytes], bool] = lambda _: False
-        self.on_send: Callable[[], None] = lambda: None  # called for each message that Autobahn sends
+        # Gets each message that Autobahn sends, and reports whether the router is to be spared it.
+        self.intercept_sent: Callable[[Any], bool] = lambda _: False
         # Checks since the last byte. Unlike a clock, they stop while the event loop is blocked.
         self._quiet = 0
         self._reading = True
@@ -70,8 +71,8 @@ class Protocol(WampWebSocketClientProtocol):
             super().onMessage(payload, binary)
 
     def send(self, msg: Any) -> None:
-        self.on_send()
-        super().send(msg)
+        if not self.intercept_sent(msg):
+            super().send(msg)
 
     def sendMessage(self, payload: bytes, isBinary: bool = False) -> None:
         if _NATIVE_MASKER or len(payload) < _LARGE or isBinary or self.state != self.STATE_OPEN:

@@ -1,16 +1,15 @@
 """Log-in methods. Autobahn computes the signatures."""
 
-import asyncio
-import concurrent.futures
 import importlib
 import inspect
-import threading
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from autobahn.wamp import auth
+
+from ._tasks import in_daemon_thread
 
 TokenFunction = Callable[[], str | Awaitable[str]]
 
@@ -70,27 +69,10 @@ class Login:
 
 async def fetch_token(function: TokenFunction) -> str:
     """Calls a coroutine function on the event loop, and any other in a thread, since it may wait for an issuer."""
-    token: object = function() if inspect.iscoroutinefunction(function) else await _in_daemon_thread(function)
+    is_async = inspect.iscoroutinefunction(function)
+    token: object = function() if is_async else await in_daemon_thread(function, "wamp-token")
     if inspect.isawaitable(token):
         token = await token
     if not isinstance(token, str):
         raise TypeError(f"the token function has returned a value of type {type(token).__name__}")
     return token
-
-
-async def _in_daemon_thread(function: Callable[[], object]) -> object:
-    """Unlike with asyncio.to_thread, a function that hangs does not keep the program from exiting."""
-    result: concurrent.futures.Future[object] = concurrent.futures.Future()
-
-    def run() -> None:
-        if not result.set_running_or_notify_cancel():
-            return
-        try:
-            result.set_result(function())
-        except StopIteration as error:  # a future of asyncio cannot carry it
-            result.set_exception(RuntimeError(f"function raised {error!r}"))
-        except Exception as error:
-            result.set_exception(error)
-
-    threading.Thread(target=run, name="wamp-token", daemon=True).start()
-    return await asyncio.wrap_future(result)

@@ -3,7 +3,8 @@
 import asyncio
 import concurrent.futures
 import logging
-from collections.abc import Coroutine
+import threading
+from collections.abc import Callable, Coroutine
 from typing import Any, TypeVar
 
 Result = TypeVar("Result")
@@ -42,6 +43,24 @@ async def on_loop(loop: asyncio.AbstractEventLoop | None, coroutine: Coroutine[A
     if not loop or loop is asyncio.get_running_loop() or loop.is_closed():
         return await coroutine
     return await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(coroutine, loop))
+
+
+async def in_daemon_thread(function: Callable[[], Result], name: str) -> Result:
+    """Unlike with asyncio.to_thread, a function that hangs does not keep the program from exiting."""
+    result: concurrent.futures.Future[Result] = concurrent.futures.Future()
+
+    def run() -> None:
+        if not result.set_running_or_notify_cancel():
+            return
+        try:
+            result.set_result(function())
+        except StopIteration as error:  # a future of asyncio cannot carry it
+            result.set_exception(RuntimeError(f"function raised {error!r}"))
+        except Exception as error:
+            result.set_exception(error)
+
+    threading.Thread(target=run, name=name, daemon=True).start()
+    return await asyncio.wrap_future(result)
 
 
 def block_on(loop: asyncio.AbstractEventLoop, coroutine: Coroutine[Any, Any, Result]) -> Result:

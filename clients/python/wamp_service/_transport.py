@@ -12,6 +12,7 @@ from autobahn.websocket.xormasker import create_xor_masker
 
 from ._autobahn import TolerantSerializer
 from ._settings import Settings
+from ._sockets import connect
 from ._tasks import log, wait_any
 
 # The silence timeout is divided into this many checks.
@@ -31,6 +32,8 @@ _WHOLE_TEXT = 0x81
 _MASKED = 0x80
 _LENGTH_IN_2_BYTES = 126
 _LENGTH_IN_8_BYTES = 127
+# What the versions of OpenSSL report for an answer in plain text.
+_NOT_TLS = ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE")
 
 
 class Protocol(WampWebSocketClientProtocol):
@@ -170,12 +173,15 @@ async def dial(address: str, settings: Settings, session: Any) -> Protocol:
     factory.protocol = Protocol
     # The caller has a timeout. Decoding a message checks its UTF-8, much faster than Autobahn does.
     factory.setProtocolOptions(openHandshakeTimeout=0, utf8validateIncoming=False)
+    tls = settings.tls() if factory.isSecure else None
+    name = (settings.server_name or factory.host) if tls else None
+    sock = await connect(factory.host, factory.port)
     protocol: Protocol
-    _, protocol = await loop.create_connection(
-        factory,
-        factory.host,
-        factory.port,
-        ssl=settings.tls() if factory.isSecure else None,
-        server_hostname=settings.server_name if factory.isSecure else None,
-    )
+    try:
+        _, protocol = await loop.create_connection(factory, sock=sock, ssl=tls, server_hostname=name)
+    except OSError as error:
+        if tls and (isinstance(error, ConnectionResetError) or getattr(error, "reason", None) in _NOT_TLS):
+            cause = str(error) or type(error).__name__
+            raise ConnectionError(f"{cause}; if the port does not serve TLS, use ws://") from error
+        raise
     return protocol

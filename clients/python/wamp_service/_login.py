@@ -2,6 +2,7 @@
 
 import importlib
 import inspect
+import re
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from pathlib import Path
@@ -21,6 +22,11 @@ _WITH_SECRET = {
     "scram": ("password", ["argon2", "passlib"]),
     "wamp-scram": ("password", ["argon2", "passlib"]),
     "cryptosign": ("privkey", ["nacl"]),
+}
+# A JWT or a key behind a byte order mark. In any other secret the mark may count, as routers may have the same file.
+_MARKED = {
+    "ticket": re.compile(rb"\xef\xbb\xbf\s*(eyJ[\w-]*\.[\w-]+\.[\w-]+)\s*"),
+    "cryptosign": re.compile(rb"\xef\xbb\xbf\s*(\w+)\s*"),
 }
 
 
@@ -53,7 +59,9 @@ class Login:
         """Returns the ticket or secret, or None. It reads the file each time, because tokens are rotated."""
         if self.method in _WITHOUT_SECRET or not self.secret_file:
             return None
-        return Path(self.secret_file).read_text().strip()
+        file = Path(self.secret_file)
+        marked = _MARKED[self.method].fullmatch(file.read_bytes()) if self.method in _MARKED else None
+        return marked[1].decode() if marked else file.read_text().strip()
 
     async def token_for_renewal(self) -> str | None:
         function = self.fresh_token or self.token

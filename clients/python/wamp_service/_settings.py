@@ -2,6 +2,7 @@
 
 import math
 import os
+import re
 import socket
 import ssl
 from collections.abc import Callable, Sequence
@@ -40,8 +41,21 @@ def addresses(given: str | Sequence[str] | None) -> list[str]:
         raise ValueError(f"{source} has no address")
     for address in found:
         if not _is_websocket_url(address):
-            raise ValueError(f"{source}: {address!r} is not a URL such as ws://host:8080/ws or wss://host/ws")
-    return found
+            whole = ",".join(map(str, found))  # a comma in a password has split its address
+            shown = _hide_password(whole) if "@" in whole else address
+            raise ValueError(f"{source}: {shown!r} is not a URL such as ws://host:8080/ws or wss://host/ws")
+    return [_printable(address) for address in found]
+
+
+def _printable(address: str) -> str:
+    """Returns a valid address with its password hidden. It still connects, since Autobahn sends no password."""
+    authority = urlsplit(address).netloc
+    return address.replace(authority, _hide_password(authority), 1)
+
+
+def _hide_password(text: str) -> str:
+    """Replaces all between the colon after a user's name and the last @."""
+    return re.sub(r"^(\w+://[^:]*|(?!\w+://)[^:]*):.*@", r"\1:xxxxx@", text, flags=re.DOTALL)
 
 
 def _is_websocket_url(address: str) -> bool:

@@ -1,0 +1,47 @@
+"""Secrets in addresses and files."""
+
+import importlib.util
+import tempfile
+import unittest
+from pathlib import Path
+
+from wamp_service import Service
+from wamp_service._login import Login
+
+from .router import ABORT, HELLO, RouterTest, soon
+
+
+class PasswordTest(RouterTest):
+    async def test_log_hides_the_password_of_an_address(self) -> None:
+        address = self.address.replace("//", "//ann:ses@me@") + "/ws?instance=a:b@c"
+        self.service = Service(address, redial_after=60)
+        await self.service.start()
+        self.peer = await soon(self.factory.peers.get())
+        await self.peer.expect(HELLO)
+        self.peer.send(ABORT, {}, "com.refused")
+        await self.until(lambda: self.log)
+        self.assertEqual(self.log[0], f"not connected: {address.replace('ses@me', 'xxxxx')}: com.refused")
+
+    def test_error_hides_the_password_of_an_invalid_address(self) -> None:
+        for start in "htp://ann:sesame", "ann:sesame", *(f"ws://ann:sesame{mark}sesame" for mark in "#/, "):
+            with self.subTest(start), self.assertRaisesRegex(ValueError, r"'(\w+://)?ann:xxxxx@host' is not"):
+                Service(f"{start}@host")
+
+
+class ByteOrderMarkTest(unittest.TestCase):
+    def read_marked(self, method: str, secret: str) -> str | None:
+        with tempfile.TemporaryDirectory() as folder:
+            file = Path(folder, "secret")
+            file.write_text(f"{secret}\r\n", encoding="utf-8-sig")
+            return Login(method, "ann", str(file)).secret()
+
+    def test_mark_is_no_part_of_a_token(self) -> None:
+        self.assertEqual(self.read_marked("ticket", "eyJh.eyJz.a-_"), "eyJh.eyJz.a-_")
+
+    @unittest.skipUnless(importlib.util.find_spec("nacl"), "needs PyNaCl")
+    def test_mark_is_no_part_of_a_key(self) -> None:
+        self.assertEqual(self.read_marked("cryptosign", "ab" * 32), "ab" * 32)
+
+    def test_mark_stays_in_a_password(self) -> None:
+        for method in "ticket", "wampcra":
+            self.assertEqual(self.read_marked(method, "sesame"), "\ufeffsesame")

@@ -211,6 +211,8 @@ class Connection:
                 refusal = session.refusal
             except asyncio.TimeoutError:
                 failure = f"no answer from {address}"
+                if self._settings.proxy:
+                    failure += f" through {self._settings.proxy}"
                 longer = min(1.5 * self._connect_timeout, _MAX_CONNECT_TIMEOUT)  # so that a slow line connects too
                 self._connect_timeout = max(self._connect_timeout, longer)
             except Exception as error:

@@ -99,6 +99,7 @@ class Service:
         key_file: The key of that certificate (`WAMP_KEY_FILE`).
         tls: Replaces `ca_file`, `cert_file` and `key_file`.
         server_name: The name in the router's certificate, if it is not the address's host (`WAMP_SERVER_NAME`).
+        proxy: An HTTP proxy, as `http://user:password@host:3128` (`WAMP_PROXY`), or `""` for none.
         silence_timeout: How long a router may be silent before the Service reconnects (`WAMP_SILENCE_TIMEOUT`). The
             default is 2, or 30 for a router that announces no heartbeats.
         redial_after: How long to wait for a connection before the next attempt (`WAMP_REDIAL_AFTER`). The default is
@@ -131,6 +132,7 @@ class Service:
         key_file: str | None = None,
         tls: ssl.SSLContext | None = None,
         server_name: str | None = None,
+        proxy: str | None = None,
         silence_timeout: float | None = None,
         redial_after: float | None = None,
         spread: bool = True,
@@ -153,6 +155,7 @@ class Service:
             redial_after=_settings.seconds(redial_after, "redial_after", "WAMP_REDIAL_AFTER") or 0.5,
             spread=spread,
             max_message_size=_settings.positive_integer(max_message_size, "max_message_size"),
+            proxy=_settings.proxy(proxy),
         )
         if _settings.has_tls_files(ca_file, cert_file, key_file):  # loading the system's authorities is slow
             settings.tls()  # reports bad files now

@@ -11,6 +11,7 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 from ._login import Login, TokenFunction
+from ._proxy import Proxy
 
 
 @dataclass(frozen=True)
@@ -25,6 +26,7 @@ class Settings:
     redial_after: float
     spread: bool
     max_message_size: int
+    proxy: Proxy | None
 
 
 def variable(name: str) -> str | None:
@@ -64,6 +66,15 @@ def _is_websocket_url(address: str) -> bool:
         return url.scheme in ("ws", "wss") and bool(url.hostname) and url.port != 0 and not url.fragment
     except ValueError:
         return False
+
+
+def proxy(given: str | None) -> Proxy | None:
+    address = variable("WAMP_PROXY") if given is None else given
+    try:
+        return Proxy(address) if address else None
+    except ValueError:
+        source = "WAMP_PROXY" if given is None else "proxy"
+        raise ValueError(f"{source} is not a URL such as http://host:3128") from None
 
 
 def instance(given: str | None) -> str:

@@ -175,7 +175,8 @@ async def dial(address: str, settings: Settings, session: Any) -> Protocol:
     factory.setProtocolOptions(openHandshakeTimeout=0, utf8validateIncoming=False)
     tls = settings.tls() if factory.isSecure else None
     name = (settings.server_name or factory.host) if tls else None
-    sock = await connect(factory.host, factory.port)
+    open_socket = settings.proxy.connect if settings.proxy else connect
+    sock = await open_socket(factory.host, factory.port)
     protocol: Protocol
     try:
         _, protocol = await loop.create_connection(factory, sock=sock, ssl=tls, server_hostname=name)

@@ -89,6 +89,7 @@ class Service:
         authid: The principal to log in as (`WAMP_AUTHID`).
         authmethod: `anonymous`, `ticket`, `wampcra`, `cryptosign`, `scram` or `tls` (`WAMP_AUTHMETHOD`). The default is
             `ticket` if there is a ticket or token, and otherwise `anonymous`.
+        authextra: Data for the authenticator. The package's own entries, such as `instance`, take precedence.
         ticket_file: A file with the ticket or token (`WAMP_TICKET_FILE`).
         secret_file: A file with the secret for `authmethod` (`WAMP_SECRET_FILE`).
         token: A function that returns the ticket or token for each log-in and renewal. It may be async.
@@ -123,6 +124,7 @@ class Service:
         instance: str | None = None,
         authid: str | None = None,
         authmethod: str | None = None,
+        authextra: Mapping[str, Any] | None = None,
         ticket_file: str | None = None,
         secret_file: str | None = None,
         token: TokenFunction | None = None,
@@ -156,6 +158,7 @@ class Service:
             spread=spread,
             max_message_size=_settings.positive_integer(max_message_size, "max_message_size"),
             proxy=_settings.proxy(proxy),
+            authextra=_settings.authextra(authextra),
         )
         if _settings.has_tls_files(ca_file, cert_file, key_file):  # loading the system's authorities is slow
             settings.tls()  # reports bad files now
@@ -514,7 +517,10 @@ class Service:
 
     @property
     def session(self) -> ApplicationSession | None:
-        """Autobahn's session, or None while there is none. What you register with it ends with it."""
+        """Autobahn's session, or None while there is none. What you register with it ends with it.
+
+        Its `authid`, `authrole` and `authextra` are what the log-in has given.
+        """
         return self._wamp_service.run.connection.session
 
     @_Computed

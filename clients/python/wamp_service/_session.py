@@ -123,7 +123,7 @@ class Session(ApplicationSession):
         self.protocol = self.transport
         self.protocol.intercept = self._intercept
         self.connected.set()
-        extra = {"instance": self._settings.instance, "repeats_calls": True, "moves": True}
+        extra = {**self._settings.authextra, "instance": self._settings.instance, "repeats_calls": True, "moves": True}
         if self._succeeds:
             extra["succeeds"] = self._succeeds
         if self._authenticator:

@@ -5,13 +5,20 @@ import os
 import re
 import socket
 import ssl
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 from urllib.parse import urlsplit
 
+from . import _json
+from ._errors import PayloadError
 from ._login import Login, TokenFunction
 from ._proxy import Proxy
+from ._tasks import log
+
+# The entries of authextra by which routers learn who the package is and what it can do.
+_OWN_EXTRA = ("instance", "repeats_calls", "moves", "succeeds")
 
 
 @dataclass(frozen=True)
@@ -27,6 +34,7 @@ class Settings:
     spread: bool
     max_message_size: int
     proxy: Proxy | None
+    authextra: dict[str, Any]
 
 
 def variable(name: str) -> str | None:
@@ -75,6 +83,22 @@ def proxy(given: str | None) -> Proxy | None:
     except ValueError:
         source = "WAMP_PROXY" if given is None else "proxy"
         raise ValueError(f"{source} is not a URL such as http://host:3128") from None
+
+
+def authextra(given: Mapping[str, Any] | None) -> dict[str, Any]:
+    """Returns a copy with the types of JSON, and without the package's own entries."""
+    if given is None:
+        return {}
+    if not isinstance(given, Mapping):
+        raise ValueError(f"authextra: a value of type {type(given).__name__} is not a mapping")
+    try:
+        extra: dict[str, Any] = _json.decode(_json.dumps([dict(given)]))[0]
+    except PayloadError as error:
+        raise ValueError(f"authextra: {error}") from None
+    reserved = [key for key in extra if key in _OWN_EXTRA]
+    if reserved:
+        log.warning("ignoring entries of authextra that the package sets itself: %s", ", ".join(reserved))
+    return {key: value for key, value in extra.items() if key not in reserved}
 
 
 def instance(given: str | None) -> str:

@@ -12,6 +12,7 @@ from contextlib import AbstractAsyncContextManager, AsyncExitStack
 from typing import Any, Protocol
 
 from ._interrupts import run_resuming
+from ._program import Program
 from ._tasks import cancel, log, wait_any
 from ._threads import lasting_threads
 
@@ -39,7 +40,7 @@ class _Signals:
 
     def __init__(self) -> None:
         self.stop = asyncio.Event()
-        self._received = False
+        self.received = False
         # What the signals do while the program has no handler of its own. None of these raises KeyboardInterrupt.
         self._own_handlers: list[Any] = []
         self._interrupt: KeyboardInterrupt | None = None  # the first one that has ended a task
@@ -52,7 +53,7 @@ class _Signals:
         numbers = (signal.SIGINT, signal.SIGTERM)
 
         def on_signal(received: int, *_: object) -> None:
-            self._received = True
+            self.received = True
             for number in numbers:
                 signal.signal(number, signal.SIG_DFL)
             loop.call_soon_threadsafe(log.info, "stopping: received %s", signal.Signals(received).name)
@@ -84,7 +85,7 @@ class _Signals:
 
     def raise_own_interrupt(self) -> None:
         """Raises a KeyboardInterrupt that no signal explains. The program has raised it in order to end."""
-        if self._interrupt and not self._received:
+        if self._interrupt and not self.received:
             self._overdue = True
             raise self._interrupt
 
@@ -174,7 +175,7 @@ async def _serve(services: Sequence[Startable], stopping: Stopping, main: Main |
         for service in services:
             await service.start()
         if main:
-            program = asyncio.ensure_future(main())
+            program = asyncio.create_task(Program(lambda: signals.received).run(main()))
             program.add_done_callback(lambda _: stop.set())
         await wait_any(stop, *stopping())
         if program and program.done():

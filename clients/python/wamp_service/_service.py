@@ -22,6 +22,7 @@ from ._login import TokenFunction
 from ._main import refuse_import_by_child, run_until_signal
 from ._middleware import Hook, check_hook
 from ._procedures import Invocation, ProcedureDeclaration
+from ._program import note_stop
 from ._publications import Publication
 from ._readers import Events
 from ._run import Declarations
@@ -562,6 +563,7 @@ class Service:
 
     async def stop(self) -> None:
         """Finishes the jobs, releases the lease, unregisters, finishes the open calls and disconnects."""
+        note_stop(self._wamp_service.run.stopping.is_set())
         await on_loop(self._wamp_service.run.loop, self._wamp_service.run.stop())
 
     async def __aenter__(self) -> "Service":

@@ -1,0 +1,55 @@
+"""Keeps the error of a main function whose cleanup is canceled.
+
+If main stops its service in a finally block and then awaits something else, run cancels it. Its error survives only as
+the context of the cancellation. So does an error that main has caught before a pause, and that one is no failure.
+"""
+
+import asyncio
+import sys
+from collections.abc import Awaitable, Callable
+from contextvars import ContextVar
+from typing import Any
+
+from ._errors import NOT_CONNECTED, CallError
+from ._tasks import log
+
+_current: ContextVar["Program | None"] = ContextVar("wamp_service_main", default=None)
+
+
+class Program:
+    """One run of a main function."""
+
+    def __init__(self, signaled: Callable[[], bool]) -> None:
+        self.failure: BaseException | None = None  # the latest error during which main has called stop
+        self._signaled = signaled
+
+    async def run(self, main: Awaitable[Any]) -> None:
+        _current.set(self)
+        outer = sys.exc_info()[1]  # the event loop itself may run in an except block
+        try:
+            await main
+        except asyncio.CancelledError as canceled:
+            error = canceled.__context__
+            if error is outer or not isinstance(error, Exception | SystemExit):
+                raise
+            if error is not self.failure:
+                if not self._signaled() and not _is_not_connected(error):
+                    log.warning("main was canceled while it handled %s: %s", type(error).__name__, error)
+                raise
+        else:
+            return
+        if not self._signaled():
+            raise error
+        log.error("main failed", exc_info=error)
+
+
+def note_stop(already_stopping: bool) -> None:
+    """Records the error during which main stops a service, unless an earlier stop has caused it."""
+    program = _current.get()
+    error = sys.exc_info()[1]
+    if program and error and not (already_stopping and _is_not_connected(error)):
+        program.failure = error
+
+
+def _is_not_connected(error: BaseException) -> bool:
+    return isinstance(error, CallError) and error.error == NOT_CONNECTED

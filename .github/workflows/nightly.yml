@@ -68,6 +68,8 @@ jobs:
         persist-credentials: false
     - run: python3 -m venv "$RUNNER_TEMP/venv" && echo "$RUNNER_TEMP/venv/bin" >> "$GITHUB_PATH"
     - run: python -m pip install '.[pydantic]' multiprocess opentelemetry-sdk
+    # Autobahn's versions are years, so the package's upper bound would hide each new year's releases.
+    - run: python -m pip install --upgrade autobahn
     - run: python -B -m unittest
   # A release fails on a known vulnerability, and new ones are published without any commit here.
   vulncheck:

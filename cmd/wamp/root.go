@@ -25,7 +25,8 @@ measures how fast it answers. It works with any WAMP router.
 By default it connects to ws://localhost:8080/ws and joins realm1 anonymously. WAMP_ADDRESS and
 WAMP_REALM change that, and "wamp context set" saves an address and a log-in under a name.
 The log-in and TLS come from the variables that services read too, such as WAMP_TICKET_FILE and
-WAMP_CA_FILE. WebSocket connections follow HTTPS_PROXY, HTTP_PROXY and NO_PROXY.
+WAMP_CA_FILE. WAMP_PROXY names an HTTP proxy. Without it, WebSocket connections follow HTTPS_PROXY,
+HTTP_PROXY and NO_PROXY.
 
 status, events, callees, calls and ui read the administration ports of wamp-router: see --admin.
 

@@ -45,6 +45,10 @@ type Config struct {
 	Realm  string
 	// Login proves who the client is. Nil: anonymous.
 	Login *Login
+	// AuthExtra is data for the realm's authenticator, which each log-in sends as authextra. It is copied, and encoded
+	// like arguments. The entries instance, moves, succeeds and repeats_calls are left out with a warning, and those
+	// that Login needs take precedence.
+	AuthExtra map[string]any
 	// Instance names this process among the callees of a service, as authextra.instance. Routers use it
 	// for spec.failover of a WampProcedure and show it in the status. In a pod, use the pod's name.
 	Instance string
@@ -54,6 +58,9 @@ type Config struct {
 	Serialization wamp.Format
 	// NetDial connects to a network address, in place of net.Dialer: through a proxy, or a tunnel.
 	NetDial func(ctx context.Context, network, address string) (net.Conn, error)
+	// Proxy is the URL of an HTTP proxy, http://[user:password@]host[:port], for all addresses but Unix sockets. The
+	// router's certificate is checked inside the tunnel. NetDial takes precedence.
+	Proxy string
 	// MaxBackoff is the longest time between two attempts to connect again. Default 10 s.
 	MaxBackoff time.Duration
 	// RedialAfter is how long an attempt to connect may hang before another one begins beside it. The first that
@@ -85,6 +92,11 @@ type Config struct {
 	Tracer Tracer
 }
 
+// prepare checks and converts the settings that each connection needs.
+func (cfg *Config) prepare() error {
+	return errors.Join(cfg.applyProxy(), cfg.copyAuthExtra())
+}
+
 // Session is what the router says of a connection.
 type Session struct {
 	ID               uint64
@@ -92,6 +104,7 @@ type Session struct {
 	AuthID, AuthRole string
 
 	agent string
+	extra *wamp.Dict // a pointer, so that a Session is comparable
 }
 
 // Client is connected to a router of a realm, or connects to the next.
@@ -126,6 +139,9 @@ var errNoAddress = errors.New("no address to connect to")
 func Dial(ctx context.Context, cfg Config) (*Client, error) {
 	if len(cfg.Addresses) == 0 {
 		return nil, errNoAddress
+	}
+	if err := cfg.prepare(); err != nil {
+		return nil, err
 	}
 	c := newClient(cfg)
 	s, err := c.joinAny(ctx)

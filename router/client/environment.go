@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/reread"
+	"github.com/wamp-operator/wamp-operator/internal/tunnel"
 )
 
 // maxSeconds is the largest value of a variable with a duration.
@@ -31,6 +32,7 @@ const maxSeconds = 24 * 60 * 60
 //	WAMP_CERT_FILE        the client certificate, which is read at each connection
 //	WAMP_KEY_FILE         its private key
 //	WAMP_SERVER_NAME      the name in the router's certificate; default the host of the address
+//	WAMP_PROXY            Config.Proxy; HTTP_PROXY, HTTPS_PROXY and NO_PROXY are ignored
 //	WAMP_SILENCE_TIMEOUT  Config.SilenceTimeout in seconds
 //	WAMP_REDIAL_AFTER     Config.RedialAfter in seconds
 //
@@ -41,16 +43,20 @@ func ConfigFromEnv() (Config, error) {
 		Addresses: strings.Fields(strings.ReplaceAll(os.Getenv("WAMP_ADDRESS"), ",", " ")),
 		Realm:     cmp.Or(os.Getenv("WAMP_REALM"), "realm1"),
 		Instance:  cmp.Or(os.Getenv("INSTANCE"), fmt.Sprintf("%s-%d", host, os.Getpid())),
+		Proxy:     os.Getenv(tunnel.Variable),
 	}
 	if len(cfg.Addresses) == 0 {
 		cfg.Addresses = []string{"ws://localhost:8080/ws"}
 	}
-	var loginErr, tlsErr, silenceErr, redialErr error
+	var loginErr, tlsErr, silenceErr, redialErr, proxyErr error
 	cfg.Login, loginErr = loginFromEnv()
 	cfg.TLS, tlsErr = tlsFromEnv()
 	cfg.SilenceTimeout, silenceErr = secondsFromEnv("WAMP_SILENCE_TIMEOUT")
 	cfg.RedialAfter, redialErr = secondsFromEnv("WAMP_REDIAL_AFTER")
-	return cfg, errors.Join(loginErr, tlsErr, silenceErr, redialErr)
+	if cfg.Proxy != "" {
+		_, proxyErr = tunnel.Parse(cfg.Proxy)
+	}
+	return cfg, errors.Join(loginErr, tlsErr, silenceErr, redialErr, proxyErr)
 }
 
 func loginFromEnv() (*Login, error) {

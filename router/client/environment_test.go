@@ -62,6 +62,7 @@ func TestInvalidEnvironment(t *testing.T) {
 		"WAMP_ADDRESS=router:8080",
 		"WAMP_SILENCE_TIMEOUT=soon",
 		"WAMP_SILENCE_TIMEOUT=NaN",
+		"WAMP_PROXY=proxy:3128",
 		"WAMP_REDIAL_AFTER=-1",
 		"WAMP_REDIAL_AFTER=1e300",
 		"WAMP_AUTHMETHOD=magic",

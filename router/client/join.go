@@ -67,7 +67,7 @@ func (c *Client) open(ctx context.Context, at int, predecessor uint64) (*session
 		c: c, at: d.at, conn: conn, format: conn.Format(), ended: make(chan struct{}), restored: make(chan struct{}),
 		procedures: map[wamp.ID]*Registration{}, topics: map[wamp.ID][]*Subscription{}, asked: map[string]int{},
 	}
-	s.Session = Session{ID: uint64(welcome.ID), Address: address}
+	s.Session = Session{ID: uint64(welcome.ID), Address: address, extra: welcomeExtra(welcome)}
 	s.AuthID, s.AuthRole, s.agent = text(welcome, "authid"), text(welcome, "authrole"), text(welcome, "agent")
 	s.abilities = abilities.Read(welcome.Dict)
 	s.handsOver = dealerHas(welcome.Dict, leaveFeature)
@@ -114,6 +114,7 @@ func (c *Client) greet(conn transport.Conn, predecessor uint64, signature *strin
 		proof = l.begin()
 	}
 	authExtra := map[string]any{move.AbleKey: true}
+	maps.Copy(authExtra, c.cfg.AuthExtra)
 	setOption(authExtra, move.SucceedsKey, predecessor)
 	maps.Copy(authExtra, proof.extra)
 	if c.cfg.Instance != "" {

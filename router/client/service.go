@@ -64,11 +64,12 @@ func NewService(configure ...func(*Config)) *Service {
 	if cfg.OnError == nil {
 		cfg.OnError = func(err error) { slog.Warn("WAMP client is retrying", "error", err) }
 	}
+	err = cmp.Or(err, checkAddresses(cfg.Addresses), cfg.prepare())
 	c := newClient(cfg)
 	c.watchesIdle = true
 	return &Service{
 		client:   c,
-		invalid:  cmp.Or(err, checkAddresses(cfg.Addresses)),
+		invalid:  err,
 		ready:    make(chan struct{}),
 		handlers: map[string]Handler{},
 	}

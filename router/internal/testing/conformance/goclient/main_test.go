@@ -4,6 +4,7 @@ package goclient_test
 
 import (
 	"context"
+	"log"
 	"log/slog"
 	"testing"
 	"time"
@@ -25,10 +26,11 @@ func TestMain(m *testing.M) {
 }
 
 // start starts replicas and waits until they have met.
-func start(t testing.TB, replicas int) *router.Dev {
+func start(t testing.TB, replicas int, documents ...string) *router.Dev {
 	t.Helper()
 	dev, err := router.StartDev(router.DevConfig{
 		Replicas: replicas, Listen: "127.0.0.1:0", Version: "test", HandshakeTimeout: patience, Logger: slog.New(slog.DiscardHandler),
+		Documents: documents,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -94,4 +96,15 @@ func eventually(t testing.TB, what string, ok func() bool) {
 			t.Fatalf("not within %v: %s", patience, what)
 		}
 	}
+}
+
+// restoreLog undoes slog.SetDefault at the end of a test. That function also redirects package log, to which the
+// original logger writes.
+func restoreLog(t *testing.T) {
+	logger := slog.Default()
+	output := log.Writer()
+	t.Cleanup(func() {
+		slog.SetDefault(logger)
+		log.SetOutput(output)
+	})
 }

@@ -23,7 +23,7 @@ func (l stopLog) Write(line []byte) (int, error) {
 }
 
 func TestSlowStopLogsWhatItWaitsFor(t *testing.T) {
-	defer slog.SetDefault(slog.Default())
+	restoreLog(t)
 	routertest.Run(t, billing, func(t *testing.T, c *routertest.Cluster) {
 		log := make(stopLog, 10)
 		slog.SetDefault(slog.New(slog.NewTextHandler(log, nil)))

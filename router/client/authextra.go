@@ -1,0 +1,61 @@
+package client
+
+import (
+	"fmt"
+	"log/slog"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// reservedExtra are the entries of authextra that change how routers treat a session. Their absence has a meaning too.
+var reservedExtra = []string{"instance", "repeats_calls", move.AbleKey, move.SucceedsKey}
+
+// copyAuthExtra replaces AuthExtra with a deep copy that can be encoded and has no reserved entry.
+func (cfg *Config) copyAuthExtra() error {
+	copied, err := copyDict(cfg.AuthExtra)
+	if err != nil {
+		return fmt.Errorf("encoding Config.AuthExtra: %w", err)
+	}
+	for _, key := range reservedExtra {
+		if _, ok := copied[key]; ok {
+			slog.Warn("ignoring a reserved entry of Config.AuthExtra", "key", key)
+			delete(copied, key)
+		}
+	}
+	cfg.AuthExtra = copied
+	return nil
+}
+
+// copyDict returns a dictionary as its receiver would decode it.
+func copyDict(values map[string]any) (map[string]any, error) {
+	what, err := sorted([]any{Kwargs(values)})
+	if err != nil {
+		return nil, err
+	}
+	dict, err := wamp.NewDict(wamp.CBOR, what.kwargs)
+	if err != nil {
+		return nil, err
+	}
+	return dict.Decode()
+}
+
+// welcomeExtra returns a copy of WELCOME.Details.authextra, or nil.
+func welcomeExtra(welcome *wamp.Message) *wamp.Dict {
+	value, _ := welcome.Dict.Get("authextra")
+	extra, ok := value.Dict()
+	if !ok {
+		return nil
+	}
+	return new(extra.Clone())
+}
+
+// AuthExtra returns a copy of the data that the router or its authenticator has given the session at the log-in, or nil.
+// The values have the types of [Message.Args].
+func (s Session) AuthExtra() map[string]any {
+	if s.extra == nil {
+		return nil
+	}
+	extra, _ := s.extra.Decode() // it was checked when it arrived
+	return extra
+}

@@ -1,0 +1,31 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"net"
+
+	"github.com/wamp-operator/wamp-operator/internal/tunnel"
+)
+
+// applyProxy sets NetDial to a function that connects through Proxy, unless the program has its own.
+func (cfg *Config) applyProxy() error {
+	if cfg.Proxy == "" || cfg.NetDial != nil {
+		return nil
+	}
+	proxy, err := tunnel.Parse(cfg.Proxy)
+	if err != nil {
+		return err
+	}
+	cfg.NetDial = func(ctx context.Context, network, address string) (net.Conn, error) {
+		if network == "unix" {
+			return new(net.Dialer).DialContext(ctx, network, address)
+		}
+		conn, err := tunnel.Dial(ctx, proxy, address)
+		if err != nil {
+			return nil, fmt.Errorf("proxy %s: %w", proxy.Host, err)
+		}
+		return conn, nil
+	}
+	return nil
+}

@@ -19,9 +19,8 @@ type binding struct {
 	options Options
 	// resumeOptions, if set, returns the options for the next session.
 	resumeOptions func() Options
-	// bound is called when it is in place, with s.mu held; remove asks the router to end it.
-	bound  func(s *session, id wamp.ID)
-	remove func(ctx context.Context, s *session, id wamp.ID) error
+	// bound adds it to the tables of a session, and unbind removes it. Both are called with s.mu held.
+	bound, unbind func(s *session, id wamp.ID)
 
 	turn chan struct{} // held by who asks the router
 	done chan struct{}
@@ -60,13 +59,16 @@ func (b *binding) key() string {
 	return cmp.Or(match, "exact") + " " + b.uri
 }
 
-func (b *binding) end(err error) {
+// end reports whether it had not ended before.
+func (b *binding) end(err error) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if !b.ended {
-		b.ended, b.err = true, err
-		close(b.done)
+	if b.ended {
+		return false
 	}
+	b.ended, b.err = true, err
+	close(b.done)
+	return true
 }
 
 // place is where it is, and its id there.
@@ -76,8 +78,13 @@ func (b *binding) place() (on *session, id wamp.ID, ended bool) {
 	return b.on, b.id, b.ended
 }
 
-// claim waits for the turn to ask the router.
+// claim waits for the turn to ask the router. It takes a free turn even if ctx has ended, as in a deferred Unsubscribe.
 func (b *binding) claim(ctx context.Context) error {
+	select {
+	case b.turn <- struct{}{}:
+		return nil
+	default:
+	}
 	select {
 	case b.turn <- struct{}{}:
 		return nil
@@ -95,17 +102,19 @@ func (b *binding) ensure(ctx context.Context, s *session) error {
 	if on, _, ended := b.place(); on == s || ended {
 		return nil
 	}
-	if b.what == wamp.Subscribe {
-		s.asks(b.key(), 1)
-		defer s.asks(b.key(), -1)
-	}
+	s.beginAsking(b.target())
+	defer s.endAsking(b.target())
 	options := b.options
 	if b.resumeOptions != nil {
 		options = b.resumeOptions()
 	}
 	asking, stop := s.whileCurrent(ctx) // a router answers no REGISTER of a session that is about to move
 	defer stop()
-	w, err := s.ask(asking, order{what: b.what, uri: b.uri}, &content{options: options}, func(s *session, id wamp.ID) {
+	w, err := s.ask(asking, order{what: b.what, uri: b.uri}, &content{options: options}, func(s *session, id wamp.ID, abandoned bool) {
+		if abandoned {
+			s.giveUp(b.target(), id, nil)
+			return
+		}
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		b.mu.Lock()
@@ -143,50 +152,52 @@ func (c *Client) keep(ctx context.Context, b *binding) error {
 		case errors.Is(err, errGone), errors.Is(err, ErrLost):
 			continue
 		}
-		c.drop(b)
+		_ = b.release(ctx) // a restore may have put it in place meanwhile
 		return err
 	}
 }
 
-func (c *Client) drop(b *binding) {
+// drop ends a binding in the client, and reports whether it had not ended before.
+func (c *Client) drop(b *binding) bool {
 	c.mu.Lock()
 	delete(c.kept, b)
 	c.mu.Unlock()
-	b.end(nil)
+	return b.end(nil)
 }
 
-// release ends a binding: it is restored no more, and removed where it is in place.
+// release ends a binding: it is restored no more, and removed where it is in place. ctx limits only the wait for that.
 func (b *binding) release(ctx context.Context) error {
 	if err := b.claim(ctx); err != nil {
+		if b.c.drop(b) {
+			go b.removeInTurn(ctx)
+		}
 		return err
 	}
 	defer func() { <-b.turn }()
-	on, id, ended := b.place()
-	b.c.drop(b)
-	if ended || on == nil {
+	if !b.c.drop(b) {
 		return nil
 	}
-	if err := b.remove(ctx, on, id); !errors.Is(err, errGone) && !errors.Is(err, ErrLost) {
-		return err
-	}
-	return nil // it ended with the session
+	return b.remove(ctx)
 }
 
-// undo takes back what was answered when nobody waited for it any more.
-func (s *session) undo(m *wamp.Message) {
-	var what wamp.MessageType
-	switch m.Type {
-	case wamp.Registered:
-		what = wamp.Unregister
-	case wamp.Subscribed:
-		what = wamp.Unsubscribe
-	default:
-		return
+// removeInTurn removes a binding after the request that is restoring it, which ends with its session at the latest.
+func (b *binding) removeInTurn(ended context.Context) {
+	b.turn <- struct{}{}
+	_ = b.remove(ended) // the program has got the context's error
+	<-b.turn
+}
+
+// remove takes a binding out of its session. The caller has the turn.
+func (b *binding) remove(ctx context.Context) error {
+	on, id, _ := b.place()
+	if on == nil {
+		return nil
 	}
-	b := scratches.Get().(*scratch)
-	defer b.free()
-	b.m.Type, b.m.ID = what, m.ID
-	_, _ = s.request(b, nil)
+	err := on.giveUp(b.target(), id, b.unbind).wait(ctx)
+	if errors.Is(err, errGone) || errors.Is(err, ErrLost) {
+		return nil // it ended with the session
+	}
+	return err
 }
 
 // revoked takes an UNREGISTERED or UNSUBSCRIBED that nobody asked for.
@@ -198,10 +209,11 @@ func (s *session) revoked(m *wamp.Message) {
 	var ended []*binding
 	s.mu.Lock()
 	if id, ok := m.Dict.Uint("registration"); ok {
-		if r := s.procedures[wamp.ID(id)]; r != nil {
+		for _, r := range s.procedures[wamp.ID(id)] {
 			ended = append(ended, &r.binding)
 		}
 		delete(s.procedures, wamp.ID(id))
+		delete(s.leaving, wamp.ID(id))
 	}
 	if id, ok := m.Dict.Uint("subscription"); ok {
 		for _, sub := range s.topics[wamp.ID(id)] {

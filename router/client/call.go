@@ -102,8 +102,9 @@ type waiter struct {
 	progress Progress
 	policy   repeatPolicy
 	uri      string
-	// bind is called with the id of REGISTERED or SUBSCRIBED, before anything else is read.
-	bind func(id wamp.ID)
+	// bind is called with the id of REGISTERED or SUBSCRIBED, before anything else is read. abandoned reports that
+	// nobody waits for the answer any more.
+	bind func(id wamp.ID, abandoned bool)
 
 	// backlog is the size of the progressive results that progress has not returned from.
 	backlog atomic.Int64
@@ -133,6 +134,7 @@ func (w *waiter) free() {
 	}
 	w.bind, w.result, w.err, w.done = nil, nil, nil, false
 	w.repeat = nil
+	w.policy = noRepeat
 	w.pool.Put(w)
 }
 
@@ -156,11 +158,9 @@ func (w *waiter) answered(s *session, request wamp.ID, m *wamp.Message, err erro
 		w.repeat = position
 	case m.Type == wamp.Result:
 		w.result, w.done = newResult(m), true
-	case w.abandoned:
-		s.undo(m)
 	default:
 		if w.bind != nil {
-			w.bind(m.ID)
+			w.bind(m.ID, w.abandoned)
 		}
 		w.done = true
 	}
@@ -229,7 +229,7 @@ func (s *session) cancel(call wamp.ID) {
 }
 
 // ask makes a request and waits for its answer. Requests that no router has begun are made again.
-func (c *Client) ask(ctx context.Context, o order, what *content, bind func(*session, wamp.ID)) (*waiter, error) {
+func (c *Client) ask(ctx context.Context, o order, what *content, bind func(*session, wamp.ID, bool)) (*waiter, error) {
 	for {
 		s, err := c.sessionFor(ctx, ctx, o, what)
 		if err != nil {
@@ -243,7 +243,7 @@ func (c *Client) ask(ctx context.Context, o order, what *content, bind func(*ses
 }
 
 // ask is that of the client, in this session alone.
-func (s *session) ask(ctx context.Context, o order, what *content, bind func(*session, wamp.ID)) (*waiter, error) {
+func (s *session) ask(ctx context.Context, o order, what *content, bind func(*session, wamp.ID, bool)) (*waiter, error) {
 	var w *waiter
 	if what.progress == nil {
 		w = s.c.newWaiter()
@@ -253,7 +253,7 @@ func (s *session) ask(ctx context.Context, o order, what *content, bind func(*se
 	w.policy = what.policy
 	w.uri = o.uri
 	if bind != nil {
-		w.bind = func(id wamp.ID) { bind(s, id) }
+		w.bind = func(id wamp.ID, abandoned bool) { bind(s, id, abandoned) }
 	}
 	id, err := s.ship(ctx, o, what, w)
 	if err == nil {

@@ -119,6 +119,8 @@ type Client struct {
 	running     sync.WaitGroup
 	live        atomic.Pointer[session]
 	waiters     sync.Pool
+	// registrations counts the calls of Register.
+	registrations atomic.Uint64
 	// jobFailed is set from the failure of a Service's job until the next request about the lease reports it.
 	jobFailed atomic.Bool
 	// progress is that of the loops over Service.Events, which requests about the lease report.

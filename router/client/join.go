@@ -65,7 +65,8 @@ func (c *Client) open(ctx context.Context, at int, predecessor uint64) (*session
 	}
 	s := &session{
 		c: c, at: d.at, conn: conn, format: conn.Format(), ended: make(chan struct{}), restored: make(chan struct{}),
-		procedures: map[wamp.ID]*Registration{}, topics: map[wamp.ID][]*Subscription{}, asked: map[string]int{},
+		procedures: map[wamp.ID][]*Registration{}, topics: map[wamp.ID][]*Subscription{},
+		leaving: map[wamp.ID]*Registration{}, asked: map[target]*awaited{},
 	}
 	s.Session = Session{ID: uint64(welcome.ID), Address: address, extra: welcomeExtra(welcome)}
 	s.AuthID, s.AuthRole, s.agent = text(welcome, "authid"), text(welcome, "authrole"), text(welcome, "agent")

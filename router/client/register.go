@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -80,48 +81,54 @@ type Registration struct {
 	binding
 	handler Handler
 	kind    kind
+	// number orders the registrations of a client, which a new session restores in any order.
+	number uint64
 }
 
 // Register registers a procedure, until Unregister or the end of the client. The options are those of
 // REGISTER: {"invoke": "roundrobin"}, or the result of [RegisterOptions.Options].
+// If the client has several registrations of one shared procedure, the newest answers.
 func (c *Client) Register(ctx context.Context, procedure string, handler Handler, options ...Options) (*Registration, error) {
-	r := &Registration{handler: handler}
+	r := &Registration{handler: handler, number: c.registrations.Add(1)}
 	r.init(c, wamp.Register, procedure, options)
-	r.bound = func(s *session, id wamp.ID) { s.procedures[id] = r }
-	r.remove = unregister
+	r.bound = r.addTo
+	r.unbind = r.removeFrom
 	if err := c.keep(ctx, &r.binding); err != nil {
 		return nil, err
 	}
 	return r, nil
 }
 
-// Unregister ends the registration. Calls that are being answered go on.
+// Unregister ends the registration, even if ctx has ended: that limits only the wait for the router.
+// Calls that are being answered go on.
 func (r *Registration) Unregister(ctx context.Context) error { return r.release(ctx) }
 
-func unregister(ctx context.Context, s *session, id wamp.ID) error {
-	// The registration is already dropped here, so the request goes out even if ctx has ended.
-	b := scratches.Get().(*scratch)
-	defer b.free()
-	b.m.Type, b.m.ID = wamp.Unregister, id
-	w := s.c.newWaiter()
-	request, err := s.request(b, w)
-	if err == nil {
-		err = w.wait(ctx, s, request, wamp.Unregister)
+func (r *Registration) addTo(s *session, id wamp.ID) {
+	s.procedures[id] = append(s.procedures[id], r)
+	slices.SortFunc(s.procedures[id], func(a, b *Registration) int { return cmp.Compare(a.number, b.number) })
+	delete(s.leaving, id)
+}
+
+func (r *Registration) removeFrom(s *session, id wamp.ID) {
+	s.procedures[id] = slices.DeleteFunc(s.procedures[id], func(other *Registration) bool { return other == r })
+	if len(s.procedures[id]) == 0 {
+		delete(s.procedures, id)
+		s.leaving[id] = r
 	}
-	if err != nil {
-		return err
+}
+
+// answering returns the registration that answers the invocations of an id, or nil. Called with s.mu held.
+func (s *session) answering(id wamp.ID) *Registration {
+	if all := s.procedures[id]; len(all) > 0 {
+		return all[len(all)-1]
 	}
-	w.free()
-	s.mu.Lock()
-	delete(s.procedures, id)
-	s.mu.Unlock()
-	return nil
+	return s.leaving[id]
 }
 
 // invoked answers an INVOCATION, here where its handler returns soon. It reports whether this goroutine goes on reading.
 func (s *session) invoked(m *wamp.Message) bool {
 	s.mu.Lock()
-	r := s.procedures[m.ID]
+	r := s.answering(m.ID)
 	if r == nil {
 		s.mu.Unlock()
 		s.send(&wamp.Message{Type: wamp.Error, Of: wamp.Invocation, Request: m.Request, URI: wamp.ErrNoSuchProcedure})

@@ -57,11 +57,13 @@ type session struct {
 	open    table[receiver]
 	serving table[*Invocation]
 	// procedures and topics are what is registered and subscribed to here, by the ids of the router.
-	procedures map[wamp.ID]*Registration
+	// No list is empty. Registrations are sorted by age, and the newest one answers.
+	procedures map[wamp.ID][]*Registration
 	topics     map[wamp.ID][]*Subscription
-	// asked counts the SUBSCRIBEs of a topic that have no answer yet.
-	asked map[string]int
-	left  bool // one side sent GOODBYE
+	// leaving has the last registration of an id, which answers until the router has confirmed its end.
+	leaving map[wamp.ID]*Registration
+	asked   map[target]*awaited
+	left    bool // one side sent GOODBYE
 	// stops: the router sent GOODBYE because it stops, and answers what it has begun. again: it has done so, and requests
 	// without an answer can be made again.
 	stops, again bool

@@ -59,46 +59,22 @@ func (c *Client) subscribe(ctx context.Context, sub *Subscription, topic string,
 		s.topics[id] = append(s.topics[id], sub)
 		sub.subscribedAgain()
 	}
-	sub.remove = sub.unsubscribe
+	sub.unbind = sub.removeFrom
 	if err := c.keep(ctx, &sub.binding); err != nil {
 		return nil, err
 	}
 	return sub, nil
 }
 
-// Unsubscribe ends the subscription. Events that have arrived may still be taken.
+// Unsubscribe ends the subscription, even if ctx has ended: that limits only the wait for the router.
+// Events that have arrived may still be taken.
 func (sub *Subscription) Unsubscribe(ctx context.Context) error { return sub.release(ctx) }
 
-// unsubscribe asks the router, unless another subscription of this client has the same id there.
-func (sub *Subscription) unsubscribe(ctx context.Context, s *session, id wamp.ID) error {
-	b := scratches.Get().(*scratch)
-	defer b.free()
-	b.m.Type, b.m.ID = wamp.Unsubscribe, id
-	w := &waiter{ready: make(chan struct{}, 1)}
-	s.mu.Lock()
-	rest := slices.DeleteFunc(slices.Clone(s.topics[id]), func(other *Subscription) bool { return other == sub })
-	s.topics[id] = rest
-	if len(rest) > 0 || s.asked[sub.key()] > 0 {
-		s.mu.Unlock()
-		return nil
-	}
-	delete(s.topics, id)
-	request, err := s.requestLocked(b, w)
-	s.mu.Unlock()
-	b.via.Flush()
-	if err != nil {
-		return err
-	}
-	return w.wait(ctx, s, request, wamp.Unsubscribe)
-}
-
-// asks counts the SUBSCRIBEs of a topic that have no answer yet: one that comes may have the id of a subscription that
-// ends meanwhile.
-func (s *session) asks(key string, n int) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.asked[key] += n; s.asked[key] == 0 {
-		delete(s.asked, key)
+func (sub *Subscription) removeFrom(s *session, id wamp.ID) {
+	// The list is copied because session.event reads it without the lock.
+	s.topics[id] = slices.DeleteFunc(slices.Clone(s.topics[id]), func(other *Subscription) bool { return other == sub })
+	if len(s.topics[id]) == 0 {
+		delete(s.topics, id)
 	}
 }
 

@@ -1,0 +1,147 @@
+package goclient_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// oddSyntax has the encoded pieces of unusual values in one serialization.
+type oddSyntax struct {
+	scalars []string
+	// list and entry are formats for a list of one value and a dictionary of one entry. text is an ordinary string.
+	list, entry, text string
+}
+
+var oddSyntaxes = map[wamp.Format]oddSyntax{
+	wamp.JSON: {list: "[%s]", entry: "{%s:%s}", text: `"k"`, scalars: []string{
+		strings.Repeat("9", 5000), "-" + strings.Repeat("9", 400), "0." + strings.Repeat("1", 5000),
+		"1e999", "-1e-999", "1e99999999999999999999", "-0", "18446744073709551616", "-9223372036854775809", "NaN", "-Infinity",
+		`"\ud83d"`, `"\ude00\ud83d"`, `"\u0000"`, `"\u0000no base64"`, `""`, `"__proto__"`, "null",
+	}},
+	wamp.MessagePack: {list: "\x91%s", entry: "\x81%s%s", text: "\xa1k", scalars: []string{
+		"\xcf" + strings.Repeat("\xff", 8), "\xd3\x80" + strings.Repeat("\x00", 7), // the extreme integers
+		"\xca\x7f\xc0\x00\x00", "\xca\xff\x80\x00\x00", // NaN and infinity
+		"\xa3\xed\xa0\xbd", "\xa1\xff", "\xa1\x00", "\xa0", "\xc4\x01\xff", // strings and bytes
+		"\xd4\x05\x00", "\xd4\xff\x00", "\xc7\x0c\xff" + strings.Repeat("\x7f", 12), // extensions and times
+		"\xc0", "\xc3", "\x90", "\x80",
+	}},
+	wamp.CBOR: {list: "\x81%s", entry: "\xa1%s%s", text: "\x61k", scalars: []string{
+		"\x3b" + strings.Repeat("\xff", 8), "\xc2\x59\x08\x00" + strings.Repeat("\xff", 2048), "\xc3\x40", // big integers
+		"\xc4\x82\x1a\x7f\xff\xff\xff\x01", "\xf9\x7e\x00", "\xf9\xfc\x00", // a decimal fraction, NaN and infinity
+		"\x63\xed\xa0\xbd", "\x61\xff", "\x7f\x61a\x60\xff", "\x41\xff", // strings and bytes
+		"\xc0\x61x", "\xc1\xf9\x7c\x00", "\xc1\x1b" + strings.Repeat("\xff", 8), "\xd9\x01\x02\x80", // times and a set
+		"\xf7", "\xf0", "\x9f\xff", "\xa0",
+	}},
+}
+
+// oddPayload returns a payload with one argument and one keyword argument.
+func oddPayload(random *rand.Rand, f wamp.Format) wamp.Payload {
+	syntax := oddSyntaxes[f]
+	key := func() string {
+		key := oneOf(random, syntax.text, oneOf(random, syntax.scalars...))
+		if f == wamp.JSON && key[0] != '"' {
+			return `"` + key + `"`
+		}
+		return key
+	}
+	value := oneOf(random, syntax.scalars...)
+	value = oneOf(random, value, fmt.Sprintf(syntax.entry, key(), value))
+	for range oneOf(random, 0, 1, wamp.MaxDepth-random.IntN(5)) {
+		value = oneOf(random, fmt.Sprintf(syntax.list, value), fmt.Sprintf(syntax.entry, syntax.text, value))
+	}
+	return wamp.Payload{Format: f, Args: fmt.Appendf(nil, syntax.list, value), Kwargs: fmt.Appendf(nil, syntax.entry, key(), value)}
+}
+
+// deliverOddly sends a payload to a new client as an event, an invocation, a result and an error. It returns how many arrived.
+func deliverOddly(t *testing.T, c *routertest.Cluster, payload wamp.Payload, f wamp.Format) int {
+	cfg := virtual(c, 0)
+	cfg.Serialization = f
+	receiver := dial(t, cfg)
+	defer receiver.Close()
+	session := receiver.Session()
+	var arrived atomic.Int32
+	read := func(args []any, kwargs map[string]any) {
+		arrived.Add(1)
+		if len(args) != 1 || len(kwargs) != 1 {
+			t.Errorf("%s %.300q arrived in %s as %v and %v", payload.Format, payload.Kwargs, f, args, kwargs)
+		}
+	}
+	register(t, receiver, "odd.take", func(_ context.Context, call *client.Invocation) (any, error) {
+		read(call.Args(), call.Kwargs())
+		return client.Args(call.Args()), nil
+	})
+	if _, err := receiver.Subscribe(t.Context(), "odd.take", func(e *client.Event) { read(e.Args(), e.Kwargs()) }); err != nil {
+		t.Fatal(err)
+	}
+	for _, kind := range []wamp.MessageType{wamp.Publish, wamp.Call, wamp.Yield, wamp.Error} {
+		// The router may refuse the value, and end the sender's session.
+		sender, err := wamptest.Enter(t, c.Dial(0, payload.Format), wamptest.Hello(routertest.Realm, payload.Format), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		m := &wamp.Message{Type: kind, Of: wamp.Invocation, URI: "odd.take", Payload: payload}
+		if kind == wamp.Publish || kind == wamp.Call {
+			sender.Start(m)
+		} else {
+			fetchOddly(t, sender, receiver, m, read)
+		}
+		time.Sleep(20 * time.Millisecond)
+		sender.Kill()
+	}
+	if _, err := receiver.Call(within(t), "wamp.session.count"); err != nil || receiver.Session() != session {
+		t.Errorf("%s %.300q has ended a session in %s: %v", payload.Format, payload.Kwargs, f, err)
+	}
+	return int(arrived.Load())
+}
+
+// fetchOddly makes a call that gets the given answer.
+func fetchOddly(t *testing.T, callee *wamptest.Client, caller *client.Client, answer *wamp.Message, read func([]any, map[string]any)) {
+	_, err := callee.Register("odd.give", nil, func(call *wamptest.Message) {
+		answer.Request = call.Request
+		_ = callee.Send(answer)
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	result, err := caller.Call(within(t), "odd.give")
+	failure, answered := errors.AsType[*client.Error](err)
+	switch {
+	case err == nil:
+		read(result.Args(), result.Kwargs())
+	case !answered:
+		t.Errorf("%s %.300q: %v", answer.Payload.Format, answer.Payload.Kwargs, err)
+	case failure.URI == answer.URI:
+		read(failure.Args, failure.Kwargs)
+	}
+}
+
+func TestNoValueEndsASession(t *testing.T) {
+	t.Parallel()
+	formats := []wamp.Format{wamp.JSON, wamp.MessagePack, wamp.CBOR}
+	for _, seed := range testrun.Seeds(t, 1, 2, 100) {
+		routertest.Run(t, routertest.Config{Seed: seed}, func(t *testing.T, c *routertest.Cluster) {
+			testrun.ReplayOnFailure(t, seed)
+			random := rand.New(rand.NewPCG(seed, 0))
+			const values = 100
+			arrived := 0
+			for range values {
+				arrived += deliverOddly(t, c, oddPayload(random, oneOf(random, formats...)), oneOf(random, formats...))
+			}
+			if arrived < 2*values {
+				t.Errorf("only %d of %d messages arrived", arrived, 4*values)
+			}
+		})
+	}
+}

@@ -158,7 +158,7 @@ func (s *Service) Main() {
 
 // Run connects, registers all procedures, and then runs the jobs whenever this instance is active. When ctx ends, it lets the
 // jobs finish, releases the lease, serves on until a standby has taken over, unregisters, waits for running handlers and
-// open calls, and returns nil. A stop that lasts 5 s logs what it waits for.
+// open calls, and returns nil. It waits at most 5 s for event handlers. A stop that lasts 5 s logs what it waits for.
 //
 // A registration or subscription that the router refuses or revokes is logged and requested again. Run returns an error only
 // for an invalid configuration, URI or option, and if the client is closed. A service runs only once.
@@ -222,13 +222,43 @@ func (s *Service) finish(ctx context.Context) {
 	if err := s.client.stopServing(ctx); err != nil && !errors.Is(err, ErrClosed) {
 		s.client.report(err)
 	}
+	left := s.finishEvents(eventPatience)
 	s.mu.Lock()
 	s.closing = true
 	s.mu.Unlock()
 	s.calls.Wait()
+	left = s.finishEvents(left) // those that have arrived during the calls
+	s.client.Close()
+	s.finishEvents(left) // those that have crossed GOODBYE
 	for _, latest := range s.subscribed {
 		if sub := latest.Load(); sub != nil {
 			sub.logUnhandled()
 		}
 	}
+}
+
+// eventPatience is how long a stop waits for event handlers in all. One may be sending to a channel that nobody reads any more.
+const eventPatience = 5 * time.Second
+
+// finishEvents waits until the events that have arrived are handled, and returns what is left of limit.
+func (s *Service) finishEvents(limit time.Duration) time.Duration {
+	deadline := time.Now().Add(limit)
+	for s.endBusySubscriptions() && time.Now().Before(deadline) {
+		time.Sleep(pausePoll)
+	}
+	return time.Until(deadline)
+}
+
+// endBusySubscriptions ends the subscriptions whose handlers are running, and reports whether there are any. The others
+// stay, since a handler or an open call may depend on their events.
+func (s *Service) endBusySubscriptions() (busy bool) {
+	ended, cancel := context.WithCancel(context.Background())
+	cancel()
+	for _, latest := range s.subscribed {
+		if sub := latest.Load(); sub != nil && sub.isRunning() {
+			_ = sub.Unsubscribe(ended) // the router's answer does not matter
+			busy = true
+		}
+	}
+	return busy
 }

@@ -148,6 +148,13 @@ func (sub *Subscription) enqueue(e *Event) {
 	}
 }
 
+// isRunning reports whether an event or a gap is being handled, or waits for that.
+func (sub *Subscription) isRunning() bool {
+	sub.queue.Lock()
+	defer sub.queue.Unlock()
+	return sub.running
+}
+
 func (sub *Subscription) run() {
 	var spare []*Event
 	for {

@@ -87,10 +87,7 @@ func (c *Client) hasHandledEvents() bool {
 	defer s.mu.Unlock()
 	for _, subs := range s.topics {
 		for _, sub := range subs {
-			sub.queue.Lock()
-			running := sub.running
-			sub.queue.Unlock()
-			if running {
+			if sub.isRunning() {
 				return false
 			}
 		}

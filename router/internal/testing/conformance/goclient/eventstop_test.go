@@ -1,0 +1,78 @@
+package goclient_test
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+)
+
+func TestStopWaitsForEventHandlers(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		other := dial(t, virtual(c, 0))
+		register(t, other, "com.mail", echo)
+		service := newService(c, "one", 0)
+		var finished atomic.Int32
+		service.Subscribe("com.placed", func(e *client.Event) {
+			time.Sleep(2 * time.Second)
+			if _, err := service.Call(e.Context(), "com.mail"); err == nil {
+				finished.Add(1)
+			}
+		})
+		stop := startService(t, service)
+		publish(t, other, "com.placed", 1)
+		time.Sleep(time.Second)
+		time.AfterFunc(time.Second/2, func() { _ = other.Publish(t.Context(), "com.placed", 2) })
+		stop()
+		if n := finished.Load(); n != 1 {
+			t.Errorf("%d handlers have finished, want that of the event before the stop", n)
+		}
+		time.Sleep(5 * time.Second)
+	})
+}
+
+// An open call may need events, so they still arrive while a stop waits for it.
+func TestStopWaitsForAnEventDuringTheLastCall(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		other := dial(t, virtual(c, 0))
+		register(t, other, "com.convert", func(ctx context.Context, _ *client.Invocation) (any, error) {
+			time.Sleep(8 * time.Second)
+			return nil, other.Publish(ctx, "com.converted", client.PublishOptions{Acknowledge: true})
+		})
+		service := newService(c, "one", 0)
+		var finished atomic.Bool
+		service.Subscribe("com.converted", func(*client.Event) {
+			time.Sleep(time.Second)
+			finished.Store(true)
+		})
+		stop := startService(t, service)
+		go func() { _, _ = service.Call(t.Context(), "com.convert") }()
+		time.Sleep(time.Second)
+		stop()
+		if !finished.Load() {
+			t.Error("the handler has not finished")
+		}
+		time.Sleep(time.Second)
+	})
+}
+
+func TestStopGivesUpOnABlockedEventHandler(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		service := newService(c, "one", 0)
+		service.Subscribe("com.placed", func(*client.Event) { <-t.Context().Done() })
+		stop := startService(t, service)
+		publish(t, dial(t, virtual(c, 0)), "com.placed", 1)
+		time.Sleep(time.Second)
+		began := time.Now()
+		stop()
+		if took := time.Since(began); took.Round(time.Second) != 5*time.Second {
+			t.Errorf("the stop took %v", took)
+		}
+	})
+}

@@ -103,9 +103,12 @@ func (a *attempts) run(ctx context.Context) (*Result, error) {
 			return nil, err
 		}
 		sent := time.Now()
+		hadRun := a.mayHaveRun
 		result, err := a.send(ctx, s)
-		if !limited && (errors.Is(err, errGone) || errors.Is(err, ErrUnavailable) && s.isMoving()) {
-			lastRepeat = lastRepeat.Add(time.Since(sent)) // the wait at a router that then stops does not count
+		firstLoss := a.mayHaveRun && !hadRun
+		routerStops := errors.Is(err, errGone) || errors.Is(err, ErrUnavailable) && s.isMoving()
+		if !limited && (firstLoss || routerStops) {
+			lastRepeat = lastRepeat.Add(time.Since(sent)) // however long such an attempt took, it leaves time for another
 		}
 		if errors.Is(err, errGone) {
 			continue

@@ -172,3 +172,22 @@ func TestTypedOptions(t *testing.T) {
 		}
 	})
 }
+
+func TestLongIdempotentCallIsRetriedOnce(t *testing.T) {
+	t.Parallel()
+	for losses, want := range map[int]error{1: nil, 2: client.ErrCanceled} {
+		routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+			first := client.Options{"invoke": "first"}
+			for i := range losses {
+				callee := dial(t, virtual(c, 0))
+				register(t, callee, "com.convert", hang, first)
+				time.AfterFunc(time.Duration(i+1)*11*time.Second, callee.Close)
+			}
+			register(t, dial(t, virtual(c, 0)), "com.convert", echo, first)
+			_, err := dial(t, virtual(c, 0)).Call(t.Context(), "com.convert", client.CallOptions{Idempotent: true})
+			if !errors.Is(err, want) {
+				t.Errorf("after %d losses: got %v, want %v", losses, err, want)
+			}
+		})
+	}
+}

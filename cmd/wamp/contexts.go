@@ -16,6 +16,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/connection"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
+	"github.com/wamp-operator/wamp-operator/internal/redact"
 )
 
 // contexts is the file of saved places.
@@ -110,13 +111,22 @@ WAMP_CONFIG names.`,
 				if name == saved.Current {
 					mark = "*"
 				}
-				fmt.Fprintf(cmd.OutOrStdout(), "%s %-12s  %s  %s  %s\n", mark, name, strings.Join(at.Addresses, ","), at.Realm, strings.TrimSpace(at.Method+" "+at.AuthID))
+				fmt.Fprintf(cmd.OutOrStdout(), "%s %-12s  %s  %s  %s\n", mark, name, withoutPasswords(at.Addresses), at.Realm, strings.TrimSpace(at.Method+" "+at.AuthID))
 			}
 			return nil
 		},
 	}
 	cmd.AddCommand(setCommand(p), useCommand(), removeCommand())
 	return cmd
+}
+
+// withoutPasswords joins addresses, each of which may be a list itself.
+func withoutPasswords(addresses []string) string {
+	all := strings.Split(strings.Join(addresses, ","), ",")
+	for i, address := range all {
+		all[i] = redact.Address(strings.TrimSpace(address))
+	}
+	return strings.Join(all, ",")
 }
 
 func setCommand(p *chooser) *cobra.Command {

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/redact"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -160,7 +161,7 @@ func addresses(procedure string, options Options) bool {
 
 // cannotAddress returns the error for an addressed call in a session whose router would ignore the address.
 func cannotAddress(s *session) error {
-	text := "the router at " + s.Address + " cannot call a certain worker: that needs wamp-router 0.10.0"
+	text := "the router at " + redact.Address(s.Address) + " cannot call a certain worker: that needs wamp-router 0.10.0"
 	return &Error{URI: wamp.ErrFeatureNotSupported, Args: []any{text}, notExecuted: true}
 }
 

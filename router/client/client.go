@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/redact"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -280,7 +281,7 @@ func (c *Client) run(s *session) {
 			s = next
 			continue
 		}
-		c.report(fmt.Errorf("%s: the session ended: %w", s.Address, s.reason()))
+		c.report(fmt.Errorf("%s: the session ended: %w", redact.Address(s.Address), s.reason()))
 		if time.Since(since) > c.cfg.MaxBackoff {
 			backoff = leastBackoff
 		}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/wamp-operator/wamp-operator/internal/redact"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/abilities"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
 	"github.com/wamp-operator/wamp-operator/router/transport"
@@ -61,7 +62,7 @@ func (c *Client) open(ctx context.Context, at int, predecessor uint64) (*session
 	if err != nil {
 		conn.Abort()
 		<-conn.Done()
-		return nil, fmt.Errorf("joining realm %s at %s: %w", c.cfg.Realm, address, err)
+		return nil, fmt.Errorf("joining realm %s at %s: %w", c.cfg.Realm, redact.Address(address), err)
 	}
 	s := &session{
 		c: c, at: d.at, conn: conn, format: conn.Format(), ended: make(chan struct{}), restored: make(chan struct{}),

@@ -14,6 +14,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/redact"
 )
 
 // Service is a program's part in a WampService: its procedures, background jobs and subscriptions, and the calls that it
@@ -84,7 +86,7 @@ func checkAddresses(addresses []string) error {
 	for _, address := range addresses {
 		u, err := url.Parse(address)
 		if err != nil || !slices.Contains(schemes, u.Scheme) || u.Host+u.Path == "" {
-			return fmt.Errorf("the address %q (WAMP_ADDRESS) is not a URL with the scheme ws, wss, tcp, tcps, unix or ws+unix", address)
+			return fmt.Errorf("the address %q (WAMP_ADDRESS) is not a URL with the scheme ws, wss, tcp, tcps, unix or ws+unix", redact.Address(address))
 		}
 	}
 	return nil

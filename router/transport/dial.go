@@ -14,6 +14,7 @@ import (
 	"github.com/gobwas/httphead"
 	"github.com/gobwas/ws"
 
+	"github.com/wamp-operator/wamp-operator/internal/redact"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -55,12 +56,16 @@ func (d *Dialer) Dial(ctx context.Context, address string, f wamp.Format) (Conn,
 		d.cfg = own.withDefaults()
 		d.watcher = newWatcher(d.cfg.sweepInterval())
 	})
+	shown := redact.Address(address)
 	u, err := url.Parse(address)
+	if err != nil && shown != address { // the error would quote the password
+		return nil, fmt.Errorf("dialing %s: invalid URL: check the port, and percent-encode a password", shown)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("dialing: %w", err)
 	}
 	if f < wamp.JSON || f > wamp.CBOR {
-		return nil, fmt.Errorf("dialing %s: no serialization %d", address, f)
+		return nil, fmt.Errorf("dialing %s: no serialization %d", shown, f)
 	}
 	ctx, cancel := context.WithTimeout(ctx, d.cfg.HandshakeTimeout)
 	defer cancel()
@@ -80,7 +85,7 @@ func (d *Dialer) Dial(ctx context.Context, address string, f wamp.Format) (Conn,
 		err = fmt.Errorf("unknown scheme %q: write ws, wss, tcp, tcps, unix or ws+unix", u.Scheme)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("dialing %s: %w", address, err)
+		return nil, fmt.Errorf("dialing %s: %w", shown, err)
 	}
 	d.Stats.Accepted.Add(1)
 	return p, nil

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/wamp-operator/wamp-operator/internal/redact"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -120,7 +121,7 @@ and otherwise reports a gap on standard error.`,
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(cmd.ErrOrStderr(), "subscribed to %s at %s\n", clean(args[0]), c.Session().Address)
+			fmt.Fprintf(cmd.ErrOrStderr(), "subscribed to %s at %s\n", clean(args[0]), redact.Address(c.Session().Address))
 			var late <-chan time.Time
 			if most > 0 && cmd.Flags().Changed("timeout") {
 				late = time.After(t.timeout)

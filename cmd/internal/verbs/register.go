@@ -18,6 +18,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/wamp-operator/wamp-operator/internal/redact"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -136,7 +137,7 @@ func (a *answering) run(procedure string, options client.Options) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.cmd.ErrOrStderr(), "registered %s at %s\n", clean(procedure), c.Session().Address)
+	fmt.Fprintf(a.cmd.ErrOrStderr(), "registered %s at %s\n", clean(procedure), redact.Address(c.Session().Address))
 	if a.t.instance != "" {
 		reportActive(ctx, a.cmd, r, a.t.instance)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/printable"
+	"github.com/wamp-operator/wamp-operator/internal/redact"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -164,7 +165,7 @@ func (t *tool) lasting(cmd *cobra.Command) (*client.Client, error) {
 		}
 		cfg.OnConnect = func(s client.Session) {
 			if lost {
-				fmt.Fprintf(cmd.ErrOrStderr(), "connected again to %s\n", s.Address)
+				fmt.Fprintf(cmd.ErrOrStderr(), "connected again to %s\n", redact.Address(s.Address))
 			}
 			lost = false
 		}

@@ -1,0 +1,32 @@
+package main
+
+import (
+	"strings"
+	"sync"
+	"testing"
+)
+
+func TestPasswordOfAnAddressIsNotPrinted(t *testing.T) {
+	host := startEcho(t)
+	address := "ws://ann:sesame@" + host + "/ws"
+	t.Setenv("WAMP_ADDRESS", address)
+	expect(t, "", "", "context", "set", "shop", "--address", address)
+	for line, trigger := range map[string]string{
+		"context":                        "",
+		"call echo --realm unknown":      "",
+		"subscribe news --count 1":       "publish news",
+		"register once --echo --count 1": "call once",
+	} {
+		var printed output
+		var running sync.WaitGroup
+		running.Go(func() { run(strings.Fields(line), strings.NewReader(""), &printed, &printed) })
+		printed.until(t, host)
+		if trigger != "" {
+			execute(t, "", strings.Fields(trigger)...)
+		}
+		running.Wait()
+		if strings.Contains(printed.String(), "sesame") {
+			t.Errorf("%s: %s", line, printed.String())
+		}
+	}
+}

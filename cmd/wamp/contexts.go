@@ -134,8 +134,8 @@ func setCommand(p *chooser) *cobra.Command {
 		Use:   "set NAME",
 		Short: "Save the connection flags as a context, and make it the current one",
 		Long: `Saves the address, realm and log-in of the flags. What they leave out stays as it was. Without
---secret-file the secret is asked for, or read from standard input, and kept in a file that only
-you may read.`,
+--secret-file the secret of a new log-in is asked for, or read from standard input, and kept in a
+file that only you may read.`,
 		Example: `  wamp context set local --address ws://localhost:8080/ws
   wamp context set shop --address wss://shop.example/ws --realm shop --method scram --authid alice
   wamp context set shop --method ticket --authid alice < ticket`,
@@ -212,6 +212,9 @@ func secretFile(cmd *cobra.Command, name string, flags, before, at connection.Pl
 	case flags.SecretFile != "":
 		return filepath.Abs(flags.SecretFile)
 	case before.SecretFile != "" && before.Method == at.Method && before.AuthID == at.AuthID:
+		if flags.Method != "" || flags.AuthID != "" { // standard input is not read, since a script may be using it
+			fmt.Fprintf(cmd.ErrOrStderr(), "warning: the saved secret stays; to change it, edit %s or pass --secret-file\n", at.SecretFile)
+		}
 		return before.SecretFile, nil
 	}
 	var secret string

@@ -1,0 +1,25 @@
+package main
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestContextSetWarnsThatTheSecretStays(t *testing.T) {
+	t.Setenv("WAMP_CONFIG", filepath.Join(t.TempDir(), "contexts.yaml"))
+	for _, step := range []struct {
+		flags string
+		warns bool
+	}{
+		{"--method ticket --authid alice", false},
+		{"--method ticket --authid alice", true},
+		{"--realm shop", false},
+		{"--authid bob", false},
+	} {
+		code, _, stderr := execute(t, "ticket\n", strings.Fields("context set shop "+step.flags)...)
+		if code != 0 || strings.Contains(stderr, "the saved secret stays") != step.warns {
+			t.Errorf("%s: code %d: %q", step.flags, code, stderr)
+		}
+	}
+}

@@ -50,7 +50,7 @@ func (o *output) until(t *testing.T, want string) {
 }
 
 // start starts a router with a realm that is open to all, and one with a password.
-func start(t *testing.T) (address string) {
+func start(t *testing.T, moreFiles ...string) (address string) {
 	t.Helper()
 	t.Setenv("WAMP_CONFIG", filepath.Join(t.TempDir(), "contexts.yaml"))
 	t.Setenv("WAMP_CONTEXT", "")
@@ -89,7 +89,7 @@ stringData: {password: open sesame}
 `), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	dev, err := router.StartDev(router.DevConfig{Replicas: 1, Listen: "127.0.0.1:0", Documents: []string{documents}, Logger: slog.New(slog.DiscardHandler)})
+	dev, err := router.StartDev(router.DevConfig{Replicas: 1, Listen: "127.0.0.1:0", Documents: append(moreFiles, documents), Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,14 +8,30 @@ import (
 	"runtime"
 	"sync"
 	"weak"
+
+	"github.com/wamp-operator/wamp-operator/internal/bom"
 )
 
 // Certificate is Files for a certificate and its key.
 func Certificate(certFile, keyFile string) (func() *tls.Certificate, error) {
 	return Files(func() (*tls.Certificate, error) {
-		pair, err := tls.LoadX509KeyPair(certFile, keyFile)
+		certificate, err := readPEM(certFile)
+		if err != nil {
+			return nil, err
+		}
+		key, err := readPEM(keyFile)
+		if err != nil {
+			return nil, err
+		}
+		pair, err := tls.X509KeyPair(certificate, key)
 		return &pair, err
 	}, certFile, keyFile)
+}
+
+// readPEM reads a file without its byte order mark, which would hide the first block.
+func readPEM(file string) ([]byte, error) {
+	text, err := os.ReadFile(file)
+	return []byte(bom.Trim(string(text))), err
 }
 
 // sources maps a weak pointer to each pool of Authorities to its source. tls.Config has no callback for a client's
@@ -31,7 +47,7 @@ type source struct {
 // Authorities returns the certificates of a file in PEM, as a value for tls.Config.RootCAs that Current renews.
 func Authorities(file string) (*x509.CertPool, error) {
 	content, err := Files(func() ([]byte, error) {
-		text, err := os.ReadFile(file)
+		text, err := readPEM(file)
 		if err == nil && !x509.NewCertPool().AppendCertsFromPEM(text) {
 			err = fmt.Errorf("%s has no certificate in PEM", file)
 		}

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/bom"
 	"github.com/wamp-operator/wamp-operator/internal/reread"
 	"github.com/wamp-operator/wamp-operator/internal/tunnel"
 )
@@ -101,7 +102,7 @@ func ticketFromEnv(authID string) (*Login, error) {
 	}
 	return TicketFunc(authID, func() (string, error) {
 		ticket, err := os.ReadFile(file)
-		return strings.TrimSpace(string(ticket)), err
+		return bom.TrimJWT(strings.TrimSpace(string(ticket))), err
 	}), nil
 }
 
@@ -118,7 +119,7 @@ func secretFromEnv(login func(secret string) (*Login, error)) (*Login, error) {
 }
 
 func cryptosignFromHex(authID, secret string) (*Login, error) {
-	seed, err := hex.DecodeString(strings.TrimSpace(secret))
+	seed, err := hex.DecodeString(strings.TrimSpace(bom.Trim(secret)))
 	if err != nil || len(seed) != ed25519.SeedSize {
 		return nil, errors.New("WAMP_SECRET_FILE: the key for cryptosign must be 32 bytes in hex")
 	}

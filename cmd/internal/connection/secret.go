@@ -16,6 +16,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
+	"github.com/wamp-operator/wamp-operator/internal/bom"
 )
 
 func readSecret(file string) (string, error) {
@@ -33,7 +34,7 @@ func readSecret(file string) (string, error) {
 // readToken reads a ticket or token without the white space around it, as routers and the packages for services do.
 func readToken(file string) (string, error) {
 	token, err := readSecret(file)
-	return strings.TrimSpace(token), err
+	return bom.TrimJWT(strings.TrimSpace(token)), err
 }
 
 // Terminal reports whether somebody can be asked for a secret.
@@ -79,6 +80,7 @@ func FirstLine(cmd *cobra.Command) (string, error) {
 
 // parseKey reads a key for cryptosign: 32 bytes in hex, as Autobahn has them, or PKCS #8 in PEM, as openssl writes it.
 func parseKey(text string) (ed25519.PrivateKey, error) {
+	text = bom.Trim(text)
 	if seed, err := hex.DecodeString(strings.TrimSpace(text)); err == nil && len(seed) == ed25519.SeedSize {
 		return ed25519.NewKeyFromSeed(seed), nil
 	}

@@ -3,7 +3,12 @@ package client
 import (
 	"context"
 	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/reread"
@@ -112,5 +117,15 @@ func (c *Client) dialAddress(ctx context.Context, at int) dialed {
 	dialer := &transport.Dialer{TLS: reread.Current(c.cfg.TLS), NetDial: c.cfg.NetDial, Config: transport.Config{KeepAlive: c.cfg.KeepAlive}}
 	began := time.Now()
 	conn, err := dialer.Dial(ctx, c.cfg.Addresses[at], c.cfg.Serialization)
+	if mayLackTLS(c.cfg.Addresses[at], err) {
+		err = fmt.Errorf("%w; the port may have no TLS", err)
+	}
 	return dialed{conn: conn, stats: &dialer.Stats, at: at, took: time.Since(began), err: err}
+}
+
+// mayLackTLS reports whether an address asks for TLS and the peer has hung up, as a router does at a plain port.
+func mayLackTLS(address string, err error) bool {
+	scheme, _, _ := strings.Cut(address, ":")
+	hungUp := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)
+	return hungUp && slices.Contains([]string{"wss", "tcps", "rss"}, scheme)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"log/slog"
 	"slices"
 	"strings"
 
@@ -210,6 +211,9 @@ func (i *Invocation) reply(reads bool, canceled error) {
 		var what content
 		if what, err = results(i.value); err == nil {
 			err = i.s.yield(i.id, &what, reads)
+		}
+		if err != nil && !errors.Is(err, transport.ErrClosed) {
+			slog.Error("result of a WAMP handler cannot be sent", "uri", i.Procedure, "error", err)
 		}
 	}
 	if err != nil {

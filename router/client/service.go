@@ -127,7 +127,17 @@ func (s *Service) Call(ctx context.Context, procedure string, args ...any) (_ *R
 		return nil, fmt.Errorf("%w: %w", ErrNotExecuted, ErrClosed)
 	}
 	defer s.calls.Done()
-	return s.client.callWithOptions(ctx, procedure, what)
+	result, err := s.client.callWithOptions(ctx, procedure, what)
+	if err != nil && !s.hasStarted() {
+		return nil, fmt.Errorf("%w; Service.Run has not been called", err)
+	}
+	return result, err
+}
+
+func (s *Service) hasStarted() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.started
 }
 
 func (s *Service) beginCall() bool {

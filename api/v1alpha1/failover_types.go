@@ -49,7 +49,8 @@ type Failover struct {
 	// +kubebuilder:validation:items:MaxLength=512
 	Prefer []string `json:"prefer,omitempty"`
 	// failbackAfter is how long a preferred instance must be registered and healthy before it replaces the active
-	// callee. A switchover is not undone until the preferred instance has restarted. A duration from 0s to 720h.
+	// callee. A switchover is not undone until the preferred instance has restarted or, without returnWithin, its router
+	// has. A duration from 0s to 720h.
 	// +optional
 	// +kubebuilder:default="30s"
 	// +kubebuilder:validation:Type=string
@@ -57,9 +58,10 @@ type Failover struct {
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) <= duration('720h')",message="must be a duration between 0s and 720h, for example 30s"
 	FailbackAfter *metav1.Duration `json:"failbackAfter,omitempty"`
 	// finishWithin is how long a planned handover waits for each open call of the active instance, and for its job. After
-	// that time, most handovers proceed. A failback keeps waiting. A switchover fails, unless only streams are open. A
-	// stream that is three times as old as finishWithin counts as endless, and a switchover or drain ends it. See also
-	// duringHandover. A duration from 100ms to 5m.
+	// that time, most handovers proceed. A failback keeps waiting for calls, but not for the job, so finishWithin must
+	// exceed the job's longest step. A switchover fails, unless only streams are open. A stream that is three times as
+	// old as finishWithin counts as endless, and a switchover or drain ends it. See also duringHandover. A duration from
+	// 100ms to 5m.
 	// +optional
 	// +kubebuilder:default="20s"
 	// +kubebuilder:validation:Type=string

@@ -74,7 +74,8 @@ type Limits struct {
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && (duration(self) == duration('0s') || duration(self) >= duration('1s') && duration(self) <= duration('1h'))",message="must be a duration between 1s and 1h, for example 30s, or 0s for no pings"
 	KeepAlive *metav1.Duration `json:"keepAlive,omitempty"`
 	// messagesPerSecond is the sustained message rate per client, including pings. A faster client is throttled; no
-	// message is refused. Defaults to 0, no limit.
+	// message is refused. Defaults to 0, no limit. A backend's answers, stream items and events count too, so list its
+	// role in rateExempt.
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10000000",message="must be between 0 (no limit) and 10000000"
 	MessagesPerSecond *int32 `json:"messagesPerSecond,omitempty"`
@@ -82,6 +83,10 @@ type Limits struct {
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10000000",message="must be between 0 (no limit) and 10000000"
 	MessageBurst *int32 `json:"messageBurst,omitempty"`
+	// rateExempt selects clients to which messagesPerSecond does not apply once they have logged in. Requires routers
+	// of 0.12.0 or later; older ones do not start with it.
+	// +optional
+	RateExempt *RateExemption `json:"rateExempt,omitempty"`
 	// callsInFlight is the maximum number of unanswered calls per session; 0 means no limit. Defaults to 65536.
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10000000",message="must be between 0 (no limit) and 10000000"
@@ -111,4 +116,28 @@ type Limits struct {
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="quantity(string(self)).compareTo(quantity('16Mi')) >= 0 && quantity(string(self)).compareTo(quantity('1Ti')) <= 0",message="must be between 16Mi and 1Ti"
 	Memory *resource.Quantity `json:"memory,omitempty"`
+}
+
+// RateExemption selects the clients that have no rate limit.
+type RateExemption struct {
+	// roles lists the exempt roles, 1 to 256. The owner of a realm decides who gets its roles.
+	// +required
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=256
+	Roles []RealmRole `json:"roles"`
+}
+
+// RealmRole names a role of one realm.
+type RealmRole struct {
+	// realm is the URI of the realm, as in spec.realm of its WampRealm.
+	// +required
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=255
+	Realm string `json:"realm"`
+	// role is the name of the role.
+	// +required
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=63
+	Role string `json:"role"`
 }

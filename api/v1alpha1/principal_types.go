@@ -173,8 +173,8 @@ type CertificateCredential struct {
 	// +kubebuilder:validation:XValidation:rule="self.all(f, f.matches('^([0-9a-fA-F]{2}:?){31}[0-9a-fA-F]{2}$'))",message="each fingerprint must be 64 hex digits, for example as openssl x509 -noout -fingerprint -sha256 prints it"
 	// +kubebuilder:validation:items:MaxLength=95
 	Fingerprints []string `json:"fingerprints,omitempty"`
-	// subjects lists distinguished names in RFC 2253 form, such as "CN=sensor-7,O=Example". Any trusted certificate
-	// with that subject matches. At most 16.
+	// subjects lists distinguished names such as "CN=sensor-7,O=Example". Any trusted certificate with that subject
+	// matches. Use the router's spelling, which can differ from OpenSSL's: its refusal and its log show it. At most 16.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16

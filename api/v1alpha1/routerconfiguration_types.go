@@ -104,7 +104,7 @@ type RouterClusterConfiguration struct {
 	// Replica is the name of this replica, unique in the cluster: in Kubernetes the pod's
 	// name. Default: the environment variable POD_NAME, then the host name.
 	Replica string `json:"replica,omitempty"`
-	// Gossip is the address for memberlist, TCP and UDP. Default ":7946".
+	// Gossip is the address for memberlist, TCP and UDP. Its host, if any, must be an IP address. Default ":7946".
 	Gossip string `json:"gossip,omitempty"`
 	// Links is the address for the TCP links between replicas. Default ":7947".
 	Links string `json:"links,omitempty"`

@@ -10,7 +10,7 @@ const MaxURILength = 255
 const (
 	sayRealmURI         = "must be a URI of dot-separated components, without white space and '#', for example realm1 or com.example.realm"
 	sayRealmReserved    = "must not begin with 'wamp.', which is reserved; use another realm, for example realm1"
-	sayProcedureURI     = "must be a URI of dot-separated components, without white space and '#', for example com.example.add"
+	sayProcedureURI     = "must be a URI of dot-separated components, without white space and '#', for example com.example.add; a pattern needs match: prefix or wildcard"
 	sayProcedurePrivate = "must not begin with 'wamp.', which is reserved; use a domain of your own, for example com.example.add"
 	sayProcedurePrefix  = "with match: prefix, must be the beginning of a URI, without white space and '#', for example com.example. (with the dot it matches whole components only)"
 	sayProcedureWild    = "with match: wildcard, must be a URI in which an empty component stands for any, without white space and '#', for example com..add"

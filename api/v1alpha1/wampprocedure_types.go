@@ -3,7 +3,7 @@ package v1alpha1
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // WampProcedureSpec declares how a procedure is shared between its callees.
-// +kubebuilder:validation:XValidation:rule="self.match != 'exact' || self.uri.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="must be a URI of dot-separated components, without white space and '#', for example com.example.add",fieldPath=".uri"
+// +kubebuilder:validation:XValidation:rule="self.match != 'exact' || self.uri.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="must be a URI of dot-separated components, without white space and '#', for example com.example.add; a pattern needs match: prefix or wildcard",fieldPath=".uri"
 // +kubebuilder:validation:XValidation:rule="self.match != 'prefix' || self.uri.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*[.]?$')",message="with match: prefix, must be the beginning of a URI, without white space and '#', for example com.example. (with the dot it matches whole components only)",fieldPath=".uri"
 // +kubebuilder:validation:XValidation:rule="self.match != 'wildcard' || self.uri.matches('^[^\\\\s#]+$')",message="with match: wildcard, must be a URI in which an empty component stands for any, without white space and '#', for example com..add",fieldPath=".uri"
 // +kubebuilder:validation:XValidation:rule="!has(self.selection) || self.invoke == 'random' || self.invoke == 'roundrobin'",message="selection may only be set when invoke is random or roundrobin",fieldPath=".selection"
@@ -263,7 +263,7 @@ type WampProcedureStatus struct {
 }
 
 // WampProcedure declares the URI and the invocation policy of a procedure for all routers of a WampCluster. If it
-// is deleted, callees stay registered with their current policy.
+// is deleted, callees stay registered, and the policy under which the oldest of them registered applies.
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:shortName=wampp,categories=wamp
 // +kubebuilder:subresource:status

@@ -128,7 +128,7 @@ type WampServiceSpec struct {
 }
 
 // ServiceProcedure selects procedures of a WampService, and overrides limits of the service for them.
-// +kubebuilder:validation:XValidation:rule="self.match != 'exact' || self.uri.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="must be a URI of dot-separated components, without white space and '#', for example com.example.add",fieldPath=".uri"
+// +kubebuilder:validation:XValidation:rule="self.match != 'exact' || self.uri.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*$')",message="must be a URI of dot-separated components, without white space and '#', for example com.example.add; a pattern needs match: prefix or wildcard",fieldPath=".uri"
 // +kubebuilder:validation:XValidation:rule="self.match != 'prefix' || self.uri.matches('^[^\\\\s.#]+([.][^\\\\s.#]+)*[.]?$')",message="with match: prefix, must be the beginning of a URI, without white space and '#', for example com.example. (with the dot it matches whole components only)",fieldPath=".uri"
 // +kubebuilder:validation:XValidation:rule="self.match != 'wildcard' || self.uri.matches('^[^\\\\s#]+$')",message="with match: wildcard, must be a URI in which an empty component stands for any, without white space and '#', for example com..add",fieldPath=".uri"
 type ServiceProcedure struct {
@@ -243,9 +243,10 @@ type ServiceFailover struct {
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h))+$') && duration(self) <= duration('720h')",message="must be a duration between 0s and 720h, for example 30s"
 	FailbackAfter *metav1.Duration `json:"failbackAfter,omitempty"`
 	// finishWithin is how long a planned handover waits for each open call of the active instance, and for its job. After
-	// that time, most handovers proceed. A failback keeps waiting. A switchover fails, unless only streams are open. A
-	// stream that is three times as old as finishWithin counts as endless, and a switchover or drain ends it. See also
-	// duringHandover. A duration from 100ms to 5m.
+	// that time, most handovers proceed. A failback keeps waiting for calls, but not for the job, so finishWithin must
+	// exceed the job's longest step. A switchover fails, unless only streams are open. A stream that is three times as
+	// old as finishWithin counts as endless, and a switchover or drain ends it. See also duringHandover. A duration from
+	// 100ms to 5m.
 	// +optional
 	// +kubebuilder:default="20s"
 	// +kubebuilder:validation:Type=string

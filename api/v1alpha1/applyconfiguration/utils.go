@@ -108,8 +108,12 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.ProxyProtocolOptionsApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("QueueFairness"):
 		return &apiv1alpha1.QueueFairnessApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("RateExemption"):
+		return &apiv1alpha1.RateExemptionApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("RealmLimit"):
 		return &apiv1alpha1.RealmLimitApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("RealmRole"):
+		return &apiv1alpha1.RealmRoleApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Role"):
 		return &apiv1alpha1.RoleApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("SCRAMCredential"):

@@ -208,6 +208,7 @@ spec:
     writeTimeout: 30s
     keepAlive: 0s
     messagesPerSecond: 1000
+    rateExempt: {roles: [{realm: shop, role: backend}]}
     messageBurst: 5000
     callsInFlight: 64
     registrations: 10

@@ -89,7 +89,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: "com.example#add"}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
-metadata: {name: trailing-dot, annotations: {says: "spec.uri|must be a URI of dot-separated components"}}
+metadata: {name: trailing-dot, annotations: {says: "spec.uri|a pattern needs match: prefix or wildcard"}}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.}
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -681,6 +681,11 @@ apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
 metadata: {name: burst-alone, annotations: {says: "spec.limits|messageBurst requires messagesPerSecond"}}
 spec: {limits: {messageBurst: 5}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
+metadata: {name: exempt-without-realm, annotations: {says: "spec.limits.rateExempt.roles[0].realm|Required"}}
+spec: {limits: {rateExempt: {roles: [{role: backend}]}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster

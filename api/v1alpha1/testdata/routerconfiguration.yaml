@@ -32,6 +32,10 @@ limits:
   messagesPerSecond: 100
   outboundHard: 64Mi
   outboundSoft: 1Mi
+  rateExempt:
+    roles:
+    - realm: shop
+      role: backend
   registrations: 10000
   sessionsPerPrincipal: 10
   subscriptions: 10000

@@ -575,6 +575,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: outboundSoft
       type:
         namedType: io.k8s.apimachinery.pkg.api.resource.Quantity
+    - name: rateExempt
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.RateExemption
     - name: registrations
       type:
         scalar: numeric
@@ -864,6 +867,15 @@ var schemaYAML = typed.YAMLObject(`types:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.FlowSource
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.QueueShare
   scalar: string
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.RateExemption
+  map:
+    fields:
+    - name: roles
+      type:
+        list:
+          elementType:
+            namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.RealmRole
+          elementRelationship: atomic
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.RealmLimit
   map:
     fields:
@@ -876,6 +888,15 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: sessions
       type:
         scalar: numeric
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.RealmRole
+  map:
+    fields:
+    - name: realm
+      type:
+        scalar: string
+    - name: role
+      type:
+        scalar: string
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.Role
   map:
     fields:

@@ -10,8 +10,8 @@ package v1alpha1
 type CertificateCredentialApplyConfiguration struct {
 	// fingerprints lists SHA-256 hashes of DER-encoded certificates, in hex with optional colons. At most 16.
 	Fingerprints []string `json:"fingerprints,omitempty"`
-	// subjects lists distinguished names in RFC 2253 form, such as "CN=sensor-7,O=Example". Any trusted certificate
-	// with that subject matches. At most 16.
+	// subjects lists distinguished names such as "CN=sensor-7,O=Example". Any trusted certificate with that subject
+	// matches. Use the router's spelling, which can differ from OpenSSL's: its refusal and its log show it. At most 16.
 	Subjects []string `json:"subjects,omitempty"`
 	// names lists subject alternative names (DNS names, email addresses or URIs), compared exactly. At most 16.
 	Names []string `json:"names,omitempty"`

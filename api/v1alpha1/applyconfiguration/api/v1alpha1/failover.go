@@ -36,12 +36,14 @@ type FailoverApplyConfiguration struct {
 	// invoke first or last.
 	Prefer []string `json:"prefer,omitempty"`
 	// failbackAfter is how long a preferred instance must be registered and healthy before it replaces the active
-	// callee. A switchover is not undone until the preferred instance has restarted. A duration from 0s to 720h.
+	// callee. A switchover is not undone until the preferred instance has restarted or, without returnWithin, its router
+	// has. A duration from 0s to 720h.
 	FailbackAfter *v1.Duration `json:"failbackAfter,omitempty"`
 	// finishWithin is how long a planned handover waits for each open call of the active instance, and for its job. After
-	// that time, most handovers proceed. A failback keeps waiting. A switchover fails, unless only streams are open. A
-	// stream that is three times as old as finishWithin counts as endless, and a switchover or drain ends it. See also
-	// duringHandover. A duration from 100ms to 5m.
+	// that time, most handovers proceed. A failback keeps waiting for calls, but not for the job, so finishWithin must
+	// exceed the job's longest step. A switchover fails, unless only streams are open. A stream that is three times as
+	// old as finishWithin counts as endless, and a switchover or drain ends it. See also duringHandover. A duration from
+	// 100ms to 5m.
 	FinishWithin *v1.Duration `json:"finishWithin,omitempty"`
 	// leaseDuration is how long a lease for background work lasts unless the active callee renews it. A successor
 	// waits until the lease is released or has expired. A duration from 1s to 5m. Defaults to 5s.

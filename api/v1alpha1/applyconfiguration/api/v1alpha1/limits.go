@@ -48,10 +48,14 @@ type LimitsApplyConfiguration struct {
 	// pings. 0s disables pings. Defaults to 30s.
 	KeepAlive *v1.Duration `json:"keepAlive,omitempty"`
 	// messagesPerSecond is the sustained message rate per client, including pings. A faster client is throttled; no
-	// message is refused. Defaults to 0, no limit.
+	// message is refused. Defaults to 0, no limit. A backend's answers, stream items and events count too, so list its
+	// role in rateExempt.
 	MessagesPerSecond *int32 `json:"messagesPerSecond,omitempty"`
 	// messageBurst is the number of messages that a client may send at once. Defaults to messagesPerSecond.
 	MessageBurst *int32 `json:"messageBurst,omitempty"`
+	// rateExempt selects clients to which messagesPerSecond does not apply once they have logged in. Requires routers
+	// of 0.12.0 or later; older ones do not start with it.
+	RateExempt *RateExemptionApplyConfiguration `json:"rateExempt,omitempty"`
 	// callsInFlight is the maximum number of unanswered calls per session; 0 means no limit. Defaults to 65536.
 	CallsInFlight *int32 `json:"callsInFlight,omitempty"`
 	// callMemory limits the size of a session's calls that wait for a callee or may be sent again, 64Ki to 4Gi.
@@ -178,6 +182,14 @@ func (b *LimitsApplyConfiguration) WithMessagesPerSecond(value int32) *LimitsApp
 // If called multiple times, the MessageBurst field is set to the value of the last call.
 func (b *LimitsApplyConfiguration) WithMessageBurst(value int32) *LimitsApplyConfiguration {
 	b.MessageBurst = &value
+	return b
+}
+
+// WithRateExempt sets the RateExempt field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the RateExempt field is set to the value of the last call.
+func (b *LimitsApplyConfiguration) WithRateExempt(value *RateExemptionApplyConfiguration) *LimitsApplyConfiguration {
+	b.RateExempt = value
 	return b
 }
 

@@ -34,9 +34,10 @@ type ServiceFailoverApplyConfiguration struct {
 	// one. A duration from 0s to 720h.
 	FailbackAfter *v1.Duration `json:"failbackAfter,omitempty"`
 	// finishWithin is how long a planned handover waits for each open call of the active instance, and for its job. After
-	// that time, most handovers proceed. A failback keeps waiting. A switchover fails, unless only streams are open. A
-	// stream that is three times as old as finishWithin counts as endless, and a switchover or drain ends it. See also
-	// duringHandover. A duration from 100ms to 5m.
+	// that time, most handovers proceed. A failback keeps waiting for calls, but not for the job, so finishWithin must
+	// exceed the job's longest step. A switchover fails, unless only streams are open. A stream that is three times as
+	// old as finishWithin counts as endless, and a switchover or drain ends it. See also duringHandover. A duration from
+	// 100ms to 5m.
 	FinishWithin *v1.Duration `json:"finishWithin,omitempty"`
 	// leaseDuration is how long a lease for background work lasts unless its holder renews it. The holder is the active
 	// instance or, with roundrobin and random, one of the instances. A successor waits until the lease is released or

@@ -15,7 +15,7 @@ import (
 // with apply.
 //
 // WampProcedure declares the URI and the invocation policy of a procedure for all routers of a WampCluster. If it
-// is deleted, callees stay registered with their current policy.
+// is deleted, callees stay registered, and the policy under which the oldest of them registered applies.
 type WampProcedureApplyConfiguration struct {
 	v1.TypeMetaApplyConfiguration    `json:""`
 	*v1.ObjectMetaApplyConfiguration `json:"metadata,omitempty"`

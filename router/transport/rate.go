@@ -1,6 +1,9 @@
 package transport
 
-import "time"
+import (
+	"math"
+	"time"
+)
 
 // rateLimiter is the token bucket of a connection's messages. It belongs to the reading goroutine.
 // It reads the clock only when the bucket is empty, so that a connection below its rate costs one
@@ -9,6 +12,7 @@ type rateLimiter struct {
 	rate, burst int
 	tokens      int
 	filled      time.Time
+	paused      bool // the last take found no token
 }
 
 // minPause is the shortest pause: a shorter sleep costs more than it saves.
@@ -32,9 +36,17 @@ func (p *rateLimiter) take(now func() time.Time) (wait time.Duration) {
 	// In floating point: a connection that was quiet for days would overflow otherwise.
 	earned := float64(t.Sub(p.filled)) * float64(p.rate) / second
 	if earned < 1 {
+		p.paused = true
 		return max(time.Duration((1-earned)*second/float64(p.rate)), minPause)
 	}
-	p.tokens, p.filled = int(min(earned, float64(p.burst))), t
+	most := float64(p.burst)
+	if p.paused { // a pause can earn more than a small bucket holds, above all if its timer is late
+		most = max(most, 1+2*minPause.Seconds()*float64(p.rate))
+	}
+	whole, fraction := math.Modf(min(earned, most))
+	p.paused = false
+	p.filled = t.Add(-time.Duration(fraction * second / float64(p.rate)))
+	p.tokens = int(whole)
 	p.tokens--
 	return 0
 }

@@ -246,7 +246,7 @@ func (r *Router) start() error {
 func (r *Router) newHTTP() *httpapi.Server {
 	return httpapi.New(httpapi.Config{
 		Realm: r.realms.HTTP, Admit: r.logins.AdmitRequest, Sessions: r.sessions,
-		Rate: r.cfg.Limits.MessageRate, Burst: r.cfg.Limits.MessageBurst, Stopping: r.draining.Load,
+		Rate: r.cfg.Limits.MessageRate, Burst: r.cfg.Limits.MessageBurst, RateExempt: r.realms.RateExempt, Stopping: r.draining.Load,
 		Close:  func(session wamp.ID) { r.node.CloseSession(session) },
 		Memory: r.memory, Backlog: r.cfg.Limits.SoftLimit, MaxBacklog: r.cfg.Limits.HardLimit, MaxBody: r.cfg.Limits.MaxMessage,
 	})

@@ -118,7 +118,7 @@ func load(file string, documents []string) (*config.Documents, []string, error) 
 		return nil, nil, err
 	}
 	warnings := slices.Concat(unknown, adminWarnings(cfg), exposureWarnings(cfg, docs), countWarnings(peers, docs), numberWarnings(cfg, peers, docs))
-	return docs, append(warnings, warningsOf(docs)...), nil
+	return docs, slices.Concat(warnings, exemptionWarnings(cfg, docs), warningsOf(docs)), nil
 }
 
 // warningsOf returns what in documents is valid, but leaves a resource not Ready or is probably a mistake.

@@ -27,6 +27,7 @@ limits:
   connections: 100
   keepAlive: 0s
   messagesPerSecond: 0
+  rateExempt: {roles: [{realm: shop, role: backend}]}
 `), &cluster.Spec); err != nil {
 		t.Fatal(err)
 	}
@@ -35,6 +36,10 @@ limits:
   keepAlive: 0s
   messageSize: 64Ki
   messagesPerSecond: 0
+  rateExempt:
+    roles:
+    - realm: shop
+      role: backend
 listen: :8443
 longPoll:
   idleTimeout: 1m0s

@@ -115,6 +115,20 @@ func (b *bounds) number(path *field.Path, n *int32, low, high int32) {
 	}
 }
 
+// maxRoles is the length of the longest list of roles.
+const maxRoles = 256
+
+func (b *bounds) roles(path *field.Path, roles []v1alpha1.RealmRole) {
+	if len(roles) == 0 || len(roles) > maxRoles {
+		b.wrong(path, len(roles), "must list 1 to %d roles", maxRoles)
+	}
+	for i, role := range roles {
+		if role.Realm == "" || role.Role == "" {
+			b.wrong(path.Index(i), "", "both realm and role are needed, for example {realm: shop, role: backend}")
+		}
+	}
+}
+
 // short returns a duration without trailing zeros: 5m instead of 5m0s.
 func short(d time.Duration) string {
 	text := d.String()
@@ -156,6 +170,9 @@ func validateLimits(l *v1alpha1.RouterLimits) field.ErrorList {
 	b.count(path.Child("sessionsPerPrincipal"), l.SessionsPerPrincipal)
 	if *l.MessageBurst > 0 && *l.MessagesPerSecond == 0 {
 		b.wrong(path.Child("messageBurst"), *l.MessageBurst, "without messagesPerSecond it limits nothing: write both, or neither")
+	}
+	if l.RateExempt != nil {
+		b.roles(path.Child("rateExempt", "roles"), l.RateExempt.Roles)
 	}
 	b.duration(path.Child("handshakeTimeout"), l.HandshakeTimeout, 100*time.Millisecond, 5*time.Minute)
 	b.duration(path.Child("writeTimeout"), l.WriteTimeout, 100*time.Millisecond, 10*time.Minute)

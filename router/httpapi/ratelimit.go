@@ -17,6 +17,7 @@ import (
 // be slowed down, so those beyond the limit are refused.
 type rateLimit struct {
 	rate, burst int
+	exempt      func(*session.Session) bool // may be nil
 
 	mu      sync.Mutex
 	senders map[sender]*rate.Limiter
@@ -32,13 +33,13 @@ type sender struct {
 // sweepEvery is how often senders are forgotten that have used nothing of their limit.
 const sweepEvery = 10 * time.Second
 
-func newRateLimit(perSecond, burst int) *rateLimit {
-	return &rateLimit{rate: perSecond, burst: max(burst, perSecond), senders: map[sender]*rate.Limiter{}}
+func newRateLimit(perSecond, burst int, exempt func(*session.Session) bool) *rateLimit {
+	return &rateLimit{rate: perSecond, burst: max(burst, perSecond), exempt: exempt, senders: map[sender]*rate.Limiter{}}
 }
 
 // take counts a request. It returns how long the client should wait when there were too many.
 func (r *rateLimit) take(s *session.Session, peer net.Addr) time.Duration {
-	if r.rate <= 0 {
+	if r.rate <= 0 || r.exempt != nil && r.exempt(s) {
 		return 0
 	}
 	who := sender{realm: s.Realm, authID: s.Identity.AuthID}

@@ -48,6 +48,8 @@ type Config struct {
 	// Rate is how many requests a second a principal may send, and Burst how many at once. Rate 0 is no
 	// limit.
 	Rate, Burst int
+	// RateExempt reports whether Rate does not apply to an admitted request. Nil is false.
+	RateExempt func(*session.Session) bool
 	// Close removes the subscriptions of a session from the cluster.
 	Close func(session wamp.ID)
 	// Memory is the budget for bodies, results and events. Backlog is how many bytes of unread events make
@@ -85,7 +87,7 @@ func New(cfg Config) *Server {
 	refusing, beginRefusing := context.WithCancel(context.Background())
 	return &Server{
 		refusing: refusing, beginRefusing: beginRefusing,
-		cfg: cfg, rateLimit: newRateLimit(cfg.Rate, cfg.Burst), leave: make(chan struct{}), stop: make(chan struct{}),
+		cfg: cfg, rateLimit: newRateLimit(cfg.Rate, cfg.Burst, cfg.RateExempt), leave: make(chan struct{}), stop: make(chan struct{}),
 		uploads: newUploads(cfg.Memory.Limit()), unread: unread{memory: cfg.Memory, large: map[*account]struct{}{}},
 	}
 }

@@ -166,7 +166,10 @@ func (p *conn) Joined() {
 }
 
 // Left implements Conn.
-func (p *conn) Left() { p.bound(&p.cfg.early, freeEarly) }
+func (p *conn) Left() {
+	p.bound(&p.cfg.early, freeEarly)
+	p.SetRatePolicy(nil)
+}
 
 // bound sets the size limit for received messages, and the size up to which a buffer is not
 // counted.

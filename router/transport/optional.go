@@ -15,6 +15,7 @@ var _ interface {
 	liveness.Source
 	contract.SendLimiter
 	contract.ReceiveLimiter
+	contract.RateLimiter
 	contract.LagReporter
 	contract.DrainWaiter
 } = (*conn)(nil)

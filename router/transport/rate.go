@@ -3,6 +3,8 @@ package transport
 import (
 	"math"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 )
 
 // rateLimiter is the token bucket of a connection's messages. It belongs to the reading goroutine.
@@ -13,7 +15,14 @@ type rateLimiter struct {
 	tokens      int
 	filled      time.Time
 	paused      bool // the last take found no token
+
+	policy contract.RatePolicy // nil while no session is open
+	exempt bool
+	warned time.Time
 }
+
+// rateWarningEvery is the shortest time between two warnings about one connection.
+const rateWarningEvery = time.Minute
 
 // minPause is the shortest pause: a shorter sleep costs more than it saves.
 const minPause = 5 * time.Millisecond
@@ -51,11 +60,26 @@ func (p *rateLimiter) take(now func() time.Time) (wait time.Duration) {
 	return 0
 }
 
+// warn reports a pause to the session, unless it has just warned of one.
+func (p *rateLimiter) warn() {
+	if p.policy != nil && time.Since(p.warned) >= rateWarningEvery && p.policy.WarnOfRate() {
+		p.warned = time.Now()
+	}
+}
+
+// SetRatePolicy implements contract.RateLimiter.
+func (p *conn) SetRatePolicy(policy contract.RatePolicy) {
+	if limiter := p.in.limiter; limiter != nil {
+		limiter.policy = policy
+		limiter.exempt = policy != nil && policy.RateExempt()
+	}
+}
+
 // awaitRate blocks the reading goroutine while the peer exceeds its message rate. It returns early
 // when the connection ends.
 func (p *conn) awaitRate() {
 	paused := false
-	for p.in.limiter != nil {
+	for p.in.limiter != nil && !p.in.limiter.exempt {
 		wait := p.in.limiter.take(time.Now)
 		if wait == 0 {
 			return
@@ -64,6 +88,7 @@ func (p *conn) awaitRate() {
 			paused = true
 			p.via.BeforeWait()
 			p.stats.Pauses.Add(1)
+			p.in.limiter.warn()
 		}
 		timer := time.NewTimer(wait)
 		select {

@@ -20,6 +20,8 @@ type Limits struct {
 	Dealer               dealer.Limits
 	Broker               broker.Limits
 	SessionsPerPrincipal int // 0: no limit
+
+	rateExempt *v1alpha1.RateExemption // may be nil
 }
 
 // NewLimits returns the configured limits, or their defaults.
@@ -37,6 +39,7 @@ func NewLimits(l *v1alpha1.RouterLimits, memory *budget.Budget) Limits {
 			Subscriptions: unlimited(l.Subscriptions, 10_000), Store: broker.NewStore(memory),
 		},
 		SessionsPerPrincipal: given(l.SessionsPerPrincipal, 0),
+		rateExempt:           l.RateExempt,
 	}
 }
 

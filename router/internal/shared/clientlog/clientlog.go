@@ -19,7 +19,7 @@ type Log struct {
 	*slog.Logger
 	Level slog.Level // of events
 
-	endings, refusals, renewals loglimit.Limit
+	endings, refusals, renewals, throttled loglimit.Limit
 }
 
 // Event logs an event that concerns a client, within the limit for its kind.
@@ -60,6 +60,12 @@ func (l *Log) RenewalFailed(s *session.Session, refusal *auth.Refusal) {
 		}
 		return attributes
 	})
+}
+
+// CalleeThrottled warns that the rate limit delays the messages of a session with registrations.
+func (l *Log) CalleeThrottled(s *session.Session) {
+	l.throttled.Warn(l.Logger, "limits.messagesPerSecond delays a callee: raise it, or add the role to limits.rateExempt",
+		"realm", s.Realm, "role", s.Identity.Role.Name, "session", uint64(s.ID), "authid", Truncate(s.Identity.AuthID))
 }
 
 // address returns a client's address in the format of the session meta API.

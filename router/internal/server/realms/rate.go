@@ -1,0 +1,29 @@
+package realms
+
+import (
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/session"
+)
+
+var _ contract.RatePolicy = (*handler)(nil)
+
+// RateExempt reports whether limits.rateExempt lists the role of an admitted session.
+func (r *Set) RateExempt(s *session.Session) bool {
+	exempt := r.Limits.rateExempt
+	return exempt != nil && slices.Contains(exempt.Roles, v1alpha1.RealmRole{Realm: s.Realm, Role: s.Identity.Role.Name})
+}
+
+// RateExempt implements contract.RatePolicy.
+func (h *handler) RateExempt() bool { return h.set.RateExempt(h.session) }
+
+// WarnOfRate implements contract.RatePolicy. Only callees are logged, because their delay fails the calls of others.
+func (h *handler) WarnOfRate() bool {
+	if !h.dealer.Registered() {
+		return false
+	}
+	h.set.Log.CalleeThrottled(h.session)
+	return true
+}

@@ -23,6 +23,7 @@ const (
 	// gives the octet as octal 30. Neither octet can occur in JSON, so both are accepted, and a
 	// client that uses this one gets it in return.
 	oldSeparator = 0x18
+	separators   = string(rune(separator)) + string(rune(oldSeparator))
 
 	batchPrefix = 4        // octets of a length
 	batchSize   = 32 << 10 // size in bytes from which on a batch takes no further message
@@ -39,10 +40,7 @@ func batchingOf(f wamp.Format) batching {
 // split returns the first message of a batch and the rest.
 func (k batching) split(b []byte) (message, rest []byte, sep byte, err error) {
 	if k == batchLines {
-		i := bytes.IndexByte(b, separator)
-		if old := bytes.IndexByte(b, oldSeparator); i < 0 || old >= 0 && old < i {
-			i = old
-		}
+		i := bytes.IndexAny(b, separators)
 		if i < 0 {
 			return nil, nil, 0, protocolError(CloseInvalidData, "a message of a JSON batch does not end in the octet 0x1e")
 		}

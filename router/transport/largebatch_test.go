@@ -1,0 +1,26 @@
+package transport
+
+import (
+	"bytes"
+	"testing"
+	"time"
+)
+
+// The largest batch takes milliseconds. Searching its whole rest for each message would take many minutes.
+func TestLargeJSONBatchIsSplitInLinearTime(t *testing.T) {
+	const message = `[16,1,{},"a.b"]`
+	for _, end := range []byte{separator, oldSeparator} {
+		batch := bytes.Repeat(append([]byte(message), end), 1<<20)
+		began := time.Now()
+		for len(batch) > 0 {
+			got, rest, sep, err := batchLines.split(batch)
+			if err != nil || string(got) != message || sep != end {
+				t.Fatalf("got %q with the separator %#x: %v", got, sep, err)
+			}
+			if time.Since(began) > patience/2 {
+				t.Fatalf("%d bytes are left after %v", len(rest), time.Since(began))
+			}
+			batch = rest
+		}
+	}
+}

@@ -23,6 +23,7 @@ type pendingConn struct {
 	early    []byte    // octets that were read while looking for a PROXY header
 	from     netip.Prefix
 	local    bool        // a Unix socket
+	asked    atomic.Bool // a request has arrived; from then on, net/http ends its own reads by a timeout
 	served   atomic.Bool // served an HTTP request, so its end is not a refusal
 	timedOut atomic.Bool // the handshake took too long
 }

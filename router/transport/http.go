@@ -67,7 +67,7 @@ func (c *httpConn) Read(b []byte) (n int, err error) {
 	} else {
 		n, err = c.Conn.Read(b)
 	}
-	if late := net.Error(nil); err != nil && errors.As(err, &late) && late.Timeout() {
+	if late := net.Error(nil); err != nil && errors.As(err, &late) && late.Timeout() && !c.pending.asked.Load() {
 		c.pending.timedOut.Store(true)
 	}
 	if !c.known && !c.plausible(b[:n]) {
@@ -174,6 +174,7 @@ const speaksTLS = "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain; charset
 // serveHTTP upgrades requests for a WebSocket on every path, since clients of other routers use
 // different paths.
 func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
+	r.Context().Value(pendingConnKey{}).(*pendingConn).asked.Store(true)
 	if s.cfg.LongPoll != nil {
 		if path, ok := strings.CutPrefix(r.URL.Path, s.cfg.LongPoll.Path); ok && strings.HasPrefix(path, "/") {
 			s.serveLongPoll(w, r, path)

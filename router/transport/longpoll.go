@@ -40,7 +40,7 @@ func (s *Server) serveLongPoll(w http.ResponseWriter, r *http.Request, path stri
 	allowOrigin(h, r)
 	if r.Method == http.MethodOptions {
 		h.Set("Access-Control-Allow-Methods", http.MethodPost)
-		h.Set("Access-Control-Allow-Headers", "Content-Type")
+		h.Set("Access-Control-Allow-Headers", "Authorization, Content-Type")
 		h.Set("Access-Control-Max-Age", "600")
 		w.WriteHeader(http.StatusNoContent)
 		return

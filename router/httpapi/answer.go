@@ -121,6 +121,9 @@ func (q *request) refuseClient(r *session.Refusal) {
 // fail answers with the ERROR of a call or publication. Crossbar.io answers with the status 200, and so do
 // requests in its form.
 func (q *request) fail(a *answer) {
+	if q.exchange.refusedInMinority.Load() { // a load balancer sends only new connections to the majority
+		q.w.Header().Set("Connection", "close")
+	}
 	status := http.StatusOK
 	if q.uri != "" || q.stream != nil || q.results != nil {
 		status = statusOf(a.error)

@@ -4,8 +4,10 @@ import (
 	"context"
 	"io"
 	"strings"
+	"sync/atomic"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -17,7 +19,14 @@ type exchange struct {
 	via     backlog.Via
 	unread  *account
 	answers chan *answer // has room for one
+
+	refusedInMinority atomic.Bool
 }
+
+var _ contract.MinorityObserver = (*exchange)(nil)
+
+// RefusedInMinority implements contract.MinorityObserver.
+func (x *exchange) RefusedInMinority() { x.refusedInMinority.Store(true) }
 
 // answer is a RESULT, a PUBLISHED or an ERROR.
 type answer struct {

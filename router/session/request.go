@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -26,3 +27,11 @@ func (s *Session) Announce(f Features) { s.protocol.Features = f }
 
 // Handling sets the request that dealer or broker handle next. An authorizer gets its options.
 func (s *Session) Handling(m *wamp.Message) { s.in = *m }
+
+// RefusedInMinority notifies the connection of a session of NewRequest that a router without a majority refuses its call.
+// It may be called from any goroutine.
+func (s *Session) RefusedInMinority() {
+	if conn, ok := s.conn.(contract.MinorityObserver); ok {
+		conn.RefusedInMinority()
+	}
+}

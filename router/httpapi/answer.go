@@ -100,7 +100,7 @@ func (q *request) refuse(status int, uri, text string) {
 // refuseClient answers a client that is not admitted.
 func (q *request) refuseClient(r *session.Refusal) {
 	status := statusOf(r.URI)
-	if status == http.StatusUnprocessableEntity { // the error of an authenticator
+	if status == http.StatusUnprocessableEntity || r.URI == wamp.ErrNoSuchPrincipal { // the error of an authenticator
 		status = http.StatusUnauthorized
 	}
 	h := q.w.Header()

@@ -14,7 +14,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/opencalls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -96,13 +98,28 @@ func (q *request) events(*input) {
 	case a == nil:
 		return
 	case a.error != "":
-		q.fail(a)
+		if !q.authorizerIsDown() || !q.postponeStream(http.StatusServiceUnavailable) {
+			q.fail(a)
+		}
 		return
 	}
 	q.beginStream()
 	if q.write(appendRetry(nil, minRetry)) {
 		q.sendEvents(&s)
 	}
+}
+
+// authorizerIsDown reports whether the request's authorizer was away, timed out or raised an unexpected exception. Its
+// other errors may be its way to refuse.
+func (q *request) authorizerIsDown() bool {
+	last := q.session.LastAnswer()
+	if last == nil {
+		return false
+	}
+	if raised, ok := errors.AsType[*auth.ProcedureError](last.Err); ok {
+		return raised.URI == wamp.ErrRuntime
+	}
+	return errors.Is(last.Err, auth.ErrUnreachable) || errors.Is(last.Err, context.DeadlineExceeded) || errors.Is(last.Err, opencalls.ErrSilent)
 }
 
 func (q *request) beginStream() {

@@ -209,13 +209,28 @@ func (q *request) wait() *answer {
 	case a := <-q.exchange.answers:
 		return a
 	case <-q.ctx.Done():
-		if q.r.Context().Err() == nil {
-			q.refuse(http.StatusBadGateway, wamp.ErrCanceled, context.Cause(q.ctx).Error())
+		if q.r.Context().Err() != nil {
+			return q.answerAfterClose()
 		}
+		q.refuse(http.StatusBadGateway, wamp.ErrCanceled, context.Cause(q.ctx).Error())
 		return nil
 	case <-q.server.stop:
 		return q.lastAnswer()
 	}
+}
+
+// answerAfterClose is wait for a client that has closed its connection. If it has closed only its own half, it still reads,
+// and net/http sends it an empty 200 by default. That suits a publication, which goes on, but not a call, which is canceled.
+func (q *request) answerAfterClose() *answer {
+	select {
+	case a := <-q.exchange.answers:
+		return a
+	default:
+	}
+	if q.caller != nil {
+		q.refuse(http.StatusBadGateway, wamp.ErrCanceled, "the call was canceled because the client closed its side of the connection")
+	}
+	return nil
 }
 
 // lastAnswer is wait at the end of a drain. A call that still waits for a callee is refused as not executed.

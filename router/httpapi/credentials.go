@@ -30,6 +30,9 @@ type Credentials struct {
 	body   []byte
 	action auth.Action
 	uri    string
+	// alsoStandard checks a signature of Standard Webhooks that came beside another proof, or is nil. GitLab sends
+	// both if a webhook has a secret token and a signing token.
+	alsoStandard proof
 }
 
 // proof reports whether a request was made with a secret.
@@ -41,10 +44,11 @@ func (c *Credentials) Check(ctx context.Context, rules *auth.Realm, a *auth.Atte
 	case auth.Ticket:
 		return rules.AdmitTicket(ctx, a, c.ticket)
 	case auth.WampCRA:
-		return rules.AdmitSigned(auth.SignedRequest{
-			AuthID: c.AuthID, Scheme: c.scheme, Action: c.action, URI: c.uri, Ambiguous: c.ambiguous(),
-			Proves: func(secret []byte) bool { return c.proves(secret, c.body) },
-		})
+		identity, err := c.checkSigned(rules, c.scheme, c.proves)
+		if err != nil && c.alsoStandard != nil {
+			return c.checkSigned(rules, v1alpha1.SchemeStandardWebhooks, c.alsoStandard)
+		}
+		return identity, err
 	}
 	a.Methods = []string{auth.Anonymous}
 	if tls := a.Connection.TLS; tls != nil && len(tls.PeerCertificates) > 0 {
@@ -53,11 +57,18 @@ func (c *Credentials) Check(ctx context.Context, rules *auth.Realm, a *auth.Atte
 	return rules.AdmitAnonymous(ctx, a)
 }
 
+func (c *Credentials) checkSigned(rules *auth.Realm, scheme v1alpha1.SignatureScheme, proves proof) (auth.Identity, error) {
+	return rules.AdmitSigned(auth.SignedRequest{
+		AuthID: c.AuthID, Scheme: scheme, Action: c.action, URI: c.uri, Ambiguous: c.ambiguous(scheme),
+		Proves: func(secret []byte) bool { return proves(secret, c.body) },
+	})
+}
+
 // ambiguous reports whether the signature of a webhook could have been made for something else. Its
 // text is chosen by the sender, so it can be a challenge of WAMP-CRA, or the text of a signed request
 // or of another scheme. The latter two are not JSON.
-func (c *Credentials) ambiguous() bool {
-	if c.scheme == v1alpha1.SchemeCrossbar || c.scheme == v1alpha1.SchemeGitLab {
+func (c *Credentials) ambiguous(scheme v1alpha1.SignatureScheme) bool {
+	if scheme == v1alpha1.SchemeCrossbar || scheme == v1alpha1.SchemeGitLab {
 		return false
 	}
 	value, err := wamp.ParseValue(wamp.JSON, c.body)

@@ -45,11 +45,16 @@ var (
 // webhookOf returns the credentials of a webhook, or why they are not well-formed.
 func webhookOf(r *http.Request, authID string, now time.Time) (c *Credentials, why string) {
 	for _, p := range webhookProofs {
-		if value := r.Header.Get(p.header); value != "" {
-			c = &Credentials{Method: auth.WampCRA, AuthID: authID, scheme: p.scheme}
-			c.proves, why = p.read(r, value, now)
-			return c, why
+		value := r.Header.Get(p.header)
+		if value == "" {
+			continue
 		}
+		c = &Credentials{Method: auth.WampCRA, AuthID: authID, scheme: p.scheme}
+		c.proves, why = p.read(r, value, now)
+		if signature := r.Header.Get("Webhook-Signature"); signature != "" && p.scheme != v1alpha1.SchemeStandardWebhooks {
+			c.alsoStandard, _ = standardProof(r, signature, now) // if it is malformed, the first proof decides
+		}
+		return c, why
 	}
 	names := make([]string, 0, len(webhookProofs))
 	for _, p := range webhookProofs {

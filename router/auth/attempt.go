@@ -118,7 +118,7 @@ func (r *Realm) Admit(ctx context.Context, a *Attempt) (Identity, error) {
 	case "":
 		return Identity{}, unmatched(methods, missing)
 	case Certificate:
-		return Identity{}, denied()
+		return Identity{}, a.deniedCertificate()
 	}
 	return r.prove(open, a, r.decoy(a.name(), open))
 }

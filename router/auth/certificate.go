@@ -93,3 +93,16 @@ func (r *Realm) admitCertificate(a *Attempt) (Identity, bool) {
 	id.basis = &basis{holds: holds}
 	return id, true
 }
+
+// deniedCertificate returns the refusal of a client's certificate. It has the subject as a principal must list it, because
+// other programs order and name the attributes differently.
+func (a *Attempt) deniedCertificate() error {
+	if a.Connection == nil {
+		return denied()
+	}
+	certificate := certificateOf(a.Connection.TLS)
+	if certificate == nil {
+		return denied()
+	}
+	return refusedToken("these credentials are not accepted: the certificate has the subject %.1024q", certificate.subject)
+}

@@ -30,11 +30,11 @@ func readClaims(token string) (claims map[string]any, ok bool) {
 	return claims, claims != nil
 }
 
-// keyIDOf returns kid of a token's header, or "".
-func keyIDOf(token string) string {
+// headerField returns a text in a token's header, or "".
+func headerField(token, name string) string {
 	header, _, _ := strings.Cut(token, ".")
-	id, _ := decodeSegment(header)["kid"].(string)
-	return id
+	text, _ := decodeSegment(header)[name].(string)
+	return text
 }
 
 // decodeSegment returns the header or payload of a token, or nil if it is malformed. Numbers are of the type

@@ -128,7 +128,13 @@ func (i *issuer) verify(ctx context.Context, token string) (*proof, error) {
 	if err == nil {
 		return &proof{subject: verified.Subject, expires: verified.Expiry, claims: claims}, nil
 	}
-	if id := keyIDOf(token); id != "" && !slices.Contains(i.keyIDs, id) {
+	if algorithm := headerField(token, "alg"); algorithm != "" && !slices.Contains(algorithms, algorithm) {
+		return nil, refusedToken("the token has the algorithm %.20q: only signatures with a public key are accepted, such as RS256", algorithm)
+	}
+	if _, isText := claims["sub"].(string); !isText && claims["sub"] != nil {
+		return nil, refusedToken("the claim sub of the token is not a text, which RFC 7519 requires")
+	}
+	if id := headerField(token, "kid"); id != "" && !slices.Contains(i.keyIDs, id) {
 		i.unknownKey.Store(time.Now().Unix())
 		return nil, &Refusal{URI: wamp.ErrAuthenticationFailed, Message: "the router does not have the key of the token yet: try again", Temporary: true,
 			Cause: fmt.Errorf("issuer %s: unknown key %.100q", i.name, id)}

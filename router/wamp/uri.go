@@ -84,7 +84,7 @@ func (l URILimits) Check(uri string, match Match) error {
 		}
 	}
 	if start == len(uri) && match == Exact {
-		return uriError(uri, "has an empty component")
+		return uriError(uri, "has an empty component at its end (a prefix needs match: prefix)")
 	}
 	if l.Components > 0 && components > l.Components {
 		return l.tooMany(uri, components)

@@ -1,0 +1,13 @@
+package wamp
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestPrefixWithoutMatchNamesTheOption(t *testing.T) {
+	err := URILimits{}.Check("com.example.", Exact)
+	if err == nil || !strings.Contains(err.Error(), "match: prefix") {
+		t.Errorf("got %v", err)
+	}
+}

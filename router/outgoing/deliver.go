@@ -49,7 +49,13 @@ func (w *webhook) deliver(e *event) {
 			pause(w.ctx, min(time.Until(gone.until), time.Until(expires)), changed)
 			continue
 		}
-		a := w.send(spec, e)
+		body, err := e.encode("topic")
+		if err != nil {
+			w.rejected.Add(1)
+			w.lines.Warn(w.log, "event dropped: it cannot be sent as JSON", "topic", e.uri, "publication", e.publication, "error", err)
+			return
+		}
+		a := w.send(spec, e, body)
 		w.requests.add(a)
 		if a.status == http.StatusGone {
 			w.gone.Store(&retirement{spec.url, time.Now().Add(gonePause)})
@@ -77,11 +83,7 @@ func (w *webhook) deliver(e *event) {
 	}
 }
 
-func (w *webhook) send(spec *webhookSpec, e *event) *attempt {
-	body, err := e.encode("topic")
-	if err != nil {
-		return &attempt{err: err}
-	}
+func (w *webhook) send(spec *webhookSpec, e *event, body []byte) *attempt {
 	w.memory.Force(len(body))
 	defer w.memory.Give(len(body))
 	r := &request{id: strconv.FormatUint(uint64(e.publication), 10), method: spec.method, url: spec.url, header: jsonHeader, body: body, details: e.details}

@@ -88,7 +88,11 @@ func (cl *calleeSide) yieldOptions(options wamp.Dict) bool {
 }
 
 // Error handles ERROR of an INVOCATION.
-func (cl *calleeSide) Error(m *wamp.Message) {
+func (cl *calleeSide) Error(m *wamp.Message) { cl.FailInvocation(m, false) }
+
+// FailInvocation is Error for a callee that may have executed the call. Such a call cannot be declined, since its caller
+// could then be told that it has not run. It counts as lost instead, so an idempotent one is sent again.
+func (cl *calleeSide) FailInvocation(m *wamp.Message, mayHaveRun bool) {
 	if hasEntries(m.Dict) && !cl.session.Has(calleePPT) && isPassthru(m.Dict) {
 		cl.session.Abort("ERROR with ppt_scheme: " + unannouncedPPT("callee"))
 		return
@@ -112,6 +116,10 @@ func (cl *calleeSide) Error(m *wamp.Message) {
 	cl.unlock(cl.session.Via())
 	switch {
 	case inv.caller == nil:
+	case back && mayHaveRun:
+		lost := failure(wamp.ErrCanceled, "the callee became unavailable, and the call may have run")
+		lost.Lost = true
+		inv.caller.Answer(lost)
 	case back:
 		cl.reroute(inv.copy)
 		return

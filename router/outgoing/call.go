@@ -27,10 +27,12 @@ type format interface {
 type answer struct {
 	error   string
 	payload wamp.Payload
+	// mayHaveRun reports that the service may have executed an attempt before the last one.
+	mayHaveRun bool
 }
 
 func failure(uri, text string, args ...any) answer {
-	return answer{uri, textPayload(fmt.Sprintf(text, args...))}
+	return answer{error: uri, payload: textPayload(fmt.Sprintf(text, args...))}
 }
 
 func textPayload(text string) wamp.Payload {
@@ -47,7 +49,14 @@ func (c *callee) call(ctx context.Context, call *message) answer {
 	r.id, r.details = rand.Text(), call.details
 	body := responseBody{limit: spec.maxResponse, memory: c.cfg.Memory}
 	defer body.release()
-	a := c.sendWithRetries(ctx, spec, r, &body)
+	last, mayHaveRun := c.sendWithRetries(ctx, spec, r, &body)
+	result := c.answerTo(ctx, spec, last, body.content)
+	result.mayHaveRun = mayHaveRun
+	return result
+}
+
+// answerTo returns the answer for the last attempt of a call.
+func (c *callee) answerTo(ctx context.Context, spec *serviceSpec, a *attempt, body []byte) answer {
 	switch {
 	case ctx.Err() != nil:
 		return failure(wamp.ErrCanceled, "the call was canceled; the HTTP service may have received it")
@@ -55,26 +64,32 @@ func (c *callee) call(ctx context.Context, call *message) answer {
 		c.lines.Warn(c.log, "request to HTTP service failed", "error", a.String())
 		return spec.failureOf(a)
 	}
-	result := spec.format.answer(a, body.content)
+	result := spec.format.answer(a, body)
 	if int64(result.payload.Size()) > c.cfg.MessageSize {
 		return failure(wamp.ErrPayloadSizeExceeded, "the response of the HTTP service exceeds %d bytes (limits.messageSize)", c.cfg.MessageSize)
 	}
 	return result
 }
 
-// sendWithRetries returns the last attempt.
-func (c *callee) sendWithRetries(ctx context.Context, spec *serviceSpec, r *request, body *responseBody) *attempt {
+// sendWithRetries returns the last attempt, and whether the service may have executed an earlier one.
+func (c *callee) sendWithRetries(ctx context.Context, spec *serviceSpec, r *request, body *responseBody) (last *attempt, mayHaveRun bool) {
 	pauses := newBackoff(maxCallPause)
 	for left := spec.retries; ; left-- {
 		a := c.cfg.Client.send(ctx, &spec.target, r, body.read)
 		c.requests.add(a)
 		if left == 0 || !spec.repeats(a) {
-			return a
+			return a, mayHaveRun
 		}
 		if asked := retryAfter(a.header); asked > maxCallPause || !pause(ctx, max(asked, pauses.NextBackOff()), nil) {
-			return a
+			return a, mayHaveRun
 		}
+		mayHaveRun = mayHaveRun || !a.declined()
 	}
+}
+
+// declined reports whether the service did not get the request, or asked for it to be sent later.
+func (a *attempt) declined() bool {
+	return !a.sent || a.status == http.StatusTooManyRequests || a.status == http.StatusServiceUnavailable
 }
 
 // repeats reports whether another attempt is safe and can succeed.
@@ -82,7 +97,7 @@ func (s *serviceSpec) repeats(a *attempt) bool {
 	switch {
 	case a.denied(), errors.Is(a.err, errTooLarge):
 		return false
-	case !a.sent, a.status == http.StatusTooManyRequests, a.status == http.StatusServiceUnavailable:
+	case a.declined():
 		return true
 	}
 	return s.idempotent && (a.err != nil || a.status == http.StatusBadGateway || a.status == http.StatusGatewayTimeout)

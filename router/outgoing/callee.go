@@ -141,7 +141,7 @@ func (c *callee) reply(invocation wamp.ID, a answer) {
 	if a.error == "" {
 		c.dealer.Yield(&wamp.Message{Type: wamp.Yield, Request: invocation, Payload: a.payload})
 	} else {
-		c.dealer.Error(&wamp.Message{Type: wamp.Error, Of: wamp.Invocation, Request: invocation, URI: a.error, Payload: a.payload})
+		c.dealer.FailInvocation(&wamp.Message{Type: wamp.Error, Of: wamp.Invocation, Request: invocation, URI: a.error, Payload: a.payload}, a.mayHaveRun)
 	}
 	c.conn.via.Flush()
 	c.dealer.Forget()

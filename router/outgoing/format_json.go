@@ -40,7 +40,8 @@ func (jsonFormat) answer(a *attempt, body []byte) answer {
 			return named
 		}
 		text := fmt.Sprintf("the HTTP service answered with the status %d", a.status)
-		return answer{cmp.Or(statusErrors[a.status], wamp.ErrRuntime), wamp.MustPayload(wamp.JSON, []any{text}, map[string]any{"status": a.status})}
+		payload := wamp.MustPayload(wamp.JSON, []any{text}, map[string]any{"status": a.status})
+		return answer{error: cmp.Or(statusErrors[a.status], wamp.ErrRuntime), payload: payload}
 	}
 	if len(body) == 0 {
 		return answer{}
@@ -76,5 +77,5 @@ func namedError(body []byte) (answer, bool) {
 			payload.Kwargs = field.Raw
 		}
 	}
-	return answer{uri, payload}, true
+	return answer{error: uri, payload: payload}, true
 }

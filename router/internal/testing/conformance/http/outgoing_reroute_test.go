@@ -1,0 +1,45 @@
+package http_test
+
+import (
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// After a 504 the call may have run, so a 503 to its next attempt does not decline it.
+func TestHTTPServiceDeclinesOnlyCallsThatHaveNotRun(t *testing.T) {
+	t.Parallel()
+	backend := newHTTPBackend(t)
+	served := suite.Serve(t, suite.RealmYAML("realm1", suite.Everything)+serviceYAML(backend, "retries: 1", "idempotent: true", "reroute: true"))
+	awaitCallees(t, 1, served.Router)
+	caller, err := served.Join("realm1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		statuses []int
+		want     wamp.MessageType
+		marked   bool
+	}{
+		{[]int{503, 503}, wamp.Error, true},
+		{[]int{504, 503, 503, 503}, wamp.Error, false},
+		{[]int{504, 503, 200}, wamp.Result, false},
+	} {
+		answer := caller.StartCall(suite.URI)
+		for _, status := range c.statuses {
+			select {
+			case r := <-backend.requests:
+				r.answer(status, "")
+			case m := <-answer:
+				t.Fatalf("%v: the call ended early with %s %v", c.statuses, m.URI, m.Kwargs)
+			}
+		}
+		m := wamptest.Receive(t, answer)
+		if _, marked := m.Kwargs[refusals.Mark]; m.Type != c.want || marked != c.marked {
+			t.Errorf("%v: got %v %s %v", c.statuses, m.Type, m.URI, m.Kwargs)
+		}
+	}
+}

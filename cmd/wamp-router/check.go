@@ -57,6 +57,7 @@ router would misread it, such as a fraction in place of a whole number.`,
 				warnings, fetchedKeys = withoutFetchedKeys(warnings)
 			}
 			warn(cmd.OutOrStdout(), warnings)
+			noteMisread(cmd.OutOrStdout(), file)
 			for _, realm := range docs.Realms {
 				for _, narrowed := range realm.NarrowedPermissions() {
 					fmt.Fprintf(cmd.OutOrStdout(), "note: realm %s: %s\n", realm.Spec.Realm, narrowed)
@@ -138,5 +139,16 @@ func warningsOf(docs *config.Documents) []string {
 func warn(out io.Writer, warnings []string) {
 	for _, warning := range warnings {
 		fmt.Fprintln(out, "warning:", warning)
+	}
+}
+
+// noteMisread prints what a router would misread in a configuration. These are notes, so that --strict accepts the files
+// with which routers run.
+func noteMisread(out io.Writer, file string) {
+	if file == "" {
+		return
+	}
+	for _, misread := range config.Misread(file) {
+		fmt.Fprintln(out, "note:", misread)
 	}
 }

@@ -78,6 +78,9 @@ func logWarnings(log *slog.Logger, file string, cfg *v1alpha1.RouterConfiguratio
 	for _, warning := range warnings {
 		log.Warn(warning)
 	}
+	for _, misread := range config.Misread(file) {
+		log.Warn(misread.Error())
+	}
 }
 
 // limitEvery is how often the memory limit is read: that of a pod may change while it runs.

@@ -3,6 +3,7 @@ package config
 import (
 	"encoding/json"
 	"fmt"
+	"math"
 	"reflect"
 	"slices"
 	"strconv"
@@ -45,6 +46,8 @@ type decoder struct {
 	unknown func(path string)
 	found   []*Problem
 	nodes   int
+	// rounded has the fractions that were read as whole numbers. They are not refused, since routers run with them.
+	rounded []*Problem
 }
 
 func (d *decoder) problem(n *yaml.Node, path, format string, args ...any) {
@@ -189,7 +192,16 @@ func (d *decoder) scalar(n *yaml.Node, t reflect.Type, path string) any {
 		if n.Kind != yaml.ScalarNode || (n.Tag != "!!int" && n.Tag != "!!float") || n.Decode(v.Interface()) != nil {
 			return wrong(fmt.Sprintf("a number that fits here (%s)", t.Kind()))
 		}
+		d.noteFraction(n, v.Elem(), path)
 		return v.Elem().Interface()
+	}
+}
+
+func (d *decoder) noteFraction(n *yaml.Node, read reflect.Value, path string) {
+	var written float64
+	if n.Tag == "!!float" && !read.CanFloat() && n.Decode(&written) == nil && written != math.Trunc(written) {
+		message := fmt.Sprintf("%s is not a whole number, and is read as %v", n.Value, read)
+		d.rounded = append(d.rounded, &Problem{File: d.file, Line: n.Line, Path: path, Message: message})
 	}
 }
 

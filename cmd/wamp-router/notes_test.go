@@ -1,0 +1,71 @@
+package main
+
+import (
+	"log/slog"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/config"
+)
+
+// routerFile writes a configuration with some limits and without warnings, and a peers file of some kind.
+func routerFile(t *testing.T, limits, peersKind string) string {
+	t.Helper()
+	const version = "apiVersion: wamp-operator.io/v1alpha1\n"
+	realm := file(t, "realm.yaml", version+`kind: WampRealm
+metadata: {name: shop}
+spec: {clusterRef: {name: shop}, realm: shop, anonymous: {role: backend}, roles: [{name: backend}]}
+`)
+	path := file(t, "router.yaml", version+`kind: RouterConfiguration
+listen: 127.0.0.1:8080
+admin: {listen: "127.0.0.1:9090"}
+cluster: {name: shop, gossip: "127.0.0.1:7946", links: "127.0.0.1:7947"}
+documents: [`+realm+"]\nlimits: "+limits)
+	if err := os.WriteFile(config.PeersFile(path), []byte(version+"replicas: 3\nkind: "+peersKind), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+func TestCheckAndServeNoteWhatIsMisread(t *testing.T) {
+	for _, c := range []struct{ limits, kind, want string }{
+		{"{messagesPerSecond: 1e3, connections: 5.0}", "RouterPeers", ""},
+		{"{messagesPerSecond: 0.5}", "RouterPeers", "router.yaml:7: limits.messagesPerSecond: 0.5 is not a whole number, and is read as 0"},
+		{"{}", "RouterPeer", "peers.yaml:3: the kind RouterPeer is not RouterPeers"},
+	} {
+		path := routerFile(t, c.limits, c.kind)
+		var out, log strings.Builder
+		err := run(t.Context(), &out, "check", "--strict", "--config", path)
+		if err != nil || !strings.Contains(out.String(), c.want) {
+			t.Errorf("%+v: %v\n%s", c, err, &out)
+		}
+		cfg, err := config.LoadRouter(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		logWarnings(slog.New(slog.NewTextHandler(&log, nil)), path, cfg)
+		if !strings.Contains(log.String(), c.want) || c.want == "" && log.Len() > 0 {
+			t.Errorf("%+v: serve logs %q", c, &log)
+		}
+	}
+}
+
+func TestCheckOfRateExemptions(t *testing.T) {
+	for role, want := range map[string]string{
+		"{realm: shop, role: backend}": "",
+		"{realm: shop, role: backnd}":  "the role backnd of the realm shop",
+		"{realm: '*', role: backend}":  "the role backend of the realm *",
+		"{role: backend}":              "limits.rateExempt.roles[0]",
+		"":                             "limits.rateExempt.roles",
+	} {
+		var out strings.Builder
+		err := run(t.Context(), &out, "check", "--strict", "--config", routerFile(t, "{rateExempt: {roles: ["+role+"]}}", "RouterPeers"))
+		if err != nil {
+			out.WriteString(err.Error())
+		}
+		if (err != nil) != (want != "") || !strings.Contains(out.String(), want) {
+			t.Errorf("%s: got %q, want %q", role, &out, want)
+		}
+	}
+}

@@ -1,6 +1,6 @@
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: wamp}
+metadata: {name: demo}
 spec:
   egress:
     allow:
@@ -10,7 +10,7 @@ apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
 metadata: {name: quote}
 spec:
-  clusterRef: {name: wamp}
+  clusterRef: {name: demo}
   realm: realm1
   uri: com.prices.quote
   invoke: roundrobin

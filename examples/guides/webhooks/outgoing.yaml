@@ -1,6 +1,6 @@
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
-metadata: {name: wamp}
+metadata: {name: demo}
 spec:
   egress:
     allow:
@@ -10,7 +10,7 @@ apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
 metadata: {name: shop}
 spec:
-  clusterRef: {name: wamp}
+  clusterRef: {name: demo}
   realm: realm1
   anonymous: {role: guest}
   roles:

@@ -68,6 +68,7 @@ GROWTH := ./router/internal/testing/growth
 # packages returns the packages of this module that match some patterns, as relative paths.
 packages = $(shell go list $(1) | sed "s|^$$(go list -m)|.|")
 
+include hack/paths.mk
 include hack/tools/tools.mk
 include hack/operator.mk
 include hack/kube/kube.mk
@@ -110,8 +111,8 @@ TESTED_PACKAGES = $(filter-out $(GROWTH),$(call packages,$(or $(PKG),$(SLOWEST) 
 NEED_KUBERNETES := ./charts/% ./controllers/envtest ./hack/release
 
 # report is go test with a line for each package as it ends. It keeps the results for the summary of make test.
-RESULTS := $(CURDIR)/bin/test-results
-report = $(LEVEL_ENV) $(LESS_GC) $(GOTESTSUM) --format pkgname --format-hide-empty-pkg --hide-summary skipped --jsonfile $(RESULTS)/$@.json -- -vet=off -timeout 20m
+RESULTS := bin/test-results
+report = $(LEVEL_ENV) $(LESS_GC) $(GOTESTSUM) --format pkgname --format-hide-empty-pkg --hide-summary skipped --jsonfile $(ROOT)/$(RESULTS)/$@.json -- -vet=off -timeout 20m
 # Long tests need the machine for themselves, and so do those of the operator within their package.
 LONG_FLAGS = $(call at,long,-p 1 -count=1 -timeout 90m)
 # Go's test cache does not see the files that kubectl and make read for the slow tests of the chart.
@@ -125,10 +126,10 @@ test test-packages test-api-server: DEFAULT_LEVEL := short
 ifeq ($(PKG),)
 # kube-tool is built first. Otherwise test-interfaces would start before test-api-server, and would compile the same packages
 # as test-packages at the same time.
-test: $(GOTESTSUM) kube-tool ## Run the tests beside the code, and check the manual and the released interfaces; needs only Go (LEVEL=short PKG= RUN= FIRST= SEEDS=)
+test: tool/gotestsum kube-tool ## Run the tests beside the code, and check the manual and the released interfaces; needs only Go (LEVEL=short PKG= RUN= FIRST= SEEDS=)
 	@$(INSTALL_SHELLS)
 	@rm -rf $(RESULTS)
-	@$(MAKE) --no-print-directory --keep-going --assume-old=kube-tool -j $(call at,long,1,2) test-packages test-api-server test-interfaces; status=$$?; \
+	@$(MAKE) --no-print-directory --keep-going --assume-old=tool/gotestsum --assume-old=kube-tool -j $(call at,long,1,2) test-packages test-api-server test-interfaces; status=$$?; \
 		printf '\nSummary of make test:\n'; \
 		$(GOTESTSUM) --format none --hide-summary skipped,output --raw-command -- cat $(RESULTS)/*.json; \
 		[ $$status = 0 ] && echo PASS || { echo FAIL; exit 1; }
@@ -143,15 +144,15 @@ test-quick: ## Test calls and failover on whole routers, for a first verdict; do
 	@$(LESS_GC) $(GO_TEST) -short $(CONFORMANCE)/calls $(CONFORMANCE)/failover
 
 # The parts of make test. Most tests wait, so more packages run at once than a small machine has cores.
-test-packages: $(GOTESTSUM)
+test-packages: tool/gotestsum
 	@$(report) -p 3 $(LONG_FLAGS) $(filter-out $(NEED_KUBERNETES),$(TESTED_PACKAGES)) $(CHOICE)
 
-test-api-server: $(GOTESTSUM) kube-tool
+test-api-server: tool/gotestsum kube-tool
 	@$(WITH_KUBERNETES) $(report) -p 2 $(LONG_FLAGS) $(KUBERNETES_FLAGS) $(filter $(NEED_KUBERNETES),$(TESTED_PACKAGES)) $(CHOICE)
 
 # At higher levels these suites need more than Go, and are left to their own targets.
 test-interfaces: level := short
-test-interfaces: $(GOTESTSUM)
+test-interfaces: tool/gotestsum
 	@cd test && $(report) -count=1 ./released/... ./docs/... $(CHOICE)
 
 # The race detector makes a test five to ten times as slow. So of the slowest packages the gate runs the tests in RACE_SAMPLE,
@@ -211,7 +212,7 @@ test-growth-crds:
 	@counted=$$(go list -deps ./router ./controllers/snapshot | grep "^$$(go list -m)/" | paste -s -d , -) && \
 		$(GO_TEST) -c -o bin/growth-crds.test -covermode=atomic -coverpkg="$$counted" $(GROWTH)
 	cd router/internal/testing/growth && printf '%s\n' 0 1 | \
-		xargs -P 2 -I PART $(CURDIR)/bin/growth-crds.test -test.timeout 30m -test.run '$(or $(value RUN),OfDeclarations)' -growth.parts=2 -growth.part=PART
+		xargs -P 2 -I PART ../../../../bin/growth-crds.test -test.timeout 30m -test.run '$(or $(value RUN),OfDeclarations)' -growth.parts=2 -growth.part=PART
 
 # Test the router with a goroutine for each connection.
 .PHONY: test-no-loop
@@ -222,7 +223,7 @@ test-no-loop:
 ##@ Build and check
 
 .PHONY: lint
-lint: check-generated $(GOLANGCI_LINT) ## Run the linters, and check that generated files are up to date
+lint: check-generated tool/golangci-lint ## Run the linters, and check that generated files are up to date
 	$(GOLANGCI_LINT) run ./...
 	cd test && $(GOLANGCI_LINT) run --config ../.golangci.yml ./...
 	@cd test && GOWORK=off go list -deps -test ./... >/dev/null # the workspace would hide an outdated test/go.mod

@@ -24,18 +24,18 @@ GUIDE_SOURCES := $(wildcard examples/tutorial examples/guides/*)
 PYTHON_GUIDES := $(foreach folder,$(GUIDE_SOURCES),$(if $(wildcard $(folder)/*.py $(folder)/*/*.py),$(folder)))
 PYTHON_SCRIPTS := hack/apidocs/python.py hack/site/hooks.py
 
-NGINX := $(CURDIR)/bin/bench/nginx
+NGINX := bin/bench/nginx
 
 test-contract: clients-tools tested-programs $(call at,long,chromium $(NGINX) test/contract/frameworks/node_modules/.package-lock.json)
-test-contract: SUITE_ENV = TEST_ROUTER='$(CURDIR)/bin/wamp-router' TEST_OLDEST_PYTHON='$(OLDEST_PYTHON)' \
-	TEST_NEWEST_PYTHON='$(CLIENTS_ENV)/bin/python' TEST_HAPROXY='$(HAPROXY)' TEST_NGINX='$(NGINX)'
+test-contract: SUITE_ENV = TEST_ROUTER=$(ROOT)/bin/wamp-router TEST_OLDEST_PYTHON='$(OLDEST_PYTHON)' \
+	TEST_NEWEST_PYTHON=$(CLIENTS_ENV)/bin/python TEST_HAPROXY='$(HAPROXY)' TEST_NGINX=$(ROOT)/$(NGINX)
 test-contract: SUITE_FLAGS = -timeout 1h $(call at,long,-parallel 6)
 
 # Age three routers, the three clients and the page, and fail if anything still grows in the second half.
 SOAKTIME ?= 30m
 .PHONY: soak
 soak: chromium
-	@$(MAKE) --no-print-directory test-contract PKG=./test/contract RUN=TestSoak TESTFLAGS="-v -timeout 0 -artifacts -outputdir '$(CURDIR)/bin' -soak $(SOAKTIME)"
+	@$(MAKE) --no-print-directory test-contract PKG=./test/contract RUN=TestSoak TESTFLAGS='-v -timeout 0 -artifacts -outputdir $$(ROOT)/bin -soak $(SOAKTIME)'
 
 # Measure the CPU time of a small call with the packages and with bare Autobahn.
 .PHONY: bench-clients
@@ -45,12 +45,12 @@ bench-clients:
 .PHONY: test-clients
 test-clients: clients-tools ## Run the unit tests of the Python and JavaScript packages; with LEVEL=long on more Pythons. Needs npm, and micromamba or conda
 	cd clients/python && '$(OLDEST_PYTHON)' -B -m unittest
-	cd clients/python && '$(CLIENTS_ENV)/bin/python' -B -m unittest
-	cd examples/shop/orders && LEDGER=:memory: PYTHONPATH='$(CURDIR)/clients/python' '$(CLIENTS_ENV)/bin/python' -B -m unittest
+	cd clients/python && $(CLIENTS_ENV)/bin/python -B -m unittest
+	cd examples/shop/orders && LEDGER=:memory: PYTHONPATH=$(ROOT)/clients/python $(CLIENTS_ENV)/bin/python -B -m unittest
 	node --test --test-reporter=dot clients/javascript/test/*.test.js
 	@rm -rf examples/shop/front/node_modules/wamp-service # an outdated copy
-	@mkdir -p .cache/modules && ln -sfn '$(CURDIR)/clients/javascript' .cache/modules/wamp-service
-	NODE_PATH='$(CURDIR)/.cache/modules' node --test --test-reporter=dot examples/shop/front/*.test.js
+	@mkdir -p .cache/modules && ln -sfn $(ROOT)/clients/javascript .cache/modules/wamp-service
+	NODE_PATH=$(ROOT)/.cache/modules node --test --test-reporter=dot examples/shop/front/*.test.js
 ifeq ($(LEVEL),long)
 	$(call test_python,$(PYTHON_CONDA_oldest))
 	$(call test_python,$(PYTHON_CONDA_newest))
@@ -63,21 +63,21 @@ PYTHON_CONDA_newest := python=3.14 autobahn=25.12.2 pydantic=2.13.5 multiprocess
 # test_python runs the package's tests with the conda packages $(1), and those with child processes for each start method.
 define test_python
 	@$(call conda_install,$(1))
-	cd clients/python && START_METHOD=spawn '$(call conda_env,$(1))/bin/python' -B -m unittest
-	cd clients/python && START_METHOD=forkserver '$(call conda_env,$(1))/bin/python' -B -m unittest tests.test_start_methods
-	cd clients/python && START_METHOD=fork '$(call conda_env,$(1))/bin/python' -B -m unittest tests.test_start_methods
+	cd clients/python && START_METHOD=spawn $(call conda_env,$(1))/bin/python -B -m unittest
+	cd clients/python && START_METHOD=forkserver $(call conda_env,$(1))/bin/python -B -m unittest tests.test_start_methods
+	cd clients/python && START_METHOD=fork $(call conda_env,$(1))/bin/python -B -m unittest tests.test_start_methods
 endef
 
 # Run Ruff, mypy, ESLint and tsc on the packages and the programs that use them, and on the manual's scripts.
 .PHONY: lint-clients
-lint-clients: clients-tools $(MKDOCS_ENV)/installed $(TYPEDOC)
-	'$(CLIENTS_ENV)/bin/ruff' check --no-cache --config clients/python/pyproject.toml $(PYTHON_SOURCES) $(PYTHON_SCRIPTS) $(PYTHON_GUIDES)
-	'$(CLIENTS_ENV)/bin/ruff' format --no-cache --diff --config clients/python/pyproject.toml $(PYTHON_SOURCES) $(PYTHON_SCRIPTS) $(PYTHON_GUIDES)
-	'$(CLIENTS_ENV)/bin/mypy' --cache-dir '$(CLIENTS_ENV)/mypy-cache' --config-file clients/python/pyproject.toml $(filter-out test/chaos/%,$(PYTHON_SOURCES))
+lint-clients: clients-tools tool/mkdocs $(TYPEDOC)
+	$(CLIENTS_ENV)/bin/ruff check --no-cache --config clients/python/pyproject.toml $(PYTHON_SOURCES) $(PYTHON_SCRIPTS) $(PYTHON_GUIDES)
+	$(CLIENTS_ENV)/bin/ruff format --no-cache --diff --config clients/python/pyproject.toml $(PYTHON_SOURCES) $(PYTHON_SCRIPTS) $(PYTHON_GUIDES)
+	$(CLIENTS_ENV)/bin/mypy --cache-dir $(CLIENTS_ENV)/mypy-cache --config-file clients/python/pyproject.toml $(filter-out test/chaos/%,$(PYTHON_SOURCES))
 	for folder in $(PYTHON_GUIDES); do \
-		'$(CLIENTS_ENV)/bin/mypy' --cache-dir '$(CLIENTS_ENV)/mypy-cache' --config-file clients/python/pyproject.toml clients/python/wamp_service $$folder || exit; \
+		$(CLIENTS_ENV)/bin/mypy --cache-dir $(CLIENTS_ENV)/mypy-cache --config-file clients/python/pyproject.toml clients/python/wamp_service $$folder || exit; \
 	done
-	'$(CLIENTS_ENV)/bin/mypy' --cache-dir '$(MKDOCS_ENV)/mypy-cache' --strict --follow-untyped-imports --python-executable '$(MKDOCS_ENV)/bin/python' $(PYTHON_SCRIPTS)
+	$(CLIENTS_ENV)/bin/mypy --cache-dir $(MKDOCS_ENV)/mypy-cache --strict --follow-untyped-imports --python-executable $(MKDOCS_ENV)/bin/python $(PYTHON_SCRIPTS)
 	clients/node_modules/.bin/eslint --config clients/eslint.config.js $(JAVASCRIPT_SOURCES) hack/apidocs hack/site 'examples/{tutorial,guides}/**/*.{js,mjs}'
 	clients/node_modules/.bin/tsc --project clients
 	clients/node_modules/.bin/tsc --project clients/tsconfig.guides.json
@@ -94,8 +94,8 @@ clients-tools: $(CLIENTS_MODULES)
 	@$(call conda_install,$(CLIENTS_CONDA))
 
 # conda_env returns the folder of the environment with the packages $(1), and conda_install creates it once.
-conda_env = $(WAMP_CACHE)/clients/$(shell echo '$(1)' | cksum | cut -d ' ' -f 1)
-conda_install = prefix='$(call conda_env,$(1))'; [ -e "$$prefix/complete" ] && exit 0; \
+conda_env = $(CACHE)/clients/$(shell echo '$(1)' | cksum | cut -d ' ' -f 1)
+conda_install = prefix=$(call conda_env,$(1)); [ -e "$$prefix/complete" ] && exit 0; \
 	conda=$$(command -v micromamba || command -v conda) || { echo "Install micromamba or conda, for: $(1)"; exit 1; }; \
 	echo "Installing from conda-forge: $(1)"; \
 	rm -rf "$$prefix" && \

@@ -16,13 +16,13 @@ generate-all: generate manifests api-reference ## Generate code, CRDs, roles and
 
 # Generate deep copies and apply configurations from the api types.
 .PHONY: generate
-generate: $(CONTROLLER_GEN)
+generate: tool/controller-gen
 	@$(CONTROLLER_GEN) object paths=./api/...
 	@$(CONTROLLER_GEN) applyconfiguration paths=./api/...
 
 # Generate CRDs and roles, for kustomize and for the chart.
 .PHONY: manifests
-manifests: $(CONTROLLER_GEN) $(HELM_DOCS)
+manifests: tool/controller-gen tool/helm-docs
 	@$(CONTROLLER_GEN) crd paths=./api/... output:crd:dir=$(CRD_DIR)
 	@$(CONTROLLER_GEN) rbac:roleName=wamp-operator paths=./controllers/... output:rbac:dir=config/rbac
 	@mkdir -p $(CHART_DIR)/files/crds

@@ -5,7 +5,7 @@ shop: tested-programs python-client ## Run the example shop on three routers, wi
 	@rm -rf examples/shop/front/node_modules/wamp-service # npm would keep an outdated copy
 	@cd examples/shop/front && npm install --no-package-lock --ignore-scripts --no-audit --no-fund --loglevel=error
 	@python=$$(/usr/bin/python3 -c 'import autobahn' 2>/dev/null && echo /usr/bin/python3 || echo python3); \
-		PATH='$(CURDIR)/bin':$$PATH PYTHON=$$python PYTHONPATH='$(CURDIR)/clients/python' examples/shop/run.sh
+		PATH=$(ROOT)/bin:$$PATH PYTHON=$$python PYTHONPATH=$(ROOT)/clients/python examples/shop/run.sh
 
 # Serve the web page of the running shop.
 .PHONY: shop-page

@@ -23,6 +23,9 @@ func down(l layout) error {
 	return remove(l)
 }
 
+// mountEscapes spells a path as /proc/self/mountinfo does.
+var mountEscapes = strings.NewReplacer(" ", `\040`, "\t", `\011`, "\n", `\012`, `\`, `\134`)
+
 // remove is down without the lock. Nothing to remove is no error.
 func remove(l layout) error {
 	if pid := sandboxPID(l); pid != 0 {
@@ -56,7 +59,7 @@ func remove(l layout) error {
 		return err
 	}
 	for line := range strings.Lines(string(mounts)) {
-		if fields := strings.Fields(line); len(fields) > 4 && strings.HasPrefix(fields[4], l.Run()) {
+		if fields := strings.Fields(line); len(fields) > 4 && strings.HasPrefix(fields[4], mountEscapes.Replace(l.Run())) {
 			return fmt.Errorf("%s is a mount: unmount it, then try again", fields[4])
 		}
 	}

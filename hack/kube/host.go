@@ -26,6 +26,10 @@ var errUnfitHost = errors.New("this machine cannot run the development cluster")
 
 // prepareHost checks that this machine can run a cluster, and installs what is missing.
 func prepareHost(l layout) error {
+	// The path becomes part of URLs, mount options, configuration files and the lines that `kube env` prints.
+	if i := strings.IndexAny(l.Cache, " \t\n'\"\\,:;&|<>()$`"); i >= 0 {
+		return fmt.Errorf("cache directory %s contains %q: set WAMP_CACHE to a directory with a plain name", l.Cache, l.Cache[i])
+	}
 	if err := trySandbox(); err != nil {
 		return err
 	}

@@ -1,8 +1,6 @@
 # A Kubernetes for development and tests, and images without Docker. See README.md here.
 
 KUBE_SRC := $(patsubst %/,%,$(dir $(lastword $(MAKEFILE_LIST))))
-WAMP_CACHE ?= $(if $(XDG_CACHE_HOME),$(XDG_CACHE_HOME),$(HOME)/.cache)/wamp-operator
-export WAMP_CACHE
 
 # Forces one source of Kubernetes and Helm: conda-forge, archives or modules. See README.md.
 PROGRAMS_FROM ?=
@@ -25,10 +23,10 @@ IMAGE_TAG ?= dev
 CHART_TAG := $(shell sed -n 's/^appVersion: *//p' $(KUBE_SRC)/../../charts/wamp-operator/Chart.yaml)
 IMAGES ?= wamp-operator=./cmd/wamp-operator wamp-router=./cmd/wamp-router
 EXTRA_IMAGES ?=
-IMAGE_DIR := $(WAMP_CACHE)/images
+IMAGE_DIR := $(if $(WAMP_CACHE),$(WAMP_CACHE)/images)
 
 # Compiled rather than `go run`, which would not pass on the exit status.
-KUBE := $(WAMP_CACHE)/kube-tool
+KUBE = $(CACHE)/kube-tool
 
 # Put before a command whose tests need an API server or helm. It gets them the first time.
 # A target can name further programs in MORE_PROGRAMS.
@@ -40,7 +38,7 @@ WITH_KUBERNETES = bin="$$($(KUBE) binaries etcd kube-apiserver kubectl helm $(MO
 
 .PHONY: kube-tool
 kube-tool:
-	@mkdir -p $(WAMP_CACHE)
+	@mkdir -p $(CACHE)
 	@$(LESS_GC) go build -o $(KUBE) ./$(KUBE_SRC)
 
 .PHONY: kube-up
@@ -67,8 +65,8 @@ envtest-assets: kube-tool
 
 .PHONY: images
 images: ## Build the container images (IMAGE_TAG=dev, EXTRA_IMAGES=name=dir)
-	@go run ./hack/images -out $(IMAGE_DIR) -repo $(IMAGE_REPO) -tag $(IMAGE_TAG),$(CHART_TAG) -version $(VERSION) $(IMAGES) $(EXTRA_IMAGES)
+	@go run ./hack/images -out $(call path_in,IMAGE_DIR) -repo $(IMAGE_REPO) -tag $(IMAGE_TAG),$(CHART_TAG) -version $(VERSION) $(IMAGES) $(EXTRA_IMAGES)
 
 .PHONY: images-load
 images-load: kube-tool images ## Build the images and load them into the local Kubernetes
-	@$(KUBE) load $(foreach i,$(IMAGES) $(EXTRA_IMAGES),$(IMAGE_DIR)/$(firstword $(subst =, ,$(i))).tar)
+	@$(KUBE) load $(foreach i,$(IMAGES) $(EXTRA_IMAGES),$(call path_in,IMAGE_DIR)/$(firstword $(subst =, ,$(i))).tar)

@@ -35,6 +35,9 @@ func main() {
 
 // prepare writes out/mkdocs.yml, and replaces out/pages with the pages of a repository and their pictures.
 func prepare(repository fs.FS, out string) error {
+	if out == "" {
+		return errors.New("-out is empty")
+	}
 	published, err := home.FromEnvironment()
 	if err != nil {
 		return err

@@ -5,26 +5,28 @@ MKDOCS_VERSION := 1.6.1
 MATERIAL_VERSION := 9.7.6
 GRIFFE_VERSION := 2.0.0
 MKDOCS_PACKAGES := mkdocs==$(MKDOCS_VERSION) mkdocs-material==$(MATERIAL_VERSION) griffelib==$(GRIFFE_VERSION)
-MKDOCS_ENV := $(WAMP_CACHE)/mkdocs/$(MKDOCS_VERSION)-$(MATERIAL_VERSION)-$(GRIFFE_VERSION)
-MKDOCS := NO_MKDOCS_2_WARNING=1 $(MKDOCS_ENV)/bin/mkdocs
+MKDOCS_ENV = $(CACHE)/mkdocs/$(MKDOCS_VERSION)-$(MATERIAL_VERSION)-$(GRIFFE_VERSION)
+MKDOCS = NO_MKDOCS_2_WARNING=1 $(MKDOCS_ENV)/bin/python -m mkdocs
 
 MERMAID_VERSION := 11.12.2
-MERMAID := $(WAMP_CACHE)/mermaid/$(MERMAID_VERSION)/mermaid.min.js
+MERMAID_DIR = $(CACHE)/mermaid/$(MERMAID_VERSION)
+MERMAID = $(MERMAID_DIR)/mermaid.min.js
 
-$(MERMAID):
-	@mkdir -p $(@D)
-	@cd $(@D) && npm pack --silent mermaid@$(MERMAID_VERSION) >/dev/null && \
-		tar -xzf mermaid-$(MERMAID_VERSION).tgz --strip-components=2 package/dist/$(@F) && rm mermaid-$(MERMAID_VERSION).tgz
+tool/mermaid:
+	@[ -e $(MERMAID) ] && exit 0; \
+	mkdir -p $(MERMAID_DIR) && cd $(MERMAID_DIR) && npm pack --silent mermaid@$(MERMAID_VERSION) >/dev/null && \
+		tar -xzf mermaid-$(MERMAID_VERSION).tgz --strip-components=2 package/dist/mermaid.min.js && rm mermaid-$(MERMAID_VERSION).tgz
 
-$(MKDOCS_ENV)/installed:
-	@echo "Installing $(MKDOCS_PACKAGES) into $(MKDOCS_ENV)"
-	@rm -rf $(MKDOCS_ENV)
-	@if command -v micromamba >/dev/null; then \
+tool/mkdocs:
+	@[ -e $(MKDOCS_ENV)/installed ] && exit 0; \
+	echo "Installing $(MKDOCS_PACKAGES) into" $(MKDOCS_ENV); \
+	rm -rf $(MKDOCS_ENV) && \
+	if command -v micromamba >/dev/null; then \
 		micromamba create --quiet --yes --prefix $(MKDOCS_ENV) --override-channels --channel conda-forge python=3.12 $(MKDOCS_PACKAGES); \
 	else \
 		python3 -m venv $(MKDOCS_ENV) && $(MKDOCS_ENV)/bin/pip install --quiet $(MKDOCS_PACKAGES); \
-	fi
-	@touch $@
+	fi && \
+	touch $(MKDOCS_ENV)/installed
 
 TYPEDOC := hack/apidocs/node_modules/.package-lock.json
 
@@ -35,14 +37,14 @@ write_package_reference = mkdir -p bin/reference && \
 
 # Write docs/python.md and docs/javascript.md from the packages' docstrings and type declarations.
 .PHONY: package-reference
-package-reference: $(MKDOCS_ENV)/installed $(TYPEDOC)
+package-reference: tool/mkdocs $(TYPEDOC)
 	@$(write_package_reference)
 	@cp bin/reference/*.md docs/
 
 ##@ Build and check
 
 .PHONY: docs
-docs: $(MKDOCS_ENV)/installed $(MERMAID) $(TYPEDOC) ## Build the documentation into a site in bin/docs/site; fails on a broken link or a stale page; needs npm
+docs: tool/mkdocs tool/mermaid $(TYPEDOC) ## Build the documentation into a site in bin/docs/site; fails on a broken link or a stale page; needs npm
 	@$(write_package_reference)
 	@for page in python.md javascript.md; do \
 		diff -u docs/$$page bin/reference/$$page || { echo "docs/$$page is stale: run make package-reference"; exit 1; }; \

@@ -2,7 +2,7 @@
 # which needs root; nothing outside them is touched.
 
 CHAOS_SRC := $(patsubst %/,%,$(dir $(lastword $(MAKEFILE_LIST))))
-CHAOS_BIN := $(CURDIR)/bin/chaos
+CHAOS_BIN := $(ROOT)/bin/chaos
 
 # Flags for the command, for example CHAOS='-scenario split -duration 1m -seed 7'; -help lists them.
 CHAOS ?=

@@ -6,8 +6,8 @@ DAY = bin/day -python '$(OLDEST_PYTHON)' -seeds $(or $(SEEDS),1) -first $(FIRST)
 
 .PHONY: day-tools
 day-tools: tested-programs $(SHOP_LIBRARIES)
-	@cd test && go build -o '$(CURDIR)/bin/day' ./day/cmd/day
-	@cd test && go build -o '$(CURDIR)/bin/day-matrix' ./day/cmd/day-matrix
+	@cd test && go build -o $(ROOT)/bin/day ./day/cmd/day
+	@cd test && go build -o $(ROOT)/bin/day-matrix ./day/cmd/day-matrix
 
 .PHONY: day
 day: day-tools ## Run the example shop through releases, edits and faults, and judge what its clients see (SEEDS=1 FIRST=1 STEPS= SETTINGS= PREVIOUS=)

@@ -103,12 +103,14 @@ dev: ## Run three replicas on this machine, without Kubernetes (ports 8080, 8090
 
 ##@ Tests
 
-# The slowest packages start first. The operator's come last: in a first run, test-api-server has compiled their imports by then.
+# The slowest packages start first.
 # The tests of growth need the build of make test-growth.
-SLOWEST := $(SIMULATION) ./router/cluster $(CONFORMANCE)/... ./cmd/wamp-router ./router/...
+SLOWEST := $(SIMULATION) ./router/cluster $(CONFORMANCE)/... ./cmd/wamp-router ./router/... ./controllers/envtest
 TESTED_PACKAGES = $(filter-out $(GROWTH),$(call packages,$(or $(PKG),$(SLOWEST) ./...)))
 # The tests in these directories get an API server, kubectl and Helm.
 NEED_KUBERNETES := ./charts/% ./controllers/envtest ./hack/release
+# These import Kubernetes' clients. They share one go command, since two at the same time would both compile those clients.
+IMPORT_KUBERNETES := $(NEED_KUBERNETES) ./controllers% ./cmd/kubectl-wamp% ./cmd/wamp-operator
 
 # report is go test with a line for each package as it ends. It keeps the results for the summary of make test.
 RESULTS := bin/test-results
@@ -145,10 +147,10 @@ test-quick: ## Test calls and failover on whole routers, for a first verdict; do
 
 # The parts of make test. Most tests wait, so more packages run at once than a small machine has cores.
 test-packages: tool/gotestsum
-	@$(report) -p 3 $(LONG_FLAGS) $(filter-out $(NEED_KUBERNETES),$(TESTED_PACKAGES)) $(CHOICE)
+	@$(report) -p 3 $(LONG_FLAGS) $(filter-out $(IMPORT_KUBERNETES),$(TESTED_PACKAGES)) $(CHOICE)
 
 test-api-server: tool/gotestsum kube-tool
-	@$(WITH_KUBERNETES) $(report) -p 2 $(LONG_FLAGS) $(KUBERNETES_FLAGS) $(filter $(NEED_KUBERNETES),$(TESTED_PACKAGES)) $(CHOICE)
+	@$(WITH_KUBERNETES) $(report) -p 2 $(LONG_FLAGS) $(KUBERNETES_FLAGS) $(filter $(IMPORT_KUBERNETES),$(TESTED_PACKAGES)) $(CHOICE)
 
 # At higher levels these suites need more than Go, and are left to their own targets.
 test-interfaces: level := short

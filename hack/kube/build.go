@@ -31,6 +31,8 @@ type group struct {
 	LDFlags string // with {version}, and {kube.major} and {kube.minor} of Kubernetes
 	// LightLoad reports that the programs have little to do. They are compiled without inlining, which takes less time.
 	LightLoad bool
+	// Urgent reports that tests wait for the build while other tests run, so it gets the same priority as those.
+	Urgent bool
 }
 
 var groups = []group{
@@ -44,7 +46,7 @@ var groups = []group{
 			"kubelet":                 "k8s.io/kubernetes/cmd/kubelet",
 			"kubectl":                 "k8s.io/kubernetes/cmd/kubectl",
 		}},
-	{Dir: "etcd", Module: "go.etcd.io/etcd/server/v3", LightLoad: true,
+	{Dir: "etcd", Module: "go.etcd.io/etcd/server/v3", LightLoad: true, Urgent: true,
 		Bins: map[string]string{"etcd": "go.etcd.io/etcd/server/v3"}},
 	{Dir: "containerd", Module: "github.com/containerd/containerd/v2", LightLoad: true, Tags: "no_btrfs,no_devmapper,no_zfs,no_rdt,no_tracing,nri_no_wasm",
 		LDFlags: setVar("github.com/containerd/containerd/v2/version", "Version={version}"),
@@ -203,7 +205,7 @@ func (g group) build(l layout, dir string, names []string) error {
 		args = append(args, g.Bins[name])
 	}
 	say("building %s %s: %s", g.Dir, version, strings.Join(names, " "))
-	if err := runBuild(g.Dir, src, args); err != nil {
+	if err := g.runBuild(src, args); err != nil {
 		return err
 	}
 	for _, name := range names {
@@ -214,15 +216,19 @@ func (g group) build(l layout, dir string, names []string) error {
 	return nil
 }
 
-// runBuild runs go with a line of progress every 15 seconds. `go build -v` prints a line a
+// runBuild runs go with a line of progress every minute. `go build -v` prints a line a
 // compiled package, which is what is counted, and errors, which are kept.
-func runBuild(what, src string, args []string) error {
+func (g group) runBuild(src string, args []string) error {
 	start := time.Now()
 	// Interrupted, go removes its temporary directory, and the caller the half-finished programs.
 	ctx, stopNotify := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stopNotify()
 	// A build takes both processors for minutes: whoever works on the machine meanwhile comes first.
-	cmd := exec.CommandContext(ctx, "nice", append([]string{"-n", "10", "go"}, args...)...)
+	niceness := "10"
+	if g.Urgent {
+		niceness = "0"
+	}
+	cmd := exec.CommandContext(ctx, "nice", append([]string{"-n", niceness, "go"}, args...)...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.Dir = src
 	// GOGC trades the compiler's memory for processor time.
@@ -242,14 +248,14 @@ func runBuild(what, src string, args []string) error {
 	var packages, downloads atomic.Int64
 	stop := make(chan struct{})
 	go func() {
-		tick := time.NewTicker(15 * time.Second)
+		tick := time.NewTicker(time.Minute)
 		defer tick.Stop()
 		for {
 			select {
 			case <-stop:
 				return
 			case <-tick.C:
-				say("  %s: %d modules fetched, %d packages compiled, %.0f s", what, downloads.Load(), packages.Load(), time.Since(start).Seconds())
+				say("  %s: %d modules fetched, %d packages compiled, %.0f s", g.Dir, downloads.Load(), packages.Load(), time.Since(start).Seconds())
 			}
 		}
 	}()
@@ -274,7 +280,7 @@ func runBuild(what, src string, args []string) error {
 	if err != nil {
 		return fmt.Errorf("go %s: %w\n%s", strings.Join(args, " "), err, problems.String())
 	}
-	say("  %s: done in %.0f s", what, time.Since(start).Seconds())
+	say("  %s: done in %.0f s", g.Dir, time.Since(start).Seconds())
 	return nil
 }
 

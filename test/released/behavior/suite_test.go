@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // suite is the compiled tests of one folder.
@@ -178,6 +180,7 @@ func panicIn(output map[string]string) string {
 }
 
 func TestSuiteReportsWhatIsNotListed(t *testing.T) {
+	testrun.Need(t, testrun.Gate) // go tool test2json compiles the runtime again
 	dir := t.TempDir()
 	const header = "package a\nimport \"testing\"\n"
 	for file, content := range map[string]string{

@@ -110,7 +110,7 @@ TESTED_PACKAGES = $(filter-out $(GROWTH),$(call packages,$(or $(PKG),$(SLOWEST) 
 # The tests in these directories get an API server, kubectl and Helm.
 NEED_KUBERNETES := ./charts/% ./controllers/envtest ./hack/release
 # These import Kubernetes' clients. They share one go command, since two at the same time would both compile those clients.
-IMPORT_KUBERNETES := $(NEED_KUBERNETES) ./controllers% ./cmd/kubectl-wamp% ./cmd/wamp-operator
+IMPORT_KUBERNETES := $(NEED_KUBERNETES) ./controllers% ./cmd/kubectl-wamp% ./cmd/wamp-operator ./internal/testing/apiserver
 
 # report is go test with a line for each package as it ends. It keeps the results for the summary of make test.
 RESULTS := bin/test-results

@@ -24,6 +24,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/controllers"
+	"github.com/wamp-operator/wamp-operator/internal/testing/apiserver"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
@@ -60,6 +61,7 @@ func TestMain(m *testing.M) {
 
 func start() (*server, error) {
 	s := &server{environment: &envtest.Environment{}}
+	apiserver.UseLoopback(s.environment)
 	var err error
 	if s.config, err = s.environment.Start(); err != nil {
 		return nil, err

@@ -30,6 +30,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 	"github.com/wamp-operator/wamp-operator/controllers/scaler"
+	"github.com/wamp-operator/wamp-operator/internal/testing/apiserver"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
@@ -109,6 +110,7 @@ func newEnvironment(services string) *envtest.Environment {
 	}
 	environment.ControlPlane.GetAPIServer().Configure().Set("service-cluster-ip-range", services).
 		Set("enable-priority-and-fairness", "false") // the operators of all tests are one user
+	apiserver.UseLoopback(environment)
 	return environment
 }
 

@@ -28,6 +28,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/hack/internal/home"
+	"github.com/wamp-operator/wamp-operator/internal/testing/apiserver"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
@@ -119,6 +120,7 @@ func publishLocally(t *testing.T) *rehearsal {
 
 func (r *rehearsal) startAPIServer() {
 	environment := &envtest.Environment{}
+	apiserver.UseLoopback(environment)
 	_, err := environment.Start()
 	must(r.t, err)
 	r.t.Cleanup(func() { must(r.t, environment.Stop()) })

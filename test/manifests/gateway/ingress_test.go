@@ -25,6 +25,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/internal/testing/apiserver"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
@@ -82,6 +83,7 @@ func startServer(t *testing.T) client.Client {
 		CRDDirectoryPaths:     []string{"../../../config/crd", filepath.Join(strings.TrimSpace(string(module)), "config", "crd", "standard")},
 		ErrorIfCRDPathMissing: true,
 	}
+	apiserver.UseLoopback(environment)
 	config, err := environment.Start()
 	if err != nil {
 		t.Fatal(err)

@@ -58,8 +58,8 @@ func (d *Demo) Deploy(ctx context.Context, namespace string, helmArgs ...string)
 		pods, _ := c.Kubectl(ctx, "get", "pods", "-n", namespace)
 		return fmt.Errorf("%w\n%s", err, pods)
 	}
-	d.Good("the operator runs in the namespace %s. To start three routers with a realm:", namespace)
-	d.Command("kubectl apply -f config/samples")
+	d.Good("the operator runs in the namespace %s", namespace)
+	d.Say("No router runs until you create a WampCluster. Go on with README.md, or with docs/first-deployment.md.")
 	return nil
 }
 

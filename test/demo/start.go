@@ -31,7 +31,11 @@ func (d *Demo) bringUp(ctx context.Context) error {
 // WithoutPods ends a demonstration that had no Kubernetes.
 func (d *Demo) WithoutPods() {
 	d.Gap()
-	d.Say("For the same on real pods, run this as root on Linux, or: %s", elsewhere(exec.LookPath))
+	remedy := "run this as root on Linux"
+	if runtime.GOOS == "linux" && os.Geteuid() == 0 {
+		remedy = "remove the cause above (a container has to be privileged, for CAP_SYS_ADMIN and CAP_NET_ADMIN)"
+	}
+	d.Say("For the same on real pods, %s, or: %s", remedy, elsewhere(exec.LookPath))
 }
 
 // elsewhere returns the command that runs the demonstration on another Kubernetes.

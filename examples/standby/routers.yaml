@@ -16,3 +16,6 @@ spec:
   - name: guest
     permissions:
     - {uri: com.example., match: prefix, allow: [call, register]}
+    # With these two, the callees can print which of them is active.
+    - {uri: wamp.registration.get_active, allow: [call]}
+    - {uri: wamp.registration.on_active, allow: [subscribe]}

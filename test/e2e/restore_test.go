@@ -4,6 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -29,7 +33,7 @@ func restore(t *testing.T, ctx context.Context, s *site) {
 	backup := namespaceBackup{
 		mounted:   s.backup(t, ctx, "serviceaccounts,secrets,configmaps", "-l", included),
 		pods:      s.backup(t, ctx, "pods", "-l", included),
-		workloads: s.backup(t, ctx, "services,controllerrevisions,networkpolicies,poddisruptionbudgets,statefulsets", "-l", included),
+		workloads: s.backup(t, ctx, workloadKinds(t, s), "-l", included),
 		resources: s.backup(t, ctx, "wamp"),
 	}
 	restoreCopy(t, ctx, s, backup)
@@ -62,12 +66,32 @@ func restore(t *testing.T, ctx context.Context, s *site) {
 	s.examplesApplied = false
 }
 
+// workloadKinds returns the kinds that Velero restores after the pods, with the command that the manual prints.
+func workloadKinds(t *testing.T, s *site) string {
+	t.Helper()
+	page, err := os.ReadFile(filepath.Join(s.Cluster.Repo, "docs", "backup.md"))
+	must(t, err)
+	var excluded []string
+	if found := regexp.MustCompile(`velero restore create .*--exclude-resources (\S+)`).FindSubmatch(page); found != nil {
+		excluded = strings.Split(string(found[1]), ",")
+	}
+	kinds := []string{"endpoints", "services", "controllerrevisions", "endpointslices", "networkpolicies", "poddisruptionbudgets", "statefulsets"}
+	return strings.Join(slices.DeleteFunc(kinds, func(kind string) bool { return slices.Contains(excluded, kind) }), ",")
+}
+
 // restoreCopy restores a backup beside the original, and expects two separate clusters.
 func restoreCopy(t *testing.T, ctx context.Context, original *site, backup namespaceBackup) {
 	original.Step("A restore into another namespace")
 	s := &site{bench: original.bench, namespace: copyNamespace, cluster: original.cluster}
 	s.fresh(t, ctx)
 	s.createAll(t, ctx, backup.mounted, backup.pods, backup.workloads)
+	// Kubernetes removes a wrong slice so soon that a look at the cluster could miss it.
+	addresses := original.kubectl(t, ctx, "get", "pods", "-l", "wamp-operator.io/cluster="+s.cluster, "-o", "jsonpath={.items[*].status.podIP}")
+	for address := range strings.FieldsSeq(addresses) {
+		if strings.Contains(backup.workloads, `"`+address+`"`) {
+			t.Errorf("the restored objects lead the copy's programs to the original's router at %s", address)
+		}
+	}
 	// In a large namespace, the kubelet has tried to start the pods long before the WampCluster is restored.
 	for _, pod := range s.pods(t, ctx) {
 		s.eventually(t, ctx, time.Minute, "an attempt to start "+pod.Name, func() (bool, string) {

@@ -15,7 +15,6 @@ spec:
   - name: service
     permissions:
     - {uri: com.example., match: prefix, allow: [register]}
-    - {uri: wamp.service.on_active, allow: [subscribe]} # to learn which instance is active
   - name: caller
     permissions:
     - {uri: com.example., match: prefix, allow: [call]}

@@ -2,7 +2,7 @@ apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
 metadata: {name: app}
 spec:
-  clusterRef: {name: wamp}
+  clusterRef: {name: demo}
   realm: realm1
   http: {}
   anonymous: {role: visitor}

@@ -2,7 +2,7 @@ apiVersion: wamp-operator.io/v1alpha1
 kind: WampService
 metadata: {name: chat}
 spec:
-  clusterRef: {name: wamp}
+  clusterRef: {name: demo}
   realm: realm1
   invoke: roundrobin
   timeout: 30s   # the longest wait for the next item

@@ -13,3 +13,16 @@ func TestCallingGuide(t *testing.T) {
 		}
 	})
 }
+
+// Routers can repeat a call that has no transaction hash, so the handler needs a key from its caller.
+func TestCallingGuideWithoutATransactionHash(t *testing.T) {
+	t.Parallel()
+	g := startServiceGuide(t, "calling")
+	g.terminal(g.line(".venv/bin/python payments.py")).prints(packageReady)
+	g.answersAsShown("wamp call com.payments.charge 900")
+	const withKey = "wamp call com.payments.charge 900 -k"
+	g.answersAsShown(withKey)
+	if got := g.run(withKey); got != "already charged\n" {
+		t.Errorf("the repeated call printed %q", got)
+	}
+}

@@ -4,16 +4,18 @@ import asyncio
 import contextlib
 import sqlite3
 
-from wamp_service import Service
+from wamp_service import ApplicationError, Service
 
 service = Service()
 
 
 @service.procedure("com.payments.charge")
-def charge(cents: int) -> str:
-    key = service.invocation.transaction_hash
+def charge(cents: int, key: str | None = None) -> str:
+    key = key or service.invocation.transaction_hash
+    if not key:
+        raise ApplicationError("com.payments.error.missing_key", "pass a key that identifies the payment")
     with contextlib.closing(sqlite3.connect("payments.db")) as db, db:
-        db.execute("CREATE TABLE IF NOT EXISTS payments (key UNIQUE, cents)")
+        db.execute("CREATE TABLE IF NOT EXISTS payments (key TEXT UNIQUE, cents)")
         added = db.execute("INSERT OR IGNORE INTO payments VALUES (?, ?)", (key, cents))
         return "charged" if added.rowcount else "already charged"
 

@@ -2,6 +2,6 @@
 FROM node:22-slim
 COPY clients/javascript /src/wamp-service
 WORKDIR /app
-RUN npm install --install-links --ignore-scripts /src/wamp-service
+RUN npm install --ignore-scripts "./$(npm pack --silent /src/wamp-service)"
 COPY examples/javascript/*.js ./
 USER 65532

@@ -7,7 +7,7 @@
 CLIENTS_CONDA := python=3.11 autobahn=25.12.2 pynacl base58 ecdsa argon2-cffi passlib ruff=0.16.9 mypy=2.3.0
 # The package's extras, and the frameworks in which the tests run it.
 CLIENTS_CONDA += pydantic=2.14.1 opentelemetry-sdk=1.44.0 fastapi-core=0.136.3 httpx=0.28.1 pytest=9.1.1 flask=3.1.3 gunicorn=25.3.0 daphne=4.2.1
-CLIENTS_CONDA += gevent=25.9.1 eventlet=0.40.4 django=5.2.9 psycopg=3.3.3 postgresql=18.6 uvicorn=0.54.0 multiprocess=0.70.19
+CLIENTS_CONDA += gevent=25.9.1 eventlet=0.40.4 django=5.2.9 psycopg=3.3.3 psycopg-pool=3.3.0 postgresql=18.6 uvicorn=0.54.0 multiprocess=0.70.19
 CLIENTS_ENV = $(call conda_env,$(CLIENTS_CONDA))
 CLIENTS_DEBIAN := python3-autobahn python3-argon2 python3-nacl python3-passlib python3-pip python3-setuptools python3-wheel
 # The tests read streams with requests, and through HAProxy.

@@ -9,9 +9,13 @@ import (
 // before the second worker's start.
 func TestShutdownGuide(t *testing.T) {
 	t.Parallel()
+	inServiceLanguages(t, "videos", stopDuringACall)
+}
+
+func stopDuringACall(t *testing.T, command string) {
 	g := startServiceGuide(t, "shutdown")
 	shown := g.shownLines()
-	one := g.terminal(g.line("INSTANCE=one"))
+	one := g.terminal("INSTANCE=one " + command)
 	one.prints(packageReady)
 	long := g.terminal("wamp call com.videos.convert 4")
 	one.prints(shown[0])

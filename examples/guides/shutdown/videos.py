@@ -17,4 +17,4 @@ async def convert(seconds: int) -> str:
 
 if __name__ == "__main__":
     service.run()  # returns when the shutdown is complete
-    print("cleaning up")  # close your database here
+    print("cleaning up")

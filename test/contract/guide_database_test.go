@@ -1,0 +1,114 @@
+package contract
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+func (p *postgres) settings() []string {
+	return []string{"PGHOST=" + p.dir, "PGUSER=test", "PGDATABASE=postgres"}
+}
+
+const disclosingRealm = `---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: audited}
+spec:
+  clusterRef: {name: contract}
+  realm: audited
+  anonymous: {role: all}
+  roles:
+  - name: all
+    permissions: [{uri: com., match: prefix, allow: [call, register], disclose: Always}]
+`
+
+// The example of docs/application.md answers its probe, logs caller and trace, and finishes a query during its shutdown.
+func TestApplicationGuide(t *testing.T) {
+	t.Parallel()
+	const folder = "../../examples/guides/application/"
+	_, pythonEnv := python(t, *pythonNewest)
+	_, javascriptEnv := javascript(t, newestModules)
+	database := newPostgres(t)
+	database.while(func() {
+		t.Run("python", func(t *testing.T) {
+			tryApplication(t, []string{*pythonNewest, "-B", folder + "main.py"}, append(database.settings(), pythonEnv...))
+		})
+		t.Run("javascript", func(t *testing.T) {
+			tryApplication(t, []string{"node", folder + "main.js"}, append(database.settings(), javascriptEnv...))
+		})
+	})
+}
+
+func tryApplication(t *testing.T, command, env []string) {
+	const trace = "4bf92f3577b34da6a3ce929d0e0e4736"
+	w := newWorld(t)
+	w.start(setup{documents: disclosingRealm})
+	env = append(env, w.settings("worker")...)
+	worker := startProcess(t, "worker", command, append(env, "WAMP_REALM=audited", "HEALTH_HOST="+w.ip)...)
+	worker.awaitLog(`ready \(`)
+	expectBody(t, "http://"+net.JoinHostPort(w.ip, "8000"), "")
+	caller, err := client.Dial(t.Context(), client.Config{Addresses: []string{w.address(0)}, Realm: "audited", SilenceTimeout: patience})
+	must(t, err)
+	defer caller.Close()
+
+	_, err = caller.Call(t.Context(), "com.example.slow_query", 0)
+	must(t, err)
+	worker.awaitLog(`trace=- call .com.example.slow_query. by ['"].+\ntrace=- querying`)
+
+	answered := make(chan error, 1)
+	go func() {
+		_, err := caller.Call(t.Context(), "com.example.slow_query", 1, client.Options{"_traceparent": "00-" + trace + "-00f067aa0ba902b7-01"})
+		answered <- err
+	}()
+	worker.awaitLog("trace=" + trace + " querying")
+	worker.stop()
+	must(t, <-answered)
+}
+
+// In the JavaScript example of docs/periodic-jobs.md, a standby makes up for the run of a paused instance, which then discards its own.
+func TestPeriodicJobsGuide(t *testing.T) {
+	t.Parallel()
+	const (
+		example = "../../examples/guides/periodic-jobs/reports.js"
+		work    = "await sleep(500);"
+	)
+	source, err := os.ReadFile(example)
+	must(t, err)
+	pausing := filepath.Join(t.TempDir(), "reports.js")
+	must(t, os.WriteFile(pausing, []byte(strings.Replace(string(source), work, "process.kill(process.pid, 'SIGSTOP');", 1)), 0o600))
+	_, env := javascript(t, newestModules)
+	w := newWorld(t)
+	w.start(setup{documents: fmt.Sprintf(serviceDocument, "reports", "5m", "3s", "3s")})
+	database := newPostgres(t)
+	env = append(env, database.settings()...)
+	database.while(func() {
+		one := startProcess(t, "one", []string{"node", pausing}, append(w.settings("one"), env...)...)
+		one.prints("one begins ")
+		interrupted := strings.TrimPrefix(one.output(), "one begins ")
+		two := startProcess(t, "two", []string{"node", example}, append(w.settings("two"), env...)...)
+		two.prints("two stored " + interrupted)
+		one.signal(syscall.SIGCONT)
+		one.prints("one discards " + interrupted)
+		one.signal(syscall.SIGKILL)
+		eventually(t, "a further report", func() bool { return strings.Count(two.output(), "stored") > 1 })
+
+		result, err := w.peer(0).Call(t.Context(), "com.reports.list")
+		must(t, err)
+		var reports [][2]any
+		must(t, result.Decode(&reports))
+		first, _ := reports[0][0].(float64)
+		for i, report := range reports {
+			if report != [2]any{first + float64(2*i), "two"} {
+				t.Errorf("a period is missing or stored twice: %v", reports)
+			}
+		}
+		two.stop()
+	})
+}

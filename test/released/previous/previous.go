@@ -16,9 +16,9 @@ import (
 
 const (
 	// Commit is what upgrades are tested from.
-	Commit = "b6d27b0e09122a62472a1b3ed25652b3528c326d"
+	Commit = "97a43f3cc5cce6a4f69d054a62a288d862b2692b"
 	// Tag is the tag of its images: the appVersion of its chart.
-	Tag = "0.10.0"
+	Tag = "0.11.0"
 )
 
 // Image is an image of that version, and the file that has it.

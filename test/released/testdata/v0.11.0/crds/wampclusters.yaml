@@ -521,7 +521,8 @@ spec:
                 description: |-
                   linkTimeout is how long routers wait for a silent router before they count it as lost, 800ms to 5s. Defaults to
                   800ms. A longer time rides out short network outages, and delays the take-over from a router that is frozen or
-                  cut off; see docs/network.md. A change restarts the routers one at a time. Requires routers of 0.9.0 or later.
+                  cut off; see docs/network-reference.md. A change restarts the routers one at a time. Requires routers of 0.9.0 or
+                  later.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
@@ -1127,6 +1128,7 @@ spec:
                 description: |-
                   paused stops the operator from changing any object of this WampCluster. The routers keep serving and the status
                   is kept up to date, but changes of the spec, of realms, of procedures and of credentials do not reach the routers.
+                  After a restore from a backup, the operator still creates the routers' missing ConfigMap, from the current spec.
                 type: boolean
               placementRepair:
                 description: |-
@@ -3124,8 +3126,8 @@ spec:
                     type: string
                   trafficDistribution:
                     description: |-
-                      trafficDistribution of the Service, for example PreferClose to connect clients to a router in their own zone. The
-                      accepted values depend on the version of Kubernetes.
+                      trafficDistribution of the Service, for example PreferSameZone to connect clients to a router in their own zone. The
+                      accepted values depend on the version of Kubernetes: older versions need the name PreferClose, which 1.35 deprecates.
                     maxLength: 63
                     type: string
                   type:

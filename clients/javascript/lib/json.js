@@ -52,8 +52,20 @@ function programFields(values, onLoss) {
  * @param {OnLoss} onLoss
  */
 function payload(args, kwargs, onLoss) {
+  refuseEncrypted(args);
   if (kwargs && (Object.keys(kwargs).length > 0 || Symbol.iterator in kwargs)) return programFields([args, kwargs], onLoss);
   return args.length > 0 ? programFields([args], onLoss) : '';
+}
+
+/**
+ * Throws PayloadError for bytes or a string in place of the array of arguments. An encrypted payload arrives like that, and
+ * a router would end the session that passes it on.
+ * @param {unknown} args
+ */
+function refuseEncrypted(args) {
+  if ((typeof args === 'string' || args instanceof Uint8Array) && args.length > 0) {
+    throw new PayloadError(INVALID_PAYLOAD, 'the arguments are not an array');
+  }
 }
 
 /**
@@ -175,4 +187,4 @@ function decode(text) {
   });
 }
 
-module.exports = { decode, encode, fields, itemSize, payload, programFields };
+module.exports = { decode, encode, fields, itemSize, payload, programFields, refuseEncrypted };

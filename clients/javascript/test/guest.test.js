@@ -1,8 +1,8 @@
-// The package and service.session get the same id for the same procedure.
+// What a program does through service.session must not harm the package's handlers.
 'use strict';
 const assert = require('node:assert/strict');
 const { test } = require('node:test');
-const { setUp } = require('./router');
+const { CALL, ERROR, INVOCATION, RESULT, setUp } = require('./router');
 
 test('the end of a registration through Autobahn keeps that of the package', async (t) => {
   const { service, join } = await setUp(t);
@@ -15,4 +15,18 @@ test('the end of a registration through Autobahn keeps that of the package', asy
   const registration = await registering;
   await Promise.all([registration.unregister(), service.call('com.next'), peer.answer('com.next')]);
   assert.equal(registration.active, false);
+});
+
+test('an encrypted result that is passed on fails only its call', async (t) => {
+  const { service, join } = await setUp(t);
+  service.procedure('com.own', () => service.call('com.secret'));
+  const peer = await join();
+  await peer.acceptRegistration(1);
+  await service.ready();
+  await Promise.all([service.session.register('com.guest', () => service.session.call('com.secret')), peer.acceptRegistration(2)]);
+  for (const registration of [1, 2]) {
+    peer.send(INVOCATION, registration, registration, {});
+    peer.send(RESULT, (await peer.expect(CALL))[1], { enc_algo: 'cryptobox' }, '\0AQI=');
+    assert.equal((await peer.expect(ERROR))[4], 'wamp.error.invalid_payload');
+  }
 });

@@ -2,7 +2,7 @@
 'use strict';
 const autobahn = require('autobahn');
 const { INVALID_PAYLOAD, PayloadError, trace } = require('../errors');
-const { fields, programFields } = require('../json');
+const { fields, programFields, refuseEncrypted } = require('../json');
 const {
   ERROR, EVENT, GOODBYE, HELLO, INVOCATION, SUBSCRIBED, UNREGISTER, UNREGISTERED, UNSUBSCRIBE, UNSUBSCRIBED, WELCOME, YIELD,
 } = require('../messages');
@@ -84,6 +84,7 @@ class AutobahnGuest {
    */
   #answer(type, request, rest) {
     try {
+      refuseEncrypted(rest[type === ERROR ? 2 : 1]);
       const { losses } = this.#host.settings;
       this.#host.send(type, request, programFields(rest, type === ERROR ? losses.inErrors(SOURCE) : losses.inValues(SOURCE)));
     } catch (error) {

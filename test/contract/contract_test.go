@@ -25,6 +25,7 @@ var scenarios = []struct {
 	{"ExpiredToken", expiredToken, false},
 	{"RenewedToken", renewedToken, false},
 	{"Attributes", attributes, false},
+	{"AuthExtra", authExtra, true},
 	{"Tenants", tenants, false},
 	{"Resume", resume, false},
 	{"ReadingJob", readingJob, false},
@@ -33,6 +34,7 @@ var scenarios = []struct {
 	{"Switchover", switchover, false},
 	{"SIGTERM", sigterm, false},
 	{"CallBackAtSIGTERM", callBackAtSIGTERM, false},
+	{"EventHandlerAtSIGTERM", eventHandlerAtSIGTERM, false},
 	{"UnlistedProcedure", unlistedProcedure, false},
 	{"RefusedProcedure", refusedProcedure, false},
 	{"TwoServices", twoServices, false},
@@ -51,7 +53,11 @@ var scenarios = []struct {
 	{"AllWorkers", allWorkers, true},
 	{"AllWorkersInRollouts", allWorkersInRollouts, false},
 	{"Values", values, true},
+	{"OddValues", oddValues, true},
 	{"LogIn", logIn, true},
+	{"Proxy", proxied, false},
+	{"ProxyWithTLS", proxiedTLS, false},
+	{"Passwords", passwords, false},
 	{"BadSettings", badSettings, false},
 }
 

@@ -6,7 +6,8 @@
 //
 // The service registers the procedures of the WampService billing, runs the jobs that JOBS names, and with MAIL=1 also
 // serves the WampService mail. With UNLISTED=1 its first procedure belongs to no WampService, and with POOL=1 it is a worker of
-// the WampService pool. The caller reads one command a line and runs all concurrently. With FOLLOW it follows a topic.
+// the WampService pool. With LISTEN=1 it has event handlers. The caller reads one command a line and runs all concurrently.
+// With FOLLOW it follows a topic, and AUTHEXTRA has its authextra as JSON.
 //
 // No verdict depends on the speed of the machine. Leases and timeouts last minutes, unless a scenario needs one to run
 // out. Such a scenario asserts only what holds after any number of further failovers.

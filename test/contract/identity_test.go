@@ -1,6 +1,7 @@
 package contract
 
 import (
+	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -114,5 +115,34 @@ func attributes(t *testing.T, w *world) {
 		if got.AuthID != name || !maps.Equal(got.Attributes, want) {
 			t.Errorf("the callee took %s for %+v", name, got)
 		}
+	}
+}
+
+// An authenticator gets the program's authextra, which cannot replace the client's own entries. The program reads the answer.
+func authExtra(t *testing.T, w *world) {
+	w.start(setup{realm: "authenticators: [{methods: [ticket], procedure: com.login.check}]"})
+	_, err := w.peer(0).Register(t.Context(), "com.login.check", func(_ context.Context, call *client.Invocation) (any, error) {
+		var realm, authid string
+		var details struct{ AuthExtra map[string]any }
+		err := call.Decode(&realm, &authid, &details)
+		return map[string]any{"role": "all", "authid": "device-7", "extra": map[string]any{"sent": details.AuthExtra}}, err
+	})
+	must(t, err)
+	caller := w.caller("WAMP_AUTHID=ann", "WAMP_TICKET_FILE="+w.write("ticket", "ticket"),
+		`AUTHEXTRA={"org": "acme", "instance": "other", "repeats_calls": false, "succeeds": 7}`)
+	var got struct {
+		AuthID, AuthRole string
+		AuthExtra        struct{ Sent map[string]any }
+	}
+	must(t, json.Unmarshal(caller.do(callOf("identity", "").as("identity")).Result, &got))
+	if got.AuthID != "device-7" || got.AuthRole != "all" {
+		t.Errorf("the program has read %+v", got)
+	}
+	sent := got.AuthExtra.Sent
+	if repeats, _ := sent["repeats_calls"].(bool); repeats { // only the packages send it
+		delete(sent, "repeats_calls")
+	}
+	if want := map[string]any{"org": "acme", "instance": "caller"}; !maps.Equal(sent, want) {
+		t.Errorf("the authenticator got %v, want %v", sent, want)
 	}
 }

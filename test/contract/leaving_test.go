@@ -60,3 +60,16 @@ func busyCaller(t *testing.T, w *world) {
 		}
 	}
 }
+
+// A stop waits for a running event handler, which can still make a call.
+func eventHandlerAtSIGTERM(t *testing.T, w *world) {
+	w.start(setup{})
+	peer := w.peer(0)
+	_, err := peer.Register(t.Context(), "com.store.save", func(context.Context, *client.Invocation) (any, error) { return nil, nil })
+	must(t, err)
+	one := w.service("one", "LISTEN=1")
+	must(t, peer.Publish(t.Context(), "com.slow"))
+	one.first("handling", "")
+	one.stop()
+	one.first("handled", "")
+}

@@ -28,7 +28,7 @@ stringData: {value: %q}
 `
 
 // Each method logs in over TLS, with a name in the certificate that is not the host of the address. A secret is read
-// again for each attempt.
+// again for each attempt, and a key may begin with a byte order mark.
 func logIn(t *testing.T, w *world) {
 	certificate, key := selfSigned(t, w)
 	public, private, err := ed25519.GenerateKey(nil)
@@ -52,7 +52,7 @@ func logIn(t *testing.T, w *world) {
 	}
 	logins := [][]string{
 		{"WAMP_TICKET_FILE=" + w.write("ticket", password+"\n")},
-		{"WAMP_AUTHMETHOD=cryptosign", "WAMP_SECRET_FILE=" + w.write("seed", hex.EncodeToString(private.Seed()))},
+		{"WAMP_AUTHMETHOD=cryptosign", "WAMP_SECRET_FILE=" + w.write("seed", "\ufeff"+hex.EncodeToString(private.Seed()))},
 		{"WAMP_AUTHMETHOD=tls", "WAMP_CERT_FILE=" + certificate, "WAMP_KEY_FILE=" + key},
 	}
 	if !strings.HasSuffix(w.command[len(w.command)-1], ".js") { // Autobahn|JS has no SCRAM

@@ -74,7 +74,7 @@ func startProcess(t *testing.T, name string, command []string, env ...string) *p
 // isSetting reports whether a variable of the developer's shell would change what a program does.
 func isSetting(variable string) bool {
 	name, _, _ := strings.Cut(variable, "=")
-	return strings.HasPrefix(name, "WAMP_") || slices.Contains([]string{"JOBS", "MAIL", "UNLISTED", "LEDGER", "POOL", "FOLLOW", "PYTHONPATH", "NODE_PATH"}, name)
+	return strings.HasPrefix(name, "WAMP_") || slices.Contains([]string{"JOBS", "MAIL", "UNLISTED", "LEDGER", "POOL", "FOLLOW", "LISTEN", "AUTHEXTRA", "PYTHONPATH", "NODE_PATH"}, name)
 }
 
 func tail(text string) string {

@@ -4,7 +4,7 @@ const { once } = require('node:events');
 const { existsSync, readFileSync, writeFileSync } = require('node:fs');
 const { createInterface } = require('node:readline');
 const { setTimeout: sleep } = require('node:timers/promises');
-const { ApplicationError, CallError, Service, callAll, run } = require('wamp-service');
+const { ApplicationError, CallError, Service, callAll, identityOf, run } = require('wamp-service');
 
 /** @import { Handler, Invocation, Job, Outcome } from 'wamp-service' */
 
@@ -128,10 +128,24 @@ function makeJob(service, job) {
   };
 }
 
+/** @param {Service} service */
+function addSubscriptions(service) {
+  service.subscribe('com.odd', ([value]) => {
+    if (value === 'last') emit('heard');
+  });
+  service.subscribe('com.slow', async () => {
+    emit('handling');
+    await sleep(1000);
+    await service.call('com.store.save');
+    emit('handled');
+  });
+}
+
 async function serve() {
   const billing = new Service();
   const services = [billing];
   addProcedures(billing);
+  if (process.env.LISTEN === '1') addSubscriptions(billing);
   for (const name of (process.env.JOBS ?? '').split(',').filter(Boolean)) billing.job(makeJob(billing, name));
   if (process.env.MAIL === '1') {
     const mail = new Service();
@@ -160,6 +174,7 @@ async function obey(service, { do: action, id, uri, args, kwargs, idempotent, ti
   try {
     if (action === 'call') result = await service.call(uri, args, { ...options, instance });
     else if (action === 'all') result = (await callAll(service, uri, args, options)).map(describeOutcome);
+    else if (action === 'identity') result = identityOf(service);
     else if (action === 'publish') await service.publish(uri, args);
     else for await (const item of service.stream(uri, args, { ...options, instance })) emit('progress', { id, result: item });
     emit('answer', { id, result });
@@ -170,7 +185,7 @@ async function obey(service, { do: action, id, uri, args, kwargs, idempotent, ti
 }
 
 async function call() {
-  const service = new Service();
+  const service = new Service(process.env.AUTHEXTRA ? { authextra: JSON.parse(process.env.AUTHEXTRA) } : {});
   if (process.env.FOLLOW) {
     service.subscribe(process.env.FOLLOW, (args) => emit('received', { args }), { resume: true, onGap: () => emit('gap') });
   }

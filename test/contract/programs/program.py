@@ -140,10 +140,26 @@ def make_job(service: Service, name: str) -> Callable[[Lease], Awaitable[None]]:
     return job
 
 
+def add_subscriptions(service: Service) -> None:
+    @service.subscribe("com.odd")
+    async def on_odd(*args: Any, **_: Any) -> None:
+        if args == ("last",):
+            emit("heard")
+
+    @service.subscribe("com.slow")
+    async def on_slow() -> None:
+        emit("handling")
+        await asyncio.sleep(1)
+        await service.call("com.store.save")
+        emit("handled")
+
+
 def serve() -> None:
     billing = Service()
     services = [billing]
     add_procedures(billing)
+    if os.environ.get("LISTEN") == "1":
+        add_subscriptions(billing)
     for name in os.environ.get("JOBS", "").replace(",", " ").split():
         billing.job(make_job(billing, name))
     if os.environ.get("MAIL") == "1":
@@ -179,6 +195,8 @@ async def obey(service: Service, command: dict[str, Any]) -> None:
             result = await service.call(uri, *args, **options)
         elif command["do"] == "all":
             result = [describe_outcome(outcome) for outcome in await service.call_all(uri, *args, **options)]
+        elif command["do"] == "identity":
+            result = {name: getattr(service.session, name) for name in ("authid", "authrole", "authextra")}
         elif command["do"] == "publish":
             await service.publish(uri, *args)
         else:
@@ -191,7 +209,7 @@ async def obey(service: Service, command: dict[str, Any]) -> None:
 
 
 def call() -> None:
-    service = Service()
+    service = Service(authextra=json.loads(os.environ["AUTHEXTRA"])) if "AUTHEXTRA" in os.environ else Service()
     if "FOLLOW" in os.environ:
 
         @service.subscribe(os.environ["FOLLOW"], resume=True, on_gap=lambda: emit("gap"))

@@ -25,7 +25,13 @@ type command struct {
 }
 
 func caller() *client.Service {
-	service := client.NewService()
+	service := client.NewService(func(cfg *client.Config) {
+		if extra := os.Getenv("AUTHEXTRA"); extra != "" {
+			if err := json.Unmarshal([]byte(extra), &cfg.AuthExtra); err != nil {
+				log.Fatal(err)
+			}
+		}
+	})
 	if topic := os.Getenv("FOLLOW"); topic != "" {
 		received := func(e *client.Event) { emit("received", fields{"args": e.Args()}) }
 		service.Follow(topic, received, func() { emit("gap", fields{}) })
@@ -80,6 +86,10 @@ func callAll(service *client.Service, uri string, args []any) (described []field
 }
 
 func (c *command) run(service *client.Service) (any, error) {
+	if c.Do == "identity" {
+		session := service.Client().Session()
+		return fields{"authid": session.AuthID, "authrole": session.AuthRole, "authextra": session.AuthExtra()}, nil
+	}
 	var args []any
 	for _, value := range c.Args {
 		args = append(args, value)

@@ -54,10 +54,28 @@ func billing() *client.Service {
 	service.Procedure("com.billing.whoami", func(_ context.Context, call *client.Invocation) (any, error) {
 		return map[string]any{"authid": call.Caller().AuthID, "attributes": call.Caller().Attributes}, nil
 	})
+	if os.Getenv("LISTEN") == "1" {
+		addSubscriptions(service)
+	}
 	for name := range strings.FieldsSeq(strings.ReplaceAll(os.Getenv("JOBS"), ",", " ")) {
 		service.Job(job(service, name))
 	}
 	return service
+}
+
+func addSubscriptions(service *client.Service) {
+	service.Subscribe("com.odd", func(e *client.Event) {
+		if args := e.Args(); len(args) == 1 && args[0] == "last" {
+			emit("heard", fields{})
+		}
+	})
+	service.Subscribe("com.slow", func(*client.Event) {
+		emit("handling", fields{})
+		time.Sleep(time.Second)
+		if _, err := service.Call(context.Background(), "com.store.save"); err == nil {
+			emit("handled", fields{})
+		}
+	})
 }
 
 func mail() *client.Service {

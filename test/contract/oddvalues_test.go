@@ -1,0 +1,138 @@
+package contract
+
+import (
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// oddities are encoded values that routers accept in one serialization.
+type oddities struct {
+	format wamp.Format
+	// keys serve as values too.
+	keys, values []string
+	bytes        string
+	// pair returns a list of two values, and entry a map with one.
+	pair, entry func(a, b string) string
+}
+
+// oddDepth leaves room for the levels that draw adds.
+const oddDepth = wamp.MaxDepth - 8
+
+var allOddities = []oddities{
+	{
+		format: wamp.JSON,
+		keys:   []string{`""`, `"__proto__"`, `"constructor"`, `"toJSON"`, `"self"`, `"\ud83d"`, `"\ude00\ud83d"`, `"\u0000"`, `"\u0000A==="`},
+		values: []string{
+			"null", "-0", "1e999", "-1E-999", "NaN", "-Infinity", "18446744073709551616",
+			strings.Repeat("9", 5000), "0." + strings.Repeat("1", 5000), `{"a":1,"a":2}`,
+			strings.Repeat("[", oddDepth) + `"\u0000AQI="` + strings.Repeat("]", oddDepth),
+		},
+		bytes: `"\u0000AQI="`,
+		pair:  func(a, b string) string { return "[" + a + "," + b + "]" },
+		entry: func(a, b string) string { return "{" + a + ":" + b + "}" },
+	},
+	{
+		format: wamp.MessagePack,
+		keys:   []string{"\xa0", "\xa9__proto__", "\xa1\x00", "\x01", "\xc3"}, // three strings, 1 and true
+		values: []string{
+			"\xcf\xff\xff\xff\xff\xff\xff\xff\xff",      // the largest integer
+			"\xd3\x80\x00\x00\x00\x00\x00\x00\x00",      // the smallest
+			"\xca\x7f\xc0\x00\x00",                      // NaN
+			"\xa3\xed\xa0\xbd",                          // half a surrogate pair
+			"\xd4\x07\x00",                              // an unknown extension
+			"\xd6\xff\xff\xff\xff\xff",                  // a timestamp
+			"\xc7\x0c\xff" + strings.Repeat("\x7f", 12), // one that is out of range
+			strings.Repeat("\x91", oddDepth) + "\xc4\x00",
+		},
+		bytes: "\xc4\x02\x01\x02",
+		pair:  func(a, b string) string { return "\x92" + a + b },
+		entry: func(a, b string) string { return "\x81" + a + b },
+	},
+	{
+		format: wamp.CBOR,
+		keys:   []string{"\x60", "\x69__proto__", "\x61\x00", "\x20", "\xf5"}, // three strings, -1 and true
+		values: []string{
+			"\x3b\xff\xff\xff\xff\xff\xff\xff\xff",            // -2^64
+			"\xc2\x59\x08\x00" + strings.Repeat("\xff", 2048), // an integer of 4,933 digits
+			"\xc4\x82\x19\x27\x10\x01",                        // the decimal 1e10000
+			"\xf9\x7c\x00",                                    // infinity
+			"\xf7",                                            // undefined
+			"\xc1\x1b\x7f\xff\xff\xff\xff\xff\xff\xff",        // a date that is out of range
+			"\xd9\x01\x02\x9f\x01\xff",                        // a set of indefinite length
+			strings.Repeat("\xa1\x60", oddDepth) + "\x40",
+		},
+		bytes: "\x42\x01\x02",
+		pair:  func(a, b string) string { return "\x82" + a + b },
+		entry: func(a, b string) string { return "\xa1" + a + b },
+	},
+}
+
+func (o oddities) drawKey(r *rand.Rand) string { return o.keys[r.IntN(len(o.keys))] }
+
+// draw returns a value with at most depth levels around its oddities.
+func (o oddities) draw(r *rand.Rand, depth int) string {
+	switch kind := r.IntN(4); {
+	case depth == 0 || kind == 0:
+		return o.values[r.IntN(len(o.values))]
+	case kind == 1:
+		return o.drawKey(r)
+	case kind == 2:
+		return o.pair(o.draw(r, depth-1), o.draw(r, depth-1))
+	default:
+		return o.entry(o.drawKey(r), o.draw(r, depth-1))
+	}
+}
+
+// Any value that a router delivers leaves the session alive. At worst, its one call or event fails.
+func oddValues(t *testing.T, w *world) {
+	w.start(setup{})
+	l := w.line(0)
+	one := w.service("one", "LISTEN=1", at(l.address))
+	seeds := testrun.Seeds(t, 5, 15, 300)
+	for i, o := range allOddities {
+		peer := w.rawPeer(o.format)
+		procedure := "com.odd." + o.format.String()
+		peer.request(wamp.Message{Type: wamp.Register, URI: procedure})
+		peer.expect(wamp.Registered)
+		try := func(options map[string]any, args, kwargs []byte, hint string) {
+			peer.deliver(procedure, wamp.MustDict(o.format, options), wamp.Payload{Format: o.format, Args: args, Kwargs: kwargs})
+			if l.accepted.Load() != 1 {
+				t.Fatalf("the session has ended after %s %.200q %.200q; %s", o.format, args, kwargs, hint)
+			}
+		}
+		for _, value := range o.values {
+			try(nil, []byte(o.pair(value, o.bytes)), nil, "a fixed value")
+		}
+		try(map[string]any{"enc_algo": "cryptobox", "enc_serializer": "json"}, []byte(o.bytes), nil, "an encrypted payload")
+		for _, seed := range seeds {
+			r := rand.New(rand.NewPCG(seed, 0))
+			try(nil, []byte(o.pair(o.draw(r, 3), o.draw(r, 3))), []byte(o.entry(o.drawKey(r), o.draw(r, 3))), testrun.Replay(t, seed))
+		}
+		peer.request(wamp.Message{Type: wamp.Publish, URI: "com.odd", Payload: wamp.MustPayload(o.format, []any{"last"}, nil)})
+		one.nth(i+1, "heard", "")
+	}
+	one.stop()
+}
+
+// deliver gives the service a payload as an event, as the arguments of a call, and as the result and the error of the
+// peer's procedure. It returns when the service has answered a plain call after those.
+func (p *rawPeer) deliver(procedure string, options wamp.Dict, payload wamp.Payload) {
+	p.t.Helper()
+	p.request(wamp.Message{Type: wamp.Publish, URI: "com.odd", Dict: options, Payload: payload})
+	p.request(wamp.Message{Type: wamp.Call, URI: echo, Dict: options, Payload: payload})
+	p.expect(wamp.Result, wamp.Error)
+	for _, answer := range []wamp.Message{{Type: wamp.Yield}, {Type: wamp.Error, Of: wamp.Invocation, URI: "com.odd.error"}} {
+		p.request(wamp.Message{Type: wamp.Call, URI: relay, Payload: wamp.MustPayload(p.format, []any{procedure}, nil)})
+		answer.Request = p.expect(wamp.Invocation).Request
+		answer.Dict = options
+		answer.Payload = payload
+		p.send(answer)
+		p.expect(wamp.Result, wamp.Error)
+	}
+	p.request(wamp.Message{Type: wamp.Call, URI: echo})
+	p.expect(wamp.Result)
+}

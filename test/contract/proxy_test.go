@@ -1,0 +1,117 @@
+package contract
+
+import (
+	"encoding/base64"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// proxyUser is the part of a URL that the forward proxy accepts.
+const proxyUser = "ann:sesame%40home@"
+
+// forwardProxy starts an HTTP proxy that needs a password, and returns its host and port. Only it can resolve the targets:
+// they all lead to the first router.
+func (w *world) forwardProxy(targets string) string {
+	known := regexp.MustCompile(targets)
+	server := httptest.NewServer(http.HandlerFunc(func(answer http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.Header.Get("Proxy-Authorization") != "Basic "+base64.StdEncoding.EncodeToString([]byte("ann:sesame@home")):
+			answer.WriteHeader(http.StatusProxyAuthRequired)
+		case r.Method != http.MethodConnect || !known.MatchString(r.RequestURI):
+			answer.WriteHeader(http.StatusForbidden)
+		default:
+			tunnel(answer, w.replicas[0].Address)
+		}
+	}))
+	w.t.Cleanup(server.Close)
+	return server.Listener.Addr().String()
+}
+
+// tunnel answers a CONNECT, and copies bytes until either side closes.
+func tunnel(answer http.ResponseWriter, address string) {
+	far, err := net.Dial("tcp", address)
+	if err != nil {
+		answer.WriteHeader(http.StatusBadGateway)
+		return
+	}
+	defer func() { _ = far.Close() }()
+	near, _, err := http.NewResponseController(answer).Hijack()
+	if err != nil {
+		return
+	}
+	_, _ = io.WriteString(near, "HTTP/1.1 200 OK\r\n\r\n")
+	go func() {
+		_, _ = io.Copy(near, far)
+		_ = near.Close()
+	}()
+	_, _ = io.Copy(far, near)
+}
+
+// keepsPassword fails the test if the process has printed a password. Each one in these scenarios has the word sesame.
+func (p *process) keepsPassword() {
+	p.t.Helper()
+	if strings.Contains(p.output()+p.log(), "sesame") {
+		p.t.Errorf("%s has printed the password", p.name)
+	}
+}
+
+// A service works through the proxy in WAMP_PROXY, while HTTP_PROXY has no effect. A refusal names the proxy and its status.
+func proxied(t *testing.T, w *world) {
+	w.start(setup{})
+	proxy := w.forwardProxy(`^contract\.invalid:80$`)
+	router := at("ws://contract.invalid/ws")
+	one := w.service("one", router, "WAMP_PROXY=http://"+proxyUser+proxy)
+	if got := w.caller("HTTP_PROXY=http://"+proxy, "http_proxy=http://"+proxy, "NO_PROXY=", "no_proxy=").probe(charge); got.Instance != "one" {
+		t.Errorf("got %+v", got)
+	}
+	one.stop()
+	one.keepsPassword()
+
+	refused := w.launch("caller", "refused", router, "WAMP_PROXY=http://ann:old-sesame@"+proxy)
+	refused.awaitLog("proxy " + regexp.QuoteMeta(proxy) + ".* 407")
+	refused.stop()
+	refused.keepsPassword()
+}
+
+// Inside the tunnel, the router's certificate has to match the address or WAMP_SERVER_NAME.
+func proxiedTLS(t *testing.T, w *world) {
+	certificate, key := selfSigned(t, w)
+	w.start(setup{tls: &v1alpha1.RouterTLS{CertFile: certificate, KeyFile: key}})
+	proxy := "WAMP_PROXY=http://" + proxyUser + w.forwardProxy(`^(contract|other)\.invalid:443$`)
+	trust := "WAMP_CA_FILE=" + certificate
+	w.service("one", proxy, trust, at("wss://contract.invalid/ws"))
+	w.caller(proxy, trust, at("wss://other.invalid/ws"), "WAMP_SERVER_NAME=contract.invalid").probe(charge)
+
+	misled := w.launch("caller", "misled", proxy, trust, at("wss://other.invalid/ws"))
+	misled.awaitLog("certificate")
+	if len(misled.all("ready", "")) > 0 {
+		t.Error("connected to a router with the certificate of another name")
+	}
+}
+
+// A password in a setting is not printed, whether the program connects, loses its router or refuses the setting.
+func passwords(t *testing.T, w *world) {
+	w.start(setup{})
+	host := w.replicas[0].Address
+	caller := w.caller(at("ws://ann:sesame@" + host + "/ws"))
+	must(t, w.routers[0].Kill())
+	caller.awaitLog(`(?i)ann:xxxxx@.*(refused|connect call failed)`)
+	caller.stop()
+	caller.keepsPassword()
+
+	for _, setting := range []string{"WAMP_ADDRESS=ws://ann:sesame,#sesame@" + host, "WAMP_PROXY=ftp://ann:sesame@" + host} {
+		name, _, _ := strings.Cut(setting, "=")
+		p := w.launch("caller", name, setting)
+		if code := p.exitCode(); code == 0 || !strings.Contains(p.log(), name) {
+			t.Errorf("%s: exit code %d, and the log should name the variable", setting, code)
+		}
+		p.keepsPassword()
+	}
+}

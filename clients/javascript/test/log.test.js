@@ -1,6 +1,8 @@
 // What the log shows of errors and addresses.
 'use strict';
 const assert = require('node:assert/strict');
+const { once } = require('node:events');
+const { createServer } = require('node:net');
 const { test } = require('node:test');
 const { trace } = require('../lib/errors');
 const { readSettings } = require('../lib/settings');
@@ -48,9 +50,13 @@ test('the error for an invalid address has no part of its password', () => {
 });
 
 test('wss:// at a port without TLS names the likely cause', async (t) => {
-  const { address } = await setUp(t);
-  const { service, log } = await setUp(t, { address: address.replace('ws:', 'wss:') });
+  const { address: answering } = await setUp(t);
+  const resetting = createServer((socket) => socket.once('data', () => socket.resetAndDestroy())).listen(0, '127.0.0.1');
+  t.after(() => resetting.close());
+  await once(resetting, 'listening');
+  const address = [answering.replace('ws:', 'wss:'), `wss://127.0.0.1:${resetting.address().port}`];
+  const { service, log } = await setUp(t, { address });
   service.start();
-  await until(() => log.length > 0);
-  assert.match(log[0], /the port may not use TLS/);
+  await until(() => log.length >= 2);
+  for (const line of log) assert.match(line, /the port may not use TLS/);
 });

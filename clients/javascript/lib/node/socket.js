@@ -15,7 +15,7 @@ const MAX_UNREAD = 1 << 20;
 const READ_PING = 'read';
 const READ_WAIT = 1000;
 // How Node.js reports a server that answers the handshake of TLS in plain text, or hangs up.
-const NO_TLS = /wrong version number|packet length too long|before secure TLS connection/;
+const NO_TLS = /wrong version number|packet length too long|before secure TLS connection|^read ECONNRESET/;
 
 /** @implements {Socket} */
 class NodeSocket {
@@ -60,7 +60,7 @@ class NodeSocket {
       this.#frames++;
       if (data.toString() === READ_PING) this.#onCaughtUp();
     });
-    this.#socket.on('error', (error) => listener.onClose(describeFailure(error)));
+    this.#socket.on('error', (error) => listener.onClose(describeFailure(error, Boolean(tls) && !this.#stream)));
     this.#socket.on('close', (code, reason) => listener.onClose(`the connection was closed (${`${code} ${reason}`.trim()})`));
   }
 
@@ -115,9 +115,12 @@ class NodeSocket {
   }
 }
 
-/** @param {NodeJS.ErrnoException} error */
-function describeFailure({ message, code }) {
-  if (NO_TLS.test(message)) return `${message.trim()} (the port may not use TLS)`;
+/**
+ * @param {NodeJS.ErrnoException} error
+ * @param {boolean} dialingTls
+ */
+function describeFailure({ message, code }, dialingTls) {
+  if (dialingTls && NO_TLS.test(message)) return `${message.trim()} (the port may not use TLS)`;
   return message || text(code);
 }
 

@@ -84,8 +84,30 @@ type subjectState struct {
 	// inOutage reports that the subject has had instances and has none.
 	inOutage    bool
 	outageEnded time.Time
-	// disturbed is the time of the last recorded change that callers may notice.
+	// outageListed reports that the beginning of the last outage has an entry of its own.
+	outageListed bool
+	// disturbed is the time of the last change that callers may notice.
 	disturbed time.Time
+	// entry and entryAt are the subject and the time of the entry that calls count for. It is that of another procedure
+	// if limitAlike has dropped the change.
+	entry   view.Subject
+	entryAt time.Time
+}
+
+// note notes a change of the subject, and the entry of the history that stands for it.
+func (s *subjectState) note(change, entry *incidents.Change) {
+	if change.Kind == incidents.InstanceJoined {
+		return
+	}
+	s.disturbed = change.At
+	if change.Kind == incidents.OutageBegan {
+		s.outageListed = entry.Subject == change.Subject
+	}
+	if change.Kind == incidents.OutageEnded && !s.outageListed {
+		return // readers cannot find the incident that this change ends
+	}
+	s.entry = entry.Subject
+	s.entryAt = entry.At
 }
 
 type instanceName struct {
@@ -115,13 +137,7 @@ func (r *Recorder) compareSubjects(pending pendingChanges) []incidents.Change {
 		changes = append(changes, r.compareActive(subject, state)...)
 	}
 	slices.SortStableFunc(changes, func(a, b incidents.Change) int { return orderSubjects(a.Subject, b.Subject) })
-	changes = limitAlike(changes)
-	for _, change := range changes {
-		if change.Kind != incidents.InstanceJoined {
-			r.subjects[change.Subject].disturbed = change.At
-		}
-	}
-	return changes
+	return r.limitAlike(changes)
 }
 
 // changedSubjects returns the subjects of the pending changes. If that is all of them, it forgets those that
@@ -305,8 +321,9 @@ func (r *Recorder) compareActive(subject view.Subject, state *subjectState) []in
 	return changes
 }
 
-// limitAlike keeps at most maxAlike of the changes that differ only in their procedure.
-func limitAlike(changes []incidents.Change) []incidents.Change {
+// limitAlike keeps at most maxAlike of the changes that differ only in their procedure. The last of them stands for the
+// others. The end of a listed outage is always kept, or that outage would seem to last.
+func (r *Recorder) limitAlike(changes []incidents.Change) []incidents.Change {
 	type likeness struct {
 		kind           incidents.Kind
 		instance, from string
@@ -314,17 +331,20 @@ func limitAlike(changes []incidents.Change) []incidents.Change {
 	var kept []incidents.Change
 	positions := map[likeness][]int{}
 	for _, change := range changes {
-		if !change.IsProcedure() {
-			kept = append(kept, change)
-			continue
-		}
+		state := r.subjects[change.Subject]
 		like := likeness{change.Kind, change.Instance, change.From}
-		if at := positions[like]; len(at) == maxAlike {
-			kept[at[maxAlike-1]].More = true
-			continue
+		entry := &change
+		switch {
+		case !change.IsProcedure():
+			kept = append(kept, change)
+		case len(positions[like]) < maxAlike || change.Kind == incidents.OutageEnded && state.outageListed:
+			positions[like] = append(positions[like], len(kept))
+			kept = append(kept, change)
+		default:
+			entry = &kept[positions[like][maxAlike-1]]
+			entry.More = true
 		}
-		positions[like] = append(positions[like], len(kept))
-		kept = append(kept, change)
+		state.note(&change, entry)
 	}
 	return kept
 }

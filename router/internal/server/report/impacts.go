@@ -75,7 +75,7 @@ func (r *Recorder) attribute(subject view.Subject, series *subjectSeries, now ti
 	state := r.subjects[subject]
 	switch {
 	case state != nil && !state.disturbed.IsZero() && (state.inOutage || now.Sub(state.disturbed) <= aftermath):
-		change.At = state.disturbed
+		change = incidents.Impact{At: state.entryAt, Subject: state.entry}
 	case problem.At.IsZero() && now.Sub(r.routerLeaving) <= aftermath:
 		change = incidents.Impact{At: r.routerLeft}
 	case problem.At.IsZero():

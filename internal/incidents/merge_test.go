@@ -77,6 +77,14 @@ func TestMerge(t *testing.T) {
 			seenBy("r1 r2", router(0, RouterLost, "r0"), instance(100, InstanceJoined, billing, "b1"), router(600, RouterJoined, "r0")),
 			[]string{"failure: r0 lost for 10 min", "routine: billing gained b1"},
 		},
+		"a later restart is no part of the time of a loss": {
+			seenBy("r1 r2", router(0, RouterLost, "r0"), router(3, RouterJoined, "r0"), router(12, RouterStopped, "r0"), router(19, RouterJoined, "r0")),
+			[]string{"failure: r0 lost for 3.0 s, then restarted"},
+		},
+		"a router stops after its return": {
+			seenBy("r1 r2", router(0, RouterLost, "r0"), router(3, RouterJoined, "r0"), router(12, RouterStopped, "r0")),
+			[]string{"failure: r0 lost for 3.0 s, then stopped"},
+		},
 		"an instance is back before its router is found lost": {
 			seenBy("r1 r2",
 				session(0.2, InstanceJoined, orders, "o1", "r1"), session(0.3, InstanceJoined, billing, "b2", "r2"), router(5, RouterLost, "r0"),

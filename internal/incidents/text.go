@@ -143,16 +143,27 @@ func routerPredicate(events []*Event) string {
 	switch {
 	case len(losses) > 1:
 		return fmt.Sprintf("lost %d times", len(losses))
-	case len(losses) == 1 && last.Kind == RouterJoined:
-		return "lost for " + duration(last.At.Sub(losses[0].At))
 	case len(losses) == 1:
-		return "lost"
+		return lossPredicate(events[slices.Index(events, losses[0]):])
 	case last.Kind == RouterStopped:
 		return "stopped"
 	case len(ofKind(events, RouterStopped)) > 0:
 		return "restarted"
 	}
 	return "joined"
+}
+
+// lossPredicate is routerPredicate for events that begin with their only loss.
+func lossPredicate(events []*Event) string {
+	back := slices.IndexFunc(events, func(e *Event) bool { return e.Kind == RouterJoined })
+	if back < 0 {
+		return "lost"
+	}
+	text := "lost for " + duration(events[back].At.Sub(events[0].At))
+	if later := events[back:]; len(ofKind(later, RouterStopped)) > 0 {
+		text += ", then " + routerPredicate(later)
+	}
+	return text
 }
 
 // changeClauses states what has changed. The clauses condense the events, and can leave out the very one that makes the

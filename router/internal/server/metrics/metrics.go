@@ -138,7 +138,8 @@ func (r *Collector) Collect(metrics chan<- prometheus.Metric) {
 	r.collectOutgoing(out)
 	r.collectProblems(out)
 	r.collectJobs(out)
-	r.collectProcedures(out)
+	unseen := r.collectProcedures(out)
+	collectUnseen(unseen)
 	out.gauge(descOmitted, float64(out.omitted))
 }
 

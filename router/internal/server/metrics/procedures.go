@@ -46,8 +46,8 @@ var (
 )
 
 // collectProcedures reports the calls of declared procedures. Those that were not called on this
-// replica have gauges only, and counters that begin at 0.
-func (r *Collector) collectProcedures(out *sink) {
+// replica have gauges only, and counters that begin at 0. It returns the outcomes that it has left out.
+func (r *Collector) collectProcedures(out *sink) (unseen []unseenOutcomes) {
 	var declared []declaredProcedure
 	for _, realm := range out.realms {
 		for f := range realm.Dealer.Figures {
@@ -70,14 +70,36 @@ func (r *Collector) collectProcedures(out *sink) {
 		}
 	}
 	for _, p := range declared {
-		collectCalls(p.sink(out), p.figures)
+		of := p.sink(out)
+		if outcomes := collectCalls(of, p.figures); len(outcomes) > 0 {
+			unseen = append(unseen, unseenOutcomes{of, outcomes})
+		}
 		if d := r.Realms.Node.Declaration(p.key); d != nil && d.Pool.Queue != nil {
-			p.sink(out).counter(descQueueRefusals, p.figures.QueueRefusals().Total)
+			of.counter(descQueueRefusals, p.figures.QueueRefusals().Total)
 		}
 	}
 	collectLargeServices := r.collectTraffic(out, declared)
 	r.collectActiveChanges(out, declared)
 	collectLargeServices()
+	return unseen
+}
+
+// unseenOutcomes are the outcomes that no call of a procedure has had.
+type unseenOutcomes struct {
+	of       realmSink
+	outcomes []dealer.Outcome
+}
+
+// collectUnseen reports outcomes as 0, so that their first calls are an increase. It takes only the room that all other
+// series have left. Those that do not fit count no call, and so do not count as omitted.
+func collectUnseen(all []unseenOutcomes) {
+	for _, unseen := range all {
+		for _, how := range unseen.outcomes {
+			if reserved, ok := unseen.of.reserve(1); ok {
+				reserved.counter(descEnded, 0, how.String())
+			}
+		}
+	}
 }
 
 type declaredProcedure struct {
@@ -90,18 +112,21 @@ func (p *declaredProcedure) sink(out *sink) realmSink {
 	return out.of(p.key.Realm, p.key.URI, p.key.Match.String())
 }
 
-func collectCalls(of realmSink, f *dealer.Figures) {
+// collectCalls reports the calls of a procedure. If it has had any, it returns the outcomes that got no series.
+func collectCalls(of realmSink, f *dealer.Figures) (unseen []dealer.Outcome) {
 	if target := f.Target(); target > 0 {
 		of.gauge(descTarget, target.Seconds())
 	}
 	c := f.Counts()
 	if c.Answered.Count == 0 {
-		return
+		return nil
 	}
 	for how, n := range c.Outcomes {
 		// The first error has to be an increase.
 		if how := dealer.Outcome(how); n > 0 || how <= dealer.Failed {
 			of.counter(descEnded, n, how.String())
+		} else {
+			unseen = append(unseen, how)
 		}
 	}
 	if f.Target() > 0 {
@@ -109,6 +134,7 @@ func collectCalls(of realmSink, f *dealer.Figures) {
 	}
 	of.histogram(descAnswered, f, &c.Answered, answeredBounds)
 	of.histogram(descWaited, f, &c.Waited, waitedBounds)
+	return unseen
 }
 
 // histogram adds a histogram, which counts as the series of its classic form.

@@ -26,6 +26,7 @@ type pendingConn struct {
 	asked    atomic.Bool // a request has arrived; from then on, net/http ends its own reads by a timeout
 	served   atomic.Bool // served an HTTP request, so its end is not a refusal
 	timedOut atomic.Bool // the handshake took too long
+	foreign  atomic.Bool // its origin was refused
 }
 
 // maxRefusals is how many connections above a limit get an answer at the same time. Others are
@@ -156,8 +157,11 @@ func (s *Server) refuse(a *pendingConn, err error) {
 		s.Log.Debug("handshake failed", "remote", a.remote, "error", err)
 		s.Stats.Refused.Add(1)
 		var late net.Error
-		if a.timedOut.Load() || errors.As(err, &late) && late.Timeout() {
+		switch {
+		case a.timedOut.Load() || errors.As(err, &late) && late.Timeout():
 			s.Stats.RefusedSlow.Add(1)
+		case !a.foreign.Load() && !errors.Is(err, overAddress):
+			s.Stats.RefusedOther.Add(1)
 		}
 	}
 	s.uncount(a.from)

@@ -164,6 +164,9 @@ func (s *Server) refuseOrigin(w http.ResponseWriter, r *http.Request) {
 // originRefusal counts a request whose page may not connect, and returns the reason.
 func (s *Server) originRefusal(r *http.Request) string {
 	s.Stats.RefusedOrigin.Add(1)
+	if from, ok := r.Context().Value(pendingConnKey{}).(*pendingConn); ok {
+		from.foreign.Store(true)
+	}
 	text := r.Header.Get("Origin")
 	if o, ok := parseOrigin(text); ok && len(s.cfg.Origins) > 0 && o.isHostOf(r) {
 		const remedy = "that is the router's own address, which some programs send too: add it to allowedOrigins, or make the program send no Origin"

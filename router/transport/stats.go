@@ -23,6 +23,9 @@ type Stats struct {
 	RefusedOrigin  atomic.Uint64 // Origins
 	RefusedSlow    atomic.Uint64 // HandshakeTimeout
 
+	// RefusedOther counts the handshakes that failed for none of these reasons.
+	RefusedOther atomic.Uint64
+
 	// Pauses counts how often a connection was not read for a while because it exceeded
 	// MessageRate.
 	Pauses atomic.Uint64

@@ -27,7 +27,6 @@ var descRPC = []*prometheus.Desc{descInFlight, descQueued, descHeld, descCancele
 
 // collectRPC reports the totals of the dealers, and the limits.
 func (r *Collector) collectRPC(out *sink) {
-	var registrations, calls, bytes, subscriptions, full uint64
 	_, open := r.Realms.Open()
 	for _, found := range out.realms {
 		of := out.of(found.Name)
@@ -39,18 +38,13 @@ func (r *Collector) collectRPC(out *sink) {
 		of.counter(descTimedOut, c.TimedOut)
 		of.counter(descRerouted, c.Rerouted)
 		of.counter(descAgain, c.Resent)
-		registrations += c.RefusedRegistrations
-		calls += c.RefusedCalls
-		bytes += c.RefusedMemory
-		stats := found.Broker.Stats()
-		subscriptions += stats.Refused
-		full += stats.RefusedFull + c.RefusedURIs
 	}
-	out.counter(descBeyond, registrations, "registrations")
-	out.counter(descBeyond, calls, "callsInFlight")
-	out.counter(descBeyond, bytes, "callMemory")
-	out.counter(descBeyond, subscriptions, "subscriptions")
-	out.counter(descBeyond, full+r.Clients.Stats.MemoryRefused.Load(), "memory")
+	refused := r.Realms.LimitRefusals()
+	out.counter(descBeyond, refused.Registrations, "registrations")
+	out.counter(descBeyond, refused.CallsInFlight, "callsInFlight")
+	out.counter(descBeyond, refused.CallMemory, "callMemory")
+	out.counter(descBeyond, refused.Subscriptions, "subscriptions")
+	out.counter(descBeyond, refused.Memory+r.Clients.Stats.MemoryRefused.Load(), "memory")
 	r.Logins.Counts(func(realm, method, result string, n uint64) { out.of(realm).counter(descLogins, n, method, result) })
 	out.counter(descGuesses, r.Logins.Delayed())
 	out.counter(descCrowded, r.Realms.Refused())

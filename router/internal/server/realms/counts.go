@@ -28,6 +28,30 @@ func (r *Set) Refused() uint64 {
 	return r.refusedSessions
 }
 
+// LimitRefusals are the numbers of requests that were refused, by the limit that refused them.
+type LimitRefusals struct{ Registrations, CallsInFlight, CallMemory, Subscriptions, Memory uint64 }
+
+func (l *LimitRefusals) add(realm *Realm) {
+	calls := realm.Dealer.Counts()
+	events := realm.Broker.Stats()
+	l.Registrations += calls.RefusedRegistrations
+	l.CallsInFlight += calls.RefusedCalls
+	l.CallMemory += calls.RefusedMemory
+	l.Subscriptions += events.Refused
+	l.Memory += events.RefusedFull + calls.RefusedURIs
+}
+
+// LimitRefusals returns the totals of all realms, including those that were deleted.
+func (r *Set) LimitRefusals() LimitRefusals {
+	r.forgetting.Lock()
+	defer r.forgetting.Unlock()
+	sum := r.forgottenRefusals
+	for realm := range r.All {
+		sum.add(realm)
+	}
+	return sum
+}
+
 // Count returns the number of sessions.
 func (r *Set) Count() int {
 	r.mu.Lock()

@@ -21,7 +21,7 @@ func (r *Set) Forget() (forgotten []string) {
 			r.unused[name] = true
 		case r.Limits.Realms.Forget(name):
 			if found != nil {
-				r.byName.Delete(name)
+				r.forgetRealm(found)
 				found.Broker.Close()
 			}
 			r.Authorizers.Forget(name)
@@ -34,6 +34,14 @@ func (r *Set) Forget() (forgotten []string) {
 	r.endings.forget()
 	r.RefusedRegistrations() // drops the old ones, also if nobody asks for them
 	return forgotten
+}
+
+// forgetRealm removes a realm, and keeps its part of the router's totals.
+func (r *Set) forgetRealm(realm *Realm) {
+	r.forgetting.Lock()
+	defer r.forgetting.Unlock()
+	r.forgottenRefusals.add(realm)
+	r.byName.Delete(realm.Name)
 }
 
 func (r *Set) inUse(realm *Realm) bool {

@@ -104,6 +104,10 @@ type Set struct {
 	// refusedSessions counts the sessions that were refused by sessionsPerPrincipal or realmLimits.
 	refusedSessions uint64
 
+	// forgetting is held while a realm moves from byName to forgottenRefusals, so that it always counts once.
+	forgetting        sync.Mutex
+	forgottenRefusals LimitRefusals
+
 	largeServices atomic.Pointer[map[string]bool] // see IsLargeService
 	// pools is what the last call of Declare has declared, by realm.
 	pools map[string]realmPools

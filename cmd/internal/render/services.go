@@ -6,6 +6,9 @@ import (
 	"io"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/internal/view"
@@ -44,6 +47,20 @@ func newServices(c *routers.Cluster) []Service {
 		out = append(out, service)
 	}
 	slices.SortFunc(out, func(a, b Service) int { return cmp.Compare(a.Service, b.Service) })
+	return out
+}
+
+// refusedServices returns a finding for each service that is not accepted. Routers never get it, so they report no problem.
+func refusedServices(c *routers.Cluster) []string {
+	var out []string
+	for i := range c.Services {
+		service := &c.Services[i]
+		verdict := meta.FindStatusCondition(service.Status.Conditions, v1alpha1.ConditionAccepted)
+		if verdict != nil && verdict.Status == metav1.ConditionFalse {
+			out = append(out, fmt.Sprintf("WampService %s is not accepted (%s): %s", service.ID(), verdict.Reason, verdict.Message))
+		}
+	}
+	slices.Sort(out)
 	return out
 }
 

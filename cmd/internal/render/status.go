@@ -83,6 +83,7 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 	}
 	s.Findings = outdated(c, s.Replicas, now)
 	s.Findings = append(s.Findings, findings(c, s.Routers, now)...)
+	s.Findings = append(s.Findings, refusedServices(c)...)
 	if c.Partial != "" {
 		s.Findings = append(s.Findings, c.Partial+".")
 	}

@@ -205,14 +205,13 @@ func Declared(c *routers.Cluster, key view.ProcedureKey) bool { return declarati
 
 // judge sorts the callees and marks those that are slow.
 func (t *Top) judge() {
+	var all v1alpha1.RouterTimes
+	for i := range t.Callees {
+		all = times.Sum(all, t.Callees[i].times)
+	}
 	for i := range t.Callees {
 		c := &t.Callees[i]
-		var others v1alpha1.RouterTimes
-		for j := range t.Callees {
-			if i != j {
-				others = times.Sum(others, t.Callees[j].times)
-			}
-		}
+		others := times.Since(all, c.times)
 		switch {
 		case c.P50 == nil && c.InFlight > 0:
 			c.Note = "has not answered"

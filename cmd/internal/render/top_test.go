@@ -55,3 +55,25 @@ func TestTopNamesOverload(t *testing.T) {
 		t.Errorf("got\n%s\nwant at its end: %s", &out, want)
 	}
 }
+
+func TestTopFindsTheSlowCalleeInLinearTime(t *testing.T) {
+	allocations := func(callees int) float64 {
+		sessions := make([]v1alpha1.RouterCalleeFigures, callees)
+		for i := range sessions {
+			sessions[i].Times = v1alpha1.RouterTimes{Count: 1, Buckets: map[int]int64{0: 1}}
+		}
+		// The slow one has most calls, so it stands out only if they do not count among those of the others.
+		sessions[1].Times = v1alpha1.RouterTimes{Count: 1000, Buckets: map[int]int64{8: 1000}}
+		sample := topSample(1, 0, 0, 0)
+		sample.Figures["wamp-0"].Procedures[0].Sessions = sessions
+		return testing.AllocsPerRun(1, func() {
+			got := NewTop(topSample(0, 0, 0, 0), sample, nil).Callees
+			if got[0].Note != "slow: 4 times as long as the others" || got[1].Note != "" {
+				t.Errorf("the first notes are %q and %q", got[0].Note, got[1].Note)
+			}
+		})
+	}
+	if few, many := allocations(20), allocations(200); many > 20*few {
+		t.Errorf("20 callees take %v allocations, and 200 take %v", few, many)
+	}
+}

@@ -53,6 +53,16 @@ func TestLookAfterAnIncident(t *testing.T) {
 	exits(t, 0, "call com.orders.place --address "+c.Routers[0].Address()+","+c.Routers[1].Address())
 }
 
+func TestEventsOfAProcedureReferToItsService(t *testing.T) {
+	startServing(t, orders)
+	for line, want := range map[string]bool{"com.orders.place": true, "com.orders.": true, "com.other": false, "orders": false} {
+		code, out, stderr := execute(t, "", "events", line)
+		if code != 0 || strings.Contains(out, "belongs to WampService orders") != want {
+			t.Errorf("wamp events %s: exit code %d\n%s%s", line, code, out, stderr)
+		}
+	}
+}
+
 func TestFailedCalls(t *testing.T) {
 	c := startServing(t, orders)
 	c.join(0, "one", "com.orders.place", func(context.Context, *client.Invocation) (any, error) { return nil, errors.New("no database") })

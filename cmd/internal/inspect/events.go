@@ -45,5 +45,13 @@ func (e *Events) Print(cmd *cobra.Command, readers routers.Readers, realm, name 
 	}
 	e.filter.Realm = realm
 	e.filter.Name = name
-	return e.output.Print(cmd.OutOrStdout(), render.NewEvents(answers, trouble, e.filter, now))
+	events := render.NewEvents(answers, trouble, e.filter, now)
+	if name != "" && len(events.Items) == 0 {
+		answering := maps.Clone(readers)
+		maps.DeleteFunc(answering, func(router string, _ *routers.Reader) bool { return answers[router] == nil })
+		var served routers.Cluster
+		answering.Attach(cmd.Context(), &served)
+		events.ReferToServices(served.Services, e.filter)
+	}
+	return e.output.Print(cmd.OutOrStdout(), events)
 }

@@ -7,8 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 	"github.com/wamp-operator/wamp-operator/internal/incidents"
+	"github.com/wamp-operator/wamp-operator/internal/services"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
@@ -60,6 +62,22 @@ func NewEvents(answers map[string]*incidents.History, trouble map[string]string,
 		out.Notes = append(out.Notes, fmt.Sprintf("What the callers at %s noticed is missing: %s.", router, trouble[router]))
 	}
 	return out
+}
+
+// ReferToServices adds a note for each service that has a procedure with the filter's name as its URI. Routers record a
+// service as a whole, so that name selects none of its incidents.
+func (e *Events) ReferToServices(declared []v1alpha1.WampService, filter EventFilter) {
+	for i := range declared {
+		service := declared[i].DeepCopy()
+		if namesService(service.ID(), filter.Name) || filter.Realm != "" && filter.Realm != service.Spec.Realm {
+			continue
+		}
+		service.Default()
+		index := services.NewIndex([]*v1alpha1.WampService{service}, nil, "")
+		if found, _ := index.Lookup(service.Spec.Realm, v1alpha1.MatchExact, filter.Name); found != nil {
+			e.Notes = append(e.Notes, fmt.Sprintf("%s belongs to WampService %s. Use that name to list its events.", filter.Name, service.ID()))
+		}
+	}
 }
 
 // Write prints them for people.

@@ -171,6 +171,7 @@ func (h *hub) look(ctx context.Context) {
 		} else {
 			h.found(ctx, cluster)
 		}
+		h.promote()
 		h.journal.prune()
 		h.each(func(p *page) { p.cluster = true })
 		h.mu.Unlock()
@@ -266,6 +267,21 @@ func (h *hub) wantsFull(p *peer) bool {
 		}
 	}
 	return n < fullStreams
+}
+
+// promote asks a further router for all procedures if none of those that were asked can be the speaker.
+func (h *hub) promote() {
+	peers := h.sorted()
+	if slices.ContainsFunc(peers, func(p *peer) bool { return p.promoted || p.speaks() && !h.isolated(p) }) {
+		return
+	}
+	for _, p := range peers {
+		if p.connected && p.report.Router.Ready && !h.isolated(p) {
+			p.promoted = true
+			p.endStream(errPromoted)
+			return
+		}
+	}
 }
 
 // loading reports whether another router reports the first list of procedures.

@@ -2,6 +2,7 @@ package ui
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"slices"
 	"time"
@@ -17,11 +18,18 @@ const (
 	patience = 5 * time.Second
 )
 
+// errPromoted ends a state stream that is to be opened again with procedures and services.
+var errPromoted = errors.New("the stream is replaced by a full one")
+
 // peer is a router that the hub follows. The mutex of the hub guards it.
 type peer struct {
 	Router
 	hub    *hub
 	cancel context.CancelFunc
+	// endStream ends the current state stream.
+	endStream context.CancelCauseFunc
+	// promoted reports that a full stream replaces the one that the router has had, and has not sent its lists yet.
+	promoted bool
 
 	connected bool
 	trouble   string // why it is not connected
@@ -59,6 +67,9 @@ func (p *peer) follow(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
+		if errors.Is(err, errPromoted) {
+			continue
+		}
 		p.hub.mu.Lock()
 		if p.connected {
 			pause = retry
@@ -76,10 +87,13 @@ func (p *peer) follow(ctx context.Context) {
 
 // streamState reads the state stream until it ends, which is always an error.
 func (p *peer) streamState(ctx context.Context) error {
+	ctx, end := context.WithCancelCause(ctx)
+	defer end(nil)
 	p.hub.mu.Lock()
-	p.full = p.hub.wantsFull(p)
+	p.endStream = end
+	p.full = !p.promoted && p.hub.wantsFull(p)
 	path := "/v1/state?watch=true&" + view.Selection{}.Query().Encode()
-	if !p.full {
+	if !p.full && !p.promoted {
 		path += "&procedures=none"
 	}
 	busy, listed := p.full && p.hub.loading(p), p.hub.listed
@@ -110,6 +124,10 @@ func (p *peer) take(ctx context.Context, line *view.State) {
 		if h.complete && p.report.Router != nil {
 			h.journal.add(Event{Kind: "back", Replica: p.Name})
 		}
+	}
+	if p.promoted && line.Complete {
+		p.promoted = false
+		p.full = true
 	}
 	for i := range line.Procedures {
 		key := view.KeyOf(&line.Procedures[i])
@@ -152,6 +170,7 @@ func (h *hub) lost(p *peer, why string) {
 		}
 		h.choose()
 	}
+	p.promoted = false
 	p.trouble = why
 	h.each(func(page *page) { page.cluster, page.activity, page.figures = true, true, true })
 }

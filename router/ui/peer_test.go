@@ -1,0 +1,98 @@
+package ui
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// fiveRouters is a cluster whose routers stay listed when they cannot be reached.
+type fiveRouters struct {
+	mu   sync.Mutex
+	down []string
+	// session is the callee of orders in the streams that are opened from now on.
+	session uint64
+	streams map[string]*io.PipeWriter
+}
+
+func (f *fiveRouters) Look(context.Context) (*Cluster, error) {
+	out := &Cluster{Name: "shop", Replicas: 5}
+	for i := range 5 {
+		name := fmt.Sprint("r", i)
+		get := func(ctx context.Context, path string) (*http.Response, error) { return f.get(ctx, name, path) }
+		out.Routers = append(out.Routers, Router{Name: name, ID: "1", Get: get})
+	}
+	return out, nil
+}
+
+func (f *fiveRouters) get(ctx context.Context, name, path string) (*http.Response, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if slices.Contains(f.down, name) || !strings.HasPrefix(path, "/v1/state") {
+		return nil, errors.New("connection refused")
+	}
+	members := []string{"r0", "r1", "r2", "r3", "r4"}
+	state := v1alpha1.RouterState{Complete: true, Router: &v1alpha1.RouterReplicaState{Replica: name, Ready: true, Members: members}}
+	if !strings.Contains(path, "procedures=none") {
+		callees := []v1alpha1.RouterCalleeState{{Stamp: f.session, Session: f.session, Replica: "r0"}}
+		state.Procedures = []v1alpha1.RouterProcedureState{{Realm: orders.Realm, Match: orders.Match, URI: orders.URI, Callees: callees}}
+	}
+	line, err := json.Marshal(state)
+	if err != nil {
+		return nil, err
+	}
+	rest, end := io.Pipe()
+	f.streams[name] = end
+	context.AfterFunc(ctx, func() { _ = end.CloseWithError(ctx.Err()) })
+	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(io.MultiReader(bytes.NewReader(line), rest))}, nil
+}
+
+// lose makes a router unreachable, and replaces the callee.
+func (f *fiveRouters) lose(name string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.down = append(f.down, name)
+	f.session++
+	_ = f.streams[name].Close()
+}
+
+func TestListsGoOnWithoutTheFirstFullStreams(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		source := &fiveRouters{session: 1, streams: map[string]*io.PipeWriter{}}
+		h := newHub(source)
+		defer h.close()
+		h.join(newPage("1"))
+		time.Sleep(lookEvery + time.Second)
+		h.mu.Lock()
+		for name, p := range h.peers {
+			if p.full {
+				source.lose(name)
+			}
+		}
+		h.mu.Unlock()
+		time.Sleep(2 * lookEvery)
+
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		if callees := h.registered[orders].Callees; len(callees) != 1 || callees[0].Session != 1+fullStreams {
+			t.Errorf("the callees are %+v, want session %d", callees, 1+fullStreams)
+		}
+		for _, e := range h.journal.events {
+			if e.Kind == "lost" && !slices.Contains(source.down, e.Replica) {
+				t.Errorf("%s is reported as lost", e.Replica)
+			}
+		}
+	})
+}

@@ -70,6 +70,8 @@ type procedureFigures struct {
 	callFigures
 	// Known reports whether calls were counted: otherwise only Running and Waiting are known.
 	Known bool `json:"known"`
+	// LoadUnknown reports that routers count Running and Waiting only for the service's pattern that selects the procedure.
+	LoadUnknown bool `json:"loadUnknown,omitempty"`
 	// Callees are those of a procedure that a page shows alone.
 	Callees []calleeFigures `json:"callees,omitempty"`
 	// Traffic are its entries of spec.traffic.
@@ -220,13 +222,16 @@ func (p *peer) takeFigures(now time.Time, all []v1alpha1.RouterProcedureFigures,
 func (h *hub) figures(of []Key, callees bool) []procedureFigures {
 	out := []procedureFigures{}
 	for _, key := range of {
-		sum := procedureFigures{Key: key}
+		sum := procedureFigures{Key: key, LoadUnknown: h.serviceOf(key) != ""}
 		for _, p := range h.peers {
 			if !p.connected {
 				continue
 			}
-			sum.Running += p.load[key].running
-			sum.Waiting += p.load[key].waiting
+			if own, counted := p.load[key]; counted {
+				sum.LoadUnknown = false
+				sum.Running += own.running
+				sum.Waiting += own.waiting
+			}
 			r := p.figures[key]
 			seconds := r.Seconds(figuresFrom)
 			if seconds == 0 {

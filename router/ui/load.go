@@ -38,7 +38,7 @@ func (p *peer) takeLoad(ctx context.Context, line *v1alpha1.RouterLoad) {
 	}
 	for _, l := range line.Procedures {
 		key := Key{Realm: l.Realm, Match: l.Match, URI: l.URI}
-		if now := (load{l.Running, l.Waiting}); now == (load{}) {
+		if now := (load{l.Running, l.Waiting}); now == (load{}) && l.Service == "" {
 			delete(p.load, key)
 		} else {
 			p.load[key] = now

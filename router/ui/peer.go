@@ -42,7 +42,7 @@ type peer struct {
 	links    []v1alpha1.RouterLinkState
 	reported *view.Problems // nil until the router has answered
 	activity activity
-	load     map[Key]load // without those that have none
+	load     map[Key]load // without those that have none, except for the entries of services
 	figures  map[Key]readingWindow
 	recount  chan struct{} // wakes followFigures
 	hurry    chan struct{} // wakes poll

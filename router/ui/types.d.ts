@@ -125,6 +125,7 @@ interface CallFigures {
 }
 
 interface ProcedureFigures extends Key, CallFigures {
+  loadUnknown?: boolean;
   callees?: (CallFigures & { session: number })[];
   traffic?: EntryFigures[];
 }

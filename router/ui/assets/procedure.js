@@ -140,7 +140,7 @@ export function procedureView([realm, match, uri]) {
     const fast = turns ? rate(turns.rate) : callsNow;
     figures.hidden = !fast && !all;
     setText(speed, fast);
-    setText(count, [fast ? " calls/s" : "", errors ? errors + " errors" : "", p99 ? "p99 " + p99 : "", all ? `${all.running} running, ${all.waiting} waiting` : "", turns ? `rotation owned by ${turns.owner}` : ""].filter(Boolean).join(" · "));
+    setText(count, [fast ? " calls/s" : "", errors ? errors + " errors" : "", p99 ? "p99 " + p99 : "", all && !all.loadUnknown ? `${all.running} running, ${all.waiting} waiting` : "", turns ? `rotation owned by ${turns.owner}` : ""].filter(Boolean).join(" · "));
     for (const c of all?.callees ?? []) {
       const texts = callCells(c);
       for (const [i, cell] of (counted.get(c.session) ?? []).entries()) setText(cell, texts[i]);

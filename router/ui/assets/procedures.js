@@ -50,7 +50,7 @@ export function procedureList(service, wantedByView) {
   const chosen = service ? { text: "", realm: "", problems: false, ranking: "", at: 0 } : remembered;
   const search = el("input", { type: "search", placeholder: "Search procedures", "aria-label": "Search procedures", autocomplete: "off", spellcheck: "false", oninput: filter });
   const realm = el("select", { "aria-label": "Realm", onchange: filter });
-  const problems = el("input", { type: "checkbox", onchange: filter });
+  const problems = el("input", { type: "checkbox", onchange: refilter });
   const total = el("span", { class: "quiet", role: "status" });
   const space = el("div", { class: "space" });
   const box = el("div", { class: "rows", role: "listbox", tabindex: "0", "aria-label": "Procedures", onkeydown: key }, space);
@@ -101,6 +101,12 @@ export function procedureList(service, wantedByView) {
   function countAll() {
     const others = service ? undefined : store.cluster?.undeclared;
     return others === undefined ? all.length : others + all.filter((p) => p.declared).length;
+  }
+
+  // refilter filters the current procedures. Those of the last collect may have older notes.
+  function refilter() {
+    collect();
+    filter();
   }
 
   function filter() {
@@ -215,8 +221,7 @@ export function procedureList(service, wantedByView) {
       const recounted = changed.cluster && !service && store.cluster?.undeclared !== counted;
       counted = store.cluster?.undeclared;
       if (changed.set || recounted || (changed.procedures && chosen.problems)) {
-        collect();
-        filter();
+        refilter();
       } else if (changed.procedures) {
         for (const k of changed.procedures) {
           const p = store.procedures.get(k);

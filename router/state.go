@@ -234,6 +234,7 @@ func (r *Router) registerMetrics() {
 		Logins: r.logins, Realms: r.realms, Webhooks: r.webhooks, Memory: r.memory, Problems: r.problems.Find,
 		Overloads: r.problems.Overloads,
 		Readings:  r.problems.Readings,
+		Vacancies: r.problems.Vacancies,
 	}
 	if r.certificate != nil {
 		own.Certificate = r.certificate.report

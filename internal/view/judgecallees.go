@@ -60,8 +60,8 @@ func NeedsNoCallee(spec *v1alpha1.WampProcedureSpec) bool {
 func ofCallees(subject Subject, spec *v1alpha1.WampProcedureSpec, roster *Roster) []Problem {
 	wanted := Wanted(spec)
 	if roster.Len() == 0 {
-		// Manifests without scalesToZero rely on standbys: 0 with a hold to raise no alert.
-		if NeedsNoCallee(spec) || wanted == 1 && spec.Hold != nil && spec.Hold.Duration > 0 {
+		// Manifests without scalesToZero rely on standbys: 0 with a hold to raise no problem; see Vacancy.
+		if NeedsNoCallee(spec) || holdsWithoutStandbys(spec) {
 			return nil
 		}
 		return []Problem{{Reason: NoCallee, Subject: subject, Summary: "no callee", Text: "No callee is registered. Start one, or find out why it does not register."}}

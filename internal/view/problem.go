@@ -125,6 +125,8 @@ type Problems struct {
 	Overloads []Overload `json:"overloads,omitempty"`
 	// KeptPlaces are those of the callees, and are apart for the same reason.
 	KeptPlaces []KeptPlaces `json:"keptPlaces,omitempty"`
+	// Vacancies are apart for the same reason.
+	Vacancies []Vacancy `json:"vacancies,omitempty"`
 	// Readings are those of the jobs that read events.
 	Readings []Reading `json:"readings,omitempty"`
 	// Links are the links between routers that have recently broken, or are slow.
@@ -160,6 +162,7 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 	omitted := 0
 	var overloads []Overload
 	var kept []KeptPlaces
+	var vacancies []Vacancy
 	var answering []string
 	var readings []Reading
 	var links []LinkTrouble
@@ -174,6 +177,7 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 		overloads = append(overloads, answers[router].Overloads...)
 		links = append(links, answers[router].Links...)
 		kept = append(kept, answers[router].KeptPlaces...)
+		vacancies = append(vacancies, answers[router].Vacancies...)
 		for _, p := range answers[router].Problems {
 			id := identity{p.Reason, p.Subject, p.Router}
 			at, seen := position[id]
@@ -193,6 +197,7 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 	list.Omitted += omitted
 	list.Overloads = MergeOverloads(overloads)
 	list.KeptPlaces = MergeKeptPlaces(kept)
+	list.Vacancies = MergeVacancies(vacancies)
 	list.Readings = MergeReadings(readings)
 	list.Links = MergeLinks(links)
 	list.RetainedLosses = MergeRetainedLosses(losses)

@@ -34,7 +34,7 @@ func (p *peer) readEnded(ctx context.Context) {
 	h.each(func(page *page) { page.cluster = true })
 }
 
-// notices returns the troubles of links, the overloads, and the recent errors that need no attention.
+// notices returns the vacancies, the troubles of links, the overloads, and the recent errors that need no attention.
 func (h *hub) notices() []problemView {
 	answers := map[string]*view.EndedCalls{}
 	for name, p := range h.peers {
@@ -47,6 +47,7 @@ func (h *hub) notices() []problemView {
 	ofPlaces := view.KeptPlaceNotices(h.reported.KeptPlaces)
 	ofRetained := view.RetainedNotices(h.reported.RetainedLosses)
 	for _, notice := range slices.Concat(
+		view.VacancyNotices(h.reported.Vacancies),
 		ofLinks, ofPlaces, view.OverloadNotices(h.reported.Overloads), view.ReadingNotices(h.reported.Readings, time.Now()), ofRetained,
 	) {
 		card := shown(&notice)

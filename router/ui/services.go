@@ -166,6 +166,8 @@ func (h *hub) services(detailed string) []serviceView {
 		case len(found) > 0:
 			row.Severity = severityOf(found[0].Reason)
 			row.State = found[0].Summary
+		case view.IsServiceVacant(declared, &state):
+			row.State = "no callee"
 		case row.Instances == 0:
 			row.State = "scaled to zero"
 		}

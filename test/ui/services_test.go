@@ -115,7 +115,7 @@ func TestPageOpenedAfterAnIncident(t *testing.T) {
 
 func TestServicesAreListedWorstFirst(t *testing.T) {
 	t.Parallel()
-	documents := service("idle", "standbys: 0")
+	documents := service("idle", "standbys: 0, hold: 1m")
 	for _, name := range []string{"accounts", "billing", "catalog", "delivery", "export"} {
 		documents += service(name, "")
 	}

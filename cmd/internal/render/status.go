@@ -126,6 +126,7 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 	s.Notices = append(view.KeptPlaceNotices(reported.KeptPlaces), s.Notices...) // they may explain an overload
 	s.Notices = append(s.Notices, view.ReadingNotices(reported.Readings, now)...)
 	s.Notices = append(view.LinkNotices(reported.Links, now), s.Notices...)
+	s.Notices = append(view.VacancyNotices(reported.Vacancies), s.Notices...)
 	s.Notices = append(s.Notices, view.RetainedNotices(reported.RetainedLosses)...)
 	s.Risks = risks(c)
 	s.NeedsAttention = s.needsAttention(c)

@@ -183,7 +183,8 @@ function judge(cluster, rows) {
   const failing = rows.filter((row) => row.severity === "error");
   const problems = cluster.problems.length;
   const attention = problems ? `${plural(problems, "problem")} ${problems === 1 ? "needs" : "need"} attention.` : "";
-  const served = rows.length === 1 ? `${rows[0].name} is served.` : rows.length ? `All ${count(rows.length)} services are served.` : "";
+  const allServed = rows.length === 1 ? `${rows[0].name} is served.` : rows.length ? `All ${count(rows.length)} services are served.` : "";
+  const served = rows.some((row) => row.state === "no callee") ? "" : allServed;
   /**
    * @param {string} kind
    * @param {string} headline

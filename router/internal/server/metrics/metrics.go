@@ -40,6 +40,7 @@ type Collector struct {
 	Problems    func() []view.Problem
 	Overloads   func() []view.Overload
 	Readings    func() []view.Reading
+	Vacancies   func() []view.Vacancy
 
 	// ownTraffic has the procedures of large services that had series of spec.traffic in the last scrape.
 	ownTraffic atomic.Pointer[map[cluster.ProcedureKey]bool]
@@ -138,6 +139,7 @@ func (r *Collector) Collect(metrics chan<- prometheus.Metric) {
 	r.collectProblems(out)
 	r.collectJobs(out)
 	unseen := r.collectProcedures(out)
+	r.collectVacancies(out)
 	collectUnseen(unseen)
 	out.gauge(descOmitted, float64(out.omitted))
 }

@@ -17,9 +17,11 @@ var (
 		"AuthenticatorMissing and AuthenticatorSilent are problems of a realm. "+
 		"RouterFull is a problem of the router itself, and has no other labels.", "realm", "wamp_service", "procedure", "match", "reason")
 	descProblemCount = describe("problems", "Number of problems of declared procedures and services.")
+	descVacancy      = describe("callee_missing", "1 for each procedure or service without a callee that has standbys: 0, a hold of at most 10 s and no scalesToZero.",
+		"realm", "wamp_service", "procedure", "match", "invoke")
 )
 
-var descProblems = []*prometheus.Desc{descProblem, descProblemCount}
+var descProblems = []*prometheus.Desc{descProblem, descProblemCount, descVacancy}
 
 func (r *Collector) collectProblems(out *sink) {
 	found := slices.Clone(r.Problems())
@@ -30,5 +32,11 @@ func (r *Collector) collectProblems(out *sink) {
 	for i := range found {
 		p := &found[i]
 		out.of(p.Realm).gauge(descProblem, 1, p.Service, p.URI, string(p.Match), string(p.Reason))
+	}
+}
+
+func (r *Collector) collectVacancies(out *sink) {
+	for _, v := range r.Vacancies() {
+		out.of(v.Realm).gauge(descVacancy, 1, v.Service, v.URI, string(v.Match), string(v.Invoke))
 	}
 }

@@ -72,6 +72,7 @@ func (f *ProblemFinder) ofAuthenticators(docs *config.Documents) []view.Problem 
 // Problems answers GET /v1/problems.
 func (f *ProblemFinder) Problems() *view.Problems {
 	out := view.NewProblems(f.Find())
+	out.Vacancies = view.MergeVacancies(f.Vacancies())
 	out.Overloads = f.Overloads()
 	out.Links = f.reporter.linkTroubles()
 	out.KeptPlaces = f.reporter.keptPlaces()

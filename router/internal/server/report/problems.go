@@ -43,6 +43,8 @@ type ProblemFinder struct {
 	full    fullness
 	found   []view.Problem
 	foundAt time.Time
+	// vacancies are as old as found.
+	vacancies []view.Vacancy
 }
 
 // NewProblemFinder returns the finder of a router. Documents returns what is served, or nil while the
@@ -80,17 +82,30 @@ func (f *ProblemFinder) window(figures *dealer.Figures) *callWindow {
 
 // Find returns all problems, in no order. The caller must not change them.
 func (f *ProblemFinder) Find() []view.Problem {
+	found, _ := f.findRecent()
+	return found
+}
+
+// Vacancies returns all vacancies, in the order of the documents. The caller must not change them.
+func (f *ProblemFinder) Vacancies() []view.Vacancy {
+	_, vacancies := f.findRecent()
+	return vacancies
+}
+
+// findRecent returns the problems and vacancies that were found within problemsValid.
+func (f *ProblemFinder) findRecent() ([]view.Problem, []view.Vacancy) {
 	docs := f.documents()
 	if docs == nil {
-		return nil
+		return nil, nil
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.useDocuments(docs) || time.Since(f.foundAt) >= problemsValid {
-		f.found = append(f.ofCallees(docs), f.ofFailures(docs)...)
+		f.found, f.vacancies = f.ofCallees(docs)
+		f.found = append(f.found, f.ofFailures(docs)...)
 		f.foundAt = time.Now()
 	}
-	return f.found
+	return f.found, f.vacancies
 }
 
 // findNow returns the problems that consist of failures, and with callees also those of the callee lists. It reports
@@ -106,7 +121,7 @@ func (f *ProblemFinder) findNow(callees bool) (ofCallees, ofFailures []view.Prob
 		f.foundAt = time.Time{}
 	}
 	if callees {
-		ofCallees = f.ofCallees(docs)
+		ofCallees, _ = f.ofCallees(docs)
 	}
 	return ofCallees, f.ofFailures(docs), true
 }
@@ -170,8 +185,7 @@ func (f *ProblemFinder) recentFailures() map[view.Subject][]view.CallGroup {
 	return bySubject
 }
 
-func (f *ProblemFinder) ofCallees(docs *config.Documents) []view.Problem {
-	var found []view.Problem
+func (f *ProblemFinder) ofCallees(docs *config.Documents) (found []view.Problem, vacancies []view.Vacancy) {
 	for _, p := range docs.Procedures {
 		service, _ := f.index.Lookup(p.Spec.Realm, p.Spec.Match, p.Spec.URI)
 		if service != nil {
@@ -180,6 +194,10 @@ func (f *ProblemFinder) ofCallees(docs *config.Documents) []view.Problem {
 		state := f.reporter.Procedure(admin.ProcedureKey{Realm: p.Spec.Realm, Match: p.Spec.Match, URI: p.Spec.URI})
 		found = append(found, view.JudgeProcedure(&p.Spec, &state)...)
 		found = append(found, f.ofLostCallees(&p.Spec, &state)...)
+		if view.IsProcedureVacant(&p.Spec, &state) {
+			subject := view.Subject{Realm: p.Spec.Realm, URI: p.Spec.URI, Match: p.Spec.Match}
+			vacancies = append(vacancies, view.Vacancy{Subject: subject, Invoke: p.Spec.Invoke})
+		}
 	}
 	keys := make([]admin.ServiceKey, len(docs.Services))
 	for i, service := range docs.Services {
@@ -187,10 +205,15 @@ func (f *ProblemFinder) ofCallees(docs *config.Documents) []view.Problem {
 	}
 	if len(keys) > 0 {
 		for i, state := range f.reporter.Services(keys) {
-			found = append(found, view.JudgeService(docs.Services[i], &state)...)
+			service := docs.Services[i]
+			found = append(found, view.JudgeService(service, &state)...)
+			if view.IsServiceVacant(service, &state) {
+				subject := view.Subject{Realm: service.Spec.Realm, Service: service.ID()}
+				vacancies = append(vacancies, view.Vacancy{Subject: subject, Invoke: service.Spec.Invoke})
+			}
 		}
 	}
-	return found
+	return found, vacancies
 }
 
 func (f *ProblemFinder) ofCalls() []view.Problem {

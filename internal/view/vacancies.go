@@ -1,0 +1,68 @@
+package view
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// CalleeMissing is the reason of the notice for a Vacancy.
+const CalleeMissing Reason = "CalleeMissing"
+
+// maxVacancyNotices is how many vacancies are notices. The others would displace all further notices of a status.
+const maxVacancyNotices = 5
+
+// Vacancy is a service or procedure with standbys: 0 that has no callee, and whose hold is too short for a cold start. It
+// has probably died. It is no problem, because some manifests for autoscalers look the same, and must pass status --check.
+type Vacancy struct {
+	Subject
+	Invoke v1alpha1.InvocationPolicy `json:"invoke"`
+}
+
+// IsProcedureVacant reports whether a declared procedure that belongs to no service is a Vacancy.
+func IsProcedureVacant(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.RouterProcedureState) bool {
+	return len(state.Callees) == 0 && expectsOneCallee(spec)
+}
+
+// IsServiceVacant reports whether a service is a Vacancy.
+func IsServiceVacant(service *v1alpha1.WampService, state *v1alpha1.RouterServiceState) bool {
+	spec := service.Spec.ProcedureSpec("")
+	startsCold := func(entry v1alpha1.ServiceProcedure) bool {
+		return entry.Hold != nil && entry.Hold.Duration > v1alpha1.DefaultServiceHold
+	}
+	return len(state.Instances) == 0 && expectsOneCallee(&spec) && !slices.ContainsFunc(service.Spec.Procedures, startsCold)
+}
+
+func expectsOneCallee(spec *v1alpha1.WampProcedureSpec) bool {
+	return !spec.ScalesToZero && holdsWithoutStandbys(spec) && spec.Hold.Duration <= v1alpha1.DefaultServiceHold
+}
+
+// holdsWithoutStandbys reports whether a declaration has standbys: 0 and a hold.
+func holdsWithoutStandbys(spec *v1alpha1.WampProcedureSpec) bool {
+	return Wanted(spec) == 1 && spec.Hold != nil && spec.Hold.Duration > 0
+}
+
+// MergeVacancies returns one entry for each subject, sorted by subject. It returns at most MaxProblems.
+func MergeVacancies(parts []Vacancy) []Vacancy {
+	all := slices.SortedStableFunc(slices.Values(parts), func(a, b Vacancy) int {
+		return cmp.Or(cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.Service, b.Service), cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match))
+	})
+	all = slices.CompactFunc(all, func(a, b Vacancy) bool { return a.Subject == b.Subject })
+	return all[:min(len(all), MaxProblems)]
+}
+
+// VacancyNotices returns the notices for the first entries of a result of MergeVacancies.
+func VacancyNotices(all []Vacancy) []Problem {
+	var found []Problem
+	for _, v := range all[:min(len(all), maxVacancyNotices)] {
+		found = append(found, Problem{
+			Reason: CalleeMissing, Subject: v.Subject, Summary: "no callee",
+			Text: "No callee is registered. Start one, or set scalesToZero if an autoscaler starts the callees.",
+		})
+	}
+	if more := len(all) - len(found); more > 0 {
+		found[len(found)-1].Text += " Not shown: " + count(uint64(more), "similar notice") + "."
+	}
+	return found
+}

@@ -184,6 +184,11 @@ func TestDashboard(t *testing.T) {
 		}
 		for _, target := range panel.Targets {
 			check(t, panel.Title, target.Expr, known)
+			for _, classic := range regexp.MustCompile(`(wamp_router_\w+)_bucket`).FindAllStringSubmatch(target.Expr, -1) {
+				if !strings.Contains(target.Expr, classic[1]+"{") {
+					t.Errorf("%s is empty without classic buckets", panel.Title)
+				}
+			}
 			left := remaining(t, strings.NewReplacer("$__rate_interval", "5m").Replace(target.Expr))
 			for _, use := range regexp.MustCompile(`{{(\w+)}}`).FindAllStringSubmatch(target.LegendFormat, -1) {
 				if !slices.Contains(left, use[1]) {

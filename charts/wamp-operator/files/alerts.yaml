@@ -121,7 +121,7 @@ groups:
     annotations:
       summary: Not all routers of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} serve the newest realms and procedures.
       description: Only {{ $value }} routers have served them for the last 5 minutes.
-      runbook: The condition Programmed of the WampRealms and WampProcedures names the router. Either its kubelet cannot reach the API server (is the node ready?), or the router rejected the documents (WampDocumentsRefused).
+      runbook: The condition Programmed of the WampCluster names the router. Either its kubelet cannot reach the API server (is the node ready?), or the router rejected the documents (WampDocumentsRefused).
   - alert: WampSnapshotNearLimit
     expr: wamp_operator_snapshot_parts >= 14
     for: 5m
@@ -178,17 +178,19 @@ groups:
       summary: The link between {{ $labels.pod }} and {{ $labels.peer }} in {{ $labels.namespace }} keeps breaking.
       description: It broke {{ $value }} times in 15 minutes, the last time with the reason {{ $labels.reason }}. Each break cancels the open calls between the two routers.
       runbook: kubectl wamp status explains the reason. For Reset and DeadConnection, check the firewalls and the MTU between the two nodes. For Silence, look for network outages and paused routers, or raise spec.linkTimeout of the WampCluster.
+  # Routers are scraped at different moments, so the gap between two of them has to exceed the recent change at any one.
   - alert: WampListsDiffer
     expr: |-
-      max by (namespace, wamp_cluster, realm) (wamp_router_callees)
-        - min by (namespace, wamp_cluster, realm) (wamp_router_callees) > 0
+      max by (namespace, wamp_cluster, realm) (min_over_time(wamp_router_callees[2m]))
+        - min by (namespace, wamp_cluster, realm) (max_over_time(wamp_router_callees[2m]))
+        > max by (namespace, wamp_cluster, realm) (max_over_time(wamp_router_callees[2m]) - min_over_time(wamp_router_callees[2m]))
     for: 5m
     labels:
       severity: critical
     annotations:
       summary: The routers of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} count different callees in {{ $labels.realm }}.
       description: The routers have had different lists of callees for 5 minutes. Which callee gets a call depends on the caller's router.
-      runbook: If WampClusterSplit fires too, resolve that first. Otherwise check the condition Consistent of the WampCluster, which compares the lists. If callees connect and disconnect all the time, this alert can be false, because the routers are scraped at different moments.
+      runbook: If WampClusterSplit fires too, resolve that first. Otherwise check the condition Consistent of the WampCluster, which compares the lists. This alert needs a scrape at least once a minute, and misses differences that are small beside the number of callees that come and go.
   - alert: WampDocumentsDiffer
     expr: |-
       count by (namespace, wamp_cluster) (
@@ -200,7 +202,7 @@ groups:
     annotations:
       summary: The routers of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} serve different realms and procedures.
       description: Not all of them have served the newest WampRealms and WampProcedures for the last 5 minutes.
-      runbook: The condition Programmed of the WampRealms and WampProcedures names the router. Either its kubelet cannot reach the API server (is the node ready?), or the router rejected the documents (WampDocumentsRefused).
+      runbook: The condition Programmed of the WampCluster names the router. Either its kubelet cannot reach the API server (is the node ready?), or the router rejected the documents (WampDocumentsRefused).
   - alert: WampDocumentsRefused
     expr: wamp_router_documents_last_reload_ok == 0
     for: 2m
@@ -314,6 +316,15 @@ groups:
       summary: The procedure or service {{ $labels.procedure }}{{ $labels.wamp_service }} in {{ $labels.realm }} of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} is not served ({{ $labels.reason }}).
       description: No callee is registered, all callees are unreachable, ejected or drained, or the active instance of a service lacks procedures.
       runbook: kubectl wamp status and kubectl wamp callees show the details. If you scale the callees to zero on purpose, silence this alert by setting scalesToZero.
+  - alert: WampOnlyCalleeMissing
+    expr: max by (namespace, wamp_cluster, realm, wamp_service, procedure, match) (wamp_router_callee_missing{invoke=~"single|first|last"})
+    for: 10m
+    labels:
+      severity: warning
+    annotations:
+      summary: The procedure or service {{ $labels.procedure }}{{ $labels.wamp_service }} in {{ $labels.realm }} of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} has no callee.
+      description: It is declared without standbys, and no callee has been registered for 10 minutes. Its calls fail, and its job does not run.
+      runbook: Start the callee, or find out from its log why it does not register. If you scale the callees to zero on purpose, silence this alert by setting scalesToZero.
   - alert: WampProcedureAtRisk
     expr: max by (namespace, wamp_cluster, realm, wamp_service, procedure, match, reason) (wamp_router_problem{reason=~"StandbyMissing|CalleesFailing|PolicyDiffers|GuaranteeLimited"})
     for: 15m
@@ -386,10 +397,13 @@ groups:
       summary: Routers of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} refuse connections ({{ $labels.reason }}).
       description: If the reason is "full", limits.connections is reached. If it is "address", limits.connectionsPerAddress is reached.
       runbook: Add routers, or raise the limit in spec.limits of the WampCluster. Behind a proxy all clients share one address unless the listener accepts its PROXY protocol.
+  # The result ok has no series until a log-in succeeds. The realm other stands for unknown realms, where none can.
   - alert: WampLogInsFail
     expr: |-
       sum by (namespace, wamp_cluster, realm) (rate(wamp_router_authentications_total{result!="ok"}[10m]))
         > sum by (namespace, wamp_cluster, realm) (rate(wamp_router_authentications_total{result="ok"}[10m]))
+      or sum by (namespace, wamp_cluster, realm) (rate(wamp_router_authentications_total{result!="ok",realm!="other"}[10m])) > 0
+        unless on (namespace, wamp_cluster, realm) wamp_router_authentications_total{result="ok"}
     for: 15m
     labels:
       severity: warning

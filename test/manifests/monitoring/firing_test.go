@@ -2,12 +2,14 @@ package monitoring
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/promql"
 	"github.com/prometheus/prometheus/promql/promqltest"
+	"github.com/prometheus/prometheus/storage"
 )
 
 // A minute is the step of all series here; values are written as promtool has them: 1x9 is a one and nine more.
@@ -128,6 +130,7 @@ var faults = map[string]string{
 	"WampProcedureSlow":        `wamp_router_procedure_calls_total{` + procedure + `, outcome="ok"} 0+100x60` + "\n  " + `wamp_router_procedure_calls_late_total{` + procedure + `} 0+2x60`,
 	"WampProcedureOverloaded":  `wamp_router_procedure_backlog_age_seconds{` + procedure + `} 5x60`,
 	"WampProcedureNotServed":   problem("NoCallee"),
+	"WampOnlyCalleeMissing":    `wamp_router_callee_missing{` + procedure + `, invoke="first"} 1x60`,
 	"WampProcedureAtRisk":      problem("StandbyMissing"),
 	"WampServiceUnstable":      problem("JobFails"),
 	"WampJobLostEvents":        problem("JobLostEvents"),
@@ -150,10 +153,16 @@ var others = map[string]string{
 	"WampProcedureFails":       problem("CallsFail"),
 	"WampProcedureSlow":        problem("CallsSlow"),
 	// A short queue has no old call.
-	"WampProcedureOverloaded": `wamp_router_procedure_calls_total{` + procedure + `, outcome="ok"} 0+100x60` + "\n  " + `wamp_router_procedure_queue_refusals_total{` + procedure + `} 0+5x60`,
+	"WampProcedureOverloaded": `wamp_router_procedure_calls_total{` + procedure + `, outcome="ok"} 0+100x60` + "\n  " + `wamp_router_procedure_queue_refusals_total{` + procedure + `} 0+5x60` + "\n  " +
+		`wamp_router_procedure_calls_total{` + procedure + `, outcome="timeout"} 0+5x60`,
+	// The list of one router stands still while the fleet grows.
+	"WampListsDiffer": `wamp_router_callees{` + where + `, pod="demo-0", realm="r"} 500x60` + "\n  " + `wamp_router_callees{` + where + `, pod="demo-1", realm="r"} 500+10x60`,
 	// A single event is lost.
 	"WampWebhookDropsEvents": `wamp_router_webhook_events_total{` + webhook + `, outcome="expired"} 0x20 1x39`,
 }
+
+// ofOldRouters are the alerts whose entry in faults is for routers without wamp_router_problems.
+var ofOldRouters = []string{"WampProcedureHasNoCallee", "WampProcedureFails", "WampProcedureSlow"}
 
 // problem returns the series of a router that reports a problem for an hour.
 func problem(reason string) string {
@@ -161,6 +170,8 @@ func problem(reason string) string {
 }
 
 var calm = map[string]string{
+	// An autoscaler may have stopped the workers of a pool.
+	"WampOnlyCalleeMissing": `wamp_router_callee_missing{` + procedure + `, invoke="roundrobin"} 1x60`,
 	// One burst, and short waits.
 	"WampProcedureOverloaded": `wamp_router_procedure_calls_total{` + procedure + `, outcome="ok"} 0+100x60` + "\n  " +
 		`wamp_router_procedure_queue_refusals_total{` + procedure + `} 0x20 500x39` + "\n  " + `wamp_router_procedure_backlog_age_seconds{` + procedure + `} 0.2x60`,
@@ -183,7 +194,7 @@ var unreachable = map[string][]struct {
 	},
 }
 
-// Every alert fires for what it means, and none does for an hour as it should be, nor for a rolling update.
+// Every alert fires for what it means, also without the series that a fresh router lacks. None fires in a healthy cluster.
 func TestAlertsFire(t *testing.T) {
 	var rules struct {
 		Groups []struct {
@@ -193,6 +204,13 @@ func TestAlertsFire(t *testing.T) {
 		}
 	}
 	read(t, "../../../charts/wamp-operator/files/alerts.yaml", &rules)
+	fresh := scrapeFreshRouters(t)
+	healthy := map[string]storage.Queryable{
+		"an hour as it should be":     load(t, good),
+		"a rolling update":            load(t, rollout),
+		"churn, scraped every 30 s":   load(t, churn(t, fresh, 30*time.Second)),
+		"churn, scraped every minute": load(t, churn(t, fresh, time.Minute)),
+	}
 	seen := map[string]bool{}
 	for _, group := range rules.Groups {
 		for _, rule := range group.Rules {
@@ -210,6 +228,7 @@ func TestAlertsFire(t *testing.T) {
 						t.Errorf("it does not fire for\n%s", fault)
 					}
 				}
+				checkAtFreshRouter(t, fresh[0], rule.Alert, rule.Expr, hold)
 				for _, test := range unreachable[rule.Alert] {
 					if fires(t, "load 1m\n  "+test.series+"\n", rule.Expr, hold) != test.fires {
 						t.Errorf("firing should be %t for\n%s", test.fires, test.series)
@@ -218,8 +237,8 @@ func TestAlertsFire(t *testing.T) {
 				if series := calm[rule.Alert]; series != "" && fires(t, "load 1m\n  "+series+"\n", rule.Expr, hold) {
 					t.Errorf("it fires for\n%s", series)
 				}
-				for name, series := range map[string]string{"an hour as it should be": good, "a rolling update": rollout} {
-					if fires(t, series, rule.Expr, hold) {
+				for name, series := range healthy {
+					if firesIn(t, series, rule.Expr, hold) {
 						t.Errorf("it fires for %s", name)
 					}
 				}
@@ -233,17 +252,43 @@ func TestAlertsFire(t *testing.T) {
 	}
 }
 
+// checkAtFreshRouter checks that an alert about the routers' metrics fires if its faults strike a fresh router.
+func checkAtFreshRouter(t *testing.T, fresh []timeSeries, alert, expression string, hold time.Duration) {
+	t.Helper()
+	tried := []string{others[alert]}
+	if !slices.Contains(ofOldRouters, alert) {
+		tried = append(tried, faults[alert])
+	}
+	for _, fault := range tried {
+		if strings.Contains(fault, "wamp_router_") && !fires(t, atFreshRouter(t, fresh, fault), expression, hold) {
+			t.Errorf("at a fresh router, it does not fire for\n%s", fault)
+		}
+	}
+}
+
+// load returns a storage with the series of a load command.
+func load(t *testing.T, series string) storage.Queryable {
+	t.Helper()
+	loaded := promqltest.LoadedStorage(t, series)
+	t.Cleanup(func() { _ = loaded.Close() })
+	return loaded
+}
+
 // fires tells whether an expression has had a result with the same labels for as long as an alert waits, in an
 // hour that is looked at every minute.
 func fires(t *testing.T, series, expression string, hold time.Duration) bool {
 	t.Helper()
-	storage := promqltest.LoadedStorage(t, series)
-	defer func() { _ = storage.Close() }()
+	return firesIn(t, load(t, series), expression, hold)
+}
+
+// firesIn is fires for series that are loaded already.
+func firesIn(t *testing.T, series storage.Queryable, expression string, hold time.Duration) bool {
+	t.Helper()
 	engine := promqltest.NewTestEngine(t, false, 5*time.Minute, promqltest.DefaultMaxSamplesPerQuery)
 	var held []string
 	since := map[string]time.Time{}
 	for at := time.Unix(0, 0); at.Before(time.Unix(3600, 0)); at = at.Add(time.Minute) {
-		query, err := engine.NewInstantQuery(t.Context(), storage, nil, expression, at)
+		query, err := engine.NewInstantQuery(t.Context(), series, nil, expression, at)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -147,6 +147,9 @@ func (h *hub) problems() []problemView {
 	}
 	if h.reported.Omitted > 0 {
 		more := Problem{Title: fmt.Sprintf("%d more problems", h.reported.Omitted), Text: "The metric wamp_router_problem has all of them."}
+		if h.reported.Omitted == 1 {
+			more.Title = "1 more problem"
+		}
 		out = append(out, problemView{Problem: more, Severity: degraded})
 	}
 	slices.SortStableFunc(out, func(a, b problemView) int { return cmp.Compare(a.Severity, b.Severity) }) // "error" sorts first

@@ -257,10 +257,14 @@ class Session(ApplicationSession):
             self.set_behind(request, False)
 
     def _intercept_sent(self, msg: Any) -> bool:
+        """Answers in the router's place if Autobahn gives up an id that the package uses too, and reports that."""
         self.shared = True
         self._regulate()
-        if isinstance(msg, message.Unsubscribe) and msg.subscription in self.subscribers:  # the package still needs it
+        if isinstance(msg, message.Unsubscribe) and msg.subscription in self.subscribers:
             self.onMessage(message.Unsubscribed(msg.request))
+            return True
+        if isinstance(msg, message.Unregister) and msg.registration in self.callees:
+            self.onMessage(message.Unregistered(msg.request))
             return True
         return False
 

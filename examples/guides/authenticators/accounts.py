@@ -10,7 +10,8 @@ TICKETS = {"ann": "example-ticket-of-ann"}  # stands for your database
 async def authenticate(realm: str, authid: str, details: dict[str, Any]) -> dict[str, Any]:
     if authid not in TICKETS:
         return {"allow": False}
-    return {"role": "member", "ticket": TICKETS[authid]}
+    layout = "large" if details["authextra"].get("model") == "kiosk" else "small"
+    return {"role": "member", "ticket": TICKETS[authid], "extra": {"layout": layout}}
 
 
 ROOMS = {"ann": ["com.club.chess"]}

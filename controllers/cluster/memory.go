@@ -26,6 +26,8 @@ type memory struct {
 	secretsGeneration int64
 	// appliedGeneration is the generation that the StatefulSet had when this operator last applied it.
 	appliedGeneration int64
+	// appliedUID identifies that StatefulSet. One that is created again counts its generations anew.
+	appliedUID types.UID
 
 	// dirty: a realm, a procedure, a namespace or a Secret changed since the last compilation.
 	dirty      atomic.Bool

@@ -79,6 +79,7 @@ func (r *Reconciler) applyObjects(ctx context.Context, s *scope) error {
 		}
 		if set.Generation != nil { // nil if there was nothing to apply
 			s.memory.appliedGeneration = *set.Generation
+			s.memory.appliedUID = *set.UID
 		}
 		s.memory.scale.size = size
 	}

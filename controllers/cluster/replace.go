@@ -78,6 +78,11 @@ func (r *Reconciler) statefulSet(ctx context.Context, s *scope) (*appsv1.Statefu
 	return set, nil
 }
 
+// isStale reports whether a StatefulSet from the cache lacks what this operator has applied.
+func (s *scope) isStale(set *appsv1.StatefulSet) bool {
+	return set.UID == s.memory.appliedUID && set.Generation < s.memory.appliedGeneration
+}
+
 // unobserved reports whether Kubernetes has still to look at the StatefulSet: which pods are of its template
 // is not known then.
 func unobserved(set *appsv1.StatefulSet) bool { return set.Status.ObservedGeneration < set.Generation }

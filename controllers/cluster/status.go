@@ -170,7 +170,7 @@ func (r *Reconciler) observation(ctx context.Context, s *scope) observation {
 		o.hash = s.memory.compiled.Hash
 	}
 	if set, err := r.statefulSet(ctx, s); err == nil && set != nil {
-		o.unobserved = unobserved(set)
+		o.unobserved = unobserved(set) || s.isStale(set)
 		o.updated, o.outdated = byTemplate(s, set)
 	}
 	o.decision = s.decision

@@ -101,7 +101,7 @@ type scope struct {
 	view routerstate.View
 	// problem is what stands in the way and does not go away by trying again at once.
 	problem *conditions.State
-	// certificate is what is still to be done about a certificate that cert-manager issues.
+	// certificate is what is still to be done about a certificate that cert-manager issues, or that a new template needs.
 	certificate *conditions.State
 	// files is what is wrong with what the port for clients is made of.
 	files *conditions.State

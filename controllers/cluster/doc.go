@@ -19,7 +19,8 @@
 // the pod template as it is. Admission may change a template, so decisions read what was applied (applied.go).
 //
 // A ready router is kept while its successor would have no place (package placement), and while another WampCluster
-// tries a new default image (package trial). stall.go decides when such a wait needs a person.
+// tries a new default image (package trial). stall.go decides when such a wait needs a person. During any wait,
+// the pods of each template keep a configuration with which they can start (configfiles.go).
 //
 // With partitionPolicy Majority, the number of pods changes in the steps of package scaling (scale.go).
 //

@@ -149,3 +149,49 @@ func (r *Reconciler) clientCA(ctx context.Context, s *scope, ca *v1alpha1.Client
 func unusable(files *conditions.State) bool {
 	return files != nil && files.Reason != ReasonCertificateExpired
 }
+
+// listenerSources identifies the objects from which a pod mounts the listener's files. A field is empty without that
+// volume.
+type listenerSources struct{ certificate, clientCA string }
+
+func listenerSourcesOf(pod *corev1.PodSpec) listenerSources {
+	byVolume := map[string]string{}
+	for _, volume := range pod.Volumes {
+		source := "other"
+		var items []corev1.KeyToPath
+		switch {
+		case volume.Secret != nil:
+			source = "Secret " + volume.Secret.SecretName
+			items = volume.Secret.Items
+		case volume.ConfigMap != nil:
+			source = "ConfigMap " + volume.ConfigMap.Name
+			items = volume.ConfigMap.Items
+		}
+		for _, item := range items {
+			source += " " + item.Key
+		}
+		byVolume[volume.Name] = source
+	}
+	return listenerSources{certificate: byVolume["tls"], clientCA: byVolume["client-ca"]}
+}
+
+// awaitListenerFiles reports whether the StatefulSet has to stay as it is, because the spec names other files for the
+// listener and a replaced pod could not start with them.
+func (r *Reconciler) awaitListenerFiles(ctx context.Context, s *scope) (bool, error) {
+	if s.cluster.Spec.Listener.TLS == nil || resource.Replicas(s.cluster) == 0 {
+		return false, nil
+	}
+	set, err := r.latestStatefulSet(ctx, s)
+	if err != nil || set == nil || sizeOf(set) == 0 {
+		return false, err
+	}
+	if listenerSourcesOf(&set.Spec.Template.Spec) == listenerSourcesOf(&r.desiredTemplate(s).Spec) {
+		return false, nil
+	}
+	err = r.checkCertificates(ctx, s)
+	if err != nil || !unusable(s.files) {
+		return false, err
+	}
+	s.certificate = cmp.Or(s.certificate, s.files)
+	return true, nil
+}

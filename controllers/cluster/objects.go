@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -21,14 +22,14 @@ import (
 // mount. Objects that no pod needs to start come last. Routers get a larger number of replicas before the
 // StatefulSet grows, and a smaller one after it has shrunk.
 func (r *Reconciler) applyObjects(ctx context.Context, s *scope) error {
-	image := s.cluster.Spec.Image
-	if image == "" {
-		image = r.Image
-	}
 	if err := r.replaceServices(ctx, s); err != nil {
 		return err
 	}
 	peers, err := r.routerPeers(ctx, s)
+	if err != nil {
+		return err
+	}
+	config, configFile, err := r.routerConfigMap(ctx, s, peers)
 	if err != nil {
 		return err
 	}
@@ -37,7 +38,7 @@ func (r *Reconciler) applyObjects(ctx context.Context, s *scope) error {
 		current client.Object
 	}{
 		{resource.ServiceAccount(s.cluster), &corev1.ServiceAccount{}},
-		{resource.RouterConfigMap(s.cluster, peers), &corev1.ConfigMap{}},
+		{config, &corev1.ConfigMap{}},
 		{resource.HeadlessService(s.cluster), &corev1.Service{}},
 		{resource.ClientService(s.cluster), &corev1.Service{}},
 	} {
@@ -56,36 +57,55 @@ func (r *Reconciler) applyObjects(ctx context.Context, s *scope) error {
 		return err
 	}
 	if certified {
-		parts, err := r.partsInPods(ctx, s, image)
-		if err != nil {
+		if err := r.applyStatefulSet(ctx, s, configFile); err != nil {
 			return err
 		}
-		set := resource.StatefulSet(s.cluster, image, parts)
-		size := s.size()
-		set.Spec.WithReplicas(size)
-		if len(s.cluster.Spec.ImagePullSecrets) == 0 {
-			for _, name := range r.ImagePullSecrets {
-				set.Spec.Template.Spec.WithImagePullSecrets(corev1ac.LocalObjectReference().WithName(name))
-			}
-		}
-		if err := r.adaptPodTemplate(ctx, s, set, image); err != nil {
-			return err
-		}
-		if err := annotateApplied(set); err != nil {
-			return err
-		}
-		if err := r.applier.Apply(ctx, s.cluster, set, &appsv1.StatefulSet{}); err != nil {
-			return err
-		}
-		if set.Generation != nil { // nil if there was nothing to apply
-			s.memory.appliedGeneration = *set.Generation
-			s.memory.appliedUID = *set.UID
-		}
-		s.memory.scale.size = size
 	}
 	return r.applyOptional(s, "PodMonitor "+resource.PodMonitorName(s.name.Name), "Prometheus may not find the routers", func() error {
 		return r.podMonitor(ctx, s)
 	})
+}
+
+// imageOf returns the image of a WampCluster's routers.
+func (r *Reconciler) imageOf(cluster *v1alpha1.WampCluster) string {
+	return cmp.Or(cluster.Spec.Image, r.Image)
+}
+
+// applyStatefulSet applies the StatefulSet, unless it has to wait for the listener's files.
+func (r *Reconciler) applyStatefulSet(ctx context.Context, s *scope, configFile string) error {
+	waits, err := r.awaitListenerFiles(ctx, s)
+	if err != nil || waits {
+		return err
+	}
+	image := r.imageOf(s.cluster)
+	parts, err := r.partsInPods(ctx, s, image)
+	if err != nil {
+		return err
+	}
+	set := resource.StatefulSet(s.cluster, image, parts)
+	useConfigFile(set, configFile)
+	size := s.size()
+	set.Spec.WithReplicas(size)
+	if len(s.cluster.Spec.ImagePullSecrets) == 0 {
+		for _, name := range r.ImagePullSecrets {
+			set.Spec.Template.Spec.WithImagePullSecrets(corev1ac.LocalObjectReference().WithName(name))
+		}
+	}
+	if err := r.adaptPodTemplate(ctx, s, set, image); err != nil {
+		return err
+	}
+	if err := annotateApplied(set); err != nil {
+		return err
+	}
+	if err := r.applier.Apply(ctx, s.cluster, set, &appsv1.StatefulSet{}); err != nil {
+		return err
+	}
+	if set.Generation != nil { // nil if there was nothing to apply
+		s.memory.appliedGeneration = *set.Generation
+		s.memory.appliedUID = *set.UID
+	}
+	s.memory.scale.size = size
+	return nil
 }
 
 // disruptionBudget applies the PodDisruptionBudget, or removes the one that was made before.

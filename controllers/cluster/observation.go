@@ -42,7 +42,7 @@ type observation struct {
 	// files is what is wrong with the listener's certificate or the authorities of clients, without which
 	// no pod starts.
 	files *conditions.State
-	// uncertified is what is still to be done about a certificate that cert-manager issues.
+	// uncertified is what is still to be done about a certificate that cert-manager issues, or that a new template needs.
 	uncertified *conditions.State
 	problem     *conditions.State
 	// refusal is why Kubernetes makes no pod, in its words, when pods have been missing for a while.

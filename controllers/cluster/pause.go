@@ -53,7 +53,11 @@ func (r *Reconciler) completeRestore(ctx context.Context, s *scope) error {
 	// The pause withholds a change of spec.replicas, so the number is that of the StatefulSet.
 	peers := resource.RouterPeers(s.cluster, *set.Spec.Replicas, service.Spec.ClusterIP, "")
 	ctrl.LoggerFrom(ctx).Info("creating the routers' ConfigMap from the spec of a paused WampCluster, because the restore has none")
-	return r.applier.Apply(ctx, s.cluster, resource.RouterConfigMap(s.cluster, peers), &corev1.ConfigMap{})
+	config, _, err := r.routerConfigMap(ctx, s, peers)
+	if err != nil {
+		return err
+	}
+	return r.applier.Apply(ctx, s.cluster, config, &corev1.ConfigMap{})
 }
 
 // readAdminToken reads the token with which routers are watched, if no earlier pass has.

@@ -78,6 +78,19 @@ func (r *Reconciler) statefulSet(ctx context.Context, s *scope) (*appsv1.Statefu
 	return set, nil
 }
 
+// latestStatefulSet is like statefulSet, and reads from the API server if the cache is stale.
+func (r *Reconciler) latestStatefulSet(ctx context.Context, s *scope) (*appsv1.StatefulSet, error) {
+	set, err := r.statefulSet(ctx, s)
+	if err != nil || set == nil || !s.isStale(set) {
+		return set, err
+	}
+	live := &appsv1.StatefulSet{}
+	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(set), live); err != nil {
+		return nil, fmt.Errorf("reading StatefulSet %s: %w", set.Name, err)
+	}
+	return live, nil
+}
+
 // isStale reports whether a StatefulSet from the cache lacks what this operator has applied.
 func (s *scope) isStale(set *appsv1.StatefulSet) bool {
 	return set.UID == s.memory.appliedUID && set.Generation < s.memory.appliedGeneration

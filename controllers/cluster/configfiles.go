@@ -1,0 +1,160 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	appsv1ac "k8s.io/client-go/applyconfigurations/apps/v1"
+	corev1ac "k8s.io/client-go/applyconfigurations/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/controllers/ssa"
+)
+
+// The pods of all templates mount one ConfigMap, and a container reads its configuration at each start. An update can
+// be held for days, so a configuration that the existing pods could not start with gets a file of its own,
+// router-HASH.yaml. The earlier file stays while a pod or the stored template names it.
+
+// configArgument matches the argument that names a router's configuration.
+var configArgument = regexp.MustCompile(`/router(-[0-9a-f]+)?\.yaml$`)
+
+// configUser is a pod or a pod template, as far as it matters for its configuration.
+type configUser struct {
+	// file is the key in the ConfigMap. hash is that of the configuration for which the pod was made.
+	file, hash string
+	shape      podShape
+}
+
+// podShape has the properties of a pod that a configuration has to fit.
+type podShape struct {
+	// image matters because a router refuses the settings of later releases.
+	image         string
+	port          int32
+	tls, clientCA bool
+}
+
+func configUserOf(annotations map[string]string, pod *corev1.PodSpec) configUser {
+	user := configUser{hash: annotations[resource.AnnotationConfig]}
+	sources := listenerSourcesOf(pod)
+	user.shape.tls = sources.certificate != ""
+	user.shape.clientCA = sources.clientCA != ""
+	for _, c := range pod.Containers {
+		at := slices.IndexFunc(c.Args, configArgument.MatchString)
+		if c.Name != resource.ContainerName || at < 0 {
+			continue
+		}
+		user.file = path.Base(c.Args[at])
+		user.shape.image = c.Image
+		for _, port := range c.Ports {
+			if port.Name == resource.PortNameClient {
+				user.shape.port = port.ContainerPort
+			}
+		}
+	}
+	return user
+}
+
+// configUsers returns the stored template, followed by the pods. It omits those in which admission has hidden the
+// file or the hash.
+func (r *Reconciler) configUsers(ctx context.Context, s *scope) ([]configUser, error) {
+	set, err := r.latestStatefulSet(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	var users []configUser
+	if set != nil {
+		users = append(users, configUserOf(set.Spec.Template.Annotations, &set.Spec.Template.Spec))
+	}
+	for i := range s.pods {
+		users = append(users, configUserOf(s.pods[i].Annotations, &s.pods[i].Spec))
+	}
+	return slices.DeleteFunc(users, func(user configUser) bool { return user.file == "" || user.hash == "" }), nil
+}
+
+// chooseConfigFile returns the file for the spec's configuration. A configuration that is in use keeps its file, so
+// that neither the end of an update nor a reverted spec restarts a router.
+func chooseConfigFile(desired configUser, users []configUser) string {
+	file := resource.ConfigFile
+	for _, user := range users {
+		if user.hash == desired.hash {
+			return user.file
+		}
+		if user.file == resource.ConfigFile && user.shape != desired.shape {
+			file = "router-" + desired.hash + ".yaml"
+		}
+	}
+	return file
+}
+
+// desiredTemplate returns the spec's pod template, before it is adapted to the Kubernetes cluster.
+func (r *Reconciler) desiredTemplate(s *scope) *corev1.PodTemplateSpec {
+	return ssa.Convert[corev1.PodTemplateSpec](resource.StatefulSet(s.cluster, r.imageOf(s.cluster), 1).Spec.Template)
+}
+
+// routerConfigMap returns the routers' ConfigMap, and the name of the file in it that has the spec's configuration.
+func (r *Reconciler) routerConfigMap(ctx context.Context, s *scope, peers *v1alpha1.RouterPeers) (*corev1ac.ConfigMapApplyConfiguration, string, error) {
+	users, err := r.configUsers(ctx, s)
+	if err != nil {
+		return nil, "", err
+	}
+	stored := &corev1.ConfigMap{}
+	name := client.ObjectKey{Namespace: s.name.Namespace, Name: resource.ConfigName(s.name.Name)}
+	if err := r.Client.Get(ctx, name, stored); client.IgnoreNotFound(err) != nil {
+		return nil, "", fmt.Errorf("reading ConfigMap %s: %w", name, err)
+	}
+	template := r.desiredTemplate(s)
+	file := chooseConfigFile(configUserOf(template.Annotations, &template.Spec), users)
+	config := resource.RouterConfigMap(s.cluster, peers)
+	config.Data[file] = config.Data[resource.ConfigFile]
+	for _, user := range users {
+		if user.file == file {
+			continue
+		}
+		content := stored.Data[user.file]
+		if !user.shape.accepts(content, s.cluster) {
+			content = resource.RouterConfigMap(user.shape.restrict(s.cluster), peers).Data[resource.ConfigFile]
+		}
+		config.Data[user.file] = content
+	}
+	return config, file, nil
+}
+
+// accepts reports whether a stored configuration may be kept for a pod. It may be missing, have been restored from
+// another namespace, or have been written by an older operator for a template that it held back.
+func (p podShape) accepts(content string, cluster *v1alpha1.WampCluster) bool {
+	var config v1alpha1.RouterConfiguration
+	err := yaml.Unmarshal([]byte(content), &config)
+	if err != nil || config.Cluster == nil || config.Cluster.Name != resource.RouterConfiguration(cluster).Cluster.Name {
+		return false
+	}
+	return config.TLS == nil || p.tls && (config.TLS.ClientCAFile == "" || p.clientCA)
+}
+
+// restrict returns a copy of a WampCluster with the pod's port, and without the settings whose volumes the pod lacks.
+func (p podShape) restrict(cluster *v1alpha1.WampCluster) *v1alpha1.WampCluster {
+	restricted := cluster.DeepCopy()
+	listener := &restricted.Spec.Listener
+	listener.Port = p.port
+	switch {
+	case !p.tls:
+		listener.TLS = nil
+	case !p.clientCA && listener.TLS != nil:
+		listener.TLS.ClientCA = nil
+		listener.TLS.ClientAuth = ""
+	}
+	return restricted
+}
+
+// useConfigFile makes the routers of a StatefulSet read a file of their ConfigMap.
+func useConfigFile(set *appsv1ac.StatefulSetApplyConfiguration, file string) {
+	args := set.Spec.Template.Spec.Containers[0].Args
+	at := slices.IndexFunc(args, configArgument.MatchString)
+	args[at] = path.Join(path.Dir(args[at]), file)
+}

@@ -1,0 +1,69 @@
+package cluster
+
+import (
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/controllers/ssa"
+)
+
+func TestConfigurationGetsItsOwnFileOnlyIfPodsNeedTheOldOne(t *testing.T) {
+	plain := configUser{file: "router.yaml", hash: "a"}
+	secure := configUser{file: "router-b.yaml", hash: "b", shape: podShape{tls: true}}
+	for name, test := range map[string]struct {
+		desired configUser
+		users   []configUser
+		want    string
+	}{
+		"new WampCluster":       {secure, nil, "router.yaml"},
+		"new image":             {configUser{hash: "a", shape: podShape{image: "next"}}, []configUser{plain}, "router.yaml"},
+		"new setting":           {configUser{hash: "c"}, []configUser{plain}, "router.yaml"},
+		"new image and setting": {configUser{hash: "c", shape: podShape{image: "next"}}, []configUser{plain}, "router-c.yaml"},
+		"TLS is turned on":      {secure, []configUser{plain}, "router-b.yaml"},
+		"the update is over":    {secure, []configUser{secure}, "router-b.yaml"},
+		"the spec is reverted":  {plain, []configUser{secure, plain}, "router.yaml"},
+		"a later change":        {configUser{hash: "c"}, []configUser{secure}, "router.yaml"},
+	} {
+		if got := chooseConfigFile(test.desired, test.users); got != test.want {
+			t.Errorf("%s: the file is %s, want %s", name, got, test.want)
+		}
+	}
+}
+
+func TestUnusableEarlierConfigurationIsRebuilt(t *testing.T) {
+	for _, tls := range []*v1alpha1.ListenerTLS{nil, {SecretName: "web"}} {
+		before := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "demo"}}
+		before.Spec.Listener.TLS = tls
+		after := before.DeepCopy()
+		after.Spec.Listener.Port = 8443
+		after.Spec.Listener.TLS = &v1alpha1.ListenerTLS{SecretName: "web", ClientAuth: "Require", ClientCA: &v1alpha1.ClientCA{SecretName: "ca"}}
+		peers := &v1alpha1.RouterPeers{}
+		old := resource.RouterConfigMap(before, peers).Data[resource.ConfigFile]
+		latest := resource.RouterConfigMap(after, peers).Data[resource.ConfigFile]
+		for name, test := range map[string]struct{ stored, want string }{
+			"usable":               {old + "eventLoop: Disabled\n", old + "eventLoop: Disabled\n"},
+			"lost":                 {"", old},
+			"of another namespace": {strings.ReplaceAll(old, "shop", "original"), old},
+			"already overwritten":  {latest, old},
+		} {
+			stored := ssa.Convert[corev1.ConfigMap](resource.RouterConfigMap(before, peers))
+			stored.Data[resource.ConfigFile] = test.stored
+			r := &Reconciler{Client: clientWith(stored, ssa.Convert[appsv1.StatefulSet](resource.StatefulSet(before, "", 1)))}
+			s := &scope{name: client.ObjectKeyFromObject(after), cluster: after, memory: &memory{}}
+			config, file, err := r.routerConfigMap(t.Context(), s, peers)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if config.Data[resource.ConfigFile] != test.want || config.Data[file] != latest {
+				t.Errorf("%s: the files are %v", name, config.Data)
+			}
+		}
+	}
+}

@@ -63,6 +63,7 @@ type memory struct {
 	founding           founding
 	room               roomSearch
 	conflicts          conflicts
+	churn              churn
 	// refusedObjects has the refused optional objects, by kind and name.
 	refusedObjects map[string]refusedObject
 	// disagreeing, split and waiting last while serving routers disagree, while two routers miss each other, and while a

@@ -246,7 +246,7 @@ func (r *Reconciler) rolloutView(s *scope, set *appsv1.StatefulSet) rolloutView 
 		v.pods = append(v.pods, rolloutPodOf(s, set, pod, stopped[pod.UID]))
 	}
 	m.stopped = stopped
-	v.disagreement = disagreement(s.view)
+	v.disagreement = s.disagreement()
 	if runs := runsOf(s.view); v.disagreement == "" {
 		m.agreed = runs
 	} else if lasting := s.patiently(v.disagreement); lasting != "" || m.agreed == runs {

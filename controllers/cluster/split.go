@@ -29,8 +29,8 @@ func routersWith(view routerstate.View, has func(routerstate.Replica) bool) []st
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(view.Replicas)), func(name string) bool { return !has(view.Replicas[name]) })
 }
 
-// disagreement returns what the routers that clients may be connected to see differently, or "".
-func disagreement(view routerstate.View) string {
+// disconnection describes the first serving router that misses another one, or returns "".
+func disconnection(view routerstate.View) string {
 	names := routersWith(view, routerstate.Replica.Serving)
 	for _, name := range names {
 		for _, other := range names {
@@ -43,6 +43,15 @@ func disagreement(view routerstate.View) string {
 			}
 		}
 	}
+	return ""
+}
+
+// disagreement returns what the routers that clients may be connected to see differently, or "".
+func disagreement(view routerstate.View) string {
+	if text := disconnection(view); text != "" {
+		return text
+	}
+	names := routersWith(view, routerstate.Replica.Serving)
 	for _, name := range names {
 		if view.Replicas[name].State.ListHash != view.Replicas[names[0]].State.ListHash {
 			return fmt.Sprintf("%s and %s have different callee lists, although they are connected: check their CPU and their logs.", names[0], name)

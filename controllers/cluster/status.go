@@ -178,7 +178,7 @@ func (r *Reconciler) observation(ctx context.Context, s *scope) observation {
 	o.memoryShortage = memoryShortage(s)
 	o.scaling = scalingWait(s)
 	o.refusedObjects = refusedObjects(s)
-	o.disagreement = s.patiently(disagreement(s.view))
+	o.disagreement = s.patiently(s.disagreement())
 	o.waitsLong = s.waitsLong()
 	o.split = s.hasLasted(&s.memory.split, isSplit(s.view), lookupPatience)
 	if o.listening() && s.cluster.Status.SnapshotHash == o.hash && s.cluster.Status.ObservedGeneration == s.cluster.Generation {

@@ -24,7 +24,7 @@ const ReasonWaitingForReference = "WaitingForReference"
 var referenceReasons = []string{
 	"ClusterNotFound", "NamespaceNotAllowed", "RealmNotDeclared",
 	"SecretNotFound", "KeyNotFound", "HostNotAllowed", "RefNotPermitted", "MajorityRequired",
-	"CertificateMissing", "CertManagerMissing",
+	"CertificateMissing", "CertManagerMissing", "IssuerNotRead",
 }
 
 // AwaitReferences sets Stalled in next to False while its cause is a reference that has been missing for less than

@@ -49,3 +49,10 @@ func TestInvalidValueStallsAtOnce(t *testing.T) {
 		t.Errorf("wait %v, %+v", wait, next)
 	}
 }
+
+func TestLateIssuerIsAwaited(t *testing.T) {
+	next, wait := unresolved(nil, "IssuerNotRead", time.Unix(1_700_000_000, 0))
+	if !meta.IsStatusConditionFalse(next, v1alpha1.ConditionStalled) || wait != ReferenceTimeout {
+		t.Errorf("wait %v, %+v", wait, next)
+	}
+}

@@ -37,4 +37,7 @@ type RouterProcedureLoad struct {
 	// Unmet estimates how many more calls would be running if the queue had refused no call of a caller at
 	// this replica.
 	Unmet int `json:"unmet,omitempty"`
+	// Answered is the total of calls by callers at this replica that callees have answered, with a result or an error.
+	// Its growth shows calls that are too short to be seen running.
+	Answered uint64 `json:"answered,omitempty"`
 }

@@ -23,6 +23,8 @@ const (
 	loadIdle = 5 * time.Minute
 	// loadSync is how often the load streams follow the routers that the Watcher has.
 	loadSync = time.Second
+	// answeredFor is how long an answer sets Load.Answered.
+	answeredFor = 5 * time.Second
 )
 
 // Load is the load of a procedure, summed over all routers of a cluster.
@@ -30,6 +32,8 @@ type Load struct {
 	// Running is the number of calls that callees work on, Waiting that of calls without a callee. Waiting includes
 	// the refused calls that would still be running, or a short queue would hide the demand.
 	Running, Waiting int
+	// Answered reports that a callee has answered a call in the last seconds. Short calls are rarely seen running.
+	Answered bool
 }
 
 // Calls returns the number of calls that have no answer.
@@ -38,6 +42,21 @@ func (l Load) Calls() int { return l.Running + l.Waiting }
 func (l *Load) add(other Load) {
 	l.Running += other.Running
 	l.Waiting += other.Waiting
+	l.Answered = l.Answered || other.Answered
+}
+
+// reportedLoad is one router's part of the load of a procedure.
+type reportedLoad struct {
+	open Load
+	// answered is the router's total of answered calls, and grew is when it was last seen to grow.
+	answered uint64
+	grew     time.Time
+}
+
+func (r reportedLoad) current() Load {
+	load := r.open
+	load.Answered = time.Since(r.grew) < answeredFor
+	return load
 }
 
 // OldRouterError reports a router of a release that does not count the calls of procedures.
@@ -82,8 +101,8 @@ type loadStream struct {
 	target Target
 	cancel context.CancelFunc
 	// procedures is nil before the first line. After the stream has broken it counts for Options.Grace.
-	procedures map[snapshot.ProcedureKey]Load
-	// services has the ID of the service of each procedure that belongs to one and has calls.
+	procedures map[snapshot.ProcedureKey]reportedLoad
+	// services has the ID of the service of each procedure that belongs to one and has had calls.
 	services map[snapshot.ProcedureKey]string
 	// trouble is why the stream is broken, and broken since when. A line ends it.
 	trouble error
@@ -93,7 +112,7 @@ type loadStream struct {
 // Load returns the load of a procedure, and a channel that is closed when it may have changed. It
 // returns an error while a router that serves clients has not reported its part.
 func (l *Loads) Load(cluster types.NamespacedName, key snapshot.ProcedureKey) (Load, <-chan struct{}, error) {
-	return l.sum(cluster, func(s *loadStream) Load { return s.procedures[key] })
+	return l.sum(cluster, func(s *loadStream) Load { return s.procedures[key].current() })
 }
 
 // ServiceLoad is like Load, for all procedures of the service with this v1alpha1.WampService.ID.
@@ -101,7 +120,7 @@ func (l *Loads) ServiceLoad(cluster types.NamespacedName, id string) (Load, <-ch
 	sum, changed, err := l.sum(cluster, func(s *loadStream) (load Load) {
 		for key, service := range s.services {
 			if service == id {
-				load.add(s.procedures[key])
+				load.add(s.procedures[key].current())
 			}
 		}
 		return load
@@ -262,16 +281,22 @@ func (c *clusterLoad) read(ctx context.Context, w *Watcher, s *loadStream, token
 func (c *clusterLoad) take(s *loadStream, line *v1alpha1.RouterLoad) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	before := s.procedures
 	if line.Complete || s.procedures == nil {
-		s.procedures = make(map[snapshot.ProcedureKey]Load, len(line.Procedures))
+		s.procedures = make(map[snapshot.ProcedureKey]reportedLoad, len(line.Procedures))
 		s.services = map[snapshot.ProcedureKey]string{}
 	}
 	s.trouble = nil
 	for _, p := range line.Procedures {
 		key := snapshot.ProcedureKey{Realm: p.Realm, URI: p.URI, Match: p.Match}
-		load := Load{Running: p.Running, Waiting: p.Waiting + p.Unmet}
+		load := before[key]
+		if before != nil && p.Answered > load.answered { // the calls in a router's first line may be of any age
+			load.grew = time.Now()
+		}
+		load.answered = p.Answered
+		load.open = Load{Running: p.Running, Waiting: p.Waiting + p.Unmet}
 		delete(s.services, key)
-		if load.Calls() == 0 {
+		if load.open.Calls() == 0 && load.answered == 0 {
 			delete(s.procedures, key) // the procedures below a prefix come and go
 			continue
 		}

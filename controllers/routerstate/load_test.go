@@ -182,3 +182,44 @@ func TestLoadOfAMinorityIsUnknown(t *testing.T) {
 		}
 	})
 }
+
+func TestAnsweredCallsCountForAWhile(t *testing.T) {
+	run(t, func(t *testing.T, h *harness) {
+		n := &loadNetwork{network: h.network, old: map[string]bool{}, loads: map[string]*io.PipeWriter{}}
+		h.options.Client = &http.Client{Transport: n}
+		loads := NewLoads(h.Watcher)
+		h.Watch(demo, []Target{target("0")}, "secret")
+		synctest.Wait()
+		state := complete("demo-0", "a")
+		state.Router.Features = append(state.Router.Features, v1alpha1.FeatureServices)
+		key := snapshot.ProcedureKey{Realm: "realm1", URI: "com.example.", Match: v1alpha1.MatchPrefix}
+		_, _, _ = loads.Load(demo, key) // opens the stream
+		synctest.Wait()
+		for _, step := range []struct {
+			name     string
+			after    time.Duration
+			complete bool
+			total    uint64
+			want     bool
+		}{
+			{"calls of unknown age", 0, true, 7, false},
+			{"a call", time.Second, false, 8, true},
+			{"shortly after it", time.Second, false, 8, true},
+			{"no more calls", answeredFor, false, 8, false},
+			{"a call between two streams", time.Second, true, 9, true},
+			{"declared anew", answeredFor, false, 0, false},
+			{"its first call", time.Second, false, 1, true},
+		} {
+			time.Sleep(step.after)
+			h.say(t, "10.0.0.0", state)
+			n.report(t, "10.0.0.0", v1alpha1.RouterLoad{Complete: step.complete, Procedures: []v1alpha1.RouterProcedureLoad{
+				{Realm: key.Realm, URI: key.URI, Match: key.Match, Service: "pool", Answered: step.total},
+			}})
+			procedure, _, err := loads.Load(demo, key)
+			service, _, serviceErr := loads.ServiceLoad(demo, "pool")
+			if want := (Load{Answered: step.want}); procedure != want || service != want || err != nil || serviceErr != nil {
+				t.Errorf("%s: the procedure has %+v, %v, and the service %+v, %v", step.name, procedure, err, service, serviceErr)
+			}
+		}
+	})
+}

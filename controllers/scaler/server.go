@@ -46,7 +46,12 @@ func (s *Server) IsActive(ctx context.Context, ref *externalscaler.ScaledObjectR
 	if err != nil && !isOld(err) {
 		return nil, err
 	}
-	return &externalscaler.IsActiveResponse{Result: isOld(err) || load.Calls() > t.activationCalls}, nil
+	return &externalscaler.IsActiveResponse{Result: isOld(err) || t.isActive(load)}, nil
+}
+
+// isActive reports whether the workload needs a pod. A threshold above 0 is compared with open calls only.
+func (t trigger) isActive(load routerstate.Load) bool {
+	return load.Calls() > t.activationCalls || load.Answered && t.activationCalls == 0
 }
 
 // GetMetricSpec implements externalscaler.ExternalScalerServer.
@@ -139,7 +144,7 @@ func (s *Server) StreamIsActive(ref *externalscaler.ScaledObjectRef, stream exte
 			}
 		}
 		if err == nil || isOld(err) {
-			active := err != nil || load.Calls() > t.activationCalls
+			active := err != nil || t.isActive(load)
 			if sent.IsZero() || active != last || active && time.Since(sent) >= repeatActive {
 				if err := stream.Send(&externalscaler.IsActiveResponse{Result: active}); err != nil {
 					return err

@@ -103,11 +103,32 @@ func TestKEDA(t *testing.T) {
 		calm(ctx, 5*time.Second) // those that were removed finish their calls
 		stop()
 	})
+	b.step(t, "Short calls", func(t *testing.T, ctx context.Context) { keepAwake(t, ctx, s, calls) })
 	b.step(t, "No load", func(t *testing.T, ctx context.Context) {
 		s.becomes(t, ctx, "no callee", func(n int) bool { return n == 0 })
 		b.Good("%d calls were answered, %d failed, and no callee runs", calls.answered.Load(), calls.failed.Load())
 	})
 	b.step(t, "The pool of the manual", func(t *testing.T, ctx context.Context) { wakePrintedPool(t, ctx, b) })
+}
+
+// keepAwake makes calls that are too short to be seen running, and expects that KEDA keeps the last callee. They go on
+// for longer than the cooldown period and two polling intervals.
+func keepAwake(t *testing.T, ctx context.Context, s *site, calls *workload) {
+	// The generation also shows a pod that was removed, and started again for the next call.
+	generation := func() string {
+		return s.kubectl(t, ctx, "get", "deployment/resizer", "-o", "jsonpath={.metadata.generation}")
+	}
+	calls.call(t, ctx, 0)
+	s.becomes(t, ctx, "one callee for short calls", func(n int) bool { return n == 1 })
+	before := generation()
+	for range 12 {
+		calls.call(t, ctx, 0)
+		calm(ctx, 2*time.Second)
+	}
+	if after := generation(); after != before {
+		t.Fatalf("the callees were scaled between short calls: the Deployment went from generation %s to %s", before, after)
+	}
+	s.Good("a short call every 2 s kept the last callee")
 }
 
 func installKEDA(t *testing.T, ctx context.Context, b *bench, version string) {

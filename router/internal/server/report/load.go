@@ -48,6 +48,7 @@ func (r *Reporter) Load() v1alpha1.RouterLoad {
 			load.Unmet = counts.Unmet
 		}
 	}
+	r.addAnswered(loads)
 	for _, load := range loads {
 		out.Procedures = append(out.Procedures, *load)
 	}
@@ -55,4 +56,16 @@ func (r *Reporter) Load() v1alpha1.RouterLoad {
 		return cmp.Or(cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match))
 	})
 	return out
+}
+
+// addAnswered sets the total of answered calls in each load.
+func (r *Reporter) addAnswered(loads map[cluster.ProcedureKey]*v1alpha1.RouterProcedureLoad) {
+	for realm := range r.realms.All {
+		for figures := range realm.Dealer.Figures {
+			if load := loads[cluster.ProcedureKey{Realm: realm.Name, Match: figures.Match, URI: figures.URI}]; load != nil {
+				ended, _ := figures.Ended()
+				load.Answered = ended[dealer.OK] + ended[dealer.Failed]
+			}
+		}
+	}
 }

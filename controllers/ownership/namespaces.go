@@ -210,10 +210,11 @@ func (n *Namespaces) write(ctx context.Context, c *claim, read *coordinationv1.L
 }
 
 // without returns who owns a namespace after a request that may have failed because there can be no Lease: the
-// namespace is being deleted, or the operator's role is that of a release without such Leases. The operator then
-// works as that release did.
+// namespace is being deleted, admission refuses Leases, or the operator's role is that of a release without such Leases.
+// The operator then works as that release did.
 func without(c *claim, err error) (string, error) {
-	if apierrors.IsForbidden(err) || apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) {
+	refused := apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err)
+	if refused || apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) {
 		return c.owner, nil
 	}
 	return "", err

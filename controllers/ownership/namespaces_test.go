@@ -201,3 +201,18 @@ func TestRenewalIsOneRequest(t *testing.T) {
 		}
 	})
 }
+
+// A ValidatingAdmissionPolicy refuses with 422 by default, and a webhook with 400.
+func TestLeaseThatAdmissionRefuses(t *testing.T) {
+	for _, refusal := range []error{apierrors.NewInvalid(schema.GroupKind{Kind: "Lease"}, LeaseName, nil), apierrors.NewBadRequest("denied")} {
+		synctest.Test(t, func(t *testing.T) {
+			k := newKubernetes()
+			k.refuse("apps", refusal)
+			n, stop := k.start(t, "first", "apps")
+			defer stop()
+			if got := owner(t, n, "apps"); got != "" {
+				t.Errorf("the owner is %q", got)
+			}
+		})
+	}
+}

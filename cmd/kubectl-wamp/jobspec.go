@@ -134,7 +134,7 @@ func (d *door) job(image string, args []string, duration time.Duration, luggage 
 	}
 	spec := corev1.PodSpec{
 		RestartPolicy: corev1.RestartPolicyNever, AutomountServiceAccountToken: ptr.To(false),
-		SecurityContext: router.Spec.SecurityContext, ImagePullSecrets: d.cluster.Spec.ImagePullSecrets,
+		SecurityContext: router.Spec.SecurityContext, ImagePullSecrets: d.pullSecrets(),
 		NodeSelector: d.cluster.Spec.Pod.NodeSelector, Tolerations: d.cluster.Spec.Pod.Tolerations,
 	}
 	job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{
@@ -155,6 +155,18 @@ func (d *door) job(image string, args []string, duration time.Duration, luggage 
 		Template:              corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: job.Labels}, Spec: spec},
 	}
 	return job
+}
+
+// pullSecrets returns those of a router's pod, which include the operator's default, and those of the spec that the pod
+// does not have yet.
+func (d *door) pullSecrets() []corev1.LocalObjectReference {
+	var secrets []corev1.LocalObjectReference
+	for _, secret := range slices.Concat(d.routers[0].Spec.ImagePullSecrets, d.cluster.Spec.ImagePullSecrets) {
+		if !slices.Contains(secrets, secret) {
+			secrets = append(secrets, secret)
+		}
+	}
+	return secrets
 }
 
 // belonging returns the metadata of an object that is deleted with the Job.

@@ -1,0 +1,27 @@
+package main
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+func TestJobHasThePullSecretsOfTheRouters(t *testing.T) {
+	type secrets = []corev1.LocalObjectReference
+	for name, test := range map[string]struct{ spec, pod, want secrets }{
+		"the operator's default": {nil, secrets{{Name: "a"}}, secrets{{Name: "a"}}},
+		"during an update":       {secrets{{Name: "a"}, {Name: "b"}}, secrets{{Name: "a"}}, secrets{{Name: "a"}, {Name: "b"}}},
+	} {
+		d := &door{
+			cluster: &v1alpha1.WampCluster{Spec: v1alpha1.WampClusterSpec{ImagePullSecrets: test.spec}},
+			routers: []corev1.Pod{{Spec: corev1.PodSpec{ImagePullSecrets: test.pod}}},
+		}
+		if got := d.job("", nil, time.Second, false).Spec.Template.Spec.ImagePullSecrets; !slices.Equal(got, test.want) {
+			t.Errorf("%s: the Job has %v, want %v", name, got, test.want)
+		}
+	}
+}

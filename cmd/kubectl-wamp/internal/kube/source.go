@@ -60,6 +60,7 @@ func (s *Source) LookAt(ctx context.Context, name types.NamespacedName, selectio
 	readers := s.readers(c.Pods, token)
 	defer readers.Close()
 	readers.Look(ctx, c, selection)
+	explainExits(c)
 	return c, nil
 }
 

@@ -233,3 +233,29 @@ func TestNoSuchCluster(t *testing.T) {
 		}
 	}
 }
+
+func TestCrashIsTheReasonForSilence(t *testing.T) {
+	exited := corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 1, Reason: "Error"}}
+	for want, state := range map[string]corev1.ContainerState{
+		"keeps exiting, last with code 1 (Error)": {Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}},
+		"has exited with code 1 (Error)":          exited,
+		"connection refused":                      {Running: &corev1.ContainerStateRunning{}},
+	} {
+		s := source(t, map[string]*router{"demo-0": {refuses: true}}, interceptor.Funcs{})
+		pods, err := s.Pods(t.Context(), demo)
+		if err != nil {
+			t.Fatal(err)
+		}
+		pods[0].Status.ContainerStatuses = []corev1.ContainerStatus{{Name: resource.ContainerName, State: state, LastTerminationState: exited}}
+		if err := s.Client.Status().Update(t.Context(), &pods[0]); err != nil {
+			t.Fatal(err)
+		}
+		c, err := s.Look(t.Context(), demo)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := c.Trouble["demo-0"]; !strings.Contains(got, want) {
+			t.Errorf("the reason is %q, want %q", got, want)
+		}
+	}
+}

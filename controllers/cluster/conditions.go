@@ -88,7 +88,7 @@ func progressing(o observation) conditions.State {
 	case o.outdated > 0 || o.unobserved:
 		return rollingOut(o.replacing())
 	case int32(len(o.pods)) > o.desired:
-		return rollingOut(fmt.Sprintf("%d routers remain to be stopped.", int32(len(o.pods))-o.desired))
+		return rollingOut(o.stopping())
 	case o.ready() < o.desired:
 		return rollingOut(o.readiness() + " " + o.waiting())
 	case o.rotation != "":
@@ -143,6 +143,9 @@ func programmed(o observation) conditions.State {
 			if replica.Trouble == "" {
 				return conditions.Unknown(ReasonNotHeardYet, fmt.Sprintf("Router %s has not reported its state yet.", pod.name))
 			}
+			if rejectsToken(replica.Trouble) {
+				return conditions.Unknown(ReasonRouterUnreachable, fmt.Sprintf(lacksToken, pod.name))
+			}
 			return conditions.Unknown(ReasonRouterUnreachable, fmt.Sprintf(
 				"The operator cannot read the state of %s on port %d (%s): check that node %s is up, and allow the operator to connect to that port of the router pods.",
 				pod.name, resource.PortAdmin, strings.TrimRight(replica.Trouble, "."), pod.node))
@@ -164,6 +167,12 @@ func programmed(o observation) conditions.State {
 	}
 	return conditions.True(ReasonProgrammed, strings.TrimSpace("All ready routers serve the latest snapshot. "+o.warnings()))
 }
+
+// lacksToken is the message about a router for which rejectsToken is true.
+const lacksToken = "Router %s does not have the current administration token yet: if this persists, delete its pod."
+
+// rejectsToken reports whether the reason why a router is not heard is that it has answered with 401.
+func rejectsToken(trouble string) bool { return strings.Contains(trouble, "401 Unauthorized") }
 
 // consistent: routers hold the same callee lists.
 func consistent(o observation) conditions.State {
@@ -260,7 +269,7 @@ func ready(o observation) conditions.State {
 	}
 	if o.desired == 0 {
 		if len(o.pods) > 0 {
-			return conditions.False(ReasonRollingOut, fmt.Sprintf("%d routers remain to be stopped.", len(o.pods)))
+			return conditions.False(ReasonRollingOut, o.stopping())
 		}
 		return conditions.True(ReasonScaledToZero, "spec.replicas is 0 and no routers are running.")
 	}

@@ -196,14 +196,20 @@ func (o observation) scalingProgress() string {
 	return strings.TrimSpace(o.scaling.message + " " + o.waiting())
 }
 
+// stopping returns the message about the routers beyond spec.replicas.
+func (o observation) stopping() string {
+	if n := len(o.pods) - int(o.desired); n != 1 {
+		return fmt.Sprintf("%d routers remain to be stopped.", n)
+	}
+	return "1 router remains to be stopped."
+}
+
 // replacing says how far the replacement of pods is.
 func (o observation) replacing() string {
 	switch there := int32(len(o.pods)); {
 	case !o.unobserved:
-	case there < o.desired:
-		return fmt.Sprintf("%d routers are desired, and %d exist.", o.desired, there)
-	case there > o.desired:
-		return fmt.Sprintf("%d routers are desired, and %d still exist.", o.desired, there)
+	case there != o.desired:
+		return fmt.Sprintf("The number of routers is changing from %d to %d.", there, o.desired)
 	default:
 		return fmt.Sprintf("The spec has changed, and Kubernetes has not processed StatefulSet %s yet.", o.cluster)
 	}

@@ -180,6 +180,8 @@ func (v rolloutView) hold(outdated, updated, serving []rolloutPod) *decision {
 		case p.heard:
 		case p.unheard == "":
 			return held(p.wait(ReasonNotHeardYet, "Router %s has not reported its state yet.", p.name))
+		case rejectsToken(p.unheard):
+			return held(p.wait(ReasonRouterNotHeard, lacksToken, p.name))
 		default:
 			return held(p.wait(ReasonRouterNotHeard,
 				"The operator cannot read the state of router %s (%s), so it replaces no other router: allow it to connect to port %d of the router pods, or delete that pod.",

@@ -191,8 +191,12 @@ func (a *allowance) summary() Event {
 		total += a.untold[reason]
 		parts = append(parts, fmt.Sprintf("%d %s", a.untold[reason], reason))
 	}
-	e.Note = fmt.Sprintf("%d events about its realms and procedures were omitted because too many occurred at once (%s): "+
-		"see kubectl get wamprealms,wampprocedures,wampservices -A, and their conditions.", total, strings.Join(parts, ", "))
+	subject := fmt.Sprintf("%d events about its realms and procedures were", total)
+	if total == 1 {
+		subject = "1 event about its realms and procedures was"
+	}
+	e.Note = fmt.Sprintf("%s omitted because too many occurred at once (%s): "+
+		"see kubectl get wamprealms,wampprocedures,wampservices -A, and their conditions.", subject, strings.Join(parts, ", "))
 	return e
 }
 

@@ -36,7 +36,11 @@ func (s *Snapshot) noteRealmLimits(info ClusterInfo) {
 
 func describeLimit(limit v1alpha1.RealmLimit) string {
 	var parts []string
-	if limit.Sessions != nil {
+	switch {
+	case limit.Sessions == nil:
+	case *limit.Sessions == 1:
+		parts = append(parts, "1 session")
+	default:
 		parts = append(parts, fmt.Sprintf("%d sessions", *limit.Sessions))
 	}
 	if limit.Memory != nil {

@@ -111,14 +111,14 @@ func rebalance(ctx context.Context, rate int, move func(limit int) (spread, erro
 			best, idle, moves = now.excess(), 0, 0
 		}
 		if idle >= maxIdleRounds && (before.Asked == 0 || moves >= maxIdleMoves*len(now.Sessions)) {
-			return fmt.Errorf("%d clients could not be moved: they are callees or busy, or return to the same router", now.excess())
+			return fmt.Errorf("%s could not be moved: callees and busy clients stay, and others may return to the same router", plural(now.excess(), "client"))
 		}
 		if before, err = move(rate); err != nil {
 			return err
 		}
 		for waited := time.Duration(0); waited == 0 || before.Asked > 0 && now.total() < max(fewest, before.total()-before.Asked/10); waited += time.Second {
 			if waited == returnWait {
-				return fmt.Errorf("stopped: %d clients did not connect again within %v", before.total()-now.total(), returnWait)
+				return fmt.Errorf("stopped: %s did not connect again within %v", plural(before.total()-now.total(), "client"), returnWait)
 			}
 			select {
 			case <-ctx.Done():

@@ -47,3 +47,16 @@ func TestRebalanceRounds(t *testing.T) {
 		})
 	}
 }
+
+func TestRebalanceReportsOneClientInTheSingular(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		stuck := spread{Sessions: map[string]int{"a": 0, "b": 1}}
+		for stuck.excess() == 0 && stuck.total() < 100 {
+			stuck.Sessions["b"]++
+		}
+		err := rebalance(t.Context(), 1, func(int) (spread, error) { return stuck, nil }, func(spread) error { return nil })
+		if !strings.HasPrefix(fmt.Sprint(err), "1 client could not be moved") {
+			t.Errorf("ended with %v", err)
+		}
+	})
+}

@@ -1,0 +1,34 @@
+package cluster
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
+	"github.com/wamp-operator/wamp-operator/internal/view"
+)
+
+func TestRejectedTokenIsNotBlamedOnTheNetwork(t *testing.T) {
+	rejected := (&view.StatusError{Path: "/v1/state", Code: http.StatusUnauthorized}).Error()
+	status := ready(three(func(o *observation) { o.view.Replicas["demo-1"] = routerstate.Replica{Trouble: rejected} }))
+	update := decide(rolloutView{desired: 1, pods: []rolloutPod{{name: "demo-1", outdated: true, ready: true, running: true, unheard: rejected}}})
+	for _, message := range []string{status.Message, update.message} {
+		if !strings.Contains(message, "demo-1 does not have the current administration token") || strings.Contains(message, "connect") {
+			t.Errorf("the message is %q", message)
+		}
+	}
+}
+
+func TestOneRouterIsSingular(t *testing.T) {
+	for _, o := range []observation{
+		{desired: 0, pods: make([]podState, 1)},
+		{desired: 1, unobserved: true},
+		{desired: 1, pods: make([]podState, 2), unobserved: true},
+	} {
+		messages := progressing(o).Message + ready(o).Message
+		if strings.Contains(messages, "1 routers") {
+			t.Errorf("the messages are %q", messages)
+		}
+	}
+}

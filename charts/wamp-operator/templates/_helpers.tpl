@@ -61,6 +61,12 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- include "wamp-operator.commonLabels" . }}
 {{- end -}}
 
+{{- /* The labels of an object, for the list of the root and the object's own labels. The chart's and the common ones win. */ -}}
+{{- define "wamp-operator.labelsWith" -}}
+{{- $own := index . 1 | default dict | deepCopy -}}
+{{- include "wamp-operator.labels" (index . 0) | fromYaml | mergeOverwrite $own | toYaml -}}
+{{- end -}}
+
 {{- define "wamp-operator.commonLabels" -}}
 {{- with omit (.Values.commonLabels | default dict) "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/version" "app.kubernetes.io/managed-by" "helm.sh/chart" }}
 {{ toYaml . }}

@@ -7,11 +7,7 @@ data:
 metadata:
   name: {{ include "wamp-operator.name" $ }}-dashboard
   namespace: {{ $.Release.Namespace }}
-  labels:
-    {{- with .dashboard.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
-    {{- include "wamp-operator.labels" $ | nindent 4 }}
+  labels: {{- include "wamp-operator.labelsWith" (list $ .dashboard.labels) | nindent 4 }}
   {{- with .dashboard.annotations }}
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}

@@ -11,11 +11,7 @@ kind: PrometheusRule
 metadata:
   name: {{ include "wamp-operator.name" $ }}
   namespace: {{ $.Release.Namespace }}
-  labels:
-    {{- with .prometheusRule.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
-    {{- include "wamp-operator.labels" $ | nindent 4 }}
+  labels: {{- include "wamp-operator.labelsWith" (list $ .prometheusRule.labels) | nindent 4 }}
 spec: {{- toYaml $groups | nindent 2 }}
 {{- end }}
 {{- end }}

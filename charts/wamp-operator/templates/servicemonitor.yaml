@@ -5,11 +5,7 @@ kind: ServiceMonitor
 metadata:
   name: {{ include "wamp-operator.name" $ }}
   namespace: {{ $.Release.Namespace }}
-  labels:
-    {{- with .serviceMonitor.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
-    {{- include "wamp-operator.labels" $ | nindent 4 }}
+  labels: {{- include "wamp-operator.labelsWith" (list $ .serviceMonitor.labels) | nindent 4 }}
 spec:
   selector:
     matchLabels: {{- include "wamp-operator.selector" $ | nindent 6 }}

@@ -55,9 +55,6 @@ func (cl *callerSide) callOptions(m *wamp.Message, may auth.Action) bool {
 		cl.refuseCall(m.Request, wamp.ErrInvalidArgument, "option "+attribute+" requires the option ppt_scheme")
 		return false
 	}
-	if timeout > 0 && cl.session.Crossbar() {
-		timeout = min(timeout, math.MaxUint32) * 1000 // it is in seconds there
-	}
 	if disclose && may&(auth.Disclose|auth.NameCaller) == 0 && cl.session.Crossbar() {
 		disclose = false
 	}
@@ -76,8 +73,16 @@ func (cl *callerSide) callOptions(m *wamp.Message, may auth.Action) bool {
 	if disclose || passthru || transparent || custom {
 		cl.call.Details = cl.callDetails(m.Dict, disclose, passthru || transparent)
 	}
-	cl.call.Timeout = uint32(min(timeout, math.MaxUint32))
+	cl.call.Timeout = cl.timeoutMillis(timeout)
 	return true
+}
+
+// timeoutMillis returns the call option timeout in milliseconds. In the dialect of Crossbar.io, the option is in seconds.
+func (cl *callerSide) timeoutMillis(option uint64) uint32 {
+	if option > 0 && cl.session.Crossbar() {
+		option = min(option, math.MaxUint32) * 1000
+	}
+	return uint32(min(option, math.MaxUint32))
 }
 
 const (

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/services"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
@@ -32,6 +34,13 @@ func (r HistoryRule) overlaps(match wamp.Match, uri string) bool {
 	return true
 }
 
+// sharesTopic reports whether some topic matches both the rule and a topic or pattern. Unlike overlaps, it is exact for wildcards.
+func (r HistoryRule) sharesTopic(match wamp.Match, uri string) bool {
+	stored := v1alpha1.ServiceProcedure{URI: r.URI, Match: v1alpha1.MatchPolicy(r.Match.String())}
+	wanted := v1alpha1.ServiceProcedure{URI: uri, Match: v1alpha1.MatchPolicy(match.String())}
+	return services.Overlap(&stored, &wanted)
+}
+
 // covers reports whether one rule stores all topics of a pattern.
 func (h *history) covers(match wamp.Match, uri string) bool {
 	return slices.ContainsFunc(h.topics, func(t *topicHistory) bool {
@@ -45,8 +54,12 @@ func (h *history) covers(match wamp.Match, uri string) bool {
 func (h *history) bounds(match wamp.Match, uri string) (dropped cursor.Position, since uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	applies := HistoryRule.sharesTopic
+	if !slices.ContainsFunc(h.topics, func(t *topicHistory) bool { return t.rule.sharesTopic(match, uri) }) {
+		applies = HistoryRule.overlaps // the readers of such a pattern rely on getting positions and gap notices
+	}
 	for _, t := range h.topics {
-		if t.rule.overlaps(match, uri) {
+		if applies(t.rule, match, uri) {
 			dropped, since = t.dropped.Union(dropped), max(since, t.since)
 		}
 	}

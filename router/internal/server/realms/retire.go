@@ -43,14 +43,22 @@ func (h *handler) retire(ctx context.Context) {
 	if !ok {
 		deadline = now.Add(24 * time.Hour)
 	}
-	s := h.newLeavingCallee(retiring{h.dealer, h, deadline}, deadline)
+	plain := retiring{h.dealer, h, deadline}
+	s := h.newLeavingCallee(plain, deadline)
 	if h.dealer.Registered() {
 		h.awaitLeases(ctx, now.Add(deadline.Sub(now)*3/4))
 		now = time.Now()
 	}
 	mover := h.newMover(s, deadline)
-	if d := departure.New(mover, now, deadline, h.session.RepeatsCalls()); !d.Step(now) {
-		poll(ctx, func() bool { return d.Step(time.Now()) })
+	d := departure.New(mover, now, deadline, h.session.RepeatsCalls())
+	next := nextCall{session: plain}
+	mayEnd := func() bool {
+		now := time.Now()
+		expected := next.expected(now)
+		return d.Step(now) && !expected
+	}
+	if !mayEnd() {
+		poll(ctx, mayEnd)
 	}
 	s.endCalls()
 	mover.complete(ctx, deadline)

@@ -1,8 +1,10 @@
 package registry
 
 import (
+	"maps"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -93,20 +95,30 @@ func TestLocalFirst(t *testing.T) {
 			return v
 		}
 		for name, test := range map[string]struct {
-			own    *Member
-			cursor uint64
-			skip   Skip
-			want   uint64
+			own      *Member
+			cursor   uint64
+			skip     Skip
+			next     uint64 // in a rotation
+			eligible []uint64
 		}{
-			"first turn":  {here, 0, Skip{}, 20},
-			"next turn":   {here, 20, Skip{}, 40},
-			"one is full": {here, 20, Skip{Busy: []uint64{40}}, 20},
-			"both full":   {here, 20, Skip{Busy: []uint64{20}, Limited: []uint64{40}}, 30},
-			"leaving":     {leaving, 10, Skip{}, 30},
+			"first turn":  {here, 0, Skip{}, 20, []uint64{20, 40}},
+			"next turn":   {here, 20, Skip{}, 40, []uint64{20, 40}},
+			"one is full": {here, 20, Skip{Busy: []uint64{40}}, 20, []uint64{20}},
+			"both full":   {here, 20, Skip{Busy: []uint64{20}, Limited: []uint64{40}}, 30, []uint64{10, 30}},
+			"leaving":     {leaving, 10, Skip{}, 30, []uint64{10, 30}},
 		} {
-			test.skip.Random = func(int) int { return int(test.cursor / 10 % 4) } // where a rotation would go on
-			if got := list(test.own).Choose(test.cursor, &test.skip); got == nil || got.Stamp != test.want {
-				t.Errorf("%v, %s: chose %+v, want %d", policy, name, got, test.want)
+			test.skip.Random = rand.New(rand.NewPCG(1, 2)).IntN
+			chosen := map[uint64]bool{}
+			for range 50 {
+				skip := test.skip
+				chosen[list(test.own).Choose(test.cursor, &skip).Stamp] = true
+			}
+			want := test.eligible
+			if policy == RoundRobin {
+				want = []uint64{test.next}
+			}
+			if got := slices.Sorted(maps.Keys(chosen)); !slices.Equal(got, want) {
+				t.Errorf("%v, %s: chose %v, want %v", policy, name, got, want)
 			}
 		}
 	}

@@ -16,6 +16,14 @@ type progressiveCall struct{ taken chan struct{} }
 
 func newProgressiveCall() *progressiveCall { return &progressiveCall{taken: make(chan struct{}, 1)} }
 
+// markTaken lets the next piece go on.
+func (p *progressiveCall) markTaken() {
+	select {
+	case p.taken <- struct{}{}:
+	default:
+	}
+}
+
 // progressCheckInterval is how often a waiting piece checks whether its call is over.
 const progressCheckInterval = 100 * time.Millisecond
 
@@ -25,10 +33,7 @@ func (p *progressiveCall) WaitRoom(ctx context.Context) error {
 	defer timer.Stop()
 	select {
 	case <-p.taken:
-		select {
-		case p.taken <- struct{}{}: // for Continue, which will be called again
-		default:
-		}
+		p.markTaken() // for Continue, which will be called again
 	case <-timer.C:
 	case <-ctx.Done():
 		return ctx.Err()
@@ -112,10 +117,7 @@ func (x *Router) onPieceTaken(from *registry.Member, taken wire.PieceTaken) {
 		}
 	})
 	if progress != nil {
-		select {
-		case progress.taken <- struct{}{}:
-		default:
-		}
+		progress.markTaken()
 	}
 }
 

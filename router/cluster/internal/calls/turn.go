@@ -44,6 +44,8 @@ func (x *Router) onOwnTurn(f *wire.Frame, turn *wire.Turn) {
 	why := x.deliverTurn(turn, &r, x.self, c.caller)
 	if why != 0 {
 		x.takeRefused(f.Via, x.self, &wire.Refused{Request: turn.Request, Reason: why, Callee: turn.Turn.Stamp}, &c)
+	} else if c.progress != nil {
+		c.progress.markTaken()
 	}
 }
 

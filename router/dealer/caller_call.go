@@ -51,6 +51,9 @@ func (c *call) end() bool {
 // Answer implements cluster.Caller.
 func (c *call) Answer(a *cluster.Answer) {
 	if a.Lost && c.resend(c.client.dealer, a) {
+		if c.extras != nil {
+			c.extras.resent.Store(true)
+		}
 		return
 	}
 	if c.extras != nil {

@@ -39,6 +39,8 @@ type callExtras struct {
 	addressee wamp.ID
 	// addresseeWithdrawn is set if the call is refused because that session is drained, is leaving or has left.
 	addresseeWithdrawn atomic.Bool
+	// resent is set once the call was lost with a callee and is sent again.
+	resent atomic.Bool
 }
 
 // timeoutGrace is added to the timeout of a call whose callee enforces the timeout itself: the call
@@ -168,7 +170,8 @@ func (c *call) whereabouts() (running bool, since time.Duration) {
 		if inv != nil {
 			return true, inv.age()
 		}
-	} else if c.client.dealer.realm.InFlight(c.sentNumber.Load()) {
+	}
+	if c.client.dealer.realm.InFlight(c.sentNumber.Load()) { // also after a callee here was lost
 		return true, time.Duration(now - backlog.Moment(c.extras.sent.Load()))
 	}
 	return false, time.Duration(now - c.since)
@@ -187,5 +190,8 @@ func (c *call) explainTimeout() string {
 		procedure = c.figures.URI
 	}
 	c.client.dealer.logTimeout("call timed out while it waited for a callee", procedure, "waited", since, "caller", uint64(c.client.session.ID))
+	if c.extras.resent.Load() {
+		return "the call waited for another callee, and may have run at one that was lost"
+	}
 	return fmt.Sprintf("the call waited for a callee for %v and did not run", since)
 }

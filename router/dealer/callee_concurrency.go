@@ -94,8 +94,8 @@ func (cl *calleeSide) applyDeclaration(reg *registration) {
 func (r *registration) busy() bool { return r.limit > 0 && r.open >= r.limit }
 
 // enqueue queues a call. Called with mu held.
-func (cl *calleeSide) enqueue(reg *registration, d *cluster.Delivery, payload wamp.Payload) error {
-	size := payload.Size() + len(d.Details.Raw)
+func (cl *calleeSide) enqueue(reg *registration, d *cluster.Delivery) error {
+	size := d.Payload.Size() + len(d.Details.Raw)
 	if len(reg.queue) >= maxQueued || len(reg.queue) > 0 && reg.queuedBytes+size > maxQueuedBytes {
 		return cluster.ErrBusy
 	}
@@ -105,7 +105,6 @@ func (cl *calleeSide) enqueue(reg *registration, d *cluster.Delivery, payload wa
 	if err != nil {
 		return err
 	}
-	call.Payload = payload
 	call.Must = true
 	w := &queuedCall{delivery: cloneDelivery(&call), memory: took, role: string(d.Role), rules: cl.session.Access.Load(), early: d.Early}
 	role := d.Caller.Role()
@@ -151,7 +150,7 @@ func (cl *calleeSide) dispatch(reg *registration) {
 			cl.dealer.tracerFor(w.delivery.Details).Queued(parent, cl.dealer.name, calledURI(reg, &w.delivery), w.since)
 		}
 		if err == nil {
-			err = cl.invoke(reg, &w.delivery, w.delivery.Payload)
+			err = cl.invokeQueued(reg, &w.delivery)
 		}
 		for _, more := range w.pieces {
 			if err == nil {
@@ -166,6 +165,16 @@ func (cl *calleeSide) dispatch(reg *registration) {
 		}
 		w.memory.release()
 	}
+}
+
+// invokeQueued writes the INVOCATION of a queued call. The queue keeps the caller's serialization, since a converted call
+// could be too large to return to its router. Called with mu held.
+func (cl *calleeSide) invokeQueued(reg *registration, d *cluster.Delivery) error {
+	payload, err := cl.session.Convert(d.Payload)
+	if err != nil {
+		return err
+	}
+	return cl.invoke(reg, d, payload)
 }
 
 // next removes and returns the first queued call that may be written, or returns nil.

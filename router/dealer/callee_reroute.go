@@ -19,11 +19,11 @@ func (r *registration) mayDecline(callee *session.Session) bool {
 // error is a cluster.NoRoom. A call from another replica would be sent back there and lose its
 // position in the order of its caller. So it is delivered without a copy when there is no memory, and
 // an unavailable callee is then the answer.
-func (cl *calleeSide) copyDelivery(reg *registration, d *cluster.Delivery, payload wamp.Payload) (*deliveryCopy, error) {
+func (cl *calleeSide) copyDelivery(reg *registration, d *cluster.Delivery) (*deliveryCopy, error) {
 	reroute := reg.mayDecline(cl.session) && d.Flags&cluster.Progress == 0
 	size := len(d.URI) + len(d.Details.Raw)
 	if reroute {
-		size += payload.Size()
+		size += d.Payload.Size()
 	}
 	took, err := cl.reserve(d, size)
 	if err != nil && reroute && trackerOf(d.Caller) == nil {
@@ -46,7 +46,7 @@ func (cl *calleeSide) copyDelivery(reg *registration, d *cluster.Delivery, paylo
 	k.bytes = k.bytes[:0]
 	k.delivery.Details.Raw = k.bytes.copy(d.Details.Raw)
 	if k.reroute {
-		k.delivery.Payload = k.bytes.copyPayload(payload)
+		k.delivery.Payload = k.bytes.copyPayload(d.Payload) // not converted, which could make it too large for a link
 	}
 	return k, nil
 }

@@ -49,6 +49,9 @@ func (c *call) ended() time.Duration { return min(c.life.to, c.from.life.to) }
 
 func (c *call) String() string {
 	text := fmt.Sprintf("call %d of %v to %s, sent %v", c.id, c.from, c.procedure.uri, c.life.from)
+	if c.overHTTP {
+		text += " over HTTP"
+	}
 	if c.key != "" {
 		text += ", key " + c.key
 	}
@@ -76,8 +79,8 @@ func (c *call) String() string {
 	return text
 }
 
-// call sends a CALL. then, which may be nil, runs after its answer.
-func (s *session) call(j *job, then func()) {
+// newCall returns the next call of the run.
+func (s *session) newCall(j *job) *call {
 	r := s.run
 	c := &call{job: j, id: len(r.calls), from: s, life: span{r.now(), forever}, canceled: forever}
 	c.record = &judge.Call{
@@ -87,7 +90,14 @@ func (s *session) call(j *job, then func()) {
 	if j.deadline() != forever {
 		c.record.Timeout = j.deadline()
 	}
-	options := j.options()
+	return c
+}
+
+// call sends a CALL. then, which may be nil, runs after its answer.
+func (s *session) call(j *job, then func()) {
+	r := s.run
+	c := s.newCall(j)
+	options := j.options(r.timeoutUnit())
 	if j.addressee != nil {
 		c.named = s.addresseeOf(j)
 		if c.named == nil {
@@ -132,13 +142,13 @@ func (s *session) sendPieces(c *call, request wamp.ID, piece int) {
 	})
 }
 
-func (j *job) options() map[string]any {
+func (j *job) options(timeoutUnit time.Duration) map[string]any {
 	options := map[string]any{}
 	if j.key != "" {
 		options["rkey"] = j.key
 	}
 	if j.timeout > 0 {
-		options["timeout"] = j.timeout.Milliseconds()
+		options["timeout"] = int64(j.timeout / timeoutUnit)
 	}
 	if j.pieces > 0 {
 		options["progress"] = true
@@ -164,6 +174,7 @@ func (c *call) receive(m *wamp.Message, args []any) {
 	c.life.to, c.outcome, r.lastEvent = r.now(), succeeded, r.now()
 	if m.Type == wamp.Error {
 		c.outcome, c.message = strings.Clone(m.URI), fmt.Sprint(args)
+		c.outcome = c.standardOutcome()
 	}
 	if c.outcome == wamp.ErrTimeout && refusals.IsMarked(m.Payload) {
 		c.checkRefusal()
@@ -196,11 +207,11 @@ func (s *session) invoked(m *wamp.Message, args []any) {
 
 func (inv *invocation) checkDetails(details wamp.Dict) {
 	c, r := inv.call, inv.callee.run
-	if uri, _ := details.Str("procedure"); c.procedure.prefix && uri != c.uri() {
+	if uri, _ := details.Str("procedure"); c.procedure.match() != "" && uri != c.uri() {
 		r.failf("details", "the procedure is %q: %v", uri, c)
 	}
 	caller, _ := details.Uint("caller")
-	if c.procedure.discloses && wamp.ID(caller) != c.from.id {
+	if c.procedure.discloses && !c.overHTTP && wamp.ID(caller) != c.from.id {
 		r.failf("details", "the caller is %d: %v", caller, c)
 	}
 }
@@ -209,7 +220,9 @@ func (inv *invocation) begin() {
 	s, r := inv.callee, inv.callee.run
 	s.invocations[inv.request], r.lastEvent = inv, r.now()
 	inv.call.invocations, r.invocations = append(inv.call.invocations, inv), append(r.invocations, inv)
-	s.checkRoster(inv.call.from, "a call")
+	if !inv.call.overHTTP { // a request has no meta events
+		s.checkRoster(inv.call.from, "a call")
+	}
 	inv.seen = r.rules.Invoked(inv.call.record, inv.record, r.now())
 	inv.open++
 	if inv.procedure.concurrency > 0 { // answers in transit may use up the rest

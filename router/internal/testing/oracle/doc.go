@@ -5,6 +5,11 @@
 // against docs/guarantees.md, from what its clients saw. The first two runs must also
 // agree wherever the outcome does not depend on a race.
 //
+// TestNoSettingBreaksAGuarantee runs a smaller application once, with readers of an event history. Its seed also draws
+// settings that must not matter to the judge, such as the dialect. Each eight seeds cover all pairs of them.
+//
+// In both tests, no counter may fall, and the gauges of calls and sessions have to return to 0.
+//
 // TestPoolUnderOverload generates pools with spec.queue instead, and offers them calls at a given rate whatever the
 // answers do. It judges how much of the capacity goes to successful calls, and whether modest callers are served.
 //

@@ -28,7 +28,8 @@ var (
 	}
 )
 
-func generate(seed uint64) *plan {
+// newGenerator returns a generator whose plan has services and faults, but no workload yet.
+func newGenerator(seed uint64) *generator {
 	g := &generator{plan: &plan{seed: seed}, rng: rand.New(rand.NewPCG(seed, 0))}
 	for range 3 + g.rng.IntN(4) {
 		g.services = append(g.services, g.program())
@@ -39,6 +40,11 @@ func generate(seed uint64) *plan {
 			after: g.between(100*ms, 1200*ms), lasts: g.between(100*ms, 2500*ms),
 		})
 	}
+	return g
+}
+
+func generate(seed uint64) *plan {
+	g := newGenerator(seed)
 	if first := int(seed % uint64(len(light)+len(heavy))); first < len(light) {
 		light[first](g)
 	} else {

@@ -24,6 +24,7 @@ func (r *run) judge() {
 	for _, p := range r.procedures {
 		r.checkRotation(p)
 	}
+	r.checkReaders()
 	r.checkTraffic()
 }
 

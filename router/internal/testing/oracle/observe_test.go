@@ -121,7 +121,7 @@ func (r *run) noteEjection(p *procedure) {
 func (r *run) checkAccounting() {
 	began, counted := r.now(), map[*procedure]int{}
 	for i := range r.cluster.Size() {
-		metrics := r.cluster.Metrics(i)
+		metrics := r.scrape(i)
 		for _, p := range r.procedures {
 			counted[p] += int(metrics.Sum("procedure_calls_waiting", `"`+p.uri+`"`))
 		}
@@ -165,7 +165,7 @@ func (r *run) waitingCalls(p *procedure, when span) (least, most int) {
 func (r *run) checkGauges(names ...string) {
 	for wait := slack; ; wait *= 3 {
 		time.Sleep(wait)
-		metrics := r.cluster.Metrics()
+		metrics := r.scrape(r.cluster.Running()...)
 		at := slices.IndexFunc(names, func(name string) bool { return metrics.Sum(name) != 0 })
 		if at < 0 {
 			return
@@ -190,10 +190,10 @@ func (r *run) checkMemoryReturned() {
 	for _, p := range r.procedures {
 		most += r.cluster.Size() * (savedRotationSize + len(p.uri))
 	}
-	used := int(r.cluster.Metrics().Sum("client_memory_bytes"))
+	used := int(r.scrape(r.cluster.Running()...).Sum("client_memory_bytes"))
 	for wait := slack; used > most && wait <= 3*recovery; wait *= 3 {
 		time.Sleep(wait)
-		used = int(r.cluster.Metrics().Sum("client_memory_bytes"))
+		used = int(r.scrape(r.cluster.Running()...).Sum("client_memory_bytes"))
 	}
 	if used > most {
 		r.do(func() {

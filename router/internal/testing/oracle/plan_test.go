@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
-	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -33,6 +32,15 @@ type plan struct {
 	faults     []fault
 	memory     int64 // limits.memory; 0 is the default
 	roster     bool  // programs subscribe to on_join, on_leave and lastWords
+
+	// Only generateWithSettings sets the following fields.
+	settings         []setting
+	authorizerDelay  time.Duration
+	authorizerCaches bool
+	publisher        *program
+	otherHistory     string        // uri and match of the history of otherTopic
+	othersFirst      bool          // the declarations and histories for other URIs exist at the start
+	editAt           time.Duration // when they are added or removed; 0 is never
 }
 
 // program is a client. It connects again when the router ends its session.
@@ -45,6 +53,7 @@ type program struct {
 	reconnect       time.Duration
 	stalls          span // it does not read
 	offers          []offer
+	reader          *reader // nil unless it reads stored events
 }
 
 // offer is a registration of a program.
@@ -83,6 +92,7 @@ type job struct {
 	cancel    time.Duration // after the CALL; 0 is never
 	mode      string
 	addressee *program // nil unless the call names its callee
+	overHTTP  bool
 
 	work   time.Duration
 	stream int  // size of the progressive results during the work; 0 is none
@@ -111,6 +121,17 @@ type fault struct {
 // shared reports whether any callee may get a call.
 func (p *procedure) shared() bool { return p.invoke == "roundrobin" || p.invoke == "random" }
 
+// match returns the matching policy of a pattern, or "".
+func (p *procedure) match() string {
+	switch {
+	case p.prefix:
+		return "prefix"
+	case strings.Contains(p.uri, ".."):
+		return "wildcard"
+	}
+	return ""
+}
+
 // stable reports whether the callees are the same from start to end.
 func (p *procedure) stable() bool {
 	for _, callee := range p.callees {
@@ -132,7 +153,7 @@ func (j *job) uri() string {
 	if j.procedure.prefix {
 		return fmt.Sprintf("%s.%d", j.procedure.uri, j.number%3)
 	}
-	return j.procedure.uri
+	return strings.Replace(j.procedure.uri, "..", fmt.Sprintf(".%d.", j.number%3), 1)
 }
 
 func orForever(d time.Duration) time.Duration {
@@ -160,18 +181,10 @@ func (p *procedure) fields() string {
 	add(p.idempotent, "idempotent: true")
 	add(p.outliers, "outlierDetection: {}")
 	add(p.localRotation, "rotation: Replica")
-	add(p.prefix, "match: prefix")
+	add(p.match() != "", "match: "+p.match())
 	add(p.failover, "failover: {}")
 	add(p.fairBy != "", p.queueField())
 	return strings.Join(fields, ", ")
-}
-
-func (p *plan) documents() string {
-	documents := routertest.OpenRealm
-	for _, procedure := range p.procedures {
-		documents += routertest.Procedure(procedure.uri, procedure.fields())
-	}
-	return documents
 }
 
 func (p *plan) String() string {

@@ -2,6 +2,7 @@ package oracle
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"sync"
@@ -44,6 +45,8 @@ type run struct {
 	start   atomic.Pointer[time.Time]
 	started chan struct{}
 	over    atomic.Bool
+	// edit changes the documents. It is nil unless the plan has editAt.
+	edit func()
 
 	mu            sync.Mutex
 	joining       map[*program]chan struct{} // see join
@@ -60,6 +63,10 @@ type run struct {
 	rules         *judge.Judge
 	records       map[*procedure]*judge.Procedure
 	findings      map[string][]string // by rule
+	publications  []*publication
+	readings      map[*program]*reading
+	// scraped has the latest metrics of each replica. It is nil on processes, since counters of earlier releases can fall.
+	scraped map[int]routertest.Metrics
 }
 
 // outage is a fault as it happened.
@@ -74,15 +81,22 @@ func newRun(p *plan) *run {
 	r := &run{
 		plan: p, current: map[*program]*session{}, unsent: map[*program][]*job{},
 		registrations: map[*procedure][]*registration{}, ejected: map[*procedure]bool{}, findings: map[string][]string{},
-		records: map[*procedure]*judge.Procedure{}, joining: map[*program]chan struct{}{},
+		records: map[*procedure]*judge.Procedure{}, joining: map[*program]chan struct{}{}, readings: map[*program]*reading{},
 	}
 	r.rules = r.newJudge()
 	return r
 }
 
+// newVirtualRun returns a run for routers in this process.
+func newVirtualRun(p *plan) *run {
+	r := newRun(p)
+	r.scraped = map[int]routertest.Metrics{}
+	return r
+}
+
 // execute runs a plan in virtual time.
 func execute(t *testing.T, p *plan, replicas int, faults []fault) *run {
-	r := newRun(p)
+	r := newVirtualRun(p)
 	cfg := routertest.Config{Replicas: replicas, Documents: p.documents(), Seed: p.seed, Configure: p.configure}
 	routertest.Run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
 		r.executeOn(t, virtualCluster{c}, faults)
@@ -93,6 +107,9 @@ func execute(t *testing.T, p *plan, replicas int, faults []fault) *run {
 
 // configure applies the limits of the plan to the configuration of a replica.
 func (p *plan) configure(_ int, c *v1alpha1.RouterConfiguration) {
+	if p.has(distantLimits) {
+		setDistantLimits(c)
+	}
 	if p.memory > 0 {
 		c.Limits.Memory = resource.NewQuantity(p.memory, resource.BinarySI)
 		c.Limits.MessageSize = resource.NewQuantity(1<<20, resource.BinarySI)
@@ -104,12 +121,18 @@ func (r *run) executeOn(t *testing.T, cluster routers, faults []fault) {
 	r.t = t
 	r.cluster = cluster
 	defer r.over.Store(true)
+	authorizing, stopAuthorizers := context.WithCancel(t.Context())
+	defer stopAuthorizers()
+	if r.has(slowAuthorizer) {
+		r.startAuthorizers(authorizing)
+	}
 	r.setUp()
 	r.play(faults)
 	r.checkEjections() // the judge must know of those since the last observation
 	r.do(r.judge)
 	r.checkGauges(callGauges...)
 	r.over.Store(true)
+	stopAuthorizers()
 	r.do(func() {
 		for _, s := range r.current {
 			_ = s.socket.conn.Close()
@@ -151,8 +174,11 @@ func (r *run) play(faults []fault) {
 			time.AfterFunc(p.joins-r.now(), func() { r.connect(p) })
 		}
 	}
+	if r.edit != nil {
+		time.AfterFunc(r.editAt, r.edit)
+	}
 	var busy atomic.Int32
-	for _, part := range []func(){r.sendJobs, func() { r.inject(faults) }} {
+	for _, part := range []func(){r.sendJobs, r.publishEvents, func() { r.inject(faults) }} {
 		busy.Add(1)
 		go func() {
 			defer busy.Add(-1)
@@ -169,6 +195,10 @@ func (r *run) play(faults []fault) {
 func (r *run) sendJobs() {
 	for _, j := range slices.SortedStableFunc(slices.Values(r.jobs), func(a, b *job) int { return cmp.Compare(a.at, b.at) }) {
 		time.Sleep(j.at - r.now())
+		if j.overHTTP {
+			r.callOverHTTP(j)
+			continue
+		}
 		r.do(func() {
 			if s := r.current[j.caller]; s != nil {
 				s.call(j, nil)
@@ -183,18 +213,19 @@ func (r *run) inject(faults []fault) {
 	c := r.cluster
 	for _, f := range faults {
 		time.Sleep(f.after)
+		r.checkCounters()
 		o := &outage{f, span{r.now(), forever}, forever}
 		r.do(func() { r.outages = append(r.outages, o) })
 		switch f.kind {
 		case drain:
 			<-c.Drain(f.replica)
 			r.do(func() { o.to = r.now() })
-			c.Start(f.replica)
+			r.restart(f.replica)
 		case kill:
 			c.Kill(f.replica)
 			r.do(func() { o.to = r.now() + slack })
 			time.Sleep(f.lasts)
-			c.Start(f.replica)
+			r.restart(f.replica)
 		case pause:
 			c.Pause(f.replica)
 			time.Sleep(f.lasts)
@@ -212,7 +243,7 @@ func (r *run) inject(faults []fault) {
 
 func (r *run) finished() bool {
 	quiet := r.now() - r.lastEvent
-	return r.now() > 10*time.Minute || quiet > stuckAfter || quiet > 600*ms &&
+	return r.now() > 10*time.Minute || quiet > stuckAfter || quiet > 600*ms && r.readersCaughtUp() &&
 		!slices.ContainsFunc(r.programs, func(p *program) bool { return p.stalls.to+600*ms > r.now() }) &&
 		!slices.ContainsFunc(r.calls, func(c *call) bool { return c.ended() == forever }) &&
 		!slices.ContainsFunc(r.invocations, func(inv *invocation) bool { return inv.life.to == forever })

@@ -140,6 +140,8 @@ func (s *session) handle(m *wamp.Message, args []any) {
 		s.invoked(m, args)
 	case m.Type == wamp.Interrupt:
 		s.interrupted(m)
+	case m.Type == wamp.Event && s.reader != nil:
+		s.read(m.Dict, args)
 	case m.Type == wamp.Event:
 		s.event(s.topics[m.ID], args[0])
 	case s.replies[m.Request] == nil:
@@ -201,6 +203,9 @@ func (s *session) welcome(id wamp.ID) {
 			r.at(o.from, func() { s.register(o) })
 		}
 	}
+	if s.reader != nil {
+		s.resume()
+	}
 	if s.leaves > 0 {
 		r.at(s.leaves, s.leave)
 	}
@@ -216,8 +221,8 @@ func (s *session) register(o offer) {
 		return
 	}
 	options := map[string]any{"invoke": p.invoke}
-	if p.prefix {
-		options["match"] = "prefix"
+	if p.match() != "" {
+		options["match"] = p.match()
 	}
 	if p.discloses {
 		options["disclose_caller"] = true

@@ -1,0 +1,80 @@
+package oracle
+
+import (
+	"context"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const (
+	authorizerRealm = "auth"
+	authorizerURI   = "auth.decide"
+)
+
+// authorizerDocuments declares an authorizer that survives each fault, if every router has a callee of it.
+var authorizerDocuments = strings.ReplaceAll(
+	"---"+routertest.OpenRealm+
+		routertest.Procedure(authorizerURI, "invoke: random, enforcement: Override, selection: {by: LocalFirst}, idempotent: true, hold: 5s"),
+	routertest.Realm, authorizerRealm)
+
+// startAuthorizers keeps an authorizer at each router until ctx ends. It returns when all have registered.
+func (r *run) startAuthorizers(ctx context.Context) {
+	var starting sync.WaitGroup
+	for replica := range r.cluster.Size() {
+		starting.Add(1)
+		registered := sync.OnceFunc(starting.Done)
+		go func() {
+			for ctx.Err() == nil {
+				r.authorize(ctx, replica, registered)
+				registered() // a failure shows in the requests of the application
+				time.Sleep(100 * ms)
+			}
+		}()
+	}
+	starting.Wait()
+}
+
+// authorize runs one session of an authorizer, which allows everything after a delay.
+func (r *run) authorize(ctx context.Context, replica int, registered func()) {
+	const format = wamp.MessagePack
+	conn, err := r.cluster.NetDial(ctx, "tcp", r.cluster.Address(replica))
+	if err != nil {
+		return
+	}
+	defer conn.Close()
+	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	defer stop()
+	socket, err := openSocket(conn, format)
+	if err != nil {
+		return
+	}
+	send := func(m *wamp.Message) { socket.send(frameMessage, wamp.Append(make([]byte, 4), format, m)) }
+	answer := wamp.MustPayload(format, []any{map[string]any{"allow": true, "disclose": true, "cache": r.authorizerCaches}}, nil)
+	send(wamptest.Hello(authorizerRealm, format))
+	for {
+		var m wamp.Message
+		kind, frame, err := socket.read()
+		switch {
+		case err != nil:
+			return
+		case kind == framePing:
+			socket.send(framePong, append(make([]byte, 4), frame...))
+		case kind == framePong:
+		case wamp.Decode(format, frame, &m) != nil:
+			return
+		case m.Type == wamp.Welcome:
+			send(&wamp.Message{Type: wamp.Register, Request: 1, URI: authorizerURI})
+		case m.Type == wamp.Registered:
+			registered()
+		case m.Type == wamp.Invocation:
+			time.AfterFunc(r.authorizerDelay, func() { send(&wamp.Message{Type: wamp.Yield, Request: m.Request, Payload: answer}) })
+		case m.Type != wamp.Interrupt:
+			return
+		}
+	}
+}

@@ -2,7 +2,7 @@ apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
 metadata: {name: greetings}
 spec:
-  clusterRef: {name: wamp}
+  clusterRef: {name: demo}
   realm: realm1
   anonymous: {role: guest}
   roles:

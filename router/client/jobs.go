@@ -18,6 +18,10 @@ const (
 	// firstJobBackoff and maxJobBackoff bound the pause after a job has failed.
 	firstJobBackoff = 500 * time.Millisecond
 	maxJobBackoff   = 30 * time.Second
+	// movingJobBackoff bounds that pause after a long run. It is enough for routers to move the job of a pool.
+	movingJobBackoff = 2 * time.Second
+	// stableJobRun is how long a job must have run for its earlier failures to be forgotten.
+	stableJobRun = 5 * time.Minute
 )
 
 // job is a background job of a Service. While it runs, its fields belong to its own goroutine.
@@ -98,8 +102,11 @@ func (j *job) run(ctx context.Context, lease *Lease) (failed bool) {
 		}
 		return false
 	}
-	if time.Since(began) > maxJobBackoff {
+	switch ran := time.Since(began); {
+	case ran > stableJobRun:
 		j.backoff = firstJobBackoff
+	case ran > maxJobBackoff:
+		j.backoff = min(j.backoff, movingJobBackoff)
 	}
 	slog.Error("job failed", "job", j.name, "term", lease.Term, "retryIn", j.backoff, "error", err)
 	j.due = time.Now().Add(j.backoff)

@@ -22,6 +22,8 @@ const USABLE = 0.9;
 const RESTART_PAUSE = 1000; // after a job has returned by itself
 const FIRST_BACKOFF = 500;
 const MAX_BACKOFF = 30_000;
+const MOVING_BACKOFF = 2000; // the most after a long run; enough for routers to move the job of a pool
+const STABLE_RUN = 300_000; // after a longer run, earlier failures are forgotten
 const REFUSED_PAUSE = 500; // after a request for the lease has failed
 const RECALLED_PAUSE = 50; // after a grant that had to be released at once
 
@@ -223,7 +225,9 @@ class Jobs {
       if (!lease.finishing) job.due = performance.now() + RESTART_PAUSE;
     } catch (error) {
       if (lease.lost && /** @type {any} */ (error)?.name === 'AbortError') return;
-      if (performance.now() - began > MAX_BACKOFF) job.backoff = FIRST_BACKOFF;
+      const ran = performance.now() - began;
+      if (ran > STABLE_RUN) job.backoff = FIRST_BACKOFF;
+      else if (ran > MAX_BACKOFF) job.backoff = Math.min(job.backoff, MOVING_BACKOFF);
       this.#failed = true;
       this.#logger.error(`job ${job.run.name || 'without a name'} failed; next attempt in ${job.backoff / 1000} s: ${trace(error)}`);
       job.due = performance.now() + job.backoff;

@@ -27,6 +27,8 @@ _USABLE = 0.9
 _RESTART_PAUSE = 1.0  # after a job has returned by itself
 _FIRST_BACKOFF = 0.5
 _MAX_BACKOFF = 30.0
+_MOVING_BACKOFF = 2.0  # the most after a long run; enough for routers to move the job of a pool
+_STABLE_RUN = 300.0  # after a longer run, earlier failures are forgotten
 _REFUSED_PAUSE = 0.5  # after a request for the lease has failed
 _RECALLED_PAUSE = 0.05  # after a grant that had to be released at once
 
@@ -248,8 +250,11 @@ class Jobs:
         except (Exception, asyncio.CancelledError) as error:
             if isinstance(error, asyncio.CancelledError) and lease.lost:
                 raise
-            if time.monotonic() - began > _MAX_BACKOFF:
+            ran = time.monotonic() - began
+            if ran > _STABLE_RUN:
                 job.backoff = _FIRST_BACKOFF
+            elif ran > _MAX_BACKOFF:
+                job.backoff = min(job.backoff, _MOVING_BACKOFF)
             self._failed = True
             log.exception("job %s failed; next attempt in %g s", job.name, job.backoff)
             job.due = time.monotonic() + job.backoff

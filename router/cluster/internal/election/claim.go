@@ -133,11 +133,35 @@ func (m *Machine) onVote(from *registry.Member, v *Vote) {
 // for this router to see it.
 func (m *Machine) awaitSuccessor(c *candidate) {
 	deadline := c.phaseSince.Add(successorWait)
+	if needsFailback(c) { // the successor's time begins when the lease has run out
+		if m.ownLease(c) != nil {
+			c.leasedAt = m.now
+			m.pollAfter(c, recheck)
+		}
+		if c.leasedAt.After(c.phaseSince) {
+			deadline = c.leasedAt.Add(successorWait)
+		}
+	}
 	if c.list.Successor(c.entry) == nil || c.list.LastReleased() != c.entry || !m.now.Before(deadline) {
 		m.resign(c)
 		return
 	}
 	m.wakeAt(c, deadline)
+}
+
+// needsFailback reports whether the instance of a record in phase HandedOver has ended, and must wait for failbackAfter if it
+// restarts. Without a named successor it would win the vacancy by its rank, after each crash. A router that stops does not keep
+// the record for that.
+func needsFailback(c *candidate) bool {
+	if !c.next.Left || c.next.Away || c.pool || c.entry.Member.Draining.Load() {
+		return false
+	}
+	successor := c.list.Successor(c.entry)
+	if successor == nil || successor.Standing().Rank >= c.next.Rank {
+		return false
+	}
+	hasWaited := func(e *registry.Entry) bool { return e.Standing().Settled && e.Standing().Rank >= c.next.Rank }
+	return c.list.Best(hasWaited) == nil
 }
 
 // deriveCutOff marks a holder whose router is or was recently cut off. Of two holders after a split, the other one stays.

@@ -24,6 +24,7 @@
 // In Claiming a candidate collects votes. In the next three phases it is the holder. In Active it may take the lease. In
 // Stopping it still gets calls, and its job is asked to stop. In Finishing new calls wait for the open ones, except those that
 // the open ones may depend on. In HandedOver it has named a successor, and waits up to 5 s for that one to be the holder.
+// After the crash of a preferred instance, that time begins when its lease has run out.
 // Finishing can return to Active, and every phase to Standby. phase.go has the table.
 //
 // Without an election, invoke chooses the callee. When a procedure gets an election, that callee goes from Standby to Active

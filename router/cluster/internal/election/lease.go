@@ -60,6 +60,8 @@ type leaseSeat struct {
 	endsAt time.Time
 	// duration is that of the last renewal.
 	duration time.Duration
+	// leasedAt is when a successor was last seen to wait for this lease. See awaitSuccessor.
+	leasedAt time.Time
 }
 
 // leaseRequest is a LeaseRequest without an answer.

@@ -254,7 +254,7 @@ func (m *Machine) deriveGroup(c *candidate) {
 }
 
 // stand returns the candidacy of the session of a callee in a service, and adds it if there is none. place is the one
-// that the session had in another service, or 0.
+// that it gets instead of its stamp, such as the one that the session had in another service, or 0.
 func (m *Machine) stand(key Key, callee *registry.Entry, place uint64) *candidate {
 	c := m.find(key, callee.Session)
 	switch {
@@ -295,6 +295,9 @@ func (m *Machine) maintainCandidacy(c *candidate) bool {
 	case m.host.Registering(c.key, c.entry.Session):
 		m.poll(c)
 		return true
+	}
+	if own.isRegistered() {
+		add(&m.session(c.entry.Session).neglected, c.key)
 	}
 	m.End(c.procedure, c.entry, false)
 	return false

@@ -98,7 +98,7 @@ func (m *Machine) leaseCandidate(r LeaseRequest) *candidate {
 	key, s := m.declaredIn(r.Procedure)
 	e := m.list(r.Procedure).FindSession(m.self, r.Session)
 	if s != nil && e != nil && !e.Left() && m.isPooled(r.Procedure, e) {
-		m.stand(key, e, 0)
+		m.standInPool(key, e)
 	}
 	return m.find(m.ElectionOf(r.Procedure, r.Session), r.Session)
 }

@@ -46,6 +46,18 @@ func (m *Machine) neglectsJob(c *candidate) bool {
 	return c.list.Best(func(e *registry.Entry) bool { return e != c.entry }) != nil
 }
 
+// standInPool makes a callee a candidate for the job of its pool. One that has given the job up gets the last place, or two
+// workers in which the job fails would pass it between them.
+func (m *Machine) standInPool(key Key, callee *registry.Entry) {
+	var place uint64
+	s := m.session(callee.Session)
+	if _, neglected := s.neglected[key]; neglected {
+		place = max(callee.Stamp, m.list(key).LatestPlace()+1)
+		delete(s.neglected, key)
+	}
+	m.stand(key, callee, place)
+}
+
 // noteJobRunner remembers the holder of a pool, which may be nil. Its group decides between equal shares; see rankByShare.
 func (m *Machine) noteJobRunner(el *election, holder *registry.Entry) {
 	if holder == nil || holder.Left() {

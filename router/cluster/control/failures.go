@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
 const (
@@ -30,6 +31,16 @@ func (o *observed) noteFailure(cause standing.Cause, now time.Time) {
 		o.failures = map[uint64]int{}
 	}
 	o.failures[o.lastPreferred]++
+}
+
+// noteVacancy counts a failure as soon as the last active callee has named its successor. That one may wait minutes for the
+// lease. This time is no stable service, and the wait of the restarted instance begins within it.
+func (o *observed) noteVacancy(v *registry.CalleeList, now time.Time) {
+	old := v.LastReleased()
+	if old != nil && old.Stamp == o.last.Stamp {
+		o.noteFailure(old.Standing().Handover, now)
+		o.lastPreferred = 0
+	}
 }
 
 // failbackWait returns how long an instance must be healthy before a failback. The time doubles with each further

@@ -113,6 +113,8 @@ func (m *Machine) observe(w *watch, v *registry.CalleeList) bool {
 			w.lastCutOff = true
 		case len(v.Entries) == 0:
 			m.recordChange(w, now, 0)
+		default:
+			w.noteVacancy(v, m.Now)
 		}
 		if now.Stamp != 0 || w.current.Stamp != 0 {
 			m.announce(w, e, now)

@@ -77,7 +77,17 @@ func TestSimulationOfEditedServicesRepeatsItself(t *testing.T) {
 }
 
 func playEdits(t *testing.T, seed uint64, options ...simOption) *simEdits {
-	w := &simEdits{simWorld: newSimWorld(seed), scenario: servicetest.Generate(seed), terms: newSimTerms(), routers: map[*simNode]*simEditedRouter{}}
+	w := newSimEdits(seed, servicetest.Generate(seed), options...)
+	w.world = servicetest.New(w.scenario, w, w.size)
+	w.world.Fence.CutOff = w.cutOff
+	w.world.Fence.Forgotten = w.forgotten
+	w.world.Fence.LeaseLost = w.leaseLost
+	w.inBubble(t, w.playScenario)
+	return w
+}
+
+func newSimEdits(seed uint64, scenario *servicetest.Scenario, options ...simOption) *simEdits {
+	w := &simEdits{simWorld: newSimWorld(seed), scenario: scenario, terms: newSimTerms(), routers: map[*simNode]*simEditedRouter{}}
 	s := w.net
 	w.size = min(w.size, 5)
 	s.quorum = 0
@@ -102,18 +112,19 @@ func playEdits(t *testing.T, seed uint64, options ...simOption) *simEdits {
 	for _, o := range options {
 		o(w.simWorld)
 	}
-	w.world = servicetest.New(w.scenario, w, w.size)
-	w.world.Fence.CutOff = w.cutOff
-	w.world.Fence.Forgotten = w.forgotten
-	w.world.Fence.LeaseLost = w.leaseLost
+	return w
+}
+
+// inBubble calls play with the virtual clock that dealers need.
+func (w *simEdits) inBubble(t *testing.T, play func()) {
+	s := w.net
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		time.Sleep(time.Until(s.now)) // the election compares times of the dealer with its own
 		s.bubble = &simBubble{net: s, ctx: ctx, synced: s.now, shown: time.Now(), idle: make(chan func())}
-		w.playScenario()
+		play()
 	})
-	return w
 }
 
 // troubleOf returns the faults of routers for a kind of scenario. An orderly restart needs the whole router, so only
@@ -128,13 +139,19 @@ func (w *simEdits) troubleOf(kind servicetest.Kind) simTrouble {
 	return simTrouble{}
 }
 
-func (w *simEdits) playScenario() {
+// startRouters starts the routers, and lets them form a cluster.
+func (w *simEdits) startRouters(documents string) {
 	s := w.net
-	s.declare, _ = w.compile(w.scenario.Documents(w.size))
+	s.declare, s.quorum = w.compile(documents)
 	for range w.size {
 		w.start()
 	}
 	s.run(s.now.Add(1500 * time.Millisecond))
+}
+
+func (w *simEdits) playScenario() {
+	s := w.net
+	w.startRouters(w.scenario.Documents(w.size))
 	w.world.Start()
 	s.run(s.now.Add(servicetest.Warmup))
 	w.end = s.now.Add(servicetest.Busy)

@@ -115,9 +115,7 @@ func (d declaration) regrouped(random *rand.Rand, mayDelete bool) (declaration, 
 func (s *Scenario) documents(d declaration, replicas int) string {
 	var b strings.Builder
 	b.WriteString(routertest.OpenRealm)
-	write := func(kind, name, spec string) {
-		fmt.Fprintf(&b, "---\n{apiVersion: wamp-operator.io/v1alpha1, kind: %s, metadata: {name: %s}, spec: {%s}}\n", kind, name, spec)
-	}
+	write := func(kind, name, spec string) { b.WriteString(document(kind, name, spec)) }
 	majority := s.Majority && d.setting != available
 	if majority {
 		write("WampCluster", "test", fmt.Sprintf("replicas: %d, partitionPolicy: Majority", replicas))
@@ -144,6 +142,10 @@ func (s *Scenario) documents(d declaration, replicas int) string {
 		write("WampProcedure", uri, spec)
 	}
 	return b.String()
+}
+
+func document(kind, name, spec string) string {
+	return fmt.Sprintf("---\n{apiVersion: wamp-operator.io/v1alpha1, kind: %s, metadata: {name: %s}, spec: {%s}}\n", kind, name, spec)
 }
 
 // entries returns the entries of the field procedures of a WampService.

@@ -13,4 +13,7 @@
 //   - Unless something fails, no call fails, and no job loses its lease before it was asked to finish and did so.
 //   - Edits alone move no procedure to another instance, unless they change the invocation policy.
 //   - In the end, one complete instance that is not drained serves each service and runs its job, in one term.
+//
+// A [CrashLoop] has the same clients and no edits. One instance stays healthy while the others keep failing, with timers from
+// their whole ranges. The healthy one has to get the work as docs/handovers.md says.
 package servicetest

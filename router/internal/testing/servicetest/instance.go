@@ -52,6 +52,9 @@ func (i *instance) newWork(uri string, term uint64) *judge.Work {
 }
 
 func (i *instance) start() {
+	if i.w.observer != nil {
+		i.w.observer.started(i)
+	}
 	for _, index := range i.w.random.Perm(len(i.program.uris)) {
 		i.register(i.program.uris[index])
 	}
@@ -118,6 +121,9 @@ func (i *instance) invoked(uri string, m *wamp.Message) {
 	if !w.isCallOfPool(work) {
 		w.begin(work)
 		w.judgeSameInstance(uri, i)
+	}
+	if w.observer != nil {
+		w.observer.invoked(i)
 	}
 	request := m.Request
 	answer := func() {
@@ -221,7 +227,7 @@ func (i *instance) restart() {
 	} else {
 		w.failedAt = w.driver.Now()
 	}
-	w.driver.After(between(w.random, 0, 800*time.Millisecond), func() { w.startInstance(i.program) })
+	w.driver.After(between(w.random, 0, w.restartsWithin), func() { w.startInstance(i.program) })
 }
 
 // has reports whether the instance has registered all of some procedures.

@@ -18,6 +18,9 @@ type job struct {
 	finishing bool
 	// releases counts the calls of wamp.service.release. An answer to a request from before a release is void.
 	releases int
+	// failures counts the failures in a row. pause is the one after the last of them, and ends at due.
+	failures   int
+	pause, due time.Duration
 }
 
 func (i *instance) jobOf(uri string) *job {
@@ -45,6 +48,10 @@ func (j *job) request() {
 		return
 	}
 	sent := i.w.driver.Now()
+	if sent < j.due {
+		i.after(j.due-sent, j.request)
+		return
+	}
 	releases := j.releases
 	i.call("wamp.service.lease", []any{j.uri}, map[string]any{"wait": true}, func(m *wamp.Message) {
 		if m == nil {
@@ -99,6 +106,33 @@ func (j *job) begin(term uint64, until time.Duration) {
 	j.work.Job = true
 	j.work.Life.To = until
 	w.begin(j.work)
+	if w.observer != nil {
+		w.observer.jobBegan(j)
+	}
+}
+
+// fail ends a running job with an error. It returns the pause before the next attempt, which is that of docs/timers.md.
+func (j *job) fail() time.Duration {
+	const (
+		firstPause  = 500 * time.Millisecond
+		movingPause = 2 * time.Second
+		maxPause    = 30 * time.Second
+	)
+	driver := j.instance.w.driver
+	driver.Logf("the job of %v FAILS", j.instance)
+	switch ran := driver.Now() - j.work.Life.From; {
+	case j.failures == 0, ran > stableAfter:
+		j.failures = 0
+		j.pause = firstPause
+	case ran > maxPause:
+		j.pause = min(2*j.pause, movingPause)
+	default:
+		j.pause = min(2*j.pause, maxPause)
+	}
+	j.failures++
+	j.due = driver.Now() + j.pause
+	j.release()
+	return j.pause
 }
 
 // finish ends a running job in order, which takes a while.

@@ -39,6 +39,13 @@ type Client interface {
 	Ended()
 }
 
+// observer follows the instances of a World.
+type observer interface {
+	started(i *instance)
+	invoked(i *instance)
+	jobBegan(j *job)
+}
+
 // World is a scenario that is being played.
 type World struct {
 	// Fence is the judge of P8. The driver may set the exceptions CutOff and Forgotten.
@@ -49,6 +56,10 @@ type World struct {
 	driver   Driver
 	replicas int
 	random   *rand.Rand
+	// observer may be nil.
+	observer observer
+	// restartsWithin bounds the time from the end of an instance's session to its next one.
+	restartsWithin time.Duration
 
 	// lastCall is when the callers stop.
 	lastCall time.Duration
@@ -100,6 +111,7 @@ func New(s *Scenario, driver Driver, replicas int) *World {
 		scenario: s, driver: driver, replicas: replicas, random: rand.New(rand.NewPCG(s.seed, 2)), declared: s.first,
 		gaps: map[string][]*gap{}, instances: map[string]*instance{}, open: map[*call]bool{},
 		servedBy: map[string]*instance{}, probes: map[string]*call{}, pools: map[string][]*gap{},
+		restartsWithin: 800 * time.Millisecond,
 	}
 	if s.first.pool() {
 		for _, uri := range procedures {
@@ -116,9 +128,7 @@ func New(s *Scenario, driver Driver, replicas int) *World {
 func (w *World) Start() {
 	w.driver.Logf("%v", w.scenario)
 	w.lastCall = w.driver.Now() + Warmup + Busy
-	for i, p := range w.scenario.programs {
-		w.driver.After(time.Duration(i)*200*time.Millisecond, func() { w.startInstance(p) })
-	}
+	w.startInstances()
 	w.callers = make([]*session, 2)
 	for i := range w.callers {
 		w.startCaller(i)
@@ -129,6 +139,12 @@ func (w *World) Start() {
 	}
 	for _, s := range w.scenario.steps {
 		w.driver.After(s.at, func() { w.take(s) })
+	}
+}
+
+func (w *World) startInstances() {
+	for i, p := range w.scenario.programs {
+		w.driver.After(time.Duration(i)*200*time.Millisecond, func() { w.startInstance(p) })
 	}
 }
 

@@ -1,0 +1,108 @@
+package failover_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+)
+
+// withEastActive runs a test in which east runs the job at replica 0, and west is its standby.
+func withEastActive(t *testing.T, failover string, test func(t *testing.T, f *fenced, east, west *job)) {
+	withFenced(t, "first", routertest.Service("svc", "failover: {"+failover+"}"), func(t *testing.T, f *fenced) {
+		east := f.start(0, "east").runJob("svc.a", 0)
+		time.Sleep(time.Second)
+		west := f.start(1, "west").runJob("svc.a", 0)
+		time.Sleep(2 * time.Second)
+		f.servedBy("east", "svc.a")
+		test(t, f, east, west)
+	})
+}
+
+// crashAndRestart kills the instance of a job, and starts it again at replica 0.
+func (j *job) crashAndRestart() *job {
+	j.Kill()
+	time.Sleep(100 * time.Millisecond)
+	return j.f.start(0, j.name).runJob(j.uri, 0)
+}
+
+func TestRestartedPreferredInstanceWaitsForFailback(t *testing.T) {
+	withEastActive(t, "prefer: [east], leaseDuration: 10s, failbackAfter: 15s", func(_ *testing.T, f *fenced, east, west *job) {
+		east = east.crashAndRestart()
+		time.Sleep(14 * time.Second)
+		west.runsIn(f.servedBy("west", "svc.a"))
+		time.Sleep(4 * time.Second)
+		east.runsIn(f.servedBy("east", "svc.a"))
+	})
+}
+
+// After the first crash, failbackAfter is over before the lease. After the second, it has doubled and is not.
+func TestFailbackAfterDoublesWhileTheLeaseRunsOut(t *testing.T) {
+	withEastActive(t, "prefer: [east], leaseDuration: 10s, failbackAfter: 7s", func(t *testing.T, f *fenced, east, west *job) {
+		east = east.crashAndRestart()
+		time.Sleep(13 * time.Second)
+		east.runsIn(f.servedBy("east", "svc.a"))
+		if west.state().starts > 0 {
+			t.Error("the standby has started its job although a failback was due")
+		}
+		east.crashAndRestart()
+		time.Sleep(13 * time.Second)
+		west.runsIn(f.servedBy("west", "svc.a"))
+	})
+}
+
+func TestLeaseOfACrashedInstanceDoesNotDelayItsRoutersStop(t *testing.T) {
+	withEastActive(t, "prefer: [east], leaseDuration: 1m", func(t *testing.T, f *fenced, east, _ *job) {
+		east.Kill()
+		time.Sleep(6 * time.Second)
+		began := time.Now()
+		<-f.c.Drain(0)
+		if took := time.Since(began); took > 2*time.Second {
+			t.Errorf("the stop took %v", took)
+		}
+	})
+}
+
+func TestRestartedInstanceOfLastNeedsNoFailbackAmongEquals(t *testing.T) {
+	documents := routertest.Service("svc", "invoke: last, failover: {prefer: ['east-*'], leaseDuration: 10s}")
+	withFenced(t, "last", documents, func(t *testing.T, f *fenced) {
+		older := f.start(1, "east-1")
+		newer := f.start(0, "east-2").runJob("svc.a", 0)
+		time.Sleep(3 * time.Second)
+		standby := older.runJob("svc.a", 0)
+		newer = newer.crashAndRestart()
+		time.Sleep(13 * time.Second)
+		newer.runsIn(f.servedBy("east-2", "svc.a"))
+		if standby.state().starts > 0 {
+			t.Error("the older instance has started its job")
+		}
+	})
+}
+
+func TestWorkerThatGaveUpTheJobIsLastInLine(t *testing.T) {
+	withFenced(t, "roundrobin", routertest.Service("svc", "invoke: roundrobin"), func(t *testing.T, f *fenced) {
+		ask := func(i *instance, uri string) {
+			_, err := i.Call(uri, "svc.a")
+			f.must(err)
+			time.Sleep(100 * time.Millisecond)
+		}
+		failing := []*instance{f.start(0, "a"), f.start(1, "b")}
+		time.Sleep(2 * time.Second)
+		for _, i := range failing {
+			ask(i, "wamp.service.lease")
+		}
+		healthy := f.start(2, "healthy").runJob("svc.a", 0)
+		for _, i := range failing {
+			if healthy.state().starts > 0 {
+				t.Fatalf("%v was passed over", i)
+			}
+			ask(i, "wamp.service.lease")
+			ask(i, "wamp.service.release")
+			time.Sleep(2 * time.Second)
+			ask(i, "wamp.service.lease")
+		}
+		if healthy.state().term == 0 {
+			t.Error("the healthy worker has not got the job")
+		}
+	})
+}

@@ -173,14 +173,16 @@ func (s *session) send(m *wamp.Message) { _ = s.conn.Send(m) }
 func (s *session) read() {
 	for {
 		frame, err := s.conn.ReadMessage()
-		if err == nil {
-			err = wamp.Decode(s.format, frame, &s.m)
-		}
 		if err != nil {
 			s.end(err)
 			return
 		}
-		reads, err := s.handle(&s.m)
+		var reads bool
+		if err = wamp.Decode(s.format, frame, &s.m); err == nil {
+			reads, err = s.handle(&s.m)
+		} else {
+			reads, err = s.handleUndecoded(&s.m, err)
+		}
 		if err != nil {
 			s.end(err)
 			return

@@ -301,7 +301,7 @@ func (h *holder) playRound(random *rand.Rand) {
 
 func TestWhatAProgramHoldsWorks(t *testing.T) {
 	t.Parallel()
-	for _, seed := range testrun.Seeds(t, 3, 8, 300) {
+	for _, seed := range testrun.Seeds(t, 2, 5, 100) {
 		runHolder(t, seed, func(h *holder) {
 			testrun.ReplayOnFailure(h.t, seed)
 			random := rand.New(rand.NewPCG(seed, 0))

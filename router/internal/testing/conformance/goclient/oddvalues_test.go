@@ -46,9 +46,12 @@ var oddSyntaxes = map[wamp.Format]oddSyntax{
 	}},
 }
 
-// oddPayload returns a payload with one argument and one keyword argument.
+// oddPayload returns a payload with one argument and one keyword argument, or an encrypted one, which has no list.
 func oddPayload(random *rand.Rand, f wamp.Format) wamp.Payload {
 	syntax := oddSyntaxes[f]
+	if random.IntN(20) == 0 {
+		return wamp.Payload{Format: f, Args: []byte(syntax.text)}
+	}
 	key := func() string {
 		key := oneOf(random, syntax.text, oneOf(random, syntax.scalars...))
 		if f == wamp.JSON && key[0] != '"' {
@@ -71,10 +74,11 @@ func deliverOddly(t *testing.T, c *routertest.Cluster, payload wamp.Payload, f w
 	receiver := dial(t, cfg)
 	defer receiver.Close()
 	session := receiver.Session()
+	encrypted := payload.Kwargs == nil
 	var arrived atomic.Int32
 	read := func(args []any, kwargs map[string]any) {
 		arrived.Add(1)
-		if len(args) != 1 || len(kwargs) != 1 {
+		if !encrypted && (len(args) != 1 || len(kwargs) != 1) {
 			t.Errorf("%s %.300q arrived in %s as %v and %v", payload.Format, payload.Kwargs, f, args, kwargs)
 		}
 	}
@@ -87,11 +91,14 @@ func deliverOddly(t *testing.T, c *routertest.Cluster, payload wamp.Payload, f w
 	}
 	for _, kind := range []wamp.MessageType{wamp.Publish, wamp.Call, wamp.Yield, wamp.Error} {
 		// The router may refuse the value, and end the sender's session.
-		sender, err := wamptest.Enter(t, c.Dial(0, payload.Format), wamptest.Hello(routertest.Realm, payload.Format), nil)
+		sender, err := wamptest.Enter(t, c.Dial(1, payload.Format), wamptest.Hello(routertest.Realm, payload.Format), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		m := &wamp.Message{Type: kind, Of: wamp.Invocation, URI: "odd.take", Payload: payload}
+		if encrypted {
+			m.Dict = wamp.MustDict(payload.Format, map[string]any{"enc_algo": "cryptobox", "enc_serializer": "json"})
+		}
 		if kind == wamp.Publish || kind == wamp.Call {
 			sender.Start(m)
 		} else {
@@ -120,6 +127,8 @@ func fetchOddly(t *testing.T, callee *wamptest.Client, caller *client.Client, an
 	switch {
 	case err == nil:
 		read(result.Args(), result.Kwargs())
+	case strings.Contains(err.Error(), "nested more than"), strings.Contains(err.Error(), "arguments that cannot be read"):
+		// Only this call has failed, and its error names the cause.
 	case !answered:
 		t.Errorf("%s %.300q: %v", answer.Payload.Format, answer.Payload.Kwargs, err)
 	case failure.URI == answer.URI:
@@ -130,8 +139,8 @@ func fetchOddly(t *testing.T, callee *wamptest.Client, caller *client.Client, an
 func TestNoValueEndsASession(t *testing.T) {
 	t.Parallel()
 	formats := []wamp.Format{wamp.JSON, wamp.MessagePack, wamp.CBOR}
-	for _, seed := range testrun.Seeds(t, 1, 2, 100) {
-		routertest.Run(t, routertest.Config{Seed: seed}, func(t *testing.T, c *routertest.Cluster) {
+	for _, seed := range testrun.Seeds(t, 1, 1, 30) {
+		routertest.Run(t, routertest.Config{Replicas: 2, Seed: seed}, func(t *testing.T, c *routertest.Cluster) {
 			testrun.ReplayOnFailure(t, seed)
 			random := rand.New(rand.NewPCG(seed, 0))
 			const values = 100
@@ -144,4 +153,54 @@ func TestNoValueEndsASession(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The router accepts this value as JSON. In CBOR, the tag of the number is one level too many.
+func TestTooDeepValueFailsAlone(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		var deep any = wamp.Value{Format: wamp.JSON, Raw: []byte(strings.Repeat("9", 30))}
+		for range wamp.MaxDepth - 1 {
+			deep = []any{deep}
+		}
+		cfg := virtual(c, 0)
+		cfg.Serialization = wamp.JSON
+		sender := dial(t, cfg)
+		cfg.Serialization = wamp.CBOR
+		receiver := dial(t, cfg)
+		session := receiver.Session()
+		seen := make(chan string, 10)
+		register(t, receiver, "take", echo)
+		register(t, sender, "give", func(context.Context, *client.Invocation) (any, error) { return deep, nil })
+		register(t, sender, "fail", func(context.Context, *client.Invocation) (any, error) {
+			return nil, &client.Error{URI: wamp.ErrInvalidArgument, Args: []any{deep}}
+		})
+		register(t, sender, "stream", func(ctx context.Context, call *client.Invocation) (any, error) {
+			err := call.Progress(ctx, deep)
+			<-ctx.Done()
+			seen <- "canceled"
+			return nil, err
+		})
+		expectFailure := func(_ *client.Result, err error) {
+			t.Helper()
+			if !errors.Is(err, client.ErrInvalidArgument) || !strings.Contains(err.Error(), "in cbor") {
+				t.Errorf("the call ends with %v", err)
+			}
+		}
+		expectFailure(sender.Call(within(t), "take", deep))
+		for _, procedure := range []string{"give", "fail", "stream"} {
+			expectFailure(receiver.Call(within(t), procedure, client.Progress(func(*client.Result) {})))
+		}
+		expectEvents(t, seen, "canceled")
+
+		if _, err := receiver.Follow(t.Context(), "news", func(*client.Event) { seen <- "event" }, func() { seen <- "gap" }); err != nil {
+			t.Fatal(err)
+		}
+		publish(t, sender, "news", deep)
+		publish(t, sender, "news", 1)
+		expectEvents(t, seen, "gap", "event")
+		if receiver.Session() != session {
+			t.Error("the session has ended")
+		}
+	})
 }

@@ -1,0 +1,45 @@
+package client
+
+import (
+	"errors"
+	"log/slog"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// handleUndecoded is handle for a message that wamp.Decode has refused. Arguments that are nested too deeply fail only their
+// call or event. Routers do deliver those: a big number at their limit takes one more level in CBOR.
+func (s *session) handleUndecoded(m *wamp.Message, cause error) (reads bool, err error) {
+	if fault, ok := errors.AsType[*wamp.DecodeError](cause); !ok || !fault.TooDeep {
+		return false, cause
+	}
+	m.Payload = wamp.MustPayload(s.format, []any{cause.Error()}, nil)
+	switch m.Type {
+	case wamp.Invocation:
+		s.fail(m.Request, argumentError{cause}, nil)
+		return true, nil
+	case wamp.Event:
+		s.dropEvent(m.ID, cause)
+		return true, nil
+	case wamp.Result:
+		if progressing(m) {
+			s.cancel(m.Request)
+		}
+		// A router answers the same when it finds a result too deep.
+		*m = wamp.Message{Type: wamp.Error, Of: wamp.Call, Request: m.Request, URI: wamp.ErrInvalidArgument, Payload: m.Payload}
+	}
+	return s.handle(m)
+}
+
+// dropEvent logs an event that cannot be read, and reports a gap to those who follow its topic.
+func (s *session) dropEvent(subscription wamp.ID, cause error) {
+	s.mu.Lock()
+	subs := s.topics[subscription]
+	s.mu.Unlock()
+	for _, sub := range subs {
+		slog.Warn("dropping a WAMP event that cannot be read", "topic", sub.uri, "error", cause)
+		sub.queue.Lock()
+		sub.queueGap()
+		sub.queue.Unlock()
+	}
+}

@@ -160,6 +160,10 @@ func TestProxy(t *testing.T) {
 	if code != 3 || !strings.Contains(stderr, "CONNECT router.invalid:443: 407") || strings.Contains(stderr, "wrong") {
 		t.Errorf("code %d: %s", code, stderr)
 	}
+
+	t.Setenv("HTTP_PROXY", "http://ann:wrong@"+proxy.Listener.Addr().String())
+	t.Setenv("WAMP_PROXY", "http://ann:sesame@"+proxy.Listener.Addr().String())
+	expect(t, "1\n", "", "call", "echo", "1", "--address", "ws://router.invalid/ws")
 }
 
 func TestRefusedConnectionIsExplained(t *testing.T) {

@@ -31,7 +31,8 @@ HTTP_PROXY and NO_PROXY.
 status, events, callees, calls and ui read the administration ports of wamp-router: see --admin.
 
 Exit codes: 1 a callee or the router answered with an error, or status --check found a problem,
-2 invalid command or another error, 3 the router is unreachable or refuses the client, 4 timeout.`,
+2 invalid command or another error, 3 the router is unreachable or refuses the client, or the
+connection was lost during a call, which may have run, 4 timeout.`,
 		Example: `  wamp register com.example.add -- jq '.args | add'
   wamp call com.example.add 2 3
   wamp context set shop --address wss://shop.example/ws --realm shop --method ticket --authid alice`,

@@ -51,7 +51,8 @@ func (c *Client) Call(ctx context.Context, procedure string, args ...any) (_ *Re
 // also when the client leaves a stopping router.
 //
 // Go keeps a copy of the encoded arguments until the call has ended, because a repeat needs them. So 500 open calls with the
-// same 256 KiB take 125 MiB. Call keeps no copy, and neither does Go with CallOptions.
+// same 256 KiB take 125 MiB. Call keeps no copy, and neither does Go with CallOptions, whose arguments must therefore not change
+// until done runs.
 func (c *Client) Go(ctx context.Context, done func(*Result, error), procedure string, args ...any) {
 	what, err := sortedForCall(args)
 	if err != nil {

@@ -61,7 +61,8 @@ func registerCommand(t *tool, name string) *cobra.Command {
 		Use:   "register PROCEDURE [-- PROGRAM ARGUMENT…]",
 		Short: "Answer the calls of a procedure: with a fixed value, or by running a program",
 		Long: `Registers a procedure and answers its calls until it is interrupted. It then finishes the running
-calls and exits; a second interrupt cancels them. It reconnects when the connection is lost.
+calls and exits; after 10 s or a second interrupt it cancels them. It reconnects when the connection
+is lost.
 
 A program gets {"procedure": …, "args": […], "kwargs": {…}} on its standard input, and what it
 prints is the result: a JSON value if it is valid JSON, else text. No part of a call is put on its

@@ -1,7 +1,6 @@
 """What becomes of an error of main when run cancels it."""
 
 import asyncio
-import functools
 import os
 import unittest
 
@@ -28,21 +27,32 @@ service.run(main)
 
 
 class ProgramTest(RouterTest):
-    async def test_error_survives_a_cleanup_that_awaits_after_stop(self) -> None:
-        async def main(error: BaseException) -> None:
+    async def test_exit_survives_a_cleanup_that_awaits_after_stop(self) -> None:
+        async def main() -> None:
             try:
-                raise error
+                raise SystemExit(2)
             finally:
                 await self.service.stop()
                 await asyncio.Event().wait()
 
-        def run(error: BaseException) -> None:
-            with self.assertRaises(type(error)) as caught:
-                self.service.run(functools.partial(main, error))
-            self.assertIs(caught.exception, error)
+        def run() -> None:
+            with self.assertRaises(SystemExit) as caught:
+                self.service.run(main)
+            self.assertEqual(caught.exception.code, 2)
 
-        for error in OSError("disk full"), SystemExit(2):
-            await soon(asyncio.to_thread(run, error))
+        await soon(asyncio.to_thread(run))
+
+    async def test_error_whose_cleanup_is_canceled_is_only_logged(self) -> None:
+        async def main() -> None:
+            try:
+                raise EOFError("end of input")
+            except EOFError:
+                await self.service.stop()
+                await asyncio.Event().wait()
+
+        with self.assertLogs("wamp_service", "ERROR") as logged:
+            await soon(asyncio.to_thread(self.service.run, main))
+        self.assertIn("EOFError: end of input", logged.output[0])
 
     async def test_error_that_main_has_handled_is_no_failure(self) -> None:
         async def main() -> None:

@@ -1,7 +1,8 @@
-"""Keeps the error of a main function whose cleanup is canceled.
+"""Reports the error of a main function whose cleanup is canceled.
 
 If main stops its service in a finally block and then awaits something else, run cancels it. Its error survives only as
-the context of the cancellation. So does an error that main has caught before a pause, and that one is no failure.
+the context of the cancellation. So does an error that main has caught in an except block, and that one is no failure.
+The two look alike, so the error is logged, and only a SystemExit sets the exit status.
 """
 
 import asyncio
@@ -38,9 +39,9 @@ class Program:
                 raise
         else:
             return
-        if not self._signaled():
+        if isinstance(error, SystemExit) and not self._signaled():
             raise error
-        log.error("main failed", exc_info=error)
+        log.error("main was canceled during its cleanup after this error; call stop last", exc_info=error)
 
 
 def note_stop(already_stopping: bool) -> None:

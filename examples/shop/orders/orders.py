@@ -72,7 +72,7 @@ async def confirm(lease: Lease) -> None:
     )
     async for event in placed:
         match event.args:
-            case [str(order_id), *_]:
+            case [str(order_id), *_] if order_id.isprintable():
                 ledger.confirm(lease.term, order_id, event.position)
             case _:
                 print("skipped an invalid event", file=sys.stderr)

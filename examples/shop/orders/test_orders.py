@@ -63,6 +63,7 @@ class OrdersTest(unittest.IsolatedAsyncioTestCase):
             async with client.lease():
                 await client.deliver("com.shop.news.placed")
                 await client.deliver("com.shop.news.placed", {"id": 1})
+                await client.deliver("com.shop.news.placed", "\ud83d")  # half an emoji, which SQLite refuses
                 await client.deliver("com.shop.news.placed", "o1")
                 with mock.patch.object(orders.ledger, "confirm", side_effect=OSError), self.assertRaises(OSError):
                     await client.deliver("com.shop.news.placed", "o2")

@@ -14,7 +14,7 @@ import (
 func (r *release) runMake(target string, variables ...string) {
 	r.t.Helper()
 	kubectl := filepath.Join(os.Getenv("KUBEBUILDER_ASSETS"), "kubectl")
-	args := append([]string{"-C", "../..", "--assume-old=kube-tool", target, "KUBECTL=" + kubectl}, variables...)
+	args := append([]string{"-C", "../..", "--assume-old=kube-tool", target, `KUBECTL="` + kubectl + `"`}, variables...)
 	command := exec.CommandContext(r.t.Context(), "make", args...)
 	command.Env = append(os.Environ(), "KUBECONFIG="+r.kubeconfig, "MAKEFLAGS=")
 	out, err := command.CombinedOutput()

@@ -46,10 +46,11 @@ func (c *Client) CallAll(ctx context.Context, procedure string, args ...any) ([]
 
 // CallAll is [Client.CallAll] with [CallOptions].Retry. A service that stops waits for it.
 func (s *Service) CallAll(ctx context.Context, procedure string, args ...any) ([]Outcome, error) {
-	if !s.beginCall() {
+	early, ok := s.beginCall()
+	if !ok {
 		return nil, fmt.Errorf("%w: %w", ErrNotExecuted, ErrClosed)
 	}
-	defer s.calls.Done()
+	defer s.endCall(early)
 	return s.client.callAll(ctx, procedure, args, true)
 }
 

@@ -34,6 +34,8 @@ type Service struct {
 	served atomic.Bool
 	// unregistered is set when the service begins to unregister.
 	unregistered atomic.Bool
+	// earlyCalls counts the open calls that began before answered was set.
+	earlyCalls atomic.Int64
 	// readings has the *Subscription of each loop over Events as a key.
 	readings sync.Map
 
@@ -49,6 +51,8 @@ type Service struct {
 	// handlers are those of the procedures that are no pattern, by URI.
 	handlers   map[string]Handler
 	signatures []Signature
+	// answered is set when the handlers of procedures have finished.
+	answered bool
 	// closing is set when the handlers have finished. No call is added to calls from then on.
 	closing bool
 	calls   sync.WaitGroup
@@ -123,10 +127,11 @@ func (s *Service) Call(ctx context.Context, procedure string, args ...any) (_ *R
 	if handler != nil {
 		return callLocally(ctx, handler, outer, procedure, &what)
 	}
-	if !s.beginCall() {
+	early, ok := s.beginCall()
+	if !ok {
 		return nil, fmt.Errorf("%w: %w", ErrNotExecuted, ErrClosed)
 	}
-	defer s.calls.Done()
+	defer s.endCall(early)
 	result, err := s.client.callWithOptions(ctx, procedure, what)
 	if err != nil && !s.hasStarted() {
 		return nil, fmt.Errorf("%w; Service.Run has not been called", err)
@@ -140,14 +145,25 @@ func (s *Service) hasStarted() bool {
 	return s.started
 }
 
-func (s *Service) beginCall() bool {
+// beginCall counts an open call, unless the service is closing. early is the argument for endCall.
+func (s *Service) beginCall() (early, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closing {
-		return false
+		return false, false
 	}
 	s.calls.Add(1)
-	return true
+	if !s.answered {
+		s.earlyCalls.Add(1)
+	}
+	return !s.answered, true
+}
+
+func (s *Service) endCall(early bool) {
+	if early {
+		s.earlyCalls.Add(-1)
+	}
+	s.calls.Done()
 }
 
 // Publish is [Client.Publish].
@@ -234,6 +250,9 @@ func (s *Service) finish(ctx context.Context) {
 	if err := s.client.stopServing(ctx); err != nil && !errors.Is(err, ErrClosed) {
 		s.client.report(err)
 	}
+	s.mu.Lock()
+	s.answered = true
+	s.mu.Unlock()
 	left := s.finishEvents(eventPatience)
 	s.mu.Lock()
 	s.closing = true
@@ -262,14 +281,16 @@ func (s *Service) finishEvents(limit time.Duration) time.Duration {
 }
 
 // endBusySubscriptions ends the subscriptions whose handlers are running, and reports whether there are any. The others
-// stay, since a handler or an open call may depend on their events.
+// stay, since a handler or an open call may depend on their events. For that reason all stay while an early call is open.
 func (s *Service) endBusySubscriptions() (busy bool) {
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()
 	for _, latest := range s.subscribed {
 		if sub := latest.Load(); sub != nil && sub.isRunning() {
-			_ = sub.Unsubscribe(ended) // the router's answer does not matter
 			busy = true
+			if s.earlyCalls.Load() == 0 {
+				_ = sub.Unsubscribe(ended) // the router's answer does not matter
+			}
 		}
 	}
 	return busy

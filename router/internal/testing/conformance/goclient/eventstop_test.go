@@ -76,3 +76,34 @@ func TestStopGivesUpOnABlockedEventHandler(t *testing.T) {
 		}
 	})
 }
+
+// A subscription that is busy when the stop begins still gets the events of a call that was open by then.
+func TestStopKeepsTheEventsOfAnOpenCall(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		const rows = 10
+		other := dial(t, virtual(c, 0))
+		register(t, other, "com.export", func(ctx context.Context, _ *client.Invocation) (any, error) {
+			for range rows {
+				if err := other.Publish(ctx, "com.row"); err != nil {
+					return nil, err
+				}
+				time.Sleep(time.Second)
+			}
+			return nil, nil
+		})
+		service := newService(c, "one", 0)
+		var saved atomic.Int32
+		service.Subscribe("com.row", func(*client.Event) {
+			time.Sleep(time.Second / 2)
+			saved.Add(1)
+		})
+		stop := startService(t, service)
+		go func() { _, _ = service.Call(t.Context(), "com.export") }()
+		time.Sleep(time.Second / 4)
+		stop()
+		if n := saved.Load(); n != rows {
+			t.Errorf("%d of %d events were handled", n, rows)
+		}
+	})
+}

@@ -520,8 +520,8 @@ export class Service<out Api = any> {
  * Runs services until SIGTERM or Ctrl-C, or until `main` has returned. If something else keeps the process alive after a
  * signal, the process exits 5 s after the services have stopped. A second signal ends it at once.
  *
- * An error of `main` after the stop is logged, unless the stop caused it. It also sets the exit status to 1, except after a
- * signal or for an AbortError.
+ * An error of `main` after the stop is logged, unless the stop caused it. A CallError, or an error right at the end of the stop,
+ * also sets the exit status to 1, except after a signal or for an AbortError.
  */
 export function run(services: Pick<Service, 'start' | 'stop'>[], main?: () => unknown): Promise<void>;
 

@@ -1,6 +1,6 @@
 // Runs services as the main program.
 'use strict';
-const { isFromStop, trace } = require('./errors');
+const { CallError, isFromStop, trace } = require('./errors');
 const { Flag, settled, waitAny } = require('./flag');
 const { platform } = require('./node/index');
 
@@ -34,23 +34,37 @@ async function run(services, main) {
     onStopped();
   }
   if (returned.isSet) await program;
-  else program?.catch((error) => reportLateFailure(error, latestRuns.get(services[0])?.logger ?? console, signaled.isSet));
+  else if (program) await watchLateFailure(program, latestRuns.get(services[0])?.logger ?? console, signaled.isSet);
 }
 
 /**
- * Reports an error of main that run cannot throw, because it has returned. It does not wait for main, which may never end.
- * @param {any} error
+ * Watches a main that has outlived the stop and may never end. It waits one turn, in which a main that awaits stop ends.
+ * @param {Promise<unknown>} program
  * @param {import('..').Logger} logger
  * @param {boolean} signaled
  */
-function reportLateFailure(error, logger, signaled) {
+async function watchLateFailure(program, logger, signaled) {
+  // After run, a correct program may close what main still uses, such as a pool.
+  let abandoned = false;
+  program.catch((error) => reportLateFailure(error, logger, !signaled && (!abandoned || error instanceof CallError)));
+  await platform.nextTurn();
+  abandoned = true;
+}
+
+/**
+ * Reports an error of main that comes after the stop.
+ * @param {any} error
+ * @param {import('..').Logger} logger
+ * @param {boolean} setsStatus
+ */
+function reportLateFailure(error, logger, setsStatus) {
   if (isFromStop(error)) return;
   if (error?.name === 'AbortError') { // that is how a program ends its main on purpose
     logger.warn(`main was aborted: ${trace(error)}`);
     return;
   }
   logger.error(`main failed: ${trace(error)}`);
-  if (!signaled) platform.markFailed?.();
+  if (setsStatus) platform.markFailed?.();
 }
 
 module.exports = { latestRuns, run };

@@ -5,22 +5,28 @@ const { execFile } = require('node:child_process');
 const { test } = require('node:test');
 const { CALL, ERROR, GOODBYE, setUp } = require('./router');
 
-/** Runs a script whose main does some work, and then stops the service and closes something else. */
-function runScript(address, work) {
+/** Runs code that has a service. */
+function runCode(address, code) {
   const script = `
     const { setTimeout: sleep } = require('node:timers/promises');
     const service = new (require('..').Service)({ address: '${address}', redialAfter: 60_000 });
+    ${code}`;
+  return new Promise((resolve) => {
+    execFile(process.execPath, ['-e', script], { cwd: __dirname }, (error, _, log) => resolve({ status: error ? error.code : 0, log }));
+  });
+}
+
+/** Runs a script whose main does some work, and then stops the service and closes something else. */
+function runScript(address, work, cleanup = 'await sleep(20)') {
+  return runCode(address, `
     service.run(async () => {
       try {
         ${work};
       } finally {
         await service.stop();
-        await sleep(1);
+        ${cleanup};
       }
-    });`;
-  return new Promise((resolve) => {
-    execFile(process.execPath, ['-e', script], { cwd: __dirname }, (error, _, log) => resolve({ status: error ? error.code : 0, log }));
-  });
+    });`);
 }
 
 const wrapped = 'service.publish("com.t").catch((cause) => { throw new Error("not sent", { cause }); })';
@@ -42,6 +48,25 @@ for (const [name, work, status, logged] of [
     else assert.doesNotMatch(outcome.log, /main/);
   });
 }
+
+test('any error fails a script that ends with the stop', async (t) => {
+  const { address } = await setUp(t);
+  const { status, log } = await runScript(address, 'throw new Error("no disk")', '');
+  assert.equal(status, 1);
+  assert.match(log, /no disk/);
+});
+
+test('a main that fails because the program closes its input after run keeps the exit status 0', async (t) => {
+  const { address } = await setUp(t);
+  const { status, log } = await runCode(address, `
+    const input = new (require('node:stream').PassThrough)();
+    setTimeout(() => service.stop(), 1);
+    service.run(async () => {
+      for await (const line of input) await service.publish('com.t', [line]);
+    }).then(() => input.destroy());`);
+  assert.equal(status, 0, log);
+  assert.match(log, /Premature close/);
+});
 
 test('the error of a callee fails the script, also during the stop', async (t) => {
   const { address, welcome } = await setUp(t);

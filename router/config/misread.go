@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"os"
 	"reflect"
 
 	"go.yaml.in/yaml/v3"
@@ -18,6 +19,9 @@ func Misread(configuration string) []*Problem {
 
 // misreadIn is Misread for one file, which should have a T.
 func misreadIn[T any](path, kind string) []*Problem {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // a second read of a named pipe would block
+		return nil
+	}
 	var doc yaml.Node
 	content, err := readFile(path)
 	if err != nil || yaml.Unmarshal(rewriteJSONEscapes(content), &doc) != nil || len(doc.Content) == 0 {

@@ -1,0 +1,26 @@
+package config
+
+import (
+	"path/filepath"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// Tools that decrypt a configuration pass it through a named pipe, and write it once.
+func TestMisreadDoesNotWaitForANamedPipe(t *testing.T) {
+	pipe := filepath.Join(t.TempDir(), "router.yaml")
+	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	found := make(chan []*Problem, 1)
+	go func() { found <- Misread(pipe) }()
+	select {
+	case misread := <-found:
+		if len(misread) > 0 {
+			t.Errorf("got %v, want nothing", misread)
+		}
+	case <-time.After(10 * time.Second):
+		t.Error("Misread waits for the pipe to be written again")
+	}
+}

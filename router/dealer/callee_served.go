@@ -15,6 +15,8 @@ type ServedCounts struct {
 	Times    latency.Histogram // from INVOCATION to the answer, or until the call was interrupted
 	Failed   atomic.Uint64     // calls that it answered with ERROR
 	TimedOut atomic.Uint64     // calls that were interrupted because of their timeout
+	// Succeeded counts the calls with a result, and only for an entry of spec.traffic.
+	Succeeded atomic.Uint64
 
 	figures *Figures         // of the procedure; nil in the counts of an entry of spec.traffic
 	recent  view.RecentCount // of the calls in Times; the callee's mu guards it

@@ -206,6 +206,8 @@ func (i *invocation) countForEntry(took time.Duration, failed bool) {
 	entry.Times.Observe(took)
 	if failed {
 		entry.Failed.Add(1)
+	} else {
+		entry.Succeeded.Add(1)
 	}
 }
 

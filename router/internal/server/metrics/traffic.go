@@ -29,8 +29,8 @@ var seriesPerEntry = 3 + histogramSeries(answeredBounds)
 
 // entryTotals are the sums of some counts of one entry.
 type entryTotals struct {
-	failed, timedOut uint64
-	took             latency.Counts
+	succeeded, failed, timedOut uint64
+	took                        latency.Counts
 }
 
 // trafficTotals are by the instances of an entry.
@@ -47,9 +47,10 @@ func (t trafficTotals) add(entries iter.Seq2[string, *dealer.ServedCounts]) {
 		if t[instances] == nil {
 			t[instances] = &entryTotals{}
 		}
+		t[instances].succeeded += counts.Succeeded.Load()
 		t[instances].failed += counts.Failed.Load()
 		t[instances].timedOut += counts.TimedOut.Load()
-		counts.Times.AddTo(&t[instances].took) // last, so that it includes the failures
+		counts.Times.AddTo(&t[instances].took)
 	}
 }
 
@@ -58,7 +59,7 @@ func (t trafficTotals) report(out realmSink, figures *dealer.Figures) {
 	for _, instances := range slices.Sorted(maps.Keys(t)) {
 		of := out.with(instances)
 		sum := t[instances]
-		of.counter(descEntryCalls, sum.took.Count-sum.failed-sum.timedOut, dealer.OK.String())
+		of.counter(descEntryCalls, sum.succeeded, dealer.OK.String())
 		of.counter(descEntryCalls, sum.failed, dealer.Failed.String())
 		of.counter(descEntryCalls, sum.timedOut, dealer.TimedOut.String())
 		of.histogram(descEntryTime, figures, &sum.took, answeredBounds)

@@ -42,7 +42,7 @@ type Collector struct {
 	Readings    func() []view.Reading
 	Vacancies   func() []view.Vacancy
 
-	// ownTraffic has the procedures of large services that had series of spec.traffic in the last scrape.
+	// ownTraffic reports for each called procedure of a large service whether it had series of spec.traffic in the last scrape.
 	ownTraffic atomic.Pointer[map[cluster.ProcedureKey]bool]
 }
 

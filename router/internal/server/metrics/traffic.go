@@ -126,7 +126,8 @@ func (r *Collector) collectTraffic(out *sink, declared []declaredProcedure) (fin
 }
 
 // collectCalled reports the procedures that fit, and adds the others to their remainders. Those that had series in the last
-// scrape come first, because moving their calls to a remainder would look like new calls.
+// scrape come first, because moving their calls to a remainder would look like new calls. Those that were in a remainder
+// stay there, or its counters would fall.
 func (r *Collector) collectCalled(out *sink, called []calledProcedure) {
 	var before map[cluster.ProcedureKey]bool
 	if last := r.ownTraffic.Load(); last != nil {
@@ -135,7 +136,13 @@ func (r *Collector) collectCalled(out *sink, called []calledProcedure) {
 	now := map[cluster.ProcedureKey]bool{}
 	for _, hadSeries := range []bool{true, false} {
 		for _, p := range called {
-			if before[p.key] != hadSeries {
+			own, known := before[p.key]
+			if own != hadSeries {
+				continue
+			}
+			now[p.key] = false
+			if known && !own {
+				p.service.remainder.add(p.counts)
 				continue
 			}
 			series := len(p.service.remainder) * seriesPerEntry

@@ -116,3 +116,27 @@ func TestTrafficOfAServiceAddsUpBeyondItsLimits(t *testing.T) {
 		}
 	})
 }
+
+func TestRemainderOfAServiceKeepsItsCallsWhenSeriesAreFreed(t *testing.T) {
+	t.Parallel()
+	const procedures, entries = 40, 24 // more than 10,000 series
+	smallest := func(_ int, c *v1alpha1.RouterConfiguration) {
+		c.Limits.Memory = resource.NewQuantity(16<<20, resource.BinarySI)
+	}
+	routertest.Run(t, routertest.Config{Documents: largeService(procedures, entries), Configure: smallest}, func(t *testing.T, c *routertest.Cluster) {
+		serveLargeService(t, c, "api-0", procedures)
+		caller := c.Join(0)
+		for number := range procedures {
+			callEach(t, caller, number)
+		}
+		before := c.Metrics().Sum("traffic_calls_total", `procedure=""`, `outcome="ok"`)
+		c.Declare(largeService(procedures, 1))
+		after := c.Metrics()
+		if got := after.Sum("traffic_calls_total", `procedure=""`, `outcome="ok"`); got != before || before == 0 {
+			t.Errorf("the remainder went from %v to %v calls", before, got)
+		}
+		if got := after.Sum("traffic_calls_total"); got != procedures {
+			t.Errorf("the service has %v calls, want %d", got, procedures)
+		}
+	})
+}

@@ -30,6 +30,9 @@ type configUser struct {
 	// file is the key in the ConfigMap. hash is that of the configuration for which the pod was made.
 	file, hash string
 	shape      podShape
+	// needsThisRelease reports that routers of the previous release refuse the configuration. It is set only for the
+	// spec's template.
+	needsThisRelease bool
 }
 
 // podShape has the properties of a pod that a configuration has to fit.
@@ -86,7 +89,7 @@ func chooseConfigFile(desired configUser, users []configUser) string {
 		if user.hash == desired.hash {
 			return user.file
 		}
-		if user.file == resource.ConfigFile && user.shape != desired.shape {
+		if user.file == resource.ConfigFile && (user.shape != desired.shape || desired.needsThisRelease) {
 			file = "router-" + desired.hash + ".yaml"
 		}
 	}
@@ -110,7 +113,9 @@ func (r *Reconciler) routerConfigMap(ctx context.Context, s *scope, peers *v1alp
 		return nil, "", fmt.Errorf("reading ConfigMap %s: %w", name, err)
 	}
 	template := r.desiredTemplate(s)
-	file := chooseConfigFile(configUserOf(template.Annotations, &template.Spec), users)
+	desired := configUserOf(template.Annotations, &template.Spec)
+	desired.needsThisRelease = s.cluster.Spec.Limits.RateExempt != nil
+	file := chooseConfigFile(desired, users)
 	config := resource.RouterConfigMap(s.cluster, peers)
 	config.Data[file] = config.Data[resource.ConfigFile]
 	for _, user := range users {

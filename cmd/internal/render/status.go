@@ -191,7 +191,7 @@ func (s *Status) judgeStandalone(c *routers.Cluster) {
 	for _, p := range c.StandaloneProblems() {
 		s.Findings = append(s.Findings, p.Title()+": "+p.Text)
 	}
-	s.Ready = ready == len(c.Addresses) && len(hashes) == 1 && c.Agree()
+	s.Ready = ready == len(c.Addresses) && len(hashes) == 1 && (c.Agree() || c.ListsKeepChanging)
 	s.message = fmt.Sprintf("%d of %s responded.", len(c.States), plural(int(s.Replicas), "router"))
 }
 

@@ -34,6 +34,9 @@ type Cluster struct {
 	Totals map[string]*view.Totals
 	// ListsUndeclared reports that States has every undeclared procedure, so that Totals adds none.
 	ListsUndeclared bool
+	// ListsKeepChanging reports that the callee lists of all routers changed between all reads. Routers answer at different
+	// moments, so their hashes can then differ although they are healthy.
+	ListsKeepChanging bool
 	// Silence is why no router could be asked at all; empty when they were.
 	Silence string
 	// Realms, Procedures and Services refer to the cluster.

@@ -32,15 +32,31 @@ func (all Readers) Close() {
 // Look reads the state of the routers into c, with the undeclared procedures that are selected. It reads again while
 // their callee lists differ.
 func (all Readers) Look(ctx context.Context, c *Cluster, selection view.Selection) {
+	changes := 0
 	for look := 1; ; look++ {
+		before := c.States
 		all.readStates(ctx, c, selection)
+		if look > 1 && allListsChanged(before, c.States) {
+			changes++
+		}
 		if look == looks || c.Agree() || !pause(ctx, again) {
 			break
 		}
 	}
+	c.ListsKeepChanging = changes == looks-1
 	c.Links = askHeard(all, c, func(r *Reader) (*v1alpha1.RouterLinks, error) { return r.links(ctx) })
 	c.Problems = askHeard(all, c, func(r *Reader) (*view.Problems, error) { return r.problems(ctx) })
 	c.Ended = askHeard(all, c, func(r *Reader) (*view.EndedCalls, error) { return r.ended(ctx) })
+}
+
+// allListsChanged reports whether the callee lists of each router have changed between two reads.
+func allListsChanged(before, after map[string]*v1alpha1.RouterState) bool {
+	for name, state := range after {
+		if before[name] == nil || before[name].Router.ListHash == state.Router.ListHash {
+			return false
+		}
+	}
+	return true
 }
 
 // pause waits, and reports false if ctx ends first.

@@ -23,7 +23,7 @@ apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
 metadata: {name: around}
 spec:
-  clusterRef: {name: wamp}
+  clusterRef: {name: demo}
   realm: %s
   roles: [{name: visitor}, {name: customer}, {name: backend, permissions: [{uri: com., match: prefix, allow: [register]}]}]
   %s

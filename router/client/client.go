@@ -356,7 +356,10 @@ func (c *Client) restoreAll(s *session) error {
 	all := c.bindings()
 	return inParallel(len(all), func(i int) error {
 		b := all[i]
-		if err := b.ensure(s.ctx, s); err != nil {
+		err := b.ensure(s.ctx, s)
+		on, _, _ := b.place()
+		// Until a binding has been in place, its Register or Subscribe is still asking, and returns a refusal itself.
+		if err != nil && on != nil {
 			return fmt.Errorf("%s of %s is not restored yet: %w", b.what, b.uri, err)
 		}
 		return nil

@@ -312,3 +312,22 @@ func TestWhatAProgramHoldsWorks(t *testing.T) {
 		})
 	}
 }
+
+// A request right after Dial meets the setup of the first session, which asks for the same binding.
+func TestRefusalIsReportedOnlyToTheRequest(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, routertest.Config{Replicas: 1}, func(t *testing.T, c *routertest.Cluster) {
+		c.Net.SetDelay(lineDelay, 0)
+		cfg := virtual(c, 0)
+		cfg.OnError = func(err error) { t.Errorf("OnError got: %v", err) }
+		for range 20 {
+			subscriber := dial(t, cfg)
+			_, err := subscriber.Subscribe(t.Context(), "com..invalid", func(*client.Event) {})
+			if err == nil {
+				t.Error("an invalid topic was accepted")
+			}
+			synctest.Wait()
+			subscriber.Close()
+		}
+	})
+}

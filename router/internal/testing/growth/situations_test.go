@@ -25,6 +25,10 @@ const (
 	sessions = 30
 	// entries is well above the 64 groups of failed calls that a router keeps, so that both sizes displace groups.
 	entries = 150
+	// Held calls beyond waiting.CreditBytes are sent only for credits, which triples the work for each. Sizes on different
+	// sides of that limit would show this step as growth, so both sizes of fewHeld are below it, and both of manyHeld above.
+	fewHeld  = 60
+	manyHeld = 1200
 )
 
 const (
@@ -131,7 +135,8 @@ var situations = []situation{
 	{"waiting calls, keys", entries, backlog(load{fields: byKey + oneAtATime, keys: true}), nil},
 	{"waiting calls, keys that wait", entries, backlog(load{fields: keyWaits + oneAtATime, keys: true}), movedKeys},
 	{"waiting calls of a pattern", entries, backlog(load{fields: roundRobin + oneAtATime, match: "prefix", uris: true}), divertedCalls},
-	{"held calls", entries, held(load{fields: roundRobin + oneAtATime}), endedHold},
+	{"held calls", fewHeld, held(load{fields: roundRobin + oneAtATime}), endedHold},
+	{"held calls that need credits", manyHeld, held(load{fields: roundRobin + oneAtATime}), endedHold},
 	{"held calls of a pattern", entries, held(load{fields: roundRobin + oneAtATime, match: "prefix", uris: true}), endedHold},
 	{"callers with waiting calls", sessions, waitingCallers, nil},
 	{"procedures with waiting calls", entries, beside(waitingRegistrations("many.p%d", "", "many.p%d")), nil},

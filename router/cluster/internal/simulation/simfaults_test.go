@@ -375,4 +375,8 @@ func (w *simWorld) calm() {
 		}
 		n.wake()
 	}
+	if w.net.loses > 0 {
+		w.net.loses = 0
+		w.net.spreadVersions()
+	}
 }

@@ -156,6 +156,25 @@ func (s *simNet) rejoin(from, to time.Duration) {
 	}
 }
 
+// spreadVersions carries the version of each member's list to all others, as gossip does in the end. Only that reveals the
+// loss of a list's last change, and the digests between random members can miss a pair until the lists are judged.
+func (s *simNet) spreadVersions() {
+	for _, from := range s.live() {
+		version := from.m.Own.Flushed
+		for _, to := range s.live() {
+			if to != from {
+				s.after(s.between(0, 3*time.Second), func() { s.deliverVersion(from, to, version) })
+			}
+		}
+	}
+}
+
+func (s *simNet) deliverVersion(from, to *simNode, version uint64) {
+	if !s.apart(from, to) {
+		to.input(func() { to.step(func(m *control.Machine) { m.CheckVersion(from.id, version) }) })
+	}
+}
+
 // digest carries the version of a member's list to another member, late, twice, or not at all.
 func (s *simNet) digest(from, to *simNode) {
 	version := from.m.Own.Flushed
@@ -163,10 +182,6 @@ func (s *simNet) digest(from, to *simNode) {
 		return
 	}
 	for range s.random.IntN(3) {
-		s.after(s.between(0, 3*time.Second), func() {
-			if !s.apart(from, to) {
-				to.input(func() { to.step(func(m *control.Machine) { m.CheckVersion(from.id, version) }) })
-			}
-		})
+		s.after(s.between(0, 3*time.Second), func() { s.deliverVersion(from, to, version) })
 	}
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // source is the release that this source leads to. It is the appVersion of the chart.
-const source = "v0.12.0"
+const source = "v0.13.0"
 
 // pseudoVersion matches the version that Go gives to a commit without a tag. Its group is the commit.
 var pseudoVersion = regexp.MustCompile(`[-.]\d{14}-([0-9a-f]{12}(?:\+dirty)?)$`)

@@ -16,9 +16,9 @@ import (
 
 const (
 	// Commit is what upgrades are tested from.
-	Commit = "97a43f3cc5cce6a4f69d054a62a288d862b2692b"
+	Commit = "998c19b4ac5d991cd26b2f84cb2aa0a203bd048f"
 	// Tag is the tag of its images: the appVersion of its chart.
-	Tag = "0.11.0"
+	Tag = "0.12.0"
 )
 
 // Image is an image of that version, and the file that has it.

@@ -21,6 +21,7 @@ var Releases = []Release{
 	{Tag: "0.8.0", Commit: "f17d5eba3ebc74384b4520aac719a388d8042e39"},
 	{Tag: "0.9.0", Commit: "89fe80b3f01a4d9613248af7820a951fbf53e57d"},
 	{Tag: "0.10.0", Commit: "b6d27b0e09122a62472a1b3ed25652b3528c326d"},
+	{Tag: "0.11.0", Commit: "97a43f3cc5cce6a4f69d054a62a288d862b2692b"},
 	latest,
 }
 

@@ -27,3 +27,5 @@ var _ interface {
 } = (*eventloop.Conn)(nil)
 
 var _ socket.HalfCloser = (*loopStream)(nil)
+
+var _ contract.RoundTripper = livenessConn{}

@@ -48,6 +48,9 @@ type outputSigns struct {
 	invoked  atomic.Bool   // an INVOCATION was queued that may be unread
 	answered atomic.Bool   // the pong for a marked ping has arrived
 	progress *progress     // nil while the peer has little to read; belongs to the watcher
+
+	// roundTrips is the number of calls of BeginRoundTrip whose pong has not arrived.
+	roundTrips atomic.Int32
 }
 
 // progress estimates how far a peer has read. Times are those of the watcher.
@@ -183,19 +186,25 @@ func (p *conn) markedPingDue(now int64) bool {
 }
 
 // sendMarkedPing queues a marked ping.
-func (p *conn) sendMarkedPing() {
+func (p *conn) sendMarkedPing() { p.sendPing(markedPing) }
+
+// sendPing queues a ping with a payload.
+func (p *conn) sendPing(payload string) {
 	p.out.mu.Lock()
 	if p.closing.Load() {
 		p.out.mu.Unlock()
 		return
 	}
-	p.sendControl(nil, framePing, []byte(markedPing))
+	p.sendControl(nil, framePing, []byte(payload))
 }
 
 // notePong records the payload of a pong.
 func (p *conn) notePong(payload []byte) {
-	if string(payload) == markedPing {
+	switch string(payload) {
+	case markedPing:
 		p.signs.answered.Store(true)
+	case roundTripPing:
+		p.signs.roundTrips.Add(-1)
 	}
 }
 

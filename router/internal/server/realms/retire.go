@@ -54,8 +54,8 @@ func (h *handler) retire(ctx context.Context) {
 	next := nextCall{session: plain}
 	mayEnd := func() bool {
 		now := time.Now()
-		expected := next.expected(now)
-		return d.Step(now) && !expected
+		next.observe(now)
+		return d.Step(now) && !next.expected(now)
 	}
 	if !mayEnd() {
 		poll(ctx, mayEnd)

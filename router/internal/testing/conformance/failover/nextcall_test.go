@@ -4,13 +4,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // afterAnswerInDrain runs a test when a caller with some details of HELLO has got a result from a router that stops.
-func afterAnswerInDrain(t *testing.T, details map[string]any, test func(*testing.T, *wamptest.Client)) {
+// The caller's messages take delay to reach the router.
+func afterAnswerInDrain(t *testing.T, details map[string]any, delay time.Duration, test func(*testing.T, *wamptest.Client)) {
 	t.Helper()
 	routertest.Run(t, routertest.Config{Replicas: 2}, func(t *testing.T, c *routertest.Cluster) {
 		callee, caller := c.Join(1), c.JoinWith(0, details)
@@ -22,6 +24,7 @@ func afterAnswerInDrain(t *testing.T, details map[string]any, test func(*testing
 		}
 		reply := caller.StartCall("app.work")
 		time.Sleep(10 * time.Millisecond)
+		c.Net.SetPath(routertest.ClientIP, c.IP(0), memnet.Path{Delay: delay})
 		stopped := c.Drain(0)
 		if _, err := caller.Await(reply); err != nil {
 			t.Fatal(err)
@@ -33,22 +36,34 @@ func afterAnswerInDrain(t *testing.T, details map[string]any, test func(*testing
 
 func TestStoppingRouterRefusesTheNextCall(t *testing.T) {
 	t.Parallel()
-	afterAnswerInDrain(t, nil, func(t *testing.T, caller *wamptest.Client) {
-		time.Sleep(100 * time.Millisecond)
-		if _, err := caller.Call("app.work"); wamptest.URI(err) != wamp.ErrUnavailable {
-			t.Errorf("the next call ended with %v, want %s", err, wamp.ErrUnavailable)
-		}
-	})
+	for _, delay := range []time.Duration{0, 30 * time.Millisecond, 100 * time.Millisecond, 170 * time.Millisecond} {
+		afterAnswerInDrain(t, nil, delay, func(t *testing.T, caller *wamptest.Client) {
+			time.Sleep(8 * time.Millisecond) // the pong precedes the call
+			if _, err := caller.Call("app.work"); wamptest.URI(err) != wamp.ErrUnavailable {
+				t.Errorf("with a delay of %v the next call ended with %v, want %s", delay, err, wamp.ErrUnavailable)
+			}
+		})
+	}
 }
 
+// Each bound includes the delay of the answer to GOODBYE, up to 100 ms.
 func TestWaitForTheNextCallIsShort(t *testing.T) {
 	t.Parallel()
-	for repeats, most := range map[bool]time.Duration{false: 250 * time.Millisecond, true: 50 * time.Millisecond} {
-		afterAnswerInDrain(t, map[string]any{"authextra": map[string]any{"repeats_calls": repeats}}, func(t *testing.T, caller *wamptest.Client) {
+	for _, c := range []struct {
+		repeats     bool
+		delay, most time.Duration
+	}{
+		{false, 0, 30 * time.Millisecond},
+		{false, 50 * time.Millisecond, 130 * time.Millisecond},
+		{false, 400 * time.Millisecond, 330 * time.Millisecond},
+		{true, 50 * time.Millisecond, 80 * time.Millisecond},
+	} {
+		details := map[string]any{"authextra": map[string]any{"repeats_calls": c.repeats}}
+		afterAnswerInDrain(t, details, c.delay, func(t *testing.T, caller *wamptest.Client) {
 			answered := time.Now()
 			caller.End()
-			if took := time.Since(answered); took > most {
-				t.Errorf("with repeats_calls: %v the session ended after %v, want at most %v", repeats, took, most)
+			if took := time.Since(answered); took > c.most {
+				t.Errorf("with repeats_calls: %v and a delay of %v the session ended after %v, want at most %v", c.repeats, c.delay, took, c.most)
 			}
 		})
 	}

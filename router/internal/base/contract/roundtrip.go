@@ -1,0 +1,9 @@
+package contract
+
+// RoundTripper is an optional interface of a liveness.Conn.
+type RoundTripper interface {
+	// BeginRoundTrip queues a ping behind all output. If the client cannot be pinged, the round trip never ends.
+	BeginRoundTrip()
+	// RoundTripsEnded reports whether the client has answered all of these pings.
+	RoundTripsEnded() bool
+}

@@ -1,0 +1,15 @@
+package transport
+
+// roundTripPing is the payload of a ping whose pong shows that the peer has read all earlier output.
+const roundTripPing = "trip"
+
+// BeginRoundTrip implements contract.RoundTripper.
+func (c livenessConn) BeginRoundTrip() {
+	c.p.signs.roundTrips.Add(1)
+	if c.CanPing() {
+		c.p.sendPing(roundTripPing)
+	}
+}
+
+// RoundTripsEnded implements contract.RoundTripper.
+func (c livenessConn) RoundTripsEnded() bool { return c.p.signs.roundTrips.Load() <= 0 }

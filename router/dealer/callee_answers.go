@@ -117,9 +117,7 @@ func (cl *calleeSide) FailInvocation(m *wamp.Message, mayHaveRun bool) {
 	switch {
 	case inv.caller == nil:
 	case back && mayHaveRun:
-		lost := failure(wamp.ErrCanceled, "the callee became unavailable, and the call may have run")
-		lost.Lost = true
-		inv.caller.Answer(lost)
+		inv.caller.Answer(lostInOutage())
 	case back:
 		cl.reroute(inv.copy)
 		return

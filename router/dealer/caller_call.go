@@ -50,7 +50,7 @@ func (c *call) end() bool {
 
 // Answer implements cluster.Caller.
 func (c *call) Answer(a *cluster.Answer) {
-	if a.Lost && c.resend(c.client.dealer, a) {
+	if a.Lost && c.resend(c.client.dealer, a) || a.Declined && c.retryInOutage() {
 		if c.extras != nil {
 			c.extras.resent.Store(true)
 		}

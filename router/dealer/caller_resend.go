@@ -27,6 +27,8 @@ type callCopy struct {
 	settings *callsettings.Settings
 	// suspicions is how many of the losses the call may have caused itself.
 	suspicions int
+	// outageSince is when the call was first lost in the outage of an HTTP service, or zero. See caller_outage.go.
+	outageSince time.Time
 }
 
 // callCopies recycles copies that were never sent. The others belong to the cluster.
@@ -99,6 +101,7 @@ func (c *callTracker) dropCopy() {
 // call has no copy or was lost too often; then a is the answer.
 func (c *callTracker) resend(d *Dealer, a *cluster.Answer) bool {
 	why := takeSuspicion(a)
+	outage := takeOutage(a)
 	s := c.copy.Swap(nil)
 	if s == nil {
 		return false
@@ -107,9 +110,8 @@ func (c *callTracker) resend(d *Dealer, a *cluster.Answer) bool {
 		s.memory.release()
 		return false
 	}
-	most := cmp.Or(s.settings.MaxAttempts, maxLosses)
 	s.losses++
-	if s.losses >= most {
+	if s.losses >= s.maxAttempts() {
 		s.memory.release()
 		a.Payload = textPayload(fmt.Sprintf("the call was lost with its callee %d times, and is not sent again (failover.maxAttempts)", s.losses))
 		return false
@@ -120,16 +122,27 @@ func (c *callTracker) resend(d *Dealer, a *cluster.Answer) bool {
 		a.Payload = textPayload(d.giveUp(s, why))
 		return false
 	}
+	if outage && s.outageSince.IsZero() {
+		s.outageSince = time.Now()
+	}
 	d.counts.resent.Add(1)
+	c.sendCopy(d, s, delay)
+	return true
+}
+
+// maxAttempts returns the number of losses at which the call fails.
+func (s *callCopy) maxAttempts() int { return cmp.Or(s.settings.MaxAttempts, maxLosses) }
+
+// sendCopy stores a copy that was taken from the tracker again, and sends its call after a delay.
+func (c *callTracker) sendCopy(d *Dealer, s *callCopy, delay time.Duration) {
 	call := s.call
 	call.Lost = s.losses
 	call.Must = true
-	if s.losses+1 == most {
+	if s.losses+1 == s.maxAttempts() {
 		call.Flags |= cluster.LastAttempt
 	}
 	c.storeCopy(s)
 	time.AfterFunc(delay, func() { d.realm.Retry(&call) }) // the goroutine of the answer must not block
-	return true
 }
 
 // suspect counts a suspicion. It returns the delay before the call is sent again, or false if it is given up.

@@ -25,6 +25,9 @@ type callExtras struct {
 	timeout  time.Duration // until the first result, and between results
 	allowed  uint32        // the timeout in milliseconds, without timeoutGrace
 	declared bool          // the timeout is the declared one, and not that of CALL.Options
+	// hasOwnTimeout is true if CALL.Options has a timeout, even if the declared one is shorter.
+	hasOwnTimeout bool
+
 	timer    *time.Timer
 	started  backlog.Moment     // of the timer
 	sent     atomic.Int64       // the backlog.Moment of the last Sent

@@ -109,9 +109,14 @@ func joinOver(t testing.TB, r Realm, over session.Conn, conn *wamptest.Conn, rol
 
 func joinDealer(t testing.TB, d *Dealer, over session.Conn, conn *wamptest.Conn, roles map[string]any) *joined {
 	t.Helper()
+	return joinWithDetails(t, d, over, conn, map[string]any{"roles": roles})
+}
+
+func joinWithDetails(t testing.TB, d *Dealer, over session.Conn, conn *wamptest.Conn, details map[string]any) *joined {
+	t.Helper()
 	l := &lobby{dealer: d, conn: conn}
 	s := session.New(t.Context(), session.Config{}, over)
-	conn.FeedMessage(wamptest.HelloWith("realm1", wamp.MessagePack, map[string]any{"roles": roles}))
+	conn.FeedMessage(wamptest.HelloWith("realm1", wamp.MessagePack, details))
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)

@@ -198,6 +198,8 @@ type Answer struct {
 	// Lost reports that the callee or its router was lost after the call was delivered, or may
 	// have been.
 	Lost bool
+	// Declined reports that every callee has declined the call. Only the caller's router sets it.
+	Declined bool
 	// Served is how long the callee had the call. It is 0 if the callee did not answer. Routers
 	// before 0.6.0 also send 0 if the procedure is not declared.
 	Served  time.Duration

@@ -76,7 +76,9 @@ func (x *Router) failDrained(r *routing) {
 
 // failNoneAvailable answers a call because all callees have refused it.
 func (x *Router) failNoneAvailable(r *routing) {
-	r.fail(wamp.ErrNoAvailableCallee, fmt.Sprintf("every callee of %q answered that it is not available", x.procedureName(r)))
+	a := r.failure(wamp.ErrNoAvailableCallee, fmt.Sprintf("every callee of %q answered that it is not available", x.procedureName(r)))
+	a.Declined = true
+	r.caller.Answer(a)
 }
 
 // failTimeout answers a call that has waited too long.
@@ -88,12 +90,15 @@ func (x *Router) failTimeout(r *routing) {
 
 // fail refuses a call of a caller at this router that finds no callee. If a callee had it before, the error is
 // wamp.error.canceled, since that callee may have executed it.
-func (r *routing) fail(uri, text string) {
+func (r *routing) fail(uri, text string) { r.caller.Answer(r.failure(uri, text)) }
+
+// failure returns the answer for fail.
+func (r *routing) failure(uri, text string) *Answer {
 	if r.lost > 0 {
 		uri = wamp.ErrCanceled
 		text = "the call was lost with its callee, and could not be sent to another one: " + text
 	}
-	r.caller.Answer(&Answer{Via: r.via, Error: uri, Payload: refusals.Payload(uri, text)})
+	return &Answer{Via: r.via, Error: uri, Payload: refusals.Payload(uri, text)}
 }
 
 func answerError(caller Caller, uri, text string) {

@@ -43,3 +43,31 @@ func TestHTTPServiceDeclinesOnlyCallsThatHaveNotRun(t *testing.T) {
 		}
 	}
 }
+
+// Each router is a callee, and declines the call after two requests.
+func TestCallerThatRetriesOutlastsTheRestartOfAnHTTPService(t *testing.T) {
+	t.Parallel()
+	backend := newHTTPBackend(t)
+	documents := suite.RealmYAML("realm1", suite.Everything) + serviceYAML(backend, "retries: 1", "idempotent: true", "reroute: true")
+	dev := suite.Start(t, 2, suite.Documents(t, documents))
+	awaitCallees(t, 2, dev.Routers...)
+	hello := wamptest.HelloWith("realm1", wamp.JSON, map[string]any{"authextra": map[string]any{"repeats_calls": true}})
+	for _, r := range dev.Routers {
+		caller, err := wamptest.Enter(t, suite.Dial(t, r, wamp.JSON), hello, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, answer := caller.StartOptions(suite.URI, map[string]any{"transaction_hash": "a", "timeout": 60_000}, nil)
+		for _, status := range []int{502, 503, 503, 503, 503, 503, 200} {
+			select {
+			case request := <-backend.requests:
+				request.answer(status, "")
+			case m := <-answer:
+				t.Fatalf("the call ended early with %s %v", m.URI, m.Args)
+			}
+		}
+		if _, err := caller.Await(answer); err != nil {
+			t.Error(err)
+		}
+	}
+}

@@ -1,0 +1,72 @@
+package dealer
+
+import (
+	"math/rand/v2"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// An HTTP service that restarts breaks an open request, and declines the next ones. Clients retry a declined call only if it is
+// marked as not executed, which this call must not be, and they do not know that the procedure is idempotent. So the caller's
+// router retries in their place, for as long as they would. Callers that do not retry get their error at once.
+
+const (
+	// outageDetail marks the answer for a call that an HTTP service has declined after an attempt that may have run.
+	outageDetail = "_outage"
+	// outageRetryTime is how long clients retry a call without a timeout.
+	outageRetryTime = 10 * time.Second
+	// outagePause is the longest pause between two attempts.
+	outagePause = 500 * time.Millisecond
+)
+
+// lostInOutage returns the answer for a call that may have run before its callee became unavailable.
+func lostInOutage() *cluster.Answer {
+	a := failure(wamp.ErrCanceled, "the callee became unavailable, and the call may have run")
+	a.Lost = true
+	a.Details = wamp.MustDict(wamp.CBOR, map[string]any{outageDetail: true})
+	return a
+}
+
+// takeOutage removes outageDetail from the answer for a lost call, and reports whether the answer had it.
+func takeOutage(a *cluster.Answer) bool {
+	_, found := a.Details.Get(outageDetail)
+	if found {
+		a.Details = wamp.Dict{}
+	}
+	return found
+}
+
+// retryInOutage reports whether a call that every callee has declined is sent again after a pause.
+func (c *call) retryInOutage() bool {
+	s := c.copy.Swap(nil)
+	if s == nil {
+		return false
+	}
+	if s.outageSince.IsZero() || !c.deliverable() || !c.callerRetries(s) || c.retryTimeLeft(s) <= outagePause {
+		c.storeCopy(s) // the end of the call releases it
+		return false
+	}
+	c.sendCopy(c.client.dealer, s, outagePause/2+rand.N(outagePause/2))
+	return true
+}
+
+// callerRetries reports whether the caller would retry the call after a refusal. The project's clients give each such call a
+// transaction hash.
+func (c *call) callerRetries(s *callCopy) bool {
+	_, hasHash := s.call.Details.Get(transactionHash)
+	return hasHash && c.client.session.RepeatsCalls()
+}
+
+// retryTimeLeft returns how much longer a call is retried in an outage.
+func (c *call) retryTimeLeft(s *callCopy) time.Duration {
+	left := outageRetryTime - time.Since(s.outageSince)
+	switch {
+	case c.extras == nil || c.extras.allowed == 0:
+		return left
+	case c.extras.hasOwnTimeout:
+		return millis(c.TimeoutLeft())
+	}
+	return min(left, millis(c.TimeoutLeft()))
+}

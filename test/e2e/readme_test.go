@@ -18,17 +18,22 @@ var (
 	varying = regexp.MustCompile(`demo-\d/\d+|\b(?:\d+[ms])+\b`)
 )
 
-// followREADME runs the README's commands from its heading "Install" on, and compares their output with the page.
+// followREADME installs the operator as the page of the local Kubernetes says. Then it runs the README's commands from the heading
+// "Install" on, and compares their output with the page.
 // The commands replace the Kubernetes, so this is the last step, and it needs no earlier one.
 func followREADME(t *testing.T, ctx context.Context, b *bench) {
 	b.Step("The README, as printed")
 	page, err := os.ReadFile(filepath.Join(b.Cluster.Repo, "README.md"))
 	must(t, err)
 	_, guide, _ := strings.Cut(string(page), "\n## Install\n")
+	page, err = os.ReadFile(filepath.Join(b.Cluster.Repo, "hack", "kube", "README.md"))
+	must(t, err)
+	_, setup, _ := strings.Cut(string(page), "\n## Install the operator\n")
+	setup, _, _ = strings.Cut(setup, "\n## ")
 	// The commands have to find their cluster themselves, and must not fall back to ~/.kube/config.
 	shell := &terminal{bench: b, exports: "export KUBECONFIG=" + os.DevNull}
 	compared := 0
-	for _, found := range readmeCommand.FindAllStringSubmatch(guide, -1) {
+	for _, found := range readmeCommand.FindAllStringSubmatch(setup+guide, -1) {
 		command := found[1] + found[2]
 		b.Command(command)
 		if shown := found[3]; shown != "" {

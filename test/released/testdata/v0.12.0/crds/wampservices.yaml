@@ -167,9 +167,10 @@ spec:
                     default: 20s
                     description: |-
                       finishWithin is how long a planned handover waits for each open call of the active instance, and for its job. After
-                      that time, most handovers proceed. A failback keeps waiting. A switchover fails, unless only streams are open. A
-                      stream that is three times as old as finishWithin counts as endless, and a switchover or drain ends it. See also
-                      duringHandover. A duration from 100ms to 5m.
+                      that time, most handovers proceed. A failback keeps waiting for calls, but not for the job, so finishWithin must
+                      exceed the job's longest step. A switchover fails, unless only streams are open. A stream that is three times as
+                      old as finishWithin counts as endless, and a switchover or drain ends it. See also duringHandover. A duration from
+                      100ms to 5m.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -546,8 +547,9 @@ spec:
                   type: object
                   x-kubernetes-validations:
                   - fieldPath: .uri
-                    message: must be a URI of dot-separated components, without white
-                      space and '#', for example com.example.add
+                    message: 'must be a URI of dot-separated components, without white
+                      space and ''#'', for example com.example.add; a pattern needs
+                      match: prefix or wildcard'
                     rule: self.match != 'exact' || self.uri.matches('^[^\\s.#]+([.][^\\s.#]+)*$')
                   - fieldPath: .uri
                     message: 'with match: prefix, must be the beginning of a URI,

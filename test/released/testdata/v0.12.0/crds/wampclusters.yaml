@@ -416,7 +416,8 @@ spec:
                   messagesPerSecond:
                     description: |-
                       messagesPerSecond is the sustained message rate per client, including pings. A faster client is throttled; no
-                      message is refused. Defaults to 0, no limit.
+                      message is refused. Defaults to 0, no limit. A backend's answers, stream items and events count too, so list its
+                      role in rateExempt.
                     format: int32
                     type: integer
                     x-kubernetes-validations:
@@ -448,6 +449,39 @@ spec:
                     - message: must be between 4Ki and 1Gi
                       rule: quantity(string(self)).compareTo(quantity('4Ki')) >= 0
                         && quantity(string(self)).compareTo(quantity('1Gi')) <= 0
+                  rateExempt:
+                    description: |-
+                      rateExempt selects clients to which messagesPerSecond does not apply once they have logged in. Requires routers
+                      of 0.12.0 or later; older ones do not start with it.
+                    properties:
+                      roles:
+                        description: roles lists the exempt roles, 1 to 256. The owner
+                          of a realm decides who gets its roles.
+                        items:
+                          description: RealmRole names a role of one realm.
+                          properties:
+                            realm:
+                              description: realm is the URI of the realm, as in spec.realm
+                                of its WampRealm.
+                              maxLength: 255
+                              minLength: 1
+                              type: string
+                            role:
+                              description: role is the name of the role.
+                              maxLength: 63
+                              minLength: 1
+                              type: string
+                          required:
+                          - realm
+                          - role
+                          type: object
+                        maxItems: 256
+                        minItems: 1
+                        type: array
+                        x-kubernetes-list-type: atomic
+                    required:
+                    - roles
+                    type: object
                   registrations:
                     description: registrations is the maximum number of registrations
                       per session; 0 means no limit. Defaults to 10000.

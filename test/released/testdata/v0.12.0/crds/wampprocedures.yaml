@@ -68,7 +68,7 @@ spec:
       openAPIV3Schema:
         description: |-
           WampProcedure declares the URI and the invocation policy of a procedure for all routers of a WampCluster. If it
-          is deleted, callees stay registered with their current policy.
+          is deleted, callees stay registered, and the policy under which the oldest of them registered applies.
         properties:
           apiVersion:
             description: |-
@@ -157,7 +157,8 @@ spec:
                     default: 30s
                     description: |-
                       failbackAfter is how long a preferred instance must be registered and healthy before it replaces the active
-                      callee. A switchover is not undone until the preferred instance has restarted. A duration from 0s to 720h.
+                      callee. A switchover is not undone until the preferred instance has restarted or, without returnWithin, its router
+                      has. A duration from 0s to 720h.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -169,9 +170,10 @@ spec:
                     default: 20s
                     description: |-
                       finishWithin is how long a planned handover waits for each open call of the active instance, and for its job. After
-                      that time, most handovers proceed. A failback keeps waiting. A switchover fails, unless only streams are open. A
-                      stream that is three times as old as finishWithin counts as endless, and a switchover or drain ends it. See also
-                      duringHandover. A duration from 100ms to 5m.
+                      that time, most handovers proceed. A failback keeps waiting for calls, but not for the job, so finishWithin must
+                      exceed the job's longest step. A switchover fails, unless only streams are open. A stream that is three times as
+                      old as finishWithin counts as endless, and a switchover or drain ends it. See also duringHandover. A duration from
+                      100ms to 5m.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -743,8 +745,9 @@ spec:
             type: object
             x-kubernetes-validations:
             - fieldPath: .uri
-              message: must be a URI of dot-separated components, without white space
-                and '#', for example com.example.add
+              message: 'must be a URI of dot-separated components, without white space
+                and ''#'', for example com.example.add; a pattern needs match: prefix
+                or wildcard'
               rule: self.match != 'exact' || self.uri.matches('^[^\\s.#]+([.][^\\s.#]+)*$')
             - fieldPath: .uri
               message: 'with match: prefix, must be the beginning of a URI, without

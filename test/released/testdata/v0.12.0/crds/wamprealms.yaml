@@ -403,8 +403,8 @@ spec:
                             rule: self.all(s, s.size() > 0)
                         subjects:
                           description: |-
-                            subjects lists distinguished names in RFC 2253 form, such as "CN=sensor-7,O=Example". Any trusted certificate
-                            with that subject matches. At most 16.
+                            subjects lists distinguished names such as "CN=sensor-7,O=Example". Any trusted certificate with that subject
+                            matches. Use the router's spelling, which can differ from OpenSSL's: its refusal and its log show it. At most 16.
                           items:
                             maxLength: 255
                             type: string

@@ -156,7 +156,7 @@ func (a *audience) admitsName(authID, authRole string) bool {
 }
 
 // bySession reports whether the audience names sessions, which are short-lived.
-func (a *audience) bySession() bool { return a != nil && (a.exclude != nil || a.eligible != nil) }
+func (a *audience) bySession() bool { return a != nil && (len(a.exclude) > 0 || a.eligible != nil) }
 
 func within[T wamp.ID | string](sorted []T, v T) bool {
 	if len(sorted) == 0 {

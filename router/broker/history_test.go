@@ -151,3 +151,22 @@ func TestHistoryStaysFullWhenAnotherRuleIsAdded(t *testing.T) {
 		}
 	}
 }
+
+func TestEmptyExclusionKeepsAnEventInTheHistory(t *testing.T) {
+	for option, want := range map[string]int{"exclude": 1, "exclude_authid": 1, "exclude_authrole": 1, "eligible": 0} {
+		for _, format := range wamp.Formats {
+			here := remembering(HistoryRule{URI: topicURI})
+			join(t, here, format).publish(topicURI, map[string]any{option: []any{}})
+			started := remembering(HistoryRule{URI: topicURI})
+			for e := range here.Kept {
+				started.Keep(onWire(e))
+			}
+			for _, b := range []*Broker{here, started} {
+				events, _ := b.History(join(t, b, format).session, wamp.Exact, topicURI, Filter{})
+				if len(events) != want {
+					t.Errorf("%s in %v: the history has %d events, want %d", option, format, len(events), want)
+				}
+			}
+		}
+	}
+}

@@ -39,6 +39,7 @@ type topicHistory struct {
 	rule     HistoryRule
 	events   []*cluster.Event
 	byOrigin originIndex
+	lookup   *eventLookup // nil unless a testament has needed it recently
 	bytes    int
 	full     bool // older events were dropped
 
@@ -109,6 +110,7 @@ func (h *history) close() (all []*cluster.Event) {
 		all = append(all, t.events...)
 		h.memory.Give(t.bytes)
 		t.events, t.byOrigin, t.bytes = nil, nil, 0
+		t.lookup = nil
 	}
 	return all
 }
@@ -173,6 +175,7 @@ func (t *topicHistory) add(e *cluster.Event, limit int) {
 	}
 	t.events = slices.Insert(t.events, at, e)
 	t.byOrigin.add(e)
+	t.addToLookup(e)
 	t.bytes += eventSize(e)
 	n, bytes := 0, t.bytes
 	for len(t.events)-n > t.rule.Limit || bytes > limit {
@@ -189,25 +192,13 @@ func (t *topicHistory) forget(n int) {
 	}
 	for _, e := range t.events[:n] {
 		t.byOrigin.remove(e)
+		t.lookup.remove(e)
 		t.bytes -= eventSize(e)
 		t.dropped = t.dropped.With(e.Origin, place(e))
 		t.evictions.note(t.rule, e)
 	}
 	clear(t.events[:n])
 	t.events, t.full = t.events[n:], true
-}
-
-// newest returns the largest stamp among the stored events on the event's topic, and the stamp of
-// the event itself if it is stored.
-func (h *history) newest(e *cluster.Event) (newest, own uint64) {
-	events, _ := h.of(wamp.Exact, e.Topic)
-	for _, known := range events {
-		newest = max(newest, known.Stamp)
-		if known.Publication == e.Publication {
-			own = known.Stamp
-		}
-	}
-	return newest, own
 }
 
 func (h *history) all() (all []*cluster.Event) {

@@ -33,7 +33,10 @@ func (x originIndex) remove(e *cluster.Event) {
 		delete(x, e.Origin)
 		return
 	}
-	at := slices.Index(list, e) // 0, except without an origin
+	at := 0
+	if list[0] != e { // without an origin, places and stamps have different orders
+		at, _ = slices.BinarySearchFunc(list, e, comparePlaces)
+	}
 	copy(list[1:], list[:at])
 	list[0], x[e.Origin] = nil, list[1:]
 }
@@ -78,22 +81,10 @@ func (h *history) scan(match wamp.Match, uri string, from, until cursor.Position
 
 // arrivedNear reports whether an event without an origin arrived within clockMargin of a time.
 func (h *history) arrivedNear(match wamp.Match, uri string, at uint64) bool {
-	return h.anyNear(at, func(e *cluster.Event) bool { return pattern.Matches(match, uri, e.Topic) })
-}
-
-// hasCopy reports whether an event without an origin, which another replica has stored, is stored here too. Each replica
-// may have given it another stamp.
-func (h *history) hasCopy(kept *cluster.Event) bool {
-	arrival, _ := kept.Options.Uint(previousOption)
-	return h.anyNear(arrival, func(e *cluster.Event) bool { return e.Publication == kept.Publication })
-}
-
-// anyNear is arrivedNear for the events that wanted selects.
-func (h *history) anyNear(at uint64, wanted func(*cluster.Event) bool) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return slices.ContainsFunc(h.topics, func(t *topicHistory) bool {
 		near := between(t.byOrigin[0], at-min(at, clockMargin), at+clockMargin-1)
-		return slices.ContainsFunc(near, wanted)
+		return slices.ContainsFunc(near, func(e *cluster.Event) bool { return pattern.Matches(match, uri, e.Topic) })
 	})
 }

@@ -63,6 +63,8 @@ type Broker struct {
 	memory     *budget.Budget // of retained events and history
 	clock      clock
 	journal    journal
+	pins       pins
+	turns      turns
 	evictions  evictions
 	departures departures
 	successors successors
@@ -86,6 +88,8 @@ func New(c Config) *Broker {
 	b.retained.init(b.limits, b.noteLoss, b.memory)
 	b.journal.origin = rand.Uint32() | 1
 	b.journal.began = time.Now()
+	b.pins.changed.L = &b.pins.mu
+	b.turns = newTurns()
 	b.SetHistory(nil)
 	return b
 }
@@ -166,7 +170,7 @@ func (c *Client) Leave() {
 }
 
 // Event handles an event from another replica: it delivers it to the subscribers on this replica,
-// and stores it if it is retained or part of a history. It never blocks. When a subscriber is slow,
+// and stores it if it is retained or part of a history. It waits for no client. When a subscriber is slow,
 // it returns what the publisher should wait for before its next event.
 func (b *Broker) Event(e *cluster.Event) cluster.Waiter {
 	switch e.Topic {

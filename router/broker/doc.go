@@ -32,4 +32,11 @@
 // admits the events of an origin in that order, and so notices holes (journal.go). From a position (package position) a
 // subscriber resumes at any replica (follower.go). A replica that stops announces its last event. Any other departure
 // causes a gap notice (departures.go). A gap notice also states whether a loss is proven (historylosses.go).
+//
+// # Readers of stored events
+//
+// A link's reader delivers events, and the calls of all realms wait behind it. So the locks that a delivery needs are held
+// only to pick a bounded number of stored events. Permissions, audiences and conversion follow without them (catchup.go,
+// retainedanswer.go), for a few readers at a time (turns.go). A delivery waits for such work only where the subscriber would
+// otherwise lose events (pins.go, earlyevents.go).
 package broker

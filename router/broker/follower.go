@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
@@ -14,7 +15,13 @@ import (
 // position after it. One that resumes reads the history until it has caught up, and is live from then on. It is
 // guarded by subscription.mu.
 type follower struct {
-	at   cursor.Position // after the last event or notice
+	// at is the position after the last event or notice. From SUBSCRIBED until the follower is live, it belongs to the
+	// goroutine that catches up.
+	at cursor.Position
+	// sending is held, in place of subscription.mu, while that goroutine sends an event, and to call stop. So no event
+	// follows UNSUBSCRIBED. It is locked after subscription.mu.
+	sending sync.Mutex
+
 	live bool
 	gap  bool               // there was a gap before SUBSCRIBED
 	stop context.CancelFunc // of catching up
@@ -60,13 +67,9 @@ func (b *Broker) resume(s *subscription) {
 	s.notify(cursor.Start)
 	ctx, stop := context.WithCancel(s.client.session.Context())
 	f.stop = stop
-	from := f.at
 	go func() {
 		defer stop()
-		b.awaitHistory(ctx, s.match, s.uri, from)
-		for more := true; more && s.client.session.WaitRoom(ctx) == nil; {
-			more = b.catchUp(s)
-		}
+		b.catchUp(ctx, s)
 	}()
 }
 
@@ -79,39 +82,6 @@ func (s *subscription) sendFirstPosition() {
 	default:
 		s.notify(cursor.Start)
 	}
-}
-
-// catchUp sends stored events until the connection is full. It reports false when s is live or has ended.
-func (b *Broker) catchUp(s *subscription) (more bool) {
-	b.journal.mu.Lock()
-	defer b.journal.mu.Unlock()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.ended {
-		return false
-	}
-	f, to := s.follower, s.client.session
-	p := b.pageAfter(to, s.match, s.uri, f.at, s.answer.Load())
-	from := f.at
-	f.at = p.start
-	if f.covered && !b.history.Load().covers(s.match, s.uri) {
-		f.covered = false
-		f.gap = true
-	}
-	if p.gap || f.gap {
-		f.gap = false
-		b.notifySkip(s, from)
-	}
-	for _, e := range p.events {
-		f.at = f.at.With(e.Origin, place(e))
-		b.sendWithPosition(s, e)
-		if to.Full() {
-			return true
-		}
-	}
-	f.at, f.live = p.end, !p.more
-	f.caughtUp = p.end.Time
-	return p.more
 }
 
 // deliverToFollowers sends an event that was just admitted. Called with journal.mu held.
@@ -151,17 +121,12 @@ func (d *delivery) writeToFollower(s *subscription) {
 	d.broker.sendToFollower(s, &e, in.positioned)
 }
 
-// sendWithPosition is called with s.mu held.
-func (b *Broker) sendWithPosition(s *subscription, e *cluster.Event) {
-	b.sendToFollower(s, e, s.detailsWithPosition(e))
-}
-
-// detailsWithPosition returns EVENT.Details for a follower. Called with s.mu held.
+// detailsWithPosition returns EVENT.Details for a follower. Called with s.mu or follower.sending held.
 func (s *subscription) detailsWithPosition(e *cluster.Event) wamp.Dict {
 	return s.details(e, func(w *wamp.DictWriter) { w.Str(cursor.Key, s.follower.at.String()) })
 }
 
-// sendToFollower sends an event, or else a gap notice. Called with s.mu held.
+// sendToFollower sends an event, or else a gap notice. Called with s.mu or follower.sending held.
 func (b *Broker) sendToFollower(s *subscription, e *cluster.Event, details wamp.Dict) {
 	if err := s.send(e, details); err != nil {
 		b.undelivered(reasonOf(err), e.Topic, s.client.session, err)
@@ -171,7 +136,7 @@ func (b *Broker) sendToFollower(s *subscription, e *cluster.Event, details wamp.
 	b.counts.delivered.Add(1)
 }
 
-// notify sends a notice with the position. Called with s.mu held.
+// notify sends a notice with the position. Called with s.mu or follower.sending held.
 func (s *subscription) notify(kind string) { s.sendNotice(kind, false) }
 
 // sendNotice is notify for a notice that may report a proven loss.

@@ -46,13 +46,18 @@ type topicHistory struct {
 	dropped cursor.Position // those events, and the ones before the rule
 	since   uint64          // when the rule began, on any replica whose history this one has
 
+	// surplus is the number of the first events that exceed the limits, and are kept only for pins. surplusBytes is
+	// their part of bytes.
+	surplus, surplusBytes int
+
 	evictions *evictions // those of the broker
+	pins      *pins      // those of the broker
 }
 
 // SetHistory sets the rules of the event history. Events that no rule covers any more are dropped.
 func (b *Broker) SetHistory(rules []HistoryRule) {
 	defer b.MembersChanged()
-	defer b.limits.Store.makeRoom(b)
+	defer b.makeRoom(nil)
 	b.journal.mu.Lock()
 	defer b.journal.mu.Unlock()
 	b.historyIDs.Store(newHistoryIDs(b.name, rules))
@@ -65,7 +70,7 @@ func (b *Broker) SetHistory(rules []HistoryRule) {
 			rule.Limit = defaultHistory
 		}
 		next.topics = append(next.topics, &topicHistory{
-			rule: rule, byOrigin: originIndex{}, dropped: b.journal.admitted, since: b.clock.next(), evictions: &b.evictions,
+			rule: rule, byOrigin: originIndex{}, dropped: b.journal.admitted, since: b.clock.next(), evictions: &b.evictions, pins: &b.pins,
 		})
 	}
 	last := b.history.Swap(next)
@@ -111,6 +116,7 @@ func (h *history) close() (all []*cluster.Event) {
 		h.memory.Give(t.bytes)
 		t.events, t.byOrigin, t.bytes = nil, nil, 0
 		t.lookup = nil
+		t.surplus = 0
 	}
 	return all
 }
@@ -143,6 +149,9 @@ func (h *history) add(e *cluster.Event, storable bool) bool {
 			last := t.bytes
 			h.memory.Force(eventSize(own))
 			t.add(own, limit)
+			if !storable {
+				t.forget(t.surplus)
+			}
 			h.memory.Give(last + eventSize(own) - t.bytes)
 		}
 	}
@@ -177,12 +186,16 @@ func (t *topicHistory) add(e *cluster.Event, limit int) {
 	t.byOrigin.add(e)
 	t.addToLookup(e)
 	t.bytes += eventSize(e)
-	n, bytes := 0, t.bytes
-	for len(t.events)-n > t.rule.Limit || bytes > limit {
-		bytes -= eventSize(t.events[n])
-		n++
+	if at < t.surplus {
+		t.surplus++
+		t.surplusBytes += eventSize(e)
 	}
-	t.forget(n)
+	for len(t.events)-t.surplus > t.rule.Limit || t.bytes-t.surplusBytes > limit {
+		t.surplusBytes += eventSize(t.events[t.surplus])
+		t.surplus++
+	}
+	t.pins.charge(t.rule, e)
+	t.trim()
 }
 
 // forget drops the first n events.
@@ -194,6 +207,10 @@ func (t *topicHistory) forget(n int) {
 		t.byOrigin.remove(e)
 		t.lookup.remove(e)
 		t.bytes -= eventSize(e)
+		if t.surplus > 0 {
+			t.surplus--
+			t.surplusBytes -= eventSize(e)
+		}
 		t.dropped = t.dropped.With(e.Origin, place(e))
 		t.evictions.note(t.rule, e)
 	}
@@ -242,6 +259,10 @@ type Filter struct {
 // Events for selected sessions are not stored: sessions are short-lived, and others must not read
 // them. Limits.HistoryReply and HistoryReplyBytes bound one answer.
 func (b *Broker) History(to *session.Session, match wamp.Match, uri string, f Filter) (events []*cluster.Event, full bool) {
+	if stored, _ := b.history.Load().size(); stored > lightSearch {
+		b.turns.take()
+		defer b.turns.release()
+	}
 	all, full := b.history.Load().of(match, uri)
 	from, until := f.publications(all)
 	all = all[from:until]
@@ -279,13 +300,10 @@ func (h *history) of(match wamp.Match, uri string) (events []*cluster.Event, ful
 		if !t.rule.overlaps(match, uri) {
 			continue
 		}
-		n := len(events)
-		h.mu.Lock() // only to copy: publishers need the lock
-		events = append(events, t.events...)
-		dropped := t.full
-		h.mu.Unlock()
-		matching := slices.DeleteFunc(events[n:], func(e *cluster.Event) bool { return !pattern.Matches(match, uri, e.Topic) })
-		if events = events[:n+len(matching)]; len(matching) > 0 {
+		stored, dropped := h.copyFrom(t, nil)
+		matching := slices.DeleteFunc(stored, func(e *cluster.Event) bool { return !pattern.Matches(match, uri, e.Topic) })
+		if len(matching) > 0 {
+			events = append(matching, events...)
 			sources++
 			full = full || dropped
 		}
@@ -295,6 +313,35 @@ func (h *history) of(match wamp.Match, uri string) (events []*cluster.Event, ful
 		events = slices.CompactFunc(events, func(a, b *cluster.Event) bool { return compareEvents(a, b) == 0 })
 	}
 	return events, full
+}
+
+// copyStep is how many events copyFrom copies before it lets publishers take the lock.
+const copyStep = 4096
+
+// copyFrom returns the events of a rule without its surplus, from first on or, if that is nil, all. full reports whether
+// older events were dropped. It copies the newest events first, so that those that are dropped meanwhile leave no hole.
+func (h *history) copyFrom(t *topicHistory, first *cluster.Event) (events []*cluster.Event, full bool) {
+	var parts [][]*cluster.Event
+	for more := true; more; {
+		h.mu.Lock()
+		rest := t.events[t.surplus:]
+		if first != nil {
+			begin, _ := slices.BinarySearchFunc(rest, first, compareEvents)
+			rest = rest[begin:]
+		}
+		if len(parts) > 0 {
+			end, _ := slices.BinarySearchFunc(rest, parts[0][0], compareEvents)
+			rest = rest[:end]
+		}
+		more = len(rest) > copyStep
+		parts = slices.Insert(parts, 0, slices.Clone(rest[max(0, len(rest)-copyStep):]))
+		full = t.full || t.surplus > 0 || h.closed
+		h.mu.Unlock()
+	}
+	if len(parts) == 1 {
+		return parts[0], full
+	}
+	return slices.Concat(parts...), full
 }
 
 // publications returns the range of events between the publications of the filter. It is empty when

@@ -192,7 +192,7 @@ func (b *Broker) storeAndDeliver(e *cluster.Event, o *options, except *Client) b
 	if !o.retain && !o.recorded {
 		return b.deliver(e, o, except)
 	}
-	defer b.limits.Store.makeRoom(b)
+	defer b.makeRoom(e.Via)
 	e.Everywhere = true
 	var newest uint64
 	if o.retain {

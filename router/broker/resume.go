@@ -83,14 +83,17 @@ func (b *Broker) awaitHistory(ctx context.Context, match wamp.Match, uri string,
 
 // page is the next events after a position.
 type page struct {
-	gap        bool // events before start may be missing
-	more       bool // there are events after end
+	gap  bool // events before start may be missing
+	more bool // there are events after end
+	// rewound reports that end has an earlier time than start or an event, since the clock of another replica is ahead.
+	// A page from end could repeat events.
+	rewound    bool
 	start, end cursor.Position
 	events     []*cluster.Event
 }
 
-// pageAfter returns admitted events that a session may receive. Called with journal.mu held.
-func (b *Broker) pageAfter(to *session.Session, match wamp.Match, uri string, from cursor.Position, answer *access.Answer) page {
+// pageAfter returns the next admitted events of a topic or pattern. Called with journal.mu held.
+func (b *Broker) pageAfter(match wamp.Match, uri string, from cursor.Position) page {
 	j, h := &b.journal, b.history.Load()
 	missing, since := h.bounds(match, uri)
 	if missing = missing.Union(j.lost); from.Issuer != 0 { // an estimate may lie just before the history began
@@ -108,24 +111,37 @@ func (b *Broker) pageAfter(to *session.Session, match wamp.Match, uri string, fr
 	}
 	p.start = p.start.With(0, since) // the next page no longer begins at an estimate
 	p.start.Issuer = j.origin
-	p.end = p.start
+	p.events = events
+	p.more = more
+	p.end = p.start.Union(examined)
+	if !more {
+		present := b.present()
+		p.rewound = p.end.Time > present.Time
+		p.end.Time = 0
+		p.end = present.Union(p.end)
+	}
+	return p
+}
+
+// readableBy returns a page with only the events that a session may receive, within the limits of one answer.
+func (b *Broker) readableBy(to *session.Session, p page, answer *access.Answer) page {
+	all := p.events
+	p.events = nil
 	bytes := 0
-	for _, e := range events {
+	for i, e := range all {
 		if len(p.events) == b.limits.HistoryReply || bytes > b.limits.HistoryReplyBytes {
 			p.more = true
-			return p
+			p.end = p.start
+			for _, examined := range slices.Backward(all[:i]) {
+				p.end = p.end.With(examined.Origin, place(examined))
+			}
+			break
 		}
-		p.end = p.end.With(e.Origin, place(e))
 		if mayRead(to, e, answer) {
-			p.events, bytes = append(p.events, e), bytes+eventSize(e)
+			p.events = append(p.events, e)
+			bytes += eventSize(e)
 		}
 	}
-	if p.more = more; more {
-		p.end = p.end.Union(examined)
-		return p
-	}
-	p.end.Time = 0 // the clock of another replica may be ahead
-	p.end = b.present().Union(p.end)
 	return p
 }
 
@@ -145,10 +161,16 @@ func (b *Broker) HistoryAfter(to *session.Session, match wamp.Match, uri, after 
 		return nil, "", false, err
 	}
 	b.awaitHistory(to.Context(), match, uri, from)
+	pinned := b.pinAt(match, uri, from)
+	defer b.unpin(pinned)
 	for {
+		b.turns.take()
 		b.journal.mu.Lock()
-		p := b.pageAfter(to, match, uri, from, f.Answer)
+		p := b.pageAfter(match, uri, from)
 		b.journal.mu.Unlock()
+		p = b.readableBy(to, p, f.Answer)
+		b.turns.release()
+		b.movePin(pinned, p.end, 0)
 		p = b.fitToAnswer(to, p)
 		// An answer without events means that the client has caught up.
 		if from, gap = p.end, gap || p.gap; len(p.events) > 0 || !p.more {
@@ -162,6 +184,8 @@ var errNoHistory = errors.New("the topic has no history: add it to eventHistory 
 // EstimatePosition returns a position near an event that a subscriber got at some time, for one that has no position.
 func (b *Broker) EstimatePosition(match wamp.Match, uri string, publication wamp.ID, at time.Time) string {
 	stamp := max(uint64(max(min(at.UnixMicro(), time.Now().UnixMicro()), 0)), clockMargin) - clockMargin
+	b.turns.take()
+	defer b.turns.release()
 	events, _ := b.history.Load().of(match, uri)
 	if i := slices.IndexFunc(events, func(e *cluster.Event) bool { return e.Publication == publication }); i >= 0 {
 		stamp = place(events[i])

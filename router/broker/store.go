@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 )
 
@@ -51,10 +52,23 @@ func (l *Limits) storable(e *cluster.Event) bool {
 	return !exceeds(l.Store.router) && !exceeds(l.Cap)
 }
 
+// makeRoom brings the stored events back within their limits after one was added. It waits for replays that leave no
+// room (pins.go), so the caller must hold no lock that they need.
+func (b *Broker) makeRoom(via *backlog.Via) {
+	for b.pins.anyRunning((*pin).fallsBehind) || !b.limits.Store.makeRoom(b) {
+		via.BeforeWait()
+		b.pins.awaitChange()
+	}
+}
+
 // makeRoom drops events of the realm that stores most, until the others fit, and first those beyond the cap
-// of the realm that has just stored one. It is called without any lock.
-func (s *Store) makeRoom(stored *Broker) {
+// of the realm that has just stored one. It is called without any lock. It reports false if it has stopped at an event
+// that a replay of that realm needs.
+func (s *Store) makeRoom(stored *Broker) bool {
 	for most := stored.limits.Cap.Limit() / storeShare; most > 0 && stored.memory.Used() > most; {
+		if stored.history.Load().oldestIsPinned() {
+			return false
+		}
 		before := stored.memory.Used()
 		stored.forgetOldest()
 		if stored.memory.Used() == before {
@@ -62,7 +76,7 @@ func (s *Store) makeRoom(stored *Broker) {
 		}
 	}
 	if !s.full() {
-		return
+		return true
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -74,10 +88,14 @@ func (s *Store) makeRoom(stored *Broker) {
 			}
 		}
 		if most == nil {
-			return // other data uses the memory
+			return true // other data uses the memory
+		}
+		if most == stored && stored.history.Load().oldestIsPinned() {
+			return false
 		}
 		most.forgetOldest()
 	}
+	return true
 }
 
 // forgetOldest drops the event that has been stored for longest.

@@ -85,7 +85,7 @@ func (b *Broker) Keep(e *cluster.Event) {
 	if err != nil {
 		return
 	}
-	defer b.limits.Store.makeRoom(b)
+	defer b.makeRoom(e.Via)
 	if o.retain {
 		b.unlessSucceeded(e, true, func() {
 			b.retained.mu.Lock()

@@ -279,7 +279,9 @@ func (b *Broker) end(s *subscription, always bool) bool {
 	}
 	s.ended = true
 	if f := s.follower; f != nil && f.stop != nil {
+		f.sending.Lock()
 		f.stop()
+		f.sending.Unlock()
 	}
 	b.removeSubscriber(s)
 	s.takeEarly()

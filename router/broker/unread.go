@@ -85,16 +85,19 @@ func isAddressedTo(reader *session.Session, given wamp.Dict) bool {
 
 // tail returns a copy of a rule's events from the first one that a position does not include.
 func (h *history) tail(t *topicHistory, from cursor.Position) []*cluster.Event {
+	var oldest []*cluster.Event // of each origin
 	h.mu.Lock()
-	defer h.mu.Unlock()
-	first := len(t.events)
 	for origin, list := range t.byOrigin {
 		if later := between(list, from.Of(origin), math.MaxUint64); len(later) > 0 {
-			at, _ := slices.BinarySearchFunc(t.events, later[0], compareEvents)
-			first = min(first, at)
+			oldest = append(oldest, later[0])
 		}
 	}
-	return slices.Clone(t.events[first:])
+	h.mu.Unlock()
+	if len(oldest) == 0 {
+		return nil
+	}
+	events, _ := h.copyFrom(t, slices.MinFunc(oldest, compareEvents))
+	return events
 }
 
 // notifySkip sends the gap notice of a follower that has skipped from a position to its present one. Called with s.mu held.

@@ -151,6 +151,9 @@ func (d *delivery) write(s *subscription, pattern, several bool) {
 	err := said.err
 	d.m.ID = s.id
 	s.mu.Lock()
+	if !s.ready {
+		d.answerIfOverdue(s)
+	}
 	switch {
 	case s.ended || !pattern && !s.permitted():
 		s.mu.Unlock()

@@ -26,6 +26,20 @@ type earlyEvents struct {
 	bytes  int
 }
 
+// hasRoom reports whether an event of that size is within the limits.
+func (q *earlyEvents) hasRoom(size int) bool {
+	return len(q.events) < maxEarlyEvents && q.bytes+size <= maxEarlyBytes
+}
+
+// answerIfOverdue answers a subscription that would lose the event only because its answer is still being prepared.
+// Called with s.mu held.
+func (d *delivery) answerIfOverdue(s *subscription) {
+	if !s.ready && s.confirmed && !s.beginning && !s.early.hasRoom(eventSize(d.event)) {
+		d.event.Via.BeforeLongWork()
+		d.broker.answerLocked(nil, s, preparedAnswer{})
+	}
+}
+
 // keepEarly keeps an event until SUBSCRIBED is sent. It reports false if the event is lost. Called with
 // s.mu held.
 func (d *delivery) keepEarly(s *subscription) bool {
@@ -36,7 +50,7 @@ func (d *delivery) keepEarly(s *subscription) bool {
 		d.own = cloneEvent(d.event)
 	}
 	size := eventSize(d.own)
-	if len(s.early.events) >= maxEarlyEvents || s.early.bytes+size > maxEarlyBytes || s.client.broker.limits.Lasting.Take(size) != nil {
+	if !s.early.hasRoom(size) || s.client.broker.limits.Lasting.Take(size) != nil {
 		d.broker.undelivered(Lost, d.event.Topic, s.client.session, errEarly)
 		return false
 	}
@@ -44,9 +58,13 @@ func (d *delivery) keepEarly(s *subscription) bool {
 	return true
 }
 
-// hasPublication reports whether one of the events is a copy of e.
-func hasPublication(events []*cluster.Event, e *cluster.Event) bool {
-	return slices.ContainsFunc(events, func(other *cluster.Event) bool { return other.Publication == e.Publication })
+// publicationsOf returns the set of the events' publication ids.
+func publicationsOf(events []*cluster.Event) map[wamp.ID]bool {
+	ids := make(map[wamp.ID]bool, len(events))
+	for _, e := range events {
+		ids[e.Publication] = true
+	}
+	return ids
 }
 
 // dropEarly drops the events that are sent in another way. Called with s.mu held.
@@ -74,13 +92,20 @@ func (s *subscription) takeEarly() []*cluster.Event {
 
 // writeEarly sends the events that arrived before SUBSCRIBED. Those that the answered requests have found retained are
 // marked as such, and keep their place: they must not overtake an older state. Called with s.mu held.
-func (b *Broker) writeEarly(s *subscription, answered []request) {
-	for _, e := range s.takeEarly() {
-		details := func(*wamp.DictWriter) {}
-		if slices.ContainsFunc(answered, func(r request) bool { return hasPublication(r.events, e) }) {
-			details = markRetained
+func (b *Broker) writeEarly(s *subscription, answered []request, prepared preparedAnswer) {
+	early := s.takeEarly()
+	unmarked := publicationsOf(early)
+	for _, r := range answered {
+		for _, e := range r.events {
+			delete(unmarked, e.Publication)
 		}
-		if err := s.write(e, details); err != nil {
+	}
+	for _, e := range early {
+		details := markRetained
+		if unmarked[e.Publication] {
+			details = func(*wamp.DictWriter) {}
+		}
+		if err := s.write(prepared.convertedOr(e), details); err != nil {
 			b.lostAtStart(s, e, err)
 			continue
 		}

@@ -47,7 +47,7 @@ func (b *Broker) follow(s *subscription, r *request) {
 	s.follower = &follower{at: *r.after, gap: r.after.Issuer != 0 && !covered, covered: covered}
 	s.dropEarly(func(e *cluster.Event) bool { return place(e) != 0 })
 	missing := dropped.Union(b.journal.lost)
-	r.events = slices.DeleteFunc(slices.Clone(r.events), func(e *cluster.Event) bool {
+	r.inHistory = func(e *cluster.Event) bool {
 		origin, placed := e.Options.Uint(originOption)
 		at := e.Stamp
 		if placed && origin == 0 { // as in place, but a retained event may have these values only as options
@@ -55,7 +55,7 @@ func (b *Broker) follow(s *subscription, r *request) {
 		}
 		inGap := r.after.Of(uint32(origin)) < at && at <= missing.Of(uint32(origin))
 		return h.wants(e.Topic) && !inGap
-	})
+	}
 }
 
 // resume begins to catch up, directly after SUBSCRIBED. Called with s.mu held.
@@ -105,6 +105,7 @@ func (d *delivery) writeToFollower(s *subscription) {
 	if f == nil || !f.live || s.ended || s.match == wamp.Exact && !s.permitted() || e.Origin != 0 && e.Stamp <= f.at.Of(e.Origin) {
 		return
 	}
+	d.answerIfOverdue(s)
 	f.at = d.after.Union(f.at)
 	if !s.ready {
 		f.gap = !d.keepEarly(s) || f.gap

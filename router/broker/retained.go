@@ -177,17 +177,17 @@ func (r *retained) stampOf(e *cluster.Event) uint64 {
 	return 0
 }
 
-// matching returns the stored events of a topic, or of the topics that match a pattern: the newest
-// ones, in their order. It compares at most Limits.Retained topics. It checks neither permissions nor audiences,
-// which would delay publishers for seconds when many clients subscribe at once. Called with mu held.
-func (r *retained) matching(match wamp.Match, uri string) (found []*cluster.Event) {
+// matching returns the stored events of a topic or, for a pattern, the newest ones up to a limit, in their order. It
+// compares at most Limits.Retained topics. It checks neither permissions nor audiences, since publishers wait for it.
+// Called with mu held.
+func (r *retained) matching(match wamp.Match, uri string, limit int) (found []*cluster.Event) {
 	if match == wamp.Exact {
 		for _, at := range r.byTopic[uri] {
 			found = append(found, at.Value.(*cluster.Event))
 		}
 		return found
 	}
-	for at := r.order.Back(); at != nil && len(found) < r.limits.RetainedReply; at = at.Prev() {
+	for at := r.order.Back(); at != nil && len(found) < limit; at = at.Prev() {
 		if e := at.Value.(*cluster.Event); pattern.Matches(match, uri, e.Topic) {
 			found = append(found, e)
 		}
@@ -211,46 +211,3 @@ func (r *retained) size() (events, bytes int) {
 	defer r.mu.RUnlock()
 	return r.order.Len(), r.bytes
 }
-
-// latest returns the last event of each topic that a subscriber may receive.
-func latest(s *subscription, events []*cluster.Event) (found []*cluster.Event) {
-	to := s.client.session
-	topics := make(map[string]bool, len(events))
-	for _, e := range slices.Backward(events) {
-		if topics[e.Topic] {
-			continue
-		}
-		o, err := parseForDelivery(e.Options, to.Access.Load())
-		if err != nil || o.publisher == to.ID || !o.audience.admits(to) || !s.receives(e.Topic) {
-			continue
-		}
-		topics[e.Topic] = true
-		found = append(found, e)
-	}
-	slices.Reverse(found)
-	return found
-}
-
-// replay sends retained events to a new subscriber, the last one of each topic that it may receive,
-// until the connection is full. Called with the lock of the subscription held.
-func (b *Broker) replay(s *subscription, events []*cluster.Event) {
-	to := s.client.session
-	events = slices.DeleteFunc(latest(s, events), func(e *cluster.Event) bool {
-		return hasPublication(s.early.events, e) // writeEarly sends it
-	})
-	for i, e := range events {
-		if to.Full() {
-			for _, e := range events[i:] {
-				b.lostAtStart(s, e, errFull)
-			}
-			return
-		}
-		if err := s.write(e, markRetained); err != nil {
-			b.lostAtStart(s, e, err)
-			continue
-		}
-		b.counts.delivered.Add(1)
-	}
-}
-
-func markRetained(details *wamp.DictWriter) { details.Bool("retained", true) }

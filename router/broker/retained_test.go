@@ -190,24 +190,28 @@ func TestClockFollowsRetainedEvents(t *testing.T) {
 	}
 }
 
-// The limit bounds how many topics are compared with the permissions of a subscriber.
-func TestAllMatchingRetainedEventsCountTowardTheReply(t *testing.T) {
+func TestRetainedEventsOfOthersDoNotCountTowardTheReply(t *testing.T) {
 	guest := role("guest", allow(v1alpha1.PatternPrefix, "com.", v1alpha1.ActionSubscribe), allow(v1alpha1.PatternPrefix, "com.secret."))
-	for prefix, events := range map[string]int{"org.unmatched.": 1, "com.secret.": 0} {
+	for prefix, options := range map[string]map[string]any{
+		"org.unmatched.": retain,
+		"com.secret.":    retain,
+		"com.addressed.": {"retain": true, "eligible_authrole": []any{"admin"}},
+	} {
 		b := New(Config{Name: "realm1", Realm: &realm{}, Limits: Limits{RetainedReply: 2}})
 		publisher := join(t, b, wamp.JSON)
-		publisher.publish("com.public", retain)
-		publisher.publish(prefix+"a", retain)
-		publisher.publish(prefix+"b", retain)
+		for _, name := range []string{"a", "b", "c"} {
+			publisher.publish("com.public."+name, retain, name)
+			publisher.publish(prefix+name, options, "hidden")
+		}
 		sent := joinAs(t, b, wamp.JSON, guest).subscribe("com.", map[string]any{"match": "prefix", "get_retained": true})
-		if len(sent) != 1+events {
-			t.Errorf("beside events on %s: got %v, want SUBSCRIBED and %d events", prefix, types(sent), events)
+		if got := firstArguments(sent[1:]); !slices.Equal(got, []string{"b", "c"}) {
+			t.Errorf("beside events on %s: got %v, want the two newest public events", prefix, got)
 		}
 	}
 }
 
-// Publishers wait for the search for retained events. Allocations stand for its time, since reading an audience allocates.
-func TestSubscriptionReadsALimitedNumberOfAudiences(t *testing.T) {
+// Publishers wait for the answer to a repeated SUBSCRIBE. Allocations stand for its time, since reading an audience allocates.
+func TestRepeatedSubscriptionReadsALimitedNumberOfAudiences(t *testing.T) {
 	const users = 2000
 	b := New(Config{Name: "realm1", Realm: &realm{}, Limits: Limits{RetainedReply: 2}})
 	publisher := join(t, b, wamp.JSON)

@@ -64,6 +64,8 @@ type request struct {
 	answer   *access.Answer
 	follow   bool // see subscribeOptions
 	after    *cursor.Position
+	// inHistory reports whether the history covers a retained event. It is nil unless the request resumes.
+	inHistory func(*cluster.Event) bool
 }
 
 // Subscribe handles SUBSCRIBE.
@@ -123,7 +125,10 @@ func (c *Client) subscribe(uri string, match wamp.Match, r request) error {
 	s.beginning = false
 	confirmed := s.confirmed
 	s.mu.Unlock()
-	if confirmed {
+	switch {
+	case confirmed && r.retained:
+		c.broker.answerWithRetained(s)
+	case confirmed:
 		c.broker.answer(nil, s)
 	}
 	return nil
@@ -169,12 +174,33 @@ func (c *Client) begin(uri string, match wamp.Match, r *request) (*subscription,
 // to the subscription, or kept until it is answered. Events that are retained by then are part of
 // the answer.
 func (b *Broker) addRequest(s *subscription, r request) {
+	// A repeated SUBSCRIBE has no time for a longer search: live events would overtake its retained ones.
+	if !r.retained || s.match == wamp.Exact || !s.beginning {
+		b.activate(s, &r, b.limits.RetainedReply)
+		return
+	}
+	b.turns.take()
+	defer b.turns.release()
+	b.activate(s, &r, b.limits.Retained)
+	if len(r.events) > b.limits.RetainedReply {
+		selected := b.latest(s, r)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.waiting[0].events = selected // a subscription that is beginning has no other request
+	}
+}
+
+// activate is the part of addRequest that publishers wait for. maxRetained limits the retained events of a pattern.
+func (b *Broker) activate(s *subscription, r *request, maxRetained int) {
 	// With this lock, an event is either retained when the subscription begins, or new.
 	if !b.retained.mu.TryRLock() {
 		s.client.session.Via().BeforeWait() // a retained event may be on its way to thousands of subscribers
 		b.retained.mu.RLock()
 	}
 	defer b.retained.mu.RUnlock()
+	if r.retained {
+		r.events = b.retained.matching(s.match, s.uri, maxRetained)
+	}
 	if r.follow {
 		b.journal.mu.Lock()
 		defer b.journal.mu.Unlock()
@@ -182,13 +208,10 @@ func (b *Broker) addRequest(s *subscription, r request) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.answer.Store(r.answer)
-	if r.retained {
-		r.events = b.retained.matching(s.match, s.uri)
-	}
 	if r.follow {
-		b.follow(s, &r)
+		b.follow(s, r)
 	}
-	s.waiting = append(s.waiting, r)
+	s.waiting = append(s.waiting, *r)
 	if s.topic == nil && !s.ended {
 		b.addSubscriber(s)
 	}
@@ -199,19 +222,28 @@ func (b *Broker) addRequest(s *subscription, r request) {
 func (b *Broker) answer(via *backlog.Via, s *subscription) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	b.answerLocked(via, s, preparedAnswer{})
+}
+
+// answerLocked is answer with s.mu held. It does the work that is not prepared.
+func (b *Broker) answerLocked(via *backlog.Via, s *subscription, prepared preparedAnswer) {
 	if s.ended {
 		return
 	}
-	for _, r := range s.waiting {
+	for i, r := range s.waiting {
 		_ = s.client.session.SendVia(via, &wamp.Message{Type: wamp.Subscribed, Request: r.id, ID: s.id})
 		b.resume(s)
-		b.replay(s, r.events)
+		if i < len(prepared.latest) {
+			b.replay(s, prepared.latest[i], prepared)
+		} else {
+			b.replay(s, b.latest(s, r), prepared)
+		}
 	}
 	answered := s.waiting
 	s.waiting = nil
 	if !s.ready {
 		s.ready = true
-		b.writeEarly(s, answered)
+		b.writeEarly(s, answered, prepared)
 		s.sendFirstPosition()
 		s.client.session.EndChange()
 		if s.revoking.Load() { // Revoke has no effect before SUBSCRIBED
@@ -296,6 +328,9 @@ func (c *Client) PrepareSubscribe(m *wamp.Message) {
 	if err != nil || c.session.CheckURI(m.URI, o.match) != nil {
 		return
 	}
+	if o.retained && o.match != wamp.Exact {
+		return // its early events could overflow while addRequest waits for a turn
+	}
 	d := access.Decide(c.session.Role(), access.Request{Action: auth.Subscribe, Match: o.match, URI: m.URI}, nil)
 	if d.Ask != nil || !d.Allows(auth.Subscribe) {
 		return
@@ -366,7 +401,7 @@ func (c *Client) answerLate(s *subscription) {
 // answerAll answers the waiting subscriptions, and ends when there are none.
 func (c *Client) answerAll() {
 	for s := c.nextLate(); s != nil; s = c.nextLate() {
-		c.broker.answer(nil, s)
+		c.broker.answerWithRetained(s)
 	}
 }
 

@@ -26,6 +26,7 @@ type pendingAsk struct {
 	notBefore time.Time
 	sentTo    *registry.Member // the owner that has it; nil if it must be sent
 	queued    bool             // it is in unsentAsks
+	parked    bool             // it waits in Machine.parked, which counts it and its followers
 	closed    bool             // the session is closed, so a grant must be declined
 	refusal   *registry.Error  // why it has failed, for its followers
 }
@@ -115,6 +116,7 @@ func (m *Machine) endAsk(a *pendingAsk) {
 	if m.batch.has(a) && m.asks[a.number] == a {
 		m.batch.openAsks--
 	}
+	m.parked.release(a)
 	delete(m.asks, a.number)
 	if m.askOf[a.key] == a {
 		delete(m.askOf, a.key)
@@ -162,9 +164,11 @@ func (m *Machine) removeSessionRecords(session wamp.ID, all, away bool) (more bo
 		m.endOwn(k, away)
 	}
 	if more {
+		m.failover.liveness.beingRemoved[session] = true
 		m.EndStep()
 		return true
 	}
+	delete(m.failover.liveness.beingRemoved, session)
 	if info, ok := m.Table.Sessions.Get(session); ok && all {
 		m.RemoveOwn(registry.RecordKey{Kind: registry.SessionRecord, Realm: info.Realm, Session: session})
 	}
@@ -240,14 +244,18 @@ func (m *Machine) extraWait(a *pendingAsk) time.Duration {
 	return 0
 }
 
-// sendAsk sends an ask to the owner. It reports false if there is no owner to send it to.
+// sendAsk sends an ask to the owner, or parks it. It reports false if there is no owner to send it to.
 func (m *Machine) sendAsk(a *pendingAsk) bool {
 	if a.closed {
 		m.endAsk(a)
 		return true
 	}
-	if m.awaitsNamesake(a) {
-		return false
+	if a.parked {
+		return true
+	}
+	if namesake := m.awaitedNamesake(a); namesake != 0 {
+		m.parked.add(a, namesake)
+		return true
 	}
 	owner := a.slot.Owner.Load()
 	msg := &ask{Ask: a.number, Key: a.key, Invoke: a.invoke}
@@ -303,6 +311,9 @@ func (m *Machine) failAsk(a *pendingAsk, err *registry.Error) {
 func (m *Machine) follow(a *pendingAsk, done func(wamp.ID, error), resume func()) {
 	a.followers = append(a.followers, follower{done: done, resume: resume})
 	m.followers++
+	if a.parked {
+		m.parked.requests++
+	}
 }
 
 // takeFollowers removes and returns the requests that wait for an ask.
@@ -310,6 +321,9 @@ func (m *Machine) takeFollowers(a *pendingAsk) []follower {
 	followers := a.followers
 	a.followers = nil
 	m.followers -= len(followers)
+	if a.parked {
+		m.parked.requests -= len(followers)
+	}
 	return followers
 }
 
@@ -392,7 +406,8 @@ func (m *Machine) sendAsksNow() {
 	m.retryAt = time.Time{}
 }
 
-// Pending returns the number of requests of sessions that are not answered yet.
+// Pending returns the number of requests of sessions that are not answered yet, without up to maxParked of those
+// that wait for a namesake.
 func (m *Machine) Pending() int {
-	return len(m.asks) + m.followers + len(m.confirmations) + len(m.failover.deferred)
+	return len(m.asks) + m.followers + len(m.confirmations) + len(m.failover.deferred) - min(m.parked.requests, maxParked)
 }

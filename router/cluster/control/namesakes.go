@@ -65,16 +65,16 @@ func (m *Machine) namesakesOf(session wamp.ID) []wamp.ID {
 	return slices.DeleteFunc(slices.Clone(sessions), func(other wamp.ID) bool { return other == session })
 }
 
-// awaitsNamesake pings the namesakes that have the registration of an ask, and reports whether the ask should wait for the
-// result. That is so for the policy single, where a dead session would cause a refusal.
-func (m *Machine) awaitsNamesake(a *pendingAsk) (undecided bool) {
+// awaitedNamesake pings the namesakes that have the registration of an ask, and returns one whose answer the ask should
+// wait for, or 0. Only the policy single waits, since a dead session would cause a refusal there.
+func (m *Machine) awaitedNamesake(a *pendingAsk) (awaited wamp.ID) {
 	p, ok := m.Table.Find(a.key.Procedure())
 	if !ok {
-		return false
+		return 0
 	}
 	namesakes := m.namesakesOf(a.key.Session)
 	if len(namesakes) == 0 {
-		return false
+		return 0
 	}
 	single := a.invoke == registry.Single
 	if d := m.Table.Declaration(a.key.Procedure()); d != nil && d.Override {
@@ -87,13 +87,15 @@ func (m *Machine) awaitsNamesake(a *pendingAsk) (undecided bool) {
 		if e == nil {
 			continue
 		}
-		undecided = m.pingNamesake(e, askedAt, single) || undecided
+		if m.pingNamesake(e, askedAt, single) && single {
+			awaited = session
+		}
 		pinged++
 		if pinged == maxNamesakes {
 			break
 		}
 	}
-	return single && undecided
+	return awaited
 }
 
 // pingNamesake pings a callee unless it has answered since a REGISTER. It reports whether the callee may still be ended.
@@ -105,7 +107,12 @@ func (m *Machine) pingNamesake(e *registry.Entry, askedAt time.Time, keepsOut bo
 	if p.unansweredSince.IsZero() || keepsOut && !p.keepsOut || m.Now.Sub(p.sentAt) >= election.PingWait {
 		m.requestPing(e, p, keepsOut)
 	}
-	return !p.unansweredSince.IsZero() && (m.Now.Sub(p.unansweredSince) < namesakeWait || m.Now.Sub(askedAt) < leastNamesakeWait)
+	if p.unansweredSince.IsZero() {
+		return false
+	}
+	// Removing thousands of registrations takes many steps, which can outlast namesakeWait.
+	beingRemoved := m.Now.Sub(p.unregisteredAt) < leastNamesakeWait
+	return beingRemoved || m.Now.Sub(p.unansweredSince) < namesakeWait || m.Now.Sub(askedAt) < leastNamesakeWait
 }
 
 // weighDoubt passes on what follows from the silence of a session here that has not answered its ping.

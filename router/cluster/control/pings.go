@@ -49,10 +49,14 @@ type pingState struct {
 	pings  map[wamp.ID]*ping  // by the session here that has not answered yet
 	// named has the sessions of each instance in the cluster, in the order of their arrival.
 	named map[registry.Instance][]wamp.ID
+	// beingRemoved has the sessions here whose removal needs a further step.
+	beingRemoved map[wamp.ID]bool
 }
 
 func newPingState() pingState {
-	return pingState{proofs: map[wamp.ID]*proof{}, pings: map[wamp.ID]*ping{}, named: map[registry.Instance][]wamp.ID{}}
+	return pingState{
+		proofs: map[wamp.ID]*proof{}, pings: map[wamp.ID]*ping{}, named: map[registry.Instance][]wamp.ID{}, beingRemoved: map[wamp.ID]bool{},
+	}
 }
 
 // proof is the state of the pings of one session.
@@ -61,6 +65,8 @@ type proof struct {
 	unansweredSince, sentAt time.Time
 	answeredAt              time.Time
 	usedAt                  time.Time
+	// unregisteredAt is when a registration of the session was last removed.
+	unregisteredAt time.Time
 	// keepsOut is that of the latest ping.
 	keepsOut bool
 	// waiting are the elections that are woken at the answer.
@@ -196,6 +202,9 @@ func (m *Machine) onPong(session wamp.ID, pinged bool) {
 }
 
 func (m *Machine) answerPing(to *Peer, session wamp.ID) {
+	if m.failover.liveness.beingRemoved[session] {
+		return // a closed connection cannot be pinged, and must not get the benefit of the doubt
+	}
 	if to == nil {
 		m.onCalleeAlive(session)
 		return

@@ -54,6 +54,9 @@ func (m *Machine) removeCallees(who *registry.Member, keys []registry.RecordKey)
 // noteCalleeRemoval updates what the machine derives from a callee. It is called before the list changes.
 func (m *Machine) noteCalleeRemoval(p *registry.Procedure, entry *registry.Entry, e *registry.Record) {
 	m.hashSum -= e.Hash()
+	if pinged := m.failover.liveness.proofs[entry.Session]; pinged != nil {
+		pinged.unregisteredAt = m.Now
+	}
 	w := m.touch(p, e)
 	if w != nil {
 		w.forget(entry)

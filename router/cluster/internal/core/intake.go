@@ -28,7 +28,7 @@ const (
 	// request after the other do not wait for each other.
 	minBatch = 8
 	// stallTime is how long the machine must have been full to count as stalled. Its requests then wait for something
-	// else than work, such as a silent namesake. So that they do not block all realms, stalledRoom more enter in each tick.
+	// else than work, such as a missing owner. So that they do not block all realms, stalledRoom more enter in each tick.
 	stallTime   = time.Second
 	stalledRoom = 4
 )

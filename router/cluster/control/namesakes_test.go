@@ -1,0 +1,129 @@
+package control
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/liveness"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const (
+	oldSession, newSession wamp.ID = 1, 2
+	instanceProcedures             = 100
+)
+
+// silentCallee answers no ping, and cannot be pinged once it is closed.
+type silentCallee struct {
+	idleCallee
+	closed bool
+}
+
+func (c *silentCallee) Probe(func()) bool { return !c.closed }
+
+func (c *silentCallee) Drop(string) {}
+
+// returningInstance is a machine with two sessions of one instance. The old one has its procedures.
+type returningInstance struct {
+	*Machine
+	old              silentCallee
+	granted, refused int
+}
+
+func newReturningInstance(declared map[registry.ProcedureKey]registry.Declaration) *returningInstance {
+	r := &returningInstance{Machine: aloneWith(declared)}
+	r.MaxStepSize = 10
+	r.Resume = func(step func(*Machine)) { step(r.Machine) }
+	details := wamp.MustDict(wamp.CBOR, map[string]any{"instance": "gateway"})
+	detail, _ := cbor.Marshal(&SessionDetail{Details: details.Raw})
+	for _, session := range []wamp.ID{oldSession, newSession} {
+		key := registry.RecordKey{Kind: registry.SessionRecord, Realm: "r", Session: session}
+		r.InsertOwn(registry.Record{Key: key, Detail: cbor.ByteString(detail)}, nil)
+	}
+	r.registerAll(oldSession, &r.old)
+	r.pass(time.Second)
+	r.granted = 0
+	return r
+}
+
+func (r *returningInstance) registerAll(session wamp.ID, callee registry.CalleeHandle) {
+	for i := range instanceProcedures {
+		key := registry.RecordKey{Realm: "r", URI: fmt.Sprint("a.p", i), Session: session}
+		r.Register(key, registry.Single, 0, callee, func(_ wamp.ID, err error) {
+			if err != nil {
+				r.refused++
+				return
+			}
+			r.granted++
+		})
+	}
+	r.EndStep()
+}
+
+func (r *returningInstance) pass(d time.Duration) {
+	for end := r.Now.Add(d); r.Now.Before(end); {
+		r.SetTime(r.Now.Add(20 * time.Millisecond))
+		r.Tick()
+		runCallbacks(r.Machine)
+	}
+}
+
+func (r *returningInstance) closeOld(stepTime time.Duration) {
+	for r.CloseSession(oldSession) {
+		r.pass(stepTime)
+	}
+}
+
+func TestRegistersThatWaitForANamesake(t *testing.T) {
+	t.Parallel()
+	service := registry.Declaration{Invoke: registry.Single, Service: "s", Failover: &registry.Failover{}}
+	pattern := service
+	pattern.Covers = &service
+	for kind, declared := range map[string]map[registry.ProcedureKey]registry.Declaration{
+		"procedures": nil,
+		"service":    {registry.ServiceKey("r", "s"): service, {Realm: "r", Match: registry.Prefix, URI: "a."}: pattern},
+	} {
+		for _, c := range []struct {
+			name             string
+			then             func(*returningInstance)
+			granted, refused int
+		}{
+			{"is removed", func(r *returningInstance) { r.closeOld(0) }, instanceProcedures, 0},
+			{"is removed slowly", func(r *returningInstance) { r.closeOld(time.Second) }, instanceProcedures, 0},
+			{"answers", func(r *returningInstance) { r.onPong(oldSession, true) }, 0, instanceProcedures},
+			{"stays", func(r *returningInstance) { r.pass(leastNamesakeWait) }, 0, instanceProcedures},
+			{"outlasts the new session", func(r *returningInstance) { r.CloseSession(newSession) }, 0, 0},
+		} {
+			t.Run(kind+"/"+c.name, func(t *testing.T) {
+				r := newReturningInstance(declared)
+				r.registerAll(newSession, idleCallee{})
+				r.pass(liveness.ObstructionLimit)
+				if r.Pending() != 0 || len(r.unsentAsks) != 0 || r.granted+r.refused != 0 {
+					t.Errorf("%d requests take room, %d are retried, %d are answered", r.Pending(), len(r.unsentAsks), r.granted+r.refused)
+				}
+				c.then(r)
+				r.pass(time.Second)
+				if r.granted != c.granted || r.refused != c.refused || r.Pending() != 0 || len(r.asks) != 0 {
+					t.Errorf("%d are granted, %d refused and %d pending; %d asks remain", r.granted, r.refused, r.Pending(), len(r.asks))
+				}
+			})
+		}
+	}
+}
+
+func TestRegisterWaitsForANamesakeThatIsBeingRemoved(t *testing.T) {
+	t.Parallel()
+	r := newReturningInstance(nil)
+	r.old.closed = true
+	r.CloseSession(oldSession)
+	r.registerAll(newSession, idleCallee{})
+	r.closeOld(40 * time.Millisecond)
+	r.pass(time.Second)
+	if r.granted != instanceProcedures {
+		t.Errorf("%d are granted and %d refused", r.granted, r.refused)
+	}
+}

@@ -68,7 +68,7 @@ func (it *item) double() (f float64, ok bool) {
 		return math.Inf(it.big.Sign()), false
 	}
 	digits := it.digits()
-	f, err := strconv.ParseFloat(digits, 64)
+	f, err := parseDouble(digits)
 	if err != nil {
 		return f, false
 	}
@@ -111,7 +111,7 @@ func (it *item) binaryFraction(m *big.Int, e int64) bool {
 // number takes a number of JSON. With a point or an exponent it is a double, as every reader has it.
 func (it *item) number(s string) {
 	if strings.ContainsAny(s, ".eE") || s == "-0" {
-		f, _ := strconv.ParseFloat(s, 64) // infinite when it is out of range
+		f, _ := parseDouble(s) // infinite when it is out of range
 		it.float(f)
 		return
 	}

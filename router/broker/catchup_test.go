@@ -10,13 +10,14 @@ import (
 	"testing/synctest"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// observedConn calls a function before each conversion for its client, and before each stored event that is sent.
+// observedConn calls a function before each conversion for its client, and before each publication that is sent.
 type observedConn struct {
 	*wamptest.Conn
 	converting, sending func()
@@ -35,6 +36,8 @@ func (c *observedConn) Send(m *wamp.Message) error {
 	}
 	return c.Conn.Send(m)
 }
+
+func (c *observedConn) SendVia(_ *backlog.Via, m *wamp.Message) error { return c.Send(m) }
 
 // observedReader returns a JSON client that has not subscribed yet.
 func observedReader(t *testing.T, b *Broker) (*reader, *observedConn) {

@@ -37,7 +37,8 @@ type Limits struct {
 	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10000000",message="must be between 0 (no limit) and 10000000"
 	Connections *int32 `json:"connections,omitempty"`
 	// connectionsPerAddress is the maximum number of connections from one IPv4 address or IPv6 /64 network. Defaults
-	// to 0, no limit. Clients behind a load balancer share its address unless listener.proxyProtocol is set.
+	// to 0, no limit. Clients behind a proxy share its address unless listener.trustedProxies or
+	// listener.proxyProtocol lists it.
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10000000",message="must be between 0 (no limit) and 10000000"
 	ConnectionsPerAddress *int32 `json:"connectionsPerAddress,omitempty"`

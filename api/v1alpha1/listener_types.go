@@ -27,7 +27,20 @@ type Listener struct {
 	// proxyProtocol accepts PROXY protocol headers (versions 1 and 2) from load balancers.
 	// +optional
 	ProxyProtocol *ProxyProtocolOptions `json:"proxyProtocol,omitempty"`
+	// trustedProxies are the networks that your Ingress or Gateway connects from, like 192.0.2.0/28. For a request from
+	// them, the client is the last entry of X-Forwarded-For that is not itself listed. Any program in these networks can
+	// claim any address, and so can the clients of a proxy that passes TLS or TCP through. Requires routers of 0.13.0 or
+	// later; older ones do not start with it. See docs/gateway.md.
+	// +optional
+	TrustedProxies Networks `json:"trustedProxies,omitempty"`
 }
+
+// Networks is a list of IP networks in CIDR notation, or of single addresses.
+// +listType=atomic
+// +kubebuilder:validation:MaxItems=64
+// +kubebuilder:validation:items:MaxLength=64
+// +kubebuilder:validation:XValidation:rule="self.all(s, isIP(s) || isCIDR(s))",message="must list networks or addresses, for example [192.0.2.0/28]"
+type Networks []string
 
 // ListenerTLS names the certificate of the client port.
 // +kubebuilder:validation:XValidation:rule="has(self.secretName) != has(self.certificate)",message="exactly one of secretName and certificate must be set"

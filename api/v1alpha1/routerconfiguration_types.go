@@ -22,6 +22,8 @@ type RouterConfiguration struct {
 	// ProxyProtocol is for routers behind load balancers that say, ahead of each connection,
 	// for whom they make it.
 	ProxyProtocol *RouterProxyProtocol `json:"proxyProtocol,omitempty"`
+	// TrustedProxies are the networks of the HTTP proxies whose header X-Forwarded-For names the client.
+	TrustedProxies Networks `json:"trustedProxies,omitempty"`
 	// WebSocket is about clients that use WebSocket. Where compression has no level it is 1, and 6 with
 	// contextTakeover, because level 1 forgets small messages.
 	WebSocket RouterWebSocket `json:"webSocket,omitempty,omitzero"`

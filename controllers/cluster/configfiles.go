@@ -30,7 +30,7 @@ type configUser struct {
 	// file is the key in the ConfigMap. hash is that of the configuration for which the pod was made.
 	file, hash string
 	shape      podShape
-	// needsThisRelease reports that routers of the previous release refuse the configuration. It is set only for the
+	// needsThisRelease reports that routers of an earlier release refuse the configuration. It is set only for the
 	// spec's template.
 	needsThisRelease bool
 }
@@ -114,7 +114,7 @@ func (r *Reconciler) routerConfigMap(ctx context.Context, s *scope, peers *v1alp
 	}
 	template := r.desiredTemplate(s)
 	desired := configUserOf(template.Annotations, &template.Spec)
-	desired.needsThisRelease = s.cluster.Spec.Limits.RateExempt != nil
+	desired.needsThisRelease = s.cluster.Spec.Limits.RateExempt != nil || len(s.cluster.Spec.Listener.TrustedProxies) > 0
 	file := chooseConfigFile(desired, users)
 	config := resource.RouterConfigMap(s.cluster, peers)
 	config.Data[file] = config.Data[resource.ConfigFile]

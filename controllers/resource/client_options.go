@@ -15,6 +15,7 @@ func clientOptions(config *v1alpha1.RouterConfiguration, cluster *v1alpha1.WampC
 	listener := cluster.Spec.Listener
 	config.Limits, config.WebSocket = cluster.Spec.Limits, listener.WebSocket
 	config.LongPoll, config.ProxyProtocol = listener.LongPoll, listener.ProxyProtocol
+	config.TrustedProxies = listener.TrustedProxies
 	if tls := listener.TLS; tls != nil {
 		config.TLS = &v1alpha1.RouterTLS{CertFile: tlsDir + "/tls.crt", KeyFile: tlsDir + "/tls.key", ClientAuth: tls.ClientAuth}
 		if tls.ClientCA != nil {

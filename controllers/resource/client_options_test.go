@@ -22,6 +22,7 @@ listener:
     compression: {level: 3, minSize: 1Ki, contextTakeover: true}
   longPoll: {path: /lp, pollTimeout: 20s, idleTimeout: 1m}
   proxyProtocol: {trustedSources: [10.0.0.0/8]}
+  trustedProxies: [192.0.2.0/28]
 limits:
   messageSize: 64Ki
   connections: 100
@@ -53,6 +54,8 @@ tls:
   clientAuth: Require
   clientCAFile: /etc/wamp/client-ca/ca.crt
   keyFile: /etc/wamp/tls/tls.key
+trustedProxies:
+- 192.0.2.0/28
 webSocket:
   allowedOrigins:
   - https://app.example.com

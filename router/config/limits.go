@@ -213,12 +213,9 @@ func validateTransports(cfg *v1alpha1.RouterConfiguration) field.ErrorList {
 		if len(p.TrustedSources) == 0 {
 			b.wrong(path, "", "must list the networks that the load balancers connect from, for example [192.0.2.0/28]")
 		}
-		for i, text := range p.TrustedSources {
-			if _, err := network(text); err != nil {
-				b.wrong(path.Index(i), text, "must be a network or an address, for example 192.0.2.0/28")
-			}
-		}
+		b.networks(path, p.TrustedSources)
 	}
+	b.networks(field.NewPath("trustedProxies"), cfg.TrustedProxies)
 	for i, origin := range cfg.WebSocket.AllowedOrigins {
 		if err := transport.CheckOrigins([]string{origin}); err != nil {
 			b.wrong(field.NewPath("webSocket", "allowedOrigins").Index(i), origin, "%s", strings.TrimPrefix(err.Error(), strconv.Quote(origin)+" is "))
@@ -240,6 +237,15 @@ func validateTransports(cfg *v1alpha1.RouterConfiguration) field.ErrorList {
 		b.duration(path.Child("idleTimeout"), p.IdleTimeout, time.Second, time.Hour)
 	}
 	return b.errs
+}
+
+// networks checks that each text is a network or an address.
+func (b *bounds) networks(path *field.Path, texts []string) {
+	for i, text := range texts {
+		if _, err := network(text); err != nil {
+			b.wrong(path.Index(i), text, "must be a network or an address, for example 192.0.2.0/28")
+		}
+	}
 }
 
 // network parses a network, or an address as a network of its own.

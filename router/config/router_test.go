@@ -64,6 +64,7 @@ func TestRouterProblems(t *testing.T) {
 		{header + "unixSocket: {mode: \"0888\"}\n", `unixSocket.mode: "0888" is not valid: must be the mode of the file in octal`},
 		{header + "unixSocket: {mode: \"0666\"}\n", `unixSocket.path: "" is not valid: must be the path`},
 		{header + "proxyProtocol: {trustedSources: [10.0.0.0/8, lb]}\n", `proxyProtocol.trustedSources[1]: "lb" is not valid: must be a network or an address`},
+		{header + "trustedProxies: [10.0.0.0/8, traefik]\n", `trustedProxies[1]: "traefik" is not valid: must be a network or an address`},
 		{header + "proxyProtocol: {}\n", `proxyProtocol.trustedSources: "" is not valid: must list the networks`},
 		{header + "webSocket: {allowedOrigins: [example.com]}\n", `webSocket.allowedOrigins[0]: "example.com" is not valid: not an origin: write scheme://host`},
 		{header + "webSocket: {compression: {level: 12}}\n", `webSocket.compression.level: "12" is not valid: must be between 1 (fast) and 9 (small)`},
@@ -97,6 +98,7 @@ func TestTransportOfConfiguration(t *testing.T) {
 	cfg, err := LoadRouter(write(t, t.TempDir(), "r.yaml", header+`
 unixSocket: {path: router.sock}
 proxyProtocol: {trustedSources: [10.1.2.3/8, "::1"]}
+trustedProxies: [192.0.2.7]
 webSocket:
   allowedOrigins: [https://app.example.com]
   compression: {}
@@ -114,6 +116,8 @@ limits: {messageSize: 64Ki, connections: 7, keepAlive: 0s, messagesPerSecond: 10
 		Compression: &transport.Compression{Level: 1, MinSize: 256},
 		LongPoll:    &transport.LongPollConfig{Path: "/lp", PollTimeout: 10 * time.Second, IdleTimeout: 30 * time.Second},
 		Proxies:     []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("::1/128")},
+
+		TrustedProxies: []netip.Prefix{netip.MustParsePrefix("192.0.2.7/32")},
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)

@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"fmt"
 	"net"
+	"net/netip"
 	"os"
 	"sync"
 	"time"
@@ -34,13 +35,21 @@ func Transport(cfg *v1alpha1.RouterConfiguration) transport.Config {
 		c.LongPoll = &transport.LongPollConfig{Path: p.Path, PollTimeout: p.PollTimeout.Duration, IdleTimeout: p.IdleTimeout.Duration}
 	}
 	if p := cfg.ProxyProtocol; p != nil {
-		for _, text := range p.TrustedSources {
-			if prefix, err := network(text); err == nil {
-				c.Proxies = append(c.Proxies, prefix)
-			}
+		c.Proxies = parseNetworks(p.TrustedSources)
+	}
+	c.TrustedProxies = parseNetworks(cfg.TrustedProxies)
+	return c
+}
+
+// parseNetworks returns the networks of a list that has been validated.
+func parseNetworks(texts []string) []netip.Prefix {
+	var networks []netip.Prefix
+	for _, text := range texts {
+		if prefix, err := network(text); err == nil {
+			networks = append(networks, prefix)
 		}
 	}
-	return c
+	return networks
 }
 
 // maxLoopProcessors is the largest number of processors with which the event loop is the default.

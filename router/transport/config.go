@@ -64,6 +64,10 @@ type Config struct {
 	// Proxies are the networks of trusted proxies. Connections from them may begin with a PROXY
 	// protocol header, which holds the client's address. Servers only.
 	Proxies []netip.Prefix
+	// TrustedProxies are the networks of the HTTP proxies whose header X-Forwarded-For names the client of
+	// a request. For MaxPerAddress, their connections count for the client that they serve at the moment.
+	// Servers only.
+	TrustedProxies []netip.Prefix
 	// Memory is the budget for large messages that have arrived in part, and for messages that wait
 	// for slow peers. Nil is no limit. Servers only.
 	Memory *budget.Budget

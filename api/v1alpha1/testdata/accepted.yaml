@@ -197,6 +197,7 @@ spec:
       compression: {level: 9, minSize: 1Ki, contextTakeover: true}
     longPoll: {path: /wamp/lp, pollTimeout: 1m30s, idleTimeout: 5m}
     proxyProtocol: {trustedSources: [10.0.0.0/8, "2001:db8::/32", 192.0.2.7]}
+    trustedProxies: [192.0.2.16/28, "2001:db8::/32", 192.0.2.7]
   service: {sessionAffinity: ClientIP}
   limits:
     messageSize: 65536

@@ -734,6 +734,11 @@ spec: {listener: {proxyProtocol: {trustedSources: [balancer]}}}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
+metadata: {name: bad-proxy, annotations: {says: "spec.listener.trustedProxies|for example [192.0.2.0/28]"}}
+spec: {listener: {trustedProxies: [traefik]}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
 metadata: {name: auth-without-ca, annotations: {says: "spec.listener.tls|clientCA is required when clientAuth is Request or Require"}}
 spec: {listener: {tls: {secretName: s, clientAuth: Require}}}
 ---

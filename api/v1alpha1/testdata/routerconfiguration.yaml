@@ -58,6 +58,8 @@ tls:
 tracing:
   endpoint: http://otel-collector.observability:4317
   samplingRatePerMillion: 1000
+trustedProxies:
+- 192.0.2.16/28
 unixSocket:
   mode: "0660"
   path: /run/wamp.sock

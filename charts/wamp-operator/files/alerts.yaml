@@ -396,7 +396,7 @@ groups:
     annotations:
       summary: Routers of {{ $labels.namespace }}/{{ $labels.wamp_cluster }} refuse connections ({{ $labels.reason }}).
       description: If the reason is "full", limits.connections is reached. If it is "address", limits.connectionsPerAddress is reached.
-      runbook: Add routers, or raise the limit in spec.limits of the WampCluster. Behind a proxy all clients share one address unless the listener accepts its PROXY protocol.
+      runbook: Add routers, or raise the limit in spec.limits of the WampCluster. Behind a proxy all clients share one address unless listener.trustedProxies or listener.proxyProtocol lists it.
   # The result ok has no series until a log-in succeeds. The realm other stands for unknown realms, where none can.
   - alert: WampLogInsFail
     expr: |-

@@ -612,6 +612,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: tls
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.ListenerTLS
+    - name: trustedProxies
+      type:
+        namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.Networks
     - name: webSocket
       type:
         namedType: com.github.wamp-operator.wamp-operator.api.v1alpha1.WebSocketOptions
@@ -701,6 +704,11 @@ var schemaYAML = typed.YAMLObject(`types:
           elementType:
             namedType: io.k8s.api.networking.v1.NetworkPolicyPeer
           elementRelationship: atomic
+- name: com.github.wamp-operator.wamp-operator.api.v1alpha1.Networks
+  list:
+    elementType:
+      scalar: string
+    elementRelationship: atomic
 - name: com.github.wamp-operator.wamp-operator.api.v1alpha1.OutlierDetection
   map:
     fields:

@@ -29,7 +29,8 @@ type LimitsApplyConfiguration struct {
 	// get HTTP 503 or RawSocket error 4.
 	Connections *int32 `json:"connections,omitempty"`
 	// connectionsPerAddress is the maximum number of connections from one IPv4 address or IPv6 /64 network. Defaults
-	// to 0, no limit. Clients behind a load balancer share its address unless listener.proxyProtocol is set.
+	// to 0, no limit. Clients behind a proxy share its address unless listener.trustedProxies or
+	// listener.proxyProtocol lists it.
 	ConnectionsPerAddress *int32 `json:"connectionsPerAddress,omitempty"`
 	// handshakeTimeout limits the TLS and transport handshakes, and separately the time to join a realm, 100ms to 5m.
 	// Defaults to 10s.

@@ -2,6 +2,10 @@
 
 package v1alpha1
 
+import (
+	apiv1alpha1 "github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
 // ListenerApplyConfiguration represents a declarative configuration of the Listener type for use
 // with apply.
 //
@@ -19,6 +23,11 @@ type ListenerApplyConfiguration struct {
 	LongPoll *LongPollOptionsApplyConfiguration `json:"longPoll,omitempty"`
 	// proxyProtocol accepts PROXY protocol headers (versions 1 and 2) from load balancers.
 	ProxyProtocol *ProxyProtocolOptionsApplyConfiguration `json:"proxyProtocol,omitempty"`
+	// trustedProxies are the networks that your Ingress or Gateway connects from, like 192.0.2.0/28. For a request from
+	// them, the client is the last entry of X-Forwarded-For that is not itself listed. Any program in these networks can
+	// claim any address, and so can the clients of a proxy that passes TLS or TCP through. Requires routers of 0.13.0 or
+	// later; older ones do not start with it. See docs/gateway.md.
+	TrustedProxies *apiv1alpha1.Networks `json:"trustedProxies,omitempty"`
 }
 
 // ListenerApplyConfiguration constructs a declarative configuration of the Listener type for use with
@@ -64,5 +73,13 @@ func (b *ListenerApplyConfiguration) WithLongPoll(value *LongPollOptionsApplyCon
 // If called multiple times, the ProxyProtocol field is set to the value of the last call.
 func (b *ListenerApplyConfiguration) WithProxyProtocol(value *ProxyProtocolOptionsApplyConfiguration) *ListenerApplyConfiguration {
 	b.ProxyProtocol = value
+	return b
+}
+
+// WithTrustedProxies sets the TrustedProxies field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the TrustedProxies field is set to the value of the last call.
+func (b *ListenerApplyConfiguration) WithTrustedProxies(value apiv1alpha1.Networks) *ListenerApplyConfiguration {
+	b.TrustedProxies = &value
 	return b
 }

@@ -37,13 +37,16 @@ func newRateLimit(perSecond, burst int, exempt func(*session.Session) bool) *rat
 	return &rateLimit{rate: perSecond, burst: max(burst, perSecond), exempt: exempt, senders: map[sender]*rate.Limiter{}}
 }
 
+// limitedByAddress reports whether a request counts for its address instead of its principal.
+func limitedByAddress(s *session.Session) bool { return s.Identity.Method == auth.Anonymous }
+
 // take counts a request. It returns how long the client should wait when there were too many.
 func (r *rateLimit) take(s *session.Session, peer net.Addr) time.Duration {
 	if r.rate <= 0 || r.exempt != nil && r.exempt(s) {
 		return 0
 	}
 	who := sender{realm: s.Realm, authID: s.Identity.AuthID}
-	if s.Identity.Method == auth.Anonymous {
+	if limitedByAddress(s) {
 		who.authID, who.address = "", transport.NetworkOf(peer)
 	}
 	now := time.Now()

@@ -187,6 +187,9 @@ func (q *request) admit(c *Credentials) bool {
 		return false
 	}
 	if wait := q.server.rateLimit.take(q.session, q.exchange.info.Peer); wait > 0 {
+		if limitedByAddress(q.session) {
+			q.r.WarnOfSharedAddress("limits.messagesPerSecond")
+		}
 		q.retryAfter(wait)
 		q.refuse(http.StatusTooManyRequests, wamp.ErrUnavailable, "too many requests (limits.messagesPerSecond): send the next one later")
 		return false

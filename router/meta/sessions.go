@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -14,7 +15,7 @@ import (
 func Info(s *session.Session) *cluster.SessionInfo {
 	details := map[string]any{
 		"session": uint64(s.ID), "authid": s.Identity.AuthID, "authrole": s.Identity.Role.Name,
-		"authmethod": s.Identity.Method, "authprovider": s.Identity.Provider, "transport": s.PublicTransport(),
+		"authmethod": s.Identity.Method, "authprovider": s.Identity.Provider, "transport": recordedTransport(s),
 	}
 	if s.Identity.Instance != "" {
 		details["instance"] = s.Identity.Instance
@@ -31,11 +32,26 @@ func Info(s *session.Session) *cluster.SessionInfo {
 	}
 }
 
-// details returns the details of Info.
+// recordedTransport returns the description of a session's connection for all replicas. See [registry.ForwardedPeer].
+func recordedTransport(s *session.Session) map[string]any {
+	transport := s.PublicTransport()
+	if proxy := s.Info().Proxy; proxy != nil {
+		transport[registry.ForwardedPeer] = transport["peer"]
+		transport["peer"] = proxy.Network() + ":" + proxy.String()
+	}
+	return transport
+}
+
+// details returns the details of Info, with the client's address as the transport's peer.
 func details(info *cluster.SessionInfo) map[string]any {
 	d, err := wamp.Dict{Format: wamp.CBOR, Raw: []byte(info.Details)}.Decode()
 	if err != nil || len(d) == 0 { // from a replica of another version
 		return map[string]any{"session": uint64(info.Session), "authid": info.AuthID, "authrole": info.AuthRole}
+	}
+	transport, _ := d["transport"].(map[string]any)
+	if client, ok := transport[registry.ForwardedPeer]; ok {
+		transport["peer"] = client
+		delete(transport, registry.ForwardedPeer)
 	}
 	return d
 }

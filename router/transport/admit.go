@@ -27,7 +27,23 @@ type pendingConn struct {
 	served   atomic.Bool // served an HTTP request, so its end is not a refusal
 	timedOut atomic.Bool // the handshake took too long
 	foreign  atomic.Bool // its origin was refused
+
+	// trusted is set if the connection comes from Config.TrustedProxies. Such a connection counts for no address
+	// between requests. Only the goroutine that serves its requests uses remote, from and proxy.
+	trusted bool
+	// proxy is the address of the trusted proxy while remote is taken from X-Forwarded-For, and otherwise nil.
+	proxy net.Addr
 }
+
+// takeNetwork returns the network that the connection counts for. The caller has to uncount it.
+func (a *pendingConn) takeNetwork() netip.Prefix {
+	network := a.from
+	a.from = netip.Prefix{}
+	return network
+}
+
+// perAddressSetting is the name of Config.MaxPerAddress in a router's configuration.
+const perAddressSetting = "limits.connectionsPerAddress"
 
 // maxRefusals is how many connections above a limit get an answer at the same time. Others are
 // closed without one, so that refusals stay cheap.
@@ -125,6 +141,11 @@ func (s *Server) countAddress(a *pendingConn) error {
 // uncount reverts countConn and countAddress.
 func (s *Server) uncount(from netip.Prefix) {
 	s.Stats.Open.Add(-1)
+	s.uncountAddress(from)
+}
+
+// uncountAddress reverts countAddress.
+func (s *Server) uncountAddress(from netip.Prefix) {
 	if !from.IsValid() {
 		return
 	}
@@ -164,7 +185,7 @@ func (s *Server) refuse(a *pendingConn, err error) {
 			s.Stats.RefusedOther.Add(1)
 		}
 	}
-	s.uncount(a.from)
+	s.uncount(a.takeNetwork())
 	s.handlers.Done()
 }
 
@@ -209,6 +230,9 @@ func (s *Server) sendRefusal(a *pendingConn, why error) {
 	case isMethodStart(first[0]):
 		_, _ = fmt.Fprintf(nc, "HTTP/1.1 503 Service Unavailable\r\nContent-Type: text/plain; charset=utf-8\r\n"+
 			"Content-Length: %d\r\nRetry-After: 5\r\nConnection: close\r\n\r\n%s\n", len(why.Error())+1, why)
+		if errors.Is(why, overAddress) {
+			s.warnOfSharedAddress(a, refusedHeader(nc, first), perAddressSetting)
+		}
 	default:
 		return
 	}

@@ -110,6 +110,7 @@ type conn struct {
 	header  keptHeader
 	request atomic.Pointer[http.Header] // see Info.Request
 	remote  net.Addr                    // the client's address
+	proxy   net.Addr                    // see Info.Proxy
 	from    netip.Prefix                // the network that it counts for, when connections of an address are limited
 	state   *tls.ConnectionState        // where nc is not the TLS connection itself
 	stats   *Stats
@@ -173,6 +174,7 @@ type connParams struct {
 	header  keptHeader  // the part of the request's headers that is kept
 	request http.Header // all headers
 	remote  net.Addr
+	proxy   net.Addr
 	state   *tls.ConnectionState // where nc is not the TLS connection itself
 	dialed  bool                 // this side is the client
 	loop    *looped
@@ -182,7 +184,7 @@ type connParams struct {
 func newConn(l connParams, cfg *Config, stats *Stats, w *watcher) *conn {
 	p := &conn{
 		kind: l.kind, format: l.format, framing: l.framing, nc: l.nc, loop: l.loop, packing: l.packing, header: l.header,
-		remote: l.remote, state: l.state, cfg: cfg, stats: stats, watcher: w, done: make(chan struct{}),
+		remote: l.remote, proxy: l.proxy, state: l.state, cfg: cfg, stats: stats, watcher: w, done: make(chan struct{}),
 	}
 	p.readLimit.Store(&cfg.early)
 	if l.request != nil {
@@ -217,7 +219,7 @@ func (p *conn) Info() *Info {
 	}
 	i := &Info{
 		Protocol: p.kind, Subprotocol: subprotocol(p.format, k),
-		Peer: p.remote, Local: p.nc.LocalAddr(), TLS: p.state, Header: p.header.expand(),
+		Peer: p.remote, Proxy: p.proxy, Local: p.nc.LocalAddr(), TLS: p.state, Header: p.header.expand(),
 	}
 	if request := p.request.Load(); request != nil {
 		i.Request = *request

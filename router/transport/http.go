@@ -123,13 +123,16 @@ func (h *connQueue) Close() error {
 
 func (h *connQueue) Addr() net.Addr { return &net.TCPAddr{} }
 
+// maxHeaderBytes bounds the request line and the headers of a request.
+const maxHeaderBytes = 16 << 10
+
 func (s *Server) startHTTP() {
 	s.httpConns = &connQueue{conns: make(chan net.Conn), done: make(chan struct{})}
 	s.http = &http.Server{
 		Handler:        http.HandlerFunc(s.serveHTTP),
 		ReadTimeout:    s.cfg.HandshakeTimeout, // an incomplete body must not occupy a connection
 		WriteTimeout:   s.cfg.HandshakeTimeout,
-		MaxHeaderBytes: 16 << 10,
+		MaxHeaderBytes: maxHeaderBytes,
 		ConnState:      s.httpState,
 		ConnContext: func(ctx context.Context, nc net.Conn) context.Context {
 			return context.WithValue(ctx, pendingConnKey{}, nc.(*httpConn).pending)
@@ -169,12 +172,24 @@ Connect with a WAMP client library.
 
 // speaksTLS is the answer to an unencrypted HTTP request on a port with TLS.
 const speaksTLS = "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n" +
-	"This port speaks TLS: connect with wss:// (WebSocket), https:// (long-poll) or TLS (RawSocket).\n"
+	"This port speaks TLS: connect with wss:// (WebSocket), https:// (long-poll) or TLS (RawSocket).\n" +
+	"If you connect through a proxy, the proxy has to use TLS for its connections to this port too.\n"
 
 // serveHTTP upgrades requests for a WebSocket on every path, since clients of other routers use
 // different paths.
 func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
-	r.Context().Value(pendingConnKey{}).(*pendingConn).asked.Store(true)
+	from := r.Context().Value(pendingConnKey{}).(*pendingConn)
+	from.asked.Store(true)
+	if from.trusted {
+		defer s.endForwarded(from)
+		if err := s.beginForwarded(from, r.Header); err != nil {
+			from.served.Store(true)
+			s.refused(r.Context(), err.Error())
+			s.warnOfSharedAddress(from, r.Header, perAddressSetting)
+			s.tooMany(w, err)
+			return
+		}
+	}
 	if s.cfg.LongPoll != nil {
 		if path, ok := strings.CutPrefix(r.URL.Path, s.cfg.LongPoll.Path); ok && strings.HasPrefix(path, "/") {
 			s.serveLongPoll(w, r, path)
@@ -239,7 +254,7 @@ func (s *Server) upgrade(w http.ResponseWriter, r *http.Request) {
 	}
 	l := connParams{
 		nc: nc, kind: WebSocket, format: format, framing: newWSFraming(format, false, deflate != nil),
-		packing: newPacking(batch, deflate), early: early, header: keepHeader(r.Header), request: wholeHeader(r), remote: a.remote,
+		packing: newPacking(batch, deflate), early: early, header: keepHeader(r.Header), request: wholeHeader(r), remote: a.remote, proxy: a.proxy,
 	}
 	if err := nc.SetDeadline(time.Time{}); err != nil {
 		s.refuse(a, err)

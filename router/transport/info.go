@@ -29,6 +29,8 @@ type Info struct {
 	// TCP connection. On a Unix socket its Network is "unix", and most clients have no address
 	// there: "@".
 	Peer net.Addr
+	// Proxy is the address of the trusted proxy if Peer was taken from X-Forwarded-For, and otherwise nil.
+	Proxy net.Addr
 	// Local is the router's address.
 	Local net.Addr
 	// TLS is nil on an unencrypted connection. For long-poll it is that of the connection which

@@ -47,7 +47,7 @@ func TestClearRequestToTLS(t *testing.T) {
 	cert, _ := certificate(t)
 	address := startServer(t, &Server{Handler: echo, TLS: tlsOf(cert)})
 	nc := connect(t, address)
-	if r, body := request(t, nc, "GET /ws HTTP/1.1\r\nHost: x\r\n\r\n"); r.StatusCode != http.StatusBadRequest || !strings.Contains(body, "speaks TLS") {
+	if r, body := request(t, nc, "GET /ws HTTP/1.1\r\nHost: x\r\n\r\n"); r.StatusCode != http.StatusBadRequest || !strings.Contains(body, "speaks TLS") || !strings.Contains(body, "proxy") {
 		t.Error(r.Status, body)
 	}
 	nc = connect(t, address)

@@ -115,6 +115,7 @@ func (s *Server) startPoll(w http.ResponseWriter, r *http.Request, f wamp.Format
 	a := &pendingConn{remote: asked.remote, local: asked.local}
 	if err := s.countAddress(a); err != nil {
 		s.uncount(a.from)
+		s.warnOfSharedAddress(asked, r.Header, perAddressSetting)
 		s.tooMany(w, err)
 		return
 	}
@@ -151,7 +152,7 @@ func (s *Server) newPoll(asked *pendingConn, r *http.Request, f wamp.Format, k b
 	p := &poll{id: rand.Text(), batch: k, far: far, timeout: s.cfg.LongPoll.IdleTimeout, fetched: make(chan struct{}, 1)}
 	l := connParams{
 		nc: &pollEnd{Conn: near, local: asked.nc.LocalAddr()}, kind: LongPoll, format: f, framing: &pollFraming{batch: k},
-		header: keepHeader(r.Header), request: wholeHeader(r), remote: asked.remote,
+		header: keepHeader(r.Header), request: wholeHeader(r), remote: asked.remote, proxy: asked.proxy,
 	}
 	if asked.tls != nil {
 		state := asked.tls.ConnectionState()

@@ -33,6 +33,7 @@ func (s *Server) serveRequest(w http.ResponseWriter, r *http.Request, handle Req
 // Info returns the properties of the connection and the headers of the request.
 func (r *Request) Info() *Info {
 	i := &Info{Protocol: HTTP, Subprotocol: string(HTTP), Peer: r.from.remote, Local: r.from.nc.LocalAddr(), Header: r.Header, Request: wholeHeader(r.Request)}
+	i.Proxy = r.from.proxy
 	if r.from.tls != nil {
 		state := r.from.tls.ConnectionState()
 		i.TLS = &state

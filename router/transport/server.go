@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/eventloop"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/loglimit"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
 )
 
@@ -58,6 +59,7 @@ type Server struct {
 	refusing    atomic.Int64              // connections that are being refused
 
 	descriptorLimit int // of the process
+	proxyWarnings   loglimit.Limit
 }
 
 func (s *Server) init() {
@@ -121,9 +123,9 @@ func (s *Server) isClosed() bool {
 	return s.closed
 }
 
-// secure performs the TLS handshake on connections with TLS.
+// secure performs the TLS handshake on connections with TLS, unless it is done.
 func (s *Server) secure(a *pendingConn) error {
-	if s.tls == nil || a.local {
+	if s.tls == nil || a.local || a.tls != nil {
 		return nil
 	}
 	nc := a.nc
@@ -153,8 +155,11 @@ func (s *Server) handshake(a *pendingConn) error {
 	if err := s.readProxyAddress(a); err != nil {
 		return err
 	}
-	if err := s.countAddress(a); err != nil {
-		return err
+	a.trusted = s.cfg.isTrustedProxy(addressOf(a.remote))
+	if !a.trusted {
+		if err := s.countAddress(a); err != nil {
+			return err
+		}
 	}
 	if err := s.secure(a); err != nil {
 		return err
@@ -169,6 +174,12 @@ func (s *Server) handshake(a *pendingConn) error {
 		return s.httpConns.put(&httpConn{Conn: nc, pending: a, early: first})
 	case first[0] != rawMagic:
 		return fmt.Errorf("unknown protocol: the first octet is 0x%02x", first[0])
+	}
+	if a.trusted { // RawSocket has no header that could name a client
+		if err := s.countAddress(a); err != nil {
+			a.early = first // for sendRefusal
+			return err
+		}
 	}
 	format, framing, err := rawAccept(nc, s.cfg)
 	if err != nil {
@@ -186,7 +197,7 @@ func (s *Server) serve(a *pendingConn, l connParams) {
 	s.Stats.Accepted.Add(1)
 	s.adopt(&l)
 	p := newConn(l, s.cfg, &s.Stats, s.watcher)
-	p.from = a.from
+	p.from = a.takeNetwork()
 	s.endHandshake(a)
 	if s.isClosed() { // Shutdown may have missed it
 		p.Abort()

@@ -38,14 +38,34 @@ func (t *Table) NameOf(e *Entry) CalleeName {
 	name.AuthID = s.AuthID
 	name.Instance, _ = details.Str("instance")
 	name.PodNamespace, _ = details.Str("pod_namespace")
-	if v, ok := details.Get("transport"); ok {
-		transport, _ := v.Dict()
-		peer, _ := transport.Str("peer")
-		if network, address, _ := strings.Cut(peer, ":"); network != "unix" {
-			name.Address = address
-		}
-	}
+	name.Address = s.transportAddress("peer")
 	return name
+}
+
+// ForwardedPeer is the key of an address from X-Forwarded-For in the "transport" of a session's details. The key "peer"
+// then has the proxy's address. Routers of every release report "peer" to the operator as proof of a callee's pod,
+// which a header must never be.
+const ForwardedPeer = "forwarded_peer"
+
+// ClientAddress returns the address of the session's client for display, or "" on a Unix socket. Unlike the Address of a
+// CalleeName, it may come from X-Forwarded-For.
+func (s *SessionInfo) ClientAddress() string {
+	return cmp.Or(s.transportAddress(ForwardedPeer), s.transportAddress("peer"))
+}
+
+// transportAddress returns an address in the "transport" of the details, without its network.
+func (s *SessionInfo) transportAddress(key string) string {
+	value, ok := wamp.Dict{Format: wamp.CBOR, Raw: []byte(s.Details)}.Get("transport")
+	if !ok {
+		return ""
+	}
+	transport, _ := value.Dict()
+	peer, _ := transport.Str(key)
+	network, address, _ := strings.Cut(peer, ":")
+	if network == "unix" {
+		return ""
+	}
+	return address
 }
 
 // InstanceOf returns the instance of a session, its authid if that was authenticated, and a hash of instance

@@ -84,7 +84,9 @@ func (r *Reporter) Realm(name, text string) (v1alpha1.RouterRealm, bool) {
 		listed := &out.Sessions[i]
 		name := r.realms.Node.CalleeName(&registry.CalleeInfo{Session: wamp.ID(listed.Session)})
 		listed.Instance = name.Instance
-		listed.Address = name.Address
+		if info, ok := found.Cluster.Session(wamp.ID(listed.Session)); ok {
+			listed.Address = info.ClientAddress()
+		}
 		listed.Joined = r.realms.Joined(wamp.ID(listed.Session))
 	}
 	out.Topics = out.Topics[:min(len(out.Topics), v1alpha1.MaxRouterRealmItems)]
@@ -97,7 +99,7 @@ func (r *Reporter) hasName(s *registry.SessionInfo, text string) bool {
 		return false
 	}
 	name := r.realms.Node.CalleeName(&registry.CalleeInfo{Session: s.Session})
-	return strings.Contains(name.Instance, text) || strings.Contains(name.Address, text)
+	return strings.Contains(name.Instance, text) || strings.Contains(s.ClientAddress(), text)
 }
 
 // Links implements admin.Source.

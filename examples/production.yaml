@@ -5,6 +5,7 @@ metadata: {name: example}
 spec:
   replicas: 3
   partitionPolicy: Majority # one active instance also in a network split; needs three nodes
+  drainDelay: 5s # a proxy sends requests to a stopping router for some seconds; a load balancer may need 30s
   listener:
     tls: {secretName: example-tls}
   pod:

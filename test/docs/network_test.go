@@ -16,8 +16,8 @@ var documentation = []netip.Prefix{
 	netip.MustParsePrefix("203.0.113.0/24"), netip.MustParsePrefix("2001:db8::/32"),
 }
 
-// sources is an example of trustedSources: in YAML, in the description of a field, or in a message.
-var sources = regexp.MustCompile(`(?s)trustedSources\b.{0,200}?\b((?:[0-9]{1,3}\.){3}[0-9]{1,3}/[0-9]+)`)
+// sources is an example of trustedSources or trustedProxies: in YAML, in the description of a field, or in a message.
+var sources = regexp.MustCompile(`(?s)trusted(?:Sources|Proxies)\b.{0,200}?\b((?:[0-9]{1,3}\.){3}[0-9]{1,3}/[0-9]+)`)
 
 // An example of trustedSources that is copied as it stands trusts no pod and no node.
 func TestExamplesOfTrustedSourcesTrustNobody(t *testing.T) {
@@ -35,7 +35,7 @@ func TestExamplesOfTrustedSourcesTrustNobody(t *testing.T) {
 				found++
 				network, err := netip.ParsePrefix(string(example[1]))
 				if err != nil || !reserved(network) {
-					t.Errorf("%s: trustedSources with %s, which is not reserved for documentation", path, example[1])
+					t.Errorf("%s: an example trusts %s, which is not reserved for documentation", path, example[1])
 				}
 			}
 			return nil

@@ -117,6 +117,9 @@ func checkReferences(t *testing.T, objects []*unstructured.Unstructured) {
 			}
 		}
 	}
+	if cluster.Spec.DrainDelay == nil {
+		t.Error("there is no WampCluster with a drainDelay, so a rolling restart fails requests")
+	}
 	service := resource.ClientService(cluster)
 	backend := func(name string, matches func(port int32, portName string) bool) {
 		port := service.Spec.Ports[0]
@@ -154,6 +157,11 @@ func checkReferences(t *testing.T, objects []*unstructured.Unstructured) {
 		case "TCPRoute":
 			r := as[gatewayv1.TCPRoute](t, object)
 			route(r.Spec.ParentRefs, gatewayv1.TCPProtocolType, nil, r.Spec.Rules[0].BackendRefs)
+		case "BackendTLSPolicy":
+			target := as[gatewayv1.BackendTLSPolicy](t, object).Spec.TargetRefs[0]
+			if target.Kind != "Service" || string(target.Name) != *service.Name || cluster.Spec.Listener.TLS == nil {
+				t.Errorf("a BackendTLSPolicy refers to %+v, and not to the Service of routers with TLS", target)
+			}
 		case "Ingress":
 			ingress := as[networkingv1.Ingress](t, object)
 			path := ingress.Spec.Rules[0].HTTP.Paths[0]

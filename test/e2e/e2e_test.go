@@ -85,6 +85,7 @@ func demonstrated(t *testing.T, b *bench) {
 	b.local(t, "Outgoing requests", func(t *testing.T, ctx context.Context) { outgoingRequests(t, ctx, main) })
 	b.local(t, "Both families", func(t *testing.T, ctx context.Context) { bothFamilies(t, ctx, b) })
 	b.local(t, "Another certificate", func(t *testing.T, ctx context.Context) { certificateRenewed(t, ctx, b) })
+	b.local(t, "Behind Traefik", func(t *testing.T, ctx context.Context) { behindTraefik(t, ctx, b) })
 }
 
 // broken are the steps in which things go away while calls go on.
@@ -144,7 +145,7 @@ func setUp(t *testing.T, ctx context.Context, b *bench) {
 	if b.Cluster.Local() { // what a run that failed has left
 		_, err := b.Cluster.Helm(ctx, "uninstall", "-n", demo.OperatorNamespace, demo.Release, "--ignore-not-found", "--wait", "--timeout=60s")
 		must(t, err)
-		_, err = b.Cluster.Kubectl(ctx, "delete", "namespaces", demo.Namespace, "wamp-secure", "wamp-upgrade", "wamp-six", "wamp-example", copyNamespace, "wamp-shop", "wamp-founding", "wamp-platform", "--ignore-not-found", "--timeout=90s")
+		_, err = b.Cluster.Kubectl(ctx, "delete", "namespaces", demo.Namespace, "wamp-secure", "wamp-upgrade", "wamp-six", "wamp-example", copyNamespace, "wamp-shop", "wamp-founding", "wamp-platform", gatewayNamespace, "--ignore-not-found", "--timeout=90s")
 		must(t, err)
 	}
 	begin := time.Now()

@@ -30,7 +30,7 @@
 //   - Registrations and subscriptions that arrive together share their messages to the other routers, and the writes of
 //     their answers (package cluster/internal/core).
 //   - With many procedures the garbage collector runs more often, but not while their number changes fast (collector.go).
-//   - Large buffers are copied in pieces, and at most half of the processors copy at a time (package turns).
+//   - Large buffers are copied in pieces, and at most half of the processors copy at a time (package semaphore).
 //
 // Otherwise GOGC, GOMAXPROCS and the sizes of buffers have no better setting than their defaults. The number of busy readers
 // is not limited, because a limit raises the p99 of other clients.

@@ -5,7 +5,7 @@
 // floor a realm gets memory even when the router's budget is used up, and a cap from realmLimits bounds it from above.
 // Every router counts all records of the cluster, and the router of a session refuses what does not fit. Memory for
 // converting a payload to another serialization is not counted: the result is bounded by the receiver's limit, and
-// package turns lets few large conversions run at once.
+// package semaphore lets few large conversions run at once.
 package budget
 
 import (
@@ -151,7 +151,7 @@ func (b *Budget) Limit() int64 {
 }
 
 // ConversionLimit returns how large a message may become when it is converted to another serialization: a quarter
-// of the budget, but enough for the largest message in base64. Conversions are not counted; package turns bounds
+// of the budget, but enough for the largest message in base64. Conversions are not counted; package semaphore bounds
 // their number.
 func (b *Budget) ConversionLimit() int {
 	const least = 24 << 20

@@ -96,6 +96,9 @@ func ofCallees(subject Subject, spec *v1alpha1.WampProcedureSpec, roster *Roster
 		if fit <= 1 {
 			problem.Summary = "no standby"
 		}
+		if fit == 1 && !spec.Invoke.HasActiveCallee() { // scripts look for "no standby" in pools too
+			problem.Summary += " (only one worker)"
+		}
 		problem.Text = fmt.Sprintf("%d of the %d wanted callees can get calls%s. Start %d more, or lower spec.standbys.", fit, wanted, why, wanted-fit)
 		if len(roster.Incomplete) > 0 {
 			problem.Text = fmt.Sprintf("%d of the %d wanted instances can serve all procedures%s. Not all procedures are registered by %s. "+

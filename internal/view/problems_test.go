@@ -105,3 +105,17 @@ func TestListKeepsTheMostSevere(t *testing.T) {
 		t.Errorf("got %d problems, the first %v, and %d omitted", len(list.Problems), list.Problems[0], list.Omitted)
 	}
 }
+
+func TestPoolWithOneWorker(t *testing.T) {
+	for invoke, want := range map[v1alpha1.InvocationPolicy]string{
+		v1alpha1.InvokeFirst:      "no standby",
+		v1alpha1.InvokeRoundRobin: "no standby (only one worker)",
+		v1alpha1.InvokeRandom:     "no standby (only one worker)",
+	} {
+		state := &v1alpha1.RouterProcedureState{Invoke: invoke, Callees: make([]v1alpha1.RouterCalleeState, 1)}
+		got := JudgeProcedure(&v1alpha1.WampProcedureSpec{Invoke: invoke}, state)
+		if len(got) != 1 || got[0].Summary != want {
+			t.Errorf("%s: got %+v, want %q", invoke, got, want)
+		}
+	}
+}

@@ -116,7 +116,9 @@ type Effect struct {
 	// Failed calls got no answer from the application. Calls of unknown URIs, and calls that were never allowed, do not
 	// count at all.
 	Failed uint64 `json:"failed"`
-	// WaitedSeconds is an upper bound of the longest time that a call waited for a callee.
+	// TimedOut is the part of Failed that timed out, or that callers gave up.
+	TimedOut uint64 `json:"timedOut,omitempty"`
+	// WaitedSeconds is an upper bound of the longest time that a call waited for a callee. It does not cover TimedOut.
 	WaitedSeconds float64 `json:"waitedSeconds"`
 }
 
@@ -124,6 +126,7 @@ type Effect struct {
 func (e *Effect) Add(other Effect) {
 	e.Calls += other.Calls
 	e.Failed += other.Failed
+	e.TimedOut += other.TimedOut
 	e.WaitedSeconds = max(e.WaitedSeconds, other.WaitedSeconds)
 }
 

@@ -44,6 +44,9 @@ type Incident struct {
 	Severity Severity  `json:"severity"`
 	// Summary is one line: "router-0 lost; orders moved from orders-1 to orders-2; calls waited up to 1.2 s".
 	Summary string `json:"summary"`
+	// Title and Clauses divide Summary for the web UI. Title has its first clause and the count of failed calls.
+	Title   string   `json:"-"`
+	Clauses []string `json:"-"`
 	// Subjects are the services and procedures that have changed.
 	Subjects []view.Subject `json:"subjects,omitempty"`
 	// Callers is what callers noticed. Uncounted are the routers whose part of that is lost.
@@ -433,7 +436,15 @@ func (g *eventGroup) incident(uncounted []string) Incident {
 		out.Severity = Failure
 	}
 	out.changes = changeClauses(agreed, out.Subjects)
-	out.Summary = strings.Join(slices.Concat(out.changes, g.callerClauses(uncounted)), "; ")
+	remarks, failed := g.callerClauses(uncounted)
+	all := slices.Concat(out.changes, remarks)
+	out.Summary = strings.Join(all, "; ")
+	out.Title = all[0]
+	out.Clauses = all[1:]
+	if failed != "" {
+		out.Summary += "; " + failed
+		out.Title += "; " + failed
+	}
 
 	out.Omitted = max(0, len(g.events)-maxEvents)
 	for i, e := range g.events {

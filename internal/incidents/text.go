@@ -390,28 +390,32 @@ func problemClauses(events []*Event) []string {
 	return append(out, fmt.Sprintf("%d more problems", omitted))
 }
 
-// callerClauses states what callers noticed. Without a counted call it only states a count that was lost later.
-func (g *eventGroup) callerClauses(uncounted []string) []string {
+// callerClauses states what callers noticed: remarks such as their longest wait, and the count of failed calls, or "".
+// Without a counted call, the only possible remark is that a router's count is lost.
+func (g *eventGroup) callerClauses(uncounted []string) (remarks []string, failed string) {
 	if !g.departed || g.callers.Calls == 0 {
 		if len(uncounted) > 0 && !g.hasRouter {
-			return []string{"the count of calls at " + enumerate(uncounted) + " is lost"}
+			return []string{"the count of calls at " + enumerate(uncounted) + " is lost"}, ""
 		}
-		return nil
+		return nil, ""
 	}
-	var out []string
 	waited := time.Duration(g.callers.WaitedSeconds * float64(time.Second))
 	if waited >= noticeableWait {
-		out = append(out, "calls waited up to "+duration(waited))
+		measured := "calls"
+		if g.callers.TimedOut > 0 { // those may have waited longer
+			measured = "answered calls"
+		}
+		remarks = append(remarks, measured+" waited up to "+duration(waited))
 	}
 	isRejection := func(e *Event) bool { return e.Kind == ProblemFound && e.ID == CallsRejected }
 	if g.callers.Failed == 0 && slices.ContainsFunc(g.events, isRejection) { // the problem's own clause states that calls fail
-		return out
+		return remarks, ""
 	}
-	failed := failedCalls(g.callers.Failed)
+	failed = failedCalls(g.callers.Failed)
 	if len(uncounted) > 0 {
 		failed += ", not counting callers at " + enumerate(uncounted)
 	}
-	return append(out, failed)
+	return remarks, failed
 }
 
 func failedCalls(n uint64) string {

@@ -142,6 +142,8 @@ type EndedCall struct {
 	WaitedSeconds float64 `json:"waitedSeconds"`
 	RanSeconds    float64 `json:"ranSeconds"`
 	TraceID       string  `json:"traceId,omitempty"`
+	// TimedOutWaiting is true if no callee had the call when its timeout ended.
+	TimedOutWaiting bool `json:"timedOutWaiting,omitempty"`
 	// Names identify the call in GET /v1/deliveries.
 	Names []string `json:"names,omitempty"`
 }

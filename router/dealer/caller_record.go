@@ -52,6 +52,7 @@ func (c *call) record(how Outcome, errorURI string, took, served time.Duration) 
 	}
 	ended := calllog.Call{Cause: cause, URI: c.uri, Error: errorURI, Number: c.sentNumber.Load(), Took: took, Ran: served}
 	ended.Ref.Number = uint64(c.request)
+	ended.TimedOutWaiting = c.extras != nil && c.extras.timedOutWaiting.Load()
 	ended.AddresseeWithdrawn = c.extras != nil && c.extras.addresseeWithdrawn.Load()
 	if c.extras != nil && c.extras.traceID != [16]byte{} {
 		ended.TraceID = hex.EncodeToString(c.extras.traceID[:])

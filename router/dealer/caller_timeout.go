@@ -42,6 +42,8 @@ type callExtras struct {
 	addressee wamp.ID
 	// addresseeWithdrawn is set if the call is refused because that session is drained, is leaving or has left.
 	addresseeWithdrawn atomic.Bool
+	// timedOutWaiting is set if the timeout has withdrawn the call from a queue.
+	timedOutWaiting atomic.Bool
 	// resent is set once the call was lost with a callee and is sent again.
 	resent atomic.Bool
 }
@@ -104,6 +106,7 @@ func (c *call) expire() {
 	ended := c.end()
 	if ended {
 		c.extras.stop()
+		c.extras.timedOutWaiting.Store(withdrawn)
 		text := fmt.Sprintf("no result within %v", c.extras.timeout)
 		if c.extras.declared {
 			text += ", the declared timeout of the procedure"

@@ -181,7 +181,7 @@ func (s *stepCalls) add(before, now *countedCalls) {
 	s.timeouts += calls.timeouts + calls.givenUp
 	s.refused += calls.refused
 	s.answered = durations.Sum(s.answered, durations.Since(now.answered, before.answered))
-	effect := incidents.Effect{Calls: calls.all, Failed: calls.failed()}
+	effect := incidents.Effect{Calls: calls.all, Failed: calls.failed(), TimedOut: calls.timeouts + calls.givenUp}
 	for bucket := range durations.Since(now.waited, before.waited).Buckets {
 		effect.WaitedSeconds = max(effect.WaitedSeconds, math.Exp2(float64(bucket)/4)) // its upper bound
 	}

@@ -68,6 +68,8 @@ type Call struct {
 	// Took is the time from CALL to the end, and Ran the part of it at a callee, if that is known.
 	Took, Ran time.Duration
 	TraceID   string
+	// TimedOutWaiting is true if no callee had the call when its timeout ended.
+	TimedOutWaiting bool
 	// AddresseeWithdrawn reports that the call named a drained or departed callee. That says nothing about the health of
 	// the pool, so the call is listed but counts towards no problem.
 	AddresseeWithdrawn bool
@@ -131,6 +133,8 @@ type sample struct {
 	number    uint64
 	took, ran time.Duration
 	traceID   string
+
+	timedOutWaiting bool
 }
 
 // newest returns the call that came n calls before the last one.
@@ -153,6 +157,7 @@ func (l *Log) Add(c *Call) {
 	g.attributes = c.Attributes
 	last := g.newest(0)
 	*last = sample{at: now, caller: keep(last.caller, c.Caller), ref: c.Ref, number: c.Number, took: c.Took, ran: c.Ran, traceID: c.TraceID}
+	last.timedOutWaiting = c.TimedOutWaiting
 	logged := g.kind.Cause.IsFailedCall() && set.takeLine(g, now)
 	count := g.count
 	set.mu.Unlock()
@@ -298,6 +303,7 @@ func (l *Log) describe(s *sample) view.EndedCall {
 	out := view.EndedCall{
 		At: s.at, Caller: s.caller, Session: s.ref.Session, Router: l.router,
 		WaitedSeconds: max(0, s.took-s.ran).Seconds(), RanSeconds: s.ran.Seconds(), TraceID: s.traceID,
+		TimedOutWaiting: s.timedOutWaiting,
 	}
 	if s.ref.Number != 0 {
 		out.Names = append(out.Names, s.ref.String())

@@ -177,3 +177,37 @@ func TestSeriesCoversFifteenMinutes(t *testing.T) {
 		}
 	})
 }
+
+// The waits of calls that time out are not measured, so the incident must not name a longest wait of all calls.
+func TestCallsThatTimeOutAtAPoolWithoutWorkers(t *testing.T) {
+	t.Parallel()
+	documents := routertest.OpenRealm + routertest.Service("ocr", "invoke: roundrobin, timeout: 3s, hold: 1m")
+	routertest.Run(t, routertest.Config{Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+		startWorker := func() *wamptest.Client {
+			worker := c.Join(0)
+			if _, err := worker.Register("ocr.read", nil, func(m *wamptest.Message) { worker.Yield(m) }); err != nil {
+				t.Fatal(err)
+			}
+			return worker
+		}
+		worker := startWorker()
+		caller := c.Join(0)
+		callFor(caller, "ocr.read", time.Second)
+		began := time.Now()
+		worker.Kill()
+		time.Sleep(time.Second)
+		callFor(caller, "ocr.read", time.Second)
+		time.Sleep(4 * time.Second)
+		callFor(caller, "ocr.read", 200*time.Millisecond)
+		startWorker()
+		time.Sleep(afterIncident)
+
+		want := regexp.MustCompile(`; answered calls waited up to \d+ ms; 10 calls failed`)
+		if got := incidentsAfter(t, c, began); !want.MatchString(got) {
+			t.Errorf("got %q, want %s", got, want)
+		}
+		if ended := c.Admin(0, "/v1/ended"); !strings.Contains(ended, `"timedOutWaiting"`) {
+			t.Errorf("the failed calls are not marked as waiting: %s", ended)
+		}
+	})
+}

@@ -25,7 +25,14 @@ type historyView struct {
 	// Since is when the oldest history began. It is zero if no router has one.
 	Since time.Time `json:"since,omitzero"`
 	// Incidents are the latest ones, the newest first.
-	Incidents []incidents.Incident `json:"incidents"`
+	Incidents []incidentView `json:"incidents"`
+}
+
+// incidentView is an incident whose JSON includes the title and the further clauses.
+type incidentView struct {
+	incidents.Incident
+	Title   string   `json:"title"`
+	Clauses []string `json:"clauses"`
 }
 
 // readHistory asks a router for its history, unless that is unchanged. Routers before 0.5.0 have none.
@@ -67,9 +74,11 @@ func (h *hub) history() *historyView {
 	all := slices.Collect(maps.Values(h.histories))
 	found := incidents.Merge(all)
 	found = found[:min(len(found), shownIncidents)]
-	for i := range found {
-		found[i].Subjects = found[i].Subjects[:min(len(found[i].Subjects), shownSubjects)]
+	views := make([]incidentView, len(found))
+	for i, incident := range found {
+		incident.Subjects = incident.Subjects[:min(len(incident.Subjects), shownSubjects)]
+		views[i] = incidentView{Incident: incident, Title: incident.Title, Clauses: incident.Clauses}
 	}
-	h.merged = &historyView{Since: incidents.Since(all), Incidents: found}
+	h.merged = &historyView{Since: incidents.Since(all), Incidents: views}
 	return h.merged
 }

@@ -38,12 +38,12 @@ func (h *hub) mergeProblems() {
 	notes := map[Key]note{}
 	serviceNotes := map[string]note{}
 	for _, problem := range h.reported.Problems {
-		key := Key{Realm: problem.Realm, Match: problem.Match, URI: problem.URI}
-		if _, noted := notes[key]; problem.IsProcedure() && !noted {
-			notes[key] = note{problem.Summary, severityOf(problem.Reason)}
+		found := note{problem.Summary, severityOf(problem.Reason)}
+		for _, key := range affectedProcedures(&problem) {
+			notes[key] = cmp.Or(notes[key], found)
 		}
-		if _, noted := serviceNotes[problem.Service]; problem.Service != "" && problem.Match != v1alpha1.MatchExact && !noted {
-			serviceNotes[problem.Service] = note{problem.Summary, severityOf(problem.Reason)}
+		if problem.Service != "" && problem.Match != v1alpha1.MatchExact && problem.Calls == nil {
+			serviceNotes[problem.Service] = cmp.Or(serviceNotes[problem.Service], found)
 		}
 	}
 	if !maps.Equal(serviceNotes, h.serviceNotes) {
@@ -66,6 +66,29 @@ func (h *hub) mergeProblems() {
 	}
 	h.notes = notes
 	h.servicesChanged()
+}
+
+// affectedProcedures returns the procedures that a problem names. Below a service's pattern, failed calls count only against the
+// URIs that were called.
+func affectedProcedures(problem *view.Problem) []Key {
+	if !problem.IsProcedure() {
+		return nil
+	}
+	keys := []Key{{Realm: problem.Realm, Match: problem.Match, URI: problem.URI}}
+	if problem.Service == "" || problem.Calls == nil {
+		return keys
+	}
+	var called []string
+	switch problem.Reason {
+	case view.CallsFail:
+		called = problem.Calls.Failing
+	case view.CallsUnserved:
+		called = problem.Calls.Missing
+	}
+	for _, uri := range called {
+		keys = append(keys, Key{Realm: problem.Realm, Match: v1alpha1.MatchExact, URI: uri})
+	}
+	return keys
 }
 
 // note is the most severe problem of a procedure or service.
@@ -115,11 +138,13 @@ func (h *hub) routerStates() map[string]*v1alpha1.RouterReplicaState {
 	return states
 }
 
-// problems returns what needs attention. What makes calls fail comes first, and routers come before procedures.
+// problems returns what needs attention. An unreadable cluster and lost routers come first, since they often cause the other
+// problems. Those follow by severity, and routers come before procedures.
 func (h *hub) problems() []problemView {
-	out := []problemView{}
+	first := []problemView{}
+	var out []problemView
 	if h.trouble != "" {
-		out = append(out, problemView{Problem: Problem{Title: "The cluster cannot be read", Text: h.trouble}, Severity: failing})
+		first = append(first, problemView{Problem: Problem{Title: "The cluster cannot be read", Text: h.trouble}, Severity: failing})
 	}
 	if h.cluster != nil {
 		for _, problem := range h.cluster.Problems {
@@ -134,7 +159,7 @@ func (h *hub) problems() []problemView {
 				out = append(out, shown(&problem))
 			}
 		case p.State == "" && p.trouble != "":
-			out = append(out, problemView{
+			first = append(first, problemView{
 				Problem:  Problem{Title: p.Name + " is out of reach", Text: strings.TrimRight(p.trouble, ".") + ".", Since: p.lostAt},
 				Severity: degraded, Commands: h.command("Look at its pod", "describe", p.Name),
 			})
@@ -153,7 +178,7 @@ func (h *hub) problems() []problemView {
 		out = append(out, problemView{Problem: more, Severity: degraded})
 	}
 	slices.SortStableFunc(out, func(a, b problemView) int { return cmp.Compare(a.Severity, b.Severity) }) // "error" sorts first
-	return out
+	return append(first, out...)
 }
 
 // risks returns surplus routers, and the services and clients that depend on one router.

@@ -196,7 +196,7 @@ interface CallGroup {
   last: string;
   failed: boolean;
   hint?: string;
-  latest: { caller: string; instance?: string; waitedSeconds: number; ranSeconds: number; traceId?: string }[];
+  latest: { caller: string; instance?: string; waitedSeconds: number; ranSeconds: number; traceId?: string; timedOutWaiting?: boolean }[];
 }
 
 interface EndedCalls {
@@ -210,6 +210,8 @@ interface Incident {
   ended: string;
   severity: "failure" | "routine";
   summary: string;
+  title: string;
+  clauses: string[];
   subjects?: Subject[];
   callers: { calls: number; failed: number; waitedSeconds: number };
   uncounted?: string[];
@@ -302,4 +304,6 @@ interface Column<Row> {
   class?: string;
   /** label follows the value where a narrow window has no heads of columns. */
   label?: string;
+  /** singular replaces label after the value 1. */
+  singular?: string;
 }

@@ -64,7 +64,7 @@ func TestPageIsLive(t *testing.T) {
 	b.await(began, "the lost replica", text(".pill", "2 of 3 routers ready"))
 	b.do(chromedp.Evaluate[chromedp.Void](`location.hash = "#/"`))
 	b.await(time.Now(), "what needs attention", text(".problem", "dev-0 is out of reach"))
-	b.await(time.Now(), "the event", text(".incident.failure .what", "dev-0 lost; com.shop.orders moved from alice"))
+	b.await(time.Now(), "the event", text(".incident.failure .what", "dev-0 lost")+" && "+text(".incident .clause", "com.shop.orders moved from alice"))
 }
 
 // Names that clients choose are text, wherever they are shown.
@@ -136,7 +136,7 @@ func TestSkipLinkKeepsTheView(t *testing.T) {
 	s := start(t)
 	b := open(t, 1280, 860)
 	b.do(chromedp.Navigate(s.page() + "#/events"))
-	b.await(time.Now(), "the view", reads("[aria-current]", "Events"))
+	b.await(time.Now(), "the view", reads("[aria-current]", "Incidents"))
 	b.click(".skip", "Skip")
 	b.await(time.Now(), "the focus on the content", `document.activeElement.id === "main"`)
 	if got := value[string](b, "location.hash"); got != "#/events" {

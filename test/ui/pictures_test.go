@@ -52,7 +52,7 @@ func TestTakeoverPicture(t *testing.T) {
 	s.dev.Routers[0].Close()
 	b := open(t, 1280, 900)
 	b.do(chromedp.Navigate(s.page()))
-	b.await(time.Now(), "the incident", text(".incident .what", "dev-0 lost; com.example.greet moved from one to two")+" && "+text(".incident .what", "no call failed"))
+	b.await(time.Now(), "the incident", text(".incident .clause", "com.example.greet moved from one to two")+" && "+text(".incident .what", "no call failed"))
 	b.await(time.Now(), "what is still wrong", text(".problem", "no standby")+" && "+text(".replicas td", "MiB"))
 	b.await(time.Now(), "the calls of the routers", `/^[1-9]/.test(document.querySelector(".replicas tr:last-child [data-label='calls/s']").textContent)`)
 	b.picture(*takeover)

@@ -92,7 +92,7 @@ func TestPageOpenedAfterAnIncident(t *testing.T) {
 	for _, window := range windows {
 		b := open(t, window.width, window.height)
 		b.do(chromedp.Navigate(late))
-		b.await(time.Now(), "what has happened", inFirstScreen(".incident .what", "dev-0 lost; orders moved from orders-1 to orders-2"))
+		b.await(time.Now(), "what has happened", inFirstScreen(".incident .what", "dev-0 lost")+" && "+inFirstScreen(".incident .clause", "orders moved from orders-1 to orders-2"))
 		b.await(time.Now(), "what callers noticed", inFirstScreen(".incident .what", " failed"))
 		b.await(time.Now(), "what is still wrong", inFirstScreen(".verdict.warning", "All 3 services are served. 2 problems need attention")+" && "+
 			inFirstScreen(".problem h2", "dev-0 is out of reach")+" && "+inFirstScreen(".problem h2", "orders in shop: no standby"))

@@ -21,7 +21,7 @@ const announce = byId("announce");
 const views = {
   services: { title: "Services", make: overview, tab: "services" },
   service: { title: "Service", make: serviceView, tab: "services" },
-  events: { title: "Events", make: eventsView, tab: "events" },
+  events: { title: "Incidents", make: eventsView, tab: "events" },
   procedures: { title: "Procedures", make: proceduresView, tab: "procedures" },
   procedure: { title: "Procedure", make: procedureView, tab: "procedures" },
   calls: { title: "Calls", make: callsView, tab: "calls" },

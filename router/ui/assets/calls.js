@@ -23,7 +23,10 @@ const causes = {
 };
 
 /** @param {CallGroup} group */
-const causeOf = (group) => causes[group.cause] ?? group.cause;
+function causeOf(group) {
+  if (group.cause === "TimedOut" && group.latest[0]?.timedOutWaiting) return "timed out waiting for a callee";
+  return causes[group.cause] ?? group.cause;
+}
 
 /**
  * @param {string[]} path
@@ -78,7 +81,7 @@ function groupsTable(title) {
     columns: [
       { title: "Procedure", class: "called", order: (group) => group.uri ?? "", cell: called },
       { title: "Cause", class: "cause", order: causeOf, cell: (group) => [badge(toneOf(group), causeOf(group)), el("small", null, group.error)] },
-      { title: "Calls", label: "calls", class: "number", order: (group) => group.count, cell: (group) => count(group.count) },
+      { title: "Calls", label: "calls", singular: "call", class: "number", order: (group) => group.count, cell: (group) => count(group.count) },
       { title: "Last", label: "ago", class: "number", order: (group) => Date.parse(group.last), cell: (group) => ago(Date.parse(group.last)) },
       { title: "Caller", label: "called", class: "party", cell: ({ latest: [call] }) => call?.caller },
       { title: "Instance", label: "had it", class: "party", cell: ({ latest: [call] }) => call?.instance },

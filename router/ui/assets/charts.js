@@ -5,6 +5,8 @@ import { ask } from "./store.js";
 const width = 360;
 const height = 60;
 const readEvery = 5000;
+const spans = [1, 5, 15]; // in minutes
+let chosenSpan = 0; // 0 until the reader chooses a span, which then holds for all views
 const clock = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", second: "2-digit" });
 
 /**
@@ -56,8 +58,28 @@ export function followSeries(subject, take) {
  */
 export function charts(shown) {
   const all = shown.map(chart);
+  const title = el("h2");
+  const buttons = spans.map((minutes) => el("button", { type: "button", onclick: () => choose(minutes) }, `${minutes} min`));
+  const choice = el("div", { class: "orders", role: "group", "aria-label": "Time span" }, buttons);
   const node = el("section", { class: "charts-section", hidden: true },
-    el("div", { class: "heading" }, el("h2", null, "Last 15 minutes")), el("div", { class: "charts" }, all.map((one) => one.node)));
+    el("div", { class: "heading" }, title, choice), el("div", { class: "charts" }, all.map((one) => one.node)));
+  /** @type {{series: SeriesView, failures: Incident[]} | undefined} */
+  let latest;
+
+  /** @param {number} minutes */
+  function choose(minutes) {
+    chosenSpan = minutes;
+    draw();
+  }
+
+  function draw() {
+    if (!latest) return;
+    const minutes = chosenSpan || fittingSpan(latest.series);
+    setText(title, minutes === 1 ? "Last minute" : `Last ${minutes} minutes`);
+    buttons.forEach((button, i) => button.setAttribute("aria-pressed", String(spans[i] === minutes)));
+    for (const one of all) one.show(lastMinutes(latest.series, minutes), latest.failures);
+  }
+
   return {
     node,
     /**
@@ -66,16 +88,39 @@ export function charts(shown) {
      */
     show(series, incidents) {
       node.hidden = false;
-      const failures = incidents.filter((incident) => incident.severity === "failure");
-      for (const one of all) one.show(series, failures);
+      latest = { series, failures: incidents.filter((incident) => incident.severity === "failure") };
+      draw();
     },
   };
+}
+
+/**
+ * fittingSpan returns the shortest span that shows all calls of a series, in minutes.
+ * @param {SeriesView} series
+ */
+function fittingSpan({ points }) {
+  const first = points.find((point) => point.calls > 0) ?? points[0];
+  const seconds = points[points.length - 1].at - first.at;
+  return spans.find((minutes) => seconds < 60 * minutes) ?? Math.max(...spans);
+}
+
+/**
+ * lastMinutes returns the end of a series.
+ * @param {SeriesView} series
+ * @param {number} minutes
+ * @returns {SeriesView}
+ */
+function lastMinutes(series, minutes) {
+  const length = 60 * minutes;
+  const start = series.points[series.points.length - 1].at - length;
+  return { ...series, length, points: series.points.filter((point) => point.at > start) };
 }
 
 /** @param {Measure} measure */
 function chart(measure) {
   const value = el("strong");
   const remark = el("span", { class: "quiet" });
+  const start = el("span");
   const area = svg("path", { class: "area" });
   const line = svg("path", { class: "line" });
   const marks = svg("g");
@@ -83,7 +128,7 @@ function chart(measure) {
   const plot = svg("svg", { viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: "none", role: "img", onpointermove: point, onpointerleave: summarize }, area, line, marks, cursor);
   const node = el("figure", { class: `chart ${measure.class}` },
     el("figcaption", null, el("span", null, measure.title), value, remark), plot,
-    el("div", { class: "axis", "aria-hidden": "true" }, el("span", null, "15 min ago"), el("span", null, "now")));
+    el("div", { class: "axis", "aria-hidden": "true" }, start, el("span", null, "now")));
   /** @type {{at: number, x: number, value: number}[]} */
   let samples = [];
 
@@ -93,7 +138,7 @@ function chart(measure) {
     setText(value, measure.format(samples.at(-1)?.value ?? 0));
     setText(remark, peak ? `peak ${measure.format(peak)}` : "");
     node.classList.toggle("flat", !peak);
-    plot.setAttribute("aria-label", `${measure.title} in the last 15 minutes: now ${value.textContent}, at most ${measure.format(peak)}`);
+    plot.setAttribute("aria-label", `${measure.title} since ${start.textContent}: now ${value.textContent}, at most ${measure.format(peak)}`);
   }
 
   /** @param {PointerEvent} event */
@@ -115,6 +160,7 @@ function chart(measure) {
      * @param {Incident[]} failures
      */
     show(series, failures) {
+      setText(start, `${series.length / 60} min ago`);
       const end = series.points[series.points.length - 1].at;
       /** @param {number} at */
       const xOf = (at) => Math.min(width, width * (1 - (end - at) / series.length));

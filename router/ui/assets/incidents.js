@@ -40,7 +40,7 @@ export function incidentsOf(subject) {
 export function latestIncidents(most) {
   const list = el("div", { class: "incidents" });
   const more = el("a", { href: "#/events" });
-  const node = el("section", { class: "latest" }, el("div", { class: "heading" }, el("h2", null, "Events"), more), list);
+  const node = el("section", { class: "latest" }, el("div", { class: "heading" }, el("h2", null, "Incidents"), more), list);
   return {
     node,
     /** @param {Incident[]} incidents */
@@ -58,7 +58,7 @@ export function latestIncidents(most) {
 
 /** @returns {View} */
 export function eventsView() {
-  const search = el("input", { type: "search", placeholder: "Search service, instance or router", "aria-label": "Search events", autocomplete: "off", spellcheck: "false", oninput: draw });
+  const search = el("input", { type: "search", placeholder: "Search service, instance or router", "aria-label": "Search incidents", autocomplete: "off", spellcheck: "false", oninput: draw });
   const onlyFailures = el("input", { type: "checkbox", onchange: draw });
   const total = el("span", { class: "quiet", role: "status" });
   const list = el("div", { class: "incidents" });
@@ -110,7 +110,8 @@ function entry(incident, open) {
   const began = Date.parse(incident.began);
   const summary = el("summary", { onclick: () => { toggled.set(identity, !details.open); } },
     el("span", { class: "when" }, el("time", { datetime: incident.began }, time(incident.began)), ` · ${age(began)}`),
-    el("span", { class: "what" }, incident.summary));
+    el("span", { class: "what" }, incident.title),
+    incident.clauses.map((clause) => el("span", { class: "clause" }, clause)));
   const lines = incident.events.map((event) => el("li", { class: event.isolated && "quiet" },
     el("time", { datetime: event.at }, clock.format(new Date(event.at))), el("span", null, event.text)));
   if (incident.omitted) {

@@ -173,6 +173,17 @@ function otherProcedures(listed) {
 }
 
 /**
+ * allServed returns the sentence which states that every service is served.
+ * @param {Row[]} rows
+ */
+function allServed(rows) {
+  if (rows.length === 0) return "";
+  if (rows.length === 1) return `${rows[0].name} is served.`;
+  if (rows.length === 2) return "Both services are served.";
+  return `All ${count(rows.length)} services are served.`;
+}
+
+/**
  * judge returns the line that says whether anything is wrong now.
  * @param {ClusterView} cluster
  * @param {Row[]} rows
@@ -183,8 +194,7 @@ function judge(cluster, rows) {
   const failing = rows.filter((row) => row.severity === "error");
   const problems = cluster.problems.length;
   const attention = problems ? `${plural(problems, "problem")} ${problems === 1 ? "needs" : "need"} attention.` : "";
-  const allServed = rows.length === 1 ? `${rows[0].name} is served.` : rows.length ? `All ${count(rows.length)} services are served.` : "";
-  const served = rows.some((row) => row.state === "no callee") ? "" : allServed;
+  const served = rows.some((row) => row.state === "no callee") ? "" : allServed(rows);
   /**
    * @param {string} kind
    * @param {string} headline

@@ -19,32 +19,63 @@ export function badge(severity, text) {
 }
 
 /**
- * cards returns a card for each problem.
+ * cards returns a card for each subject, in the order of the subjects' first problems.
  * @param {ProblemView[]} problems
  * @param {boolean} [linked] makes titles lead to the procedure or service
  */
 export function cards(problems, linked) {
-  const all = problems.map((problem) => card(problem, linked));
+  const groups = groupBySubject(problems);
+  const all = groups.map((group) => card(group, linked));
   if (all.length <= shownProblems + 1) return all;
   const further = all.splice(shownProblems);
-  const { severity } = problems[shownProblems];
-  const summary = el("summary", null, plural(further.length, severity === "risk" || severity === "notice" ? `more ${severity}` : "more problem"));
+  const folded = groups.slice(shownProblems).flat();
+  const { severity } = folded[0];
+  const summary = el("summary", null, plural(folded.length, severity === "risk" || severity === "notice" ? `more ${severity}` : "more problem"));
   const details = el("details", { open: unfolded, ontoggle: () => { unfolded = details.open; } }, summary, further);
   return [...all, details];
 }
 
 /**
- * @param {ProblemView} problem
+ * groupBySubject groups the problems of each service, and of each procedure outside of services. Any other problem stays alone.
+ * @param {ProblemView[]} problems
+ */
+function groupBySubject(problems) {
+  /** @type {Map<string | ProblemView, ProblemView[]>} */
+  const groups = new Map();
+  for (const problem of problems) {
+    const address = problem.service ? serviceAddress(problem.service) : problem.procedure && procedureAddress(problem.procedure);
+    const key = address ?? problem;
+    groups.set(key, [...(groups.get(key) ?? []), problem]);
+  }
+  return [...groups.values()];
+}
+
+/**
+ * card returns the card of one subject. It shows each command once.
+ * @param {ProblemView[]} problems begin with the most severe one
  * @param {boolean} [linked]
  */
-function card(problem, linked) {
+function card(problems, linked) {
+  const commands = new Map(problems.flatMap((problem) => problem.commands ?? []).map((remedy) => [remedy.line, remedy]));
+  return el("article", { class: `problem ${problems[0].severity}` },
+    problems.flatMap((problem, i) => describe(problem, i === 0 ? "h2" : "h3", linked)),
+    [...commands.values()].map(command));
+}
+
+/**
+ * describe returns the heading and the text of a problem.
+ * @param {ProblemView} problem
+ * @param {"h2" | "h3"} heading
+ * @param {boolean} [linked]
+ */
+function describe(problem, heading, linked) {
   const target = problem.procedure ? procedureAddress(problem.procedure) : problem.service && serviceAddress(problem.service);
   const title = linked && target ? el("a", { href: target }, problem.title) : problem.title;
   const since = problem.since && el("small", null, ` for ${ago(Date.parse(problem.since))}`);
-  return el("article", { class: `problem ${problem.severity}` },
-    el("h2", null, el("span", { class: "sign", role: "img", "aria-label": problem.severity }, signs[problem.severity]), title, since),
+  return [
+    el(heading, null, el("span", { class: "sign", role: "img", "aria-label": problem.severity }, signs[problem.severity]), title, since),
     el("p", null, problem.text, problem.calls ? [" ", el("a", { class: "details", href: "#/calls" }, "Failed calls →")] : []),
-    (problem.commands ?? []).map(command));
+  ];
 }
 
 /**

@@ -94,7 +94,7 @@ function topicsTable() {
     columns: [
       { title: "Topic", class: "uri", order: (topic) => topic.topic, cell: (topic) => topic.topic || "(all topics)" },
       { title: "Match", order: (topic) => topic.match, cell: (topic) => topic.match },
-      { title: "Subscribers", label: "subscribers", class: "number", order: (topic) => topic.subscribers, cell: (topic) => count(topic.subscribers) },
+      { title: "Subscribers", label: "subscribers", singular: "subscriber", class: "number", order: (topic) => topic.subscribers, cell: (topic) => count(topic.subscribers) },
     ],
   });
 }

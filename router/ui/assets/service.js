@@ -132,6 +132,7 @@ function instancesTable() {
       {
         title: "Procedures",
         label: "procedures",
+        singular: "procedure",
         class: "number",
         order: (instance) => instance.procedures ?? 0,
         cell: ({ procedures = 0, lacks = 0 }) => [count(procedures), lacks > 0 && el("span", { class: "warning" }, ` (lacks ${count(lacks)})`)],

@@ -64,7 +64,8 @@ export function table({ title, class: kind, columns, key, text, rowClass, folded
     const line = drawn.get(key(row)) ?? el("tr");
     line.className = rowClass?.(row) ?? "";
     patch(line, columns.map((column, i) => {
-      const props = { class: column.class, "data-label": column.label, scope: i === 0 && "row" };
+      const label = column.singular && column.order?.(row) === 1 ? column.singular : column.label;
+      const props = { class: column.class, "data-label": label, scope: i === 0 && "row" };
       return el(i === 0 ? "th" : "td", props, column.cell(row));
     }));
     return line;

@@ -1,0 +1,37 @@
+package ui
+
+import (
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
+)
+
+// hubWithFailingCalls returns a hub whose router reports failed calls of orders.place, below the prefix of a service.
+func hubWithFailingCalls() *hub {
+	subject := view.Subject{Realm: "shop", Service: "orders", URI: "orders.", Match: v1alpha1.MatchPrefix}
+	problems := view.JudgeCalls(subject, &view.CallCounts{All: 10, Errors: 10, Failing: []string{"orders.place"}})
+	h := newHub(nowhere{})
+	h.peers["a"] = &peer{hub: h, connected: true, reported: &view.Problems{Problems: problems}}
+	h.mergeProblems()
+	return h
+}
+
+func TestFailingCallsMarkOnlyTheCalledProcedure(t *testing.T) {
+	h := hubWithFailingCalls()
+	for uri, want := range map[string]string{"orders.place": "calls fail", "orders.get": ""} {
+		key := Key{Realm: "shop", Match: v1alpha1.MatchExact, URI: uri}
+		h.registered[key] = v1alpha1.RouterProcedureState{Service: "orders", Callees: make([]v1alpha1.RouterCalleeState, 2)}
+		if got := h.procedure(key).Note; got != want {
+			t.Errorf("%s has the note %q, want %q", uri, got, want)
+		}
+	}
+}
+
+func TestLostRouterIsTheFirstProblem(t *testing.T) {
+	h := hubWithFailingCalls()
+	h.peers = map[string]*peer{"b": {Router: Router{Name: "b"}, hub: h, trouble: "connection refused"}}
+	if got := h.problems(); len(got) != 2 || got[0].Title != "b is out of reach" {
+		t.Errorf("the problems are %+v", got)
+	}
+}

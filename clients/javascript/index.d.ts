@@ -171,6 +171,8 @@ export interface CallOptions {
   discloseMe?: boolean;
   /** Names the worker of a pool that gets the call. The call reaches that worker or fails. */
   instance?: string;
+  /** Unverified strings that the handler finds in its details, such as `{ _request_id: 'r1' }`. */
+  custom?: Readonly<Record<string, string>>;
 }
 
 /** The options of `callAll`. The timeout covers all workers. Each worker's transaction hash ends in a dot and its session. */

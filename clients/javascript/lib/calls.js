@@ -1,6 +1,6 @@
 // Makes calls, and repeats them where that is safe.
 'use strict';
-const { checkOptions, checkUri, encodeArguments, isDuration } = require('./checks');
+const { checkOptions, checkUri, encodeArguments, isDuration, stringEntries } = require('./checks');
 const {
   CANCELED, CallError, FEATURE_NOT_SUPPORTED, NO_AVAILABLE_CALLEE, NO_SUCH_PROCEDURE, PAYLOAD_SIZE_EXCEEDED, SessionLostError, TIMEOUT,
   duringStop, notConnected, text,
@@ -32,7 +32,10 @@ const { abortReason, throwIfAborted } = require('./signals');
  * returns one
  */
 
-const OPTIONS = ['kwargs', 'idempotent', 'timeout', 'transactionHash', 'signal', 'routingKey', 'discloseMe', 'instance'];
+const OPTIONS = ['kwargs', 'idempotent', 'timeout', 'transactionHash', 'signal', 'routingKey', 'discloseMe', 'instance', 'custom'];
+// WAMP leaves such names to implementations (basic profile, "Extensibility").
+const CUSTOM_NAME = /^_[a-z0-9_]{3,}$/;
+const RESERVED_NAMES = ['_term', '_traceparent', '_tracestate'];
 // The procedure that lists callees. See addressed.js.
 const FIND_CALLEES = 'wamp.registration.find_callees';
 // A repeat of an addressed call would end in the same error, since a worker that returns has another session.
@@ -65,6 +68,7 @@ class Call {
   #transactionHash;
   #routingKey;
   #discloseMe;
+  #custom;
   #deadline = Infinity;
   #backoff = FIRST_BACKOFF;
   /** The detail x_prefix of the last refusal. See hold.js. @type {unknown} */
@@ -111,6 +115,7 @@ class Call {
     this.#transactionHash = options.transactionHash || randomHash();
     this.#routingKey = routingKey;
     this.#discloseMe = discloseMe;
+    this.#custom = options.custom === undefined ? undefined : copyCustom(options.custom);
   }
 
   get timeout() {
@@ -137,6 +142,7 @@ class Call {
       transactionHash: `${this.#transactionHash}.${session}`,
       routingKey: this.#routingKey,
       discloseMe: this.#discloseMe,
+      custom: this.#custom,
     };
     const part = new Call(this.uri, [], options, this.timeout, losses);
     part.callee = session;
@@ -282,8 +288,9 @@ class Call {
       _traceparent: trace?._traceparent,
       _tracestate: trace?._tracestate,
     };
+    const allOptions = this.#custom ? { ...options, ...this.#custom } : options;
     deadlines.set(this, this.#deadline + (abilities.x_marks_timeouts ? Math.min(MAX_GRACE, this.#timeout / 4) : 0));
-    const rest = `,${JSON.stringify(options)},${JSON.stringify(this.uri)}${this.#payload}`;
+    const rest = `,${JSON.stringify(allOptions)},${JSON.stringify(this.uri)}${this.#payload}`;
     const request = session.request(CALL, rest, this.onProgress && ((result, data) => this.#onAnswer(result, data, deadlines)));
     this.#open = { session, request };
     return request.answer;
@@ -300,6 +307,19 @@ class Call {
     this.#progressed = true;
     this.onProgress?.(result, data);
   }
+}
+
+/**
+ * Returns a copy of the option custom, or throws TypeError.
+ * @param {unknown} given
+ */
+function copyCustom(given) {
+  const entries = stringEntries('custom', given);
+  for (const [name] of entries) {
+    if (!CUSTOM_NAME.test(name)) throw new TypeError(`custom: "${name}" is not an underscore followed by three or more of a-z, 0-9 and _`);
+    if (RESERVED_NAMES.includes(name)) throw new TypeError(`custom: "${name}" is reserved`);
+  }
+  return Object.fromEntries(entries);
 }
 
 /**

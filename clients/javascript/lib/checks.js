@@ -70,9 +70,27 @@ function encodeArguments(args, kwargs, onLoss) {
   }
 }
 
+/**
+ * Returns the entries of an object whose values must be strings. Its errors quote no value, which may be a secret.
+ * @param {string} option
+ * @param {unknown} given
+ * @returns {[string, string][]}
+ */
+function stringEntries(option, given) {
+  // The entries of a Map, a Headers or a Promise would be lost.
+  if (Object.prototype.toString.call(given) !== '[object Object]') throw new TypeError(`${option} must be a plain object`);
+  const entries = Object.entries(/** @type {object} */ (given));
+  for (const [name, value] of entries) {
+    if (typeof value !== 'string') throw new TypeError(`${option}: the value of ${JSON.stringify(name)} is not a string`);
+  }
+  return entries;
+}
+
 /** @param {unknown} milliseconds */
 function isDuration(milliseconds) {
   return typeof milliseconds === 'number' && milliseconds > 0 && milliseconds <= MAX_DELAY;
 }
 
-module.exports = { checkChoice, checkFunction, checkOptions, checkPositiveInteger, checkUri, encodeArguments, isDuration, isUri };
+module.exports = {
+  checkChoice, checkFunction, checkOptions, checkPositiveInteger, checkUri, encodeArguments, isDuration, isUri, stringEntries,
+};

@@ -5,6 +5,7 @@ because an application may mean it so, and causes a warning.
 """
 
 import dataclasses
+import re
 from collections.abc import Mapping, Sequence
 from typing import Any, ClassVar
 
@@ -15,6 +16,9 @@ from ._tasks import log
 # Keywords can come from a program's input, so the number of warnings needs a bound.
 _MAX_WARNINGS = 1000
 _warned: set[str] = set()
+# WAMP leaves such names to implementations (basic profile, "Extensibility").
+_CUSTOM_NAME = re.compile(r"_[a-z0-9_]{3,}")
+_RESERVED_NAMES = ("_term", "_traceparent", "_tracestate")
 
 
 class Options:
@@ -44,6 +48,8 @@ class CallOptions(Options):
     """Reveals the caller's identity to the callee."""
     instance: str | None = None
     """Names the worker of a pool that gets the call. The call reaches that worker or fails."""
+    custom: Mapping[str, str] | None = dataclasses.field(default=None, hash=False)
+    """Unverified strings that the handler finds in its details, such as `{"_request_id": "r1"}`."""
 
     def __post_init__(self) -> None:
         if not isinstance(self.routing_key, str | int | None):
@@ -52,9 +58,13 @@ class CallOptions(Options):
             raise TypeError(f"disclose_me: {self.disclose_me!r} is not True or False")
         if not isinstance(self.instance, str | None) or self.instance == "":
             raise TypeError(f"instance: {self.instance!r} is not the name of a worker")
+        if self.custom is not None:
+            object.__setattr__(self, "custom", _copy_custom(self.custom))
 
     def _to_wamp(self) -> dict[str, Any]:
         options = {"rkey": self.routing_key, "disclose_me": self.disclose_me, "instance": self.instance}
+        if self.custom:
+            options.update(self.custom)
         return {name: value for name, value in options.items() if value is not None}
 
     @staticmethod
@@ -62,7 +72,21 @@ class CallOptions(Options):
         return _CALL_FIELDS.get(keyword)
 
 
-# instance is missing here: it is a usual name for data.
+def _copy_custom(given: Mapping[str, str]) -> dict[str, str]:
+    """Returns a copy of the option custom, or raises TypeError."""
+    if not isinstance(given, Mapping):
+        raise TypeError(f"custom: a value of type {type(given).__name__} is not a mapping")
+    for name, value in given.items():
+        if not isinstance(name, str) or not _CUSTOM_NAME.fullmatch(name):
+            raise TypeError(f"custom: {name!r} is not an underscore followed by three or more of a-z, 0-9 and _")
+        if name in _RESERVED_NAMES:
+            raise TypeError(f"custom: {name!r} is reserved")
+        if not isinstance(value, str):
+            raise TypeError(f"custom: the value of {name!r} is not a string")
+    return dict(given)
+
+
+# instance and custom are missing here: they are usual names for data.
 _CALL_FIELDS = {"rkey": "routing_key", "routing_key": "routing_key", "disclose_me": "disclose_me"}
 # PublishOptions is missing here: a program may pass it to a procedure that publishes.
 _NEVER_DATA = (CallOptions, types.CallOptions, types.PublishOptions)

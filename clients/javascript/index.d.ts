@@ -52,6 +52,8 @@ export interface ServiceOptions {
   serverName?: string;
   /** An HTTP proxy for Node.js, such as `http://user:password@host:3128` (`WAMP_PROXY`). An empty string means none. */
   proxy?: string;
+  /** Headers for the WebSocket handshake in Node.js, or a function that returns them for each connection. */
+  headers?: Record<string, string> | (() => Record<string, string> | Promise<Record<string, string>>);
   /**
    * The milliseconds for which a router may be silent before the Service reconnects (`WAMP_SILENCE_TIMEOUT`, in seconds).
    * The default is 2,000, or 30,000 for a router that announces no heartbeats. In a browser it is 4,000.

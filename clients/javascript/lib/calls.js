@@ -115,7 +115,7 @@ class Call {
     this.#transactionHash = options.transactionHash || randomHash();
     this.#routingKey = routingKey;
     this.#discloseMe = discloseMe;
-    this.#custom = options.custom === undefined ? undefined : copyCustom(options.custom);
+    this.#custom = options.custom === undefined ? undefined : Object.fromEntries(stringEntries('custom', options.custom, checkCustomName));
   }
 
   get timeout() {
@@ -309,17 +309,10 @@ class Call {
   }
 }
 
-/**
- * Returns a copy of the option custom, or throws TypeError.
- * @param {unknown} given
- */
-function copyCustom(given) {
-  const entries = stringEntries('custom', given);
-  for (const [name] of entries) {
-    if (!CUSTOM_NAME.test(name)) throw new TypeError(`custom: "${name}" is not an underscore followed by three or more of a-z, 0-9 and _`);
-    if (RESERVED_NAMES.includes(name)) throw new TypeError(`custom: "${name}" is reserved`);
-  }
-  return Object.fromEntries(entries);
+/** @param {string} name */
+function checkCustomName(name) {
+  if (!CUSTOM_NAME.test(name)) throw new TypeError(`custom: "${name}" is not an underscore followed by three or more of a-z, 0-9 and _`);
+  if (RESERVED_NAMES.includes(name)) throw new TypeError(`custom: "${name}" is reserved`);
 }
 
 /**

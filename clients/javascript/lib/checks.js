@@ -74,14 +74,16 @@ function encodeArguments(args, kwargs, onLoss) {
  * Returns the entries of an object whose values must be strings. Its errors quote no value, which may be a secret.
  * @param {string} option
  * @param {unknown} given
+ * @param {(name: string) => void} checkName
  * @returns {[string, string][]}
  */
-function stringEntries(option, given) {
+function stringEntries(option, given, checkName) {
   // The entries of a Map, a Headers or a Promise would be lost.
   if (Object.prototype.toString.call(given) !== '[object Object]') throw new TypeError(`${option} must be a plain object`);
   const entries = Object.entries(/** @type {object} */ (given));
   for (const [name, value] of entries) {
-    if (typeof value !== 'string') throw new TypeError(`${option}: the value of ${JSON.stringify(name)} is not a string`);
+    checkName(name);
+    if (typeof value !== 'string') throw new TypeError(`${option}: the value of "${name}" is not a string`);
   }
   return entries;
 }

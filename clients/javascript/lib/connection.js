@@ -9,6 +9,7 @@
 'use strict';
 const { text } = require('./errors');
 const { Flag, waitAny } = require('./flag');
+const { fetchHeaders } = require('./headers');
 const { fields } = require('./json');
 const { Line } = require('./line');
 const { CALL } = require('./messages');
@@ -166,7 +167,11 @@ class Connection {
     };
     let session;
     try {
-      session = new Session(address, this.#settings, predecessor?.id);
+      let { headers } = this.#settings;
+      // An issuer may need longer than a connection is allowed to take.
+      if (typeof headers === 'function') headers = await fetchHeaders(headers, JOIN_TIMEOUT, this.#leaving);
+      if (this.#leaving.isSet) return undefined; // leave would miss a session that begins now
+      session = new Session(address, headers, this.#settings, predecessor?.id);
     } catch (error) {
       report(text(error), undefined);
       return undefined;

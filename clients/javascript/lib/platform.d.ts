@@ -39,6 +39,8 @@ export interface Socket {
   setReading?(reading: boolean): void;
 }
 
+export type Dial = (address: string, headers: Record<string, string>, listener: SocketListener) => Socket;
+
 /** Autobahn's session on top of the package's. */
 export interface Guest {
   readonly session: AutobahnSession;
@@ -55,7 +57,7 @@ export interface Platform {
   silenceTimeout(abilities: Kwargs): number;
   /** Returns the log-in that the settings other than token describe. */
   login(options: ServiceOptions, environment: Environment): Login;
-  dialer(options: ServiceOptions, environment: Environment): (address: string, listener: SocketListener) => Socket;
+  dialer(options: ServiceOptions, environment: Environment): Dial;
   /** Like AsyncLocalStorage. In a browser, a value lasts only until the function's first await. */
   createStorage<T>(): { getStore(): T | undefined; run<R>(value: T, action: () => R): R; disable?(): void };
   /** Resolves after the event loop has had a turn. */

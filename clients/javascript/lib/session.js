@@ -133,17 +133,18 @@ class Session {
 
   /**
    * @param {string} address
+   * @param {Record<string, string>} headers
    * @param {Settings} settings
    * @param {number} [predecessor] the id of the session that moves to this one
    */
-  constructor(address, settings, predecessor) {
+  constructor(address, headers, settings, predecessor) {
     this.address = address;
     this.#predecessor = predecessor;
     this.settings = settings;
     /** WELCOME may lower it. */
     this.maxMessageSize = settings.maxMessageSize;
     this.#authenticator = settings.login.authenticator();
-    this.#socket = settings.dial(address, {
+    this.#socket = settings.dial(address, headers, {
       onOpen: () => this.#hello(),
       onMessage: (data) => this.#receive(data),
       onClose: (cause) => this.end(cause),

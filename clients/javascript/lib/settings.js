@@ -3,6 +3,7 @@
 const { DEFAULT_LIMIT } = require('./backlog');
 const { checkOptions, checkPositiveInteger, isDuration } = require('./checks');
 const { NoTokenError, text } = require('./errors');
+const { readHeaders } = require('./headers');
 const { readAuthExtra } = require('./identity');
 const { platform } = require('./node/index');
 const { redactInvalid } = require('./passwords');
@@ -15,6 +16,7 @@ const { Losses } = require('./warnings');
 const OPTIONS = [
   'address', 'realm', 'instance', 'authid', 'authmethod', 'authextra', 'ticketFile', 'secretFile', 'caFile', 'certFile', 'keyFile',
   'serverName', 'silenceTimeout', 'redialAfter', 'spread', 'maxMessageSize', 'maxBacklog', 'logger', 'token', 'freshToken', 'proxy',
+  'headers',
 ];
 
 /** @param {string} level */
@@ -40,6 +42,7 @@ function readSettings(options, env) {
     realm: options.realm || env.WAMP_REALM || 'realm1',
     instance: options.instance || env.INSTANCE || defaults.instance,
     dial: platform.dialer(options, env),
+    headers: readHeaders(options.headers),
     login: login(options, env),
     authextra: readAuthExtra(options.authextra, losses),
     /** If it is undefined, the choice depends on what the router announces. */

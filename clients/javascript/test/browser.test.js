@@ -93,6 +93,13 @@ test('a page refuses settings that name files', async (t) => {
   assert.throws(() => new service.constructor({ ticketFile: 'token' }), /ticketFile is not available in a browser/);
 });
 
+test('a page refuses headers', async (t) => {
+  const { service } = await setUp(t);
+  for (const headers of [{ Cookie: 'a' }, () => ({})]) {
+    assert.throws(() => new service.constructor({ headers }), /headers is not available in a browser/);
+  }
+});
+
 test('a page refuses a proxy', async (t) => {
   const { service } = await setUp(t);
   assert.throws(() => new service.constructor({ proxy: 'http://proxy.invalid' }), /proxy is not available in a browser/);

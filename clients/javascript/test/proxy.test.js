@@ -14,7 +14,7 @@ async function dial(t, address, user = '') {
   t.after(() => server.close());
   await once(server, 'listening');
   const host = `127.0.0.1:${server.address().port}`;
-  const { service, log } = await setUp(t, { address, proxy: `http://${user}${host}` });
+  const { service, log } = await setUp(t, { address, proxy: `http://${user}${host}`, headers: { Authorization: 'private' } });
   service.start();
   const [request, socket] = await once(server, 'connect');
   t.after(() => socket.destroy());
@@ -31,6 +31,13 @@ for (const [address, target] of [
     assert.deepEqual([url, headers.host, headers.authorization, headers['proxy-authorization']], [target, target, undefined, undefined]);
   });
 }
+
+test('headers are sent inside the tunnel', async (t) => {
+  const { socket } = await dial(t, 'ws://router.invalid');
+  socket.write('HTTP/1.1 200 OK\r\n\r\n');
+  const [handshake] = await once(socket, 'data');
+  assert.match(String(handshake), /^Authorization: private$/m);
+});
 
 test('a refusal names the proxy and its status', async (t) => {
   const { log, host, request, socket } = await dial(t, 'ws://router.invalid', 'ann:s%C3%A9s%40me@');

@@ -75,7 +75,10 @@ async function setUp(t, options) {
   const server = new WebSocketServer({ host: '127.0.0.1', port: 0 });
   await once(server, 'listening');
   const connections = on(server, 'connection');
-  server.on('connection', (socket) => (socket.peer = new Peer(socket)));
+  server.on('connection', (socket, request) => {
+    socket.peer = new Peer(socket);
+    socket.peer.headers = request.headers;
+  });
   const log = [];
   const write = (line) => log.push(line);
   const logger = { info: write, warn: write, error: write };

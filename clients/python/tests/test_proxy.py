@@ -33,7 +33,7 @@ class ProxyTest(RouterTest):
 
     async def test_session_runs_in_a_tunnel(self) -> None:
         with mock.patch.dict(os.environ, WAMP_PROXY=f"http://ann:ses%40me@{self.proxy}/"):
-            self.service = Service("ws://router.invalid/ws", redial_after=60)
+            self.service = Service("ws://router.invalid/ws", headers={"Cookie": "private"}, redial_after=60)
         await self.service.start()
         reader, writer = await soon(self.clients.get())
         head = await soon(reader.readuntil(b"\r\n\r\n"))
@@ -45,6 +45,8 @@ class ProxyTest(RouterTest):
         peer = await self.welcome()
         await soon(self.service.ready())
         self.assertNotIn("proxy-authorization", peer.http_headers)
+        self.assertNotIn(b"private", head)
+        self.assertEqual(peer.http_headers["cookie"], "private")
         peer.drop()
         await soon(tunnel)
 

@@ -18,6 +18,7 @@ from typing import Any
 from autobahn.exception import Disconnected
 
 from ._errors import NOT_CONNECTED, CallError
+from ._headers import fetch_headers
 from ._session import Session
 from ._settings import Settings
 from ._tasks import cancel, log, wait_any
@@ -228,9 +229,12 @@ class Connection:
 
     async def _join(self, address: str, old: Session | None) -> Session:
         """Returns a session that has joined or ended."""
+        headers = self._settings.headers
+        if callable(headers):  # an issuer may need longer than a connection is allowed to take
+            headers = await fetch_headers(headers, _JOIN_TIMEOUT)
         session = Session(self._settings, address, old.session_id if old else None)
         began = time.monotonic()
-        protocol = await asyncio.wait_for(self._open(session), self._connect_timeout)
+        protocol = await asyncio.wait_for(self._open(session, headers), self._connect_timeout)
         session.connecting_took = time.monotonic() - began
         try:
             await wait_any(session.joined, session.ended, timeout=_JOIN_TIMEOUT)
@@ -241,8 +245,8 @@ class Connection:
             session.end(f"no answer to HELLO within {_JOIN_TIMEOUT:.0f} s")
         return session
 
-    async def _open(self, session: Session) -> Protocol:
-        protocol = await dial(session.address, self._settings, session)
+    async def _open(self, session: Session, headers: dict[str, str]) -> Protocol:
+        protocol = await dial(session.address, self._settings, session, headers)
         try:
             await wait_any(session.connected, protocol.closed)
         except asyncio.CancelledError:

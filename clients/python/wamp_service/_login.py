@@ -78,17 +78,22 @@ class Login:
         return auth.create_authenticator(self.method.removeprefix("wamp-"), **arguments)
 
 
-async def fetch_token(function: TokenFunction) -> str:
+async def call_provider(function: Callable[[], object], option: str) -> object:
     """Calls a coroutine function on the event loop, and any other in a thread, since it may wait for an issuer."""
     is_async = inspect.iscoroutinefunction(function)
-    token: object = function() if is_async else await in_daemon_thread(function, "wamp-token")
-    if inspect.isawaitable(token):
-        try:
-            token = await token
-        except asyncio.CancelledError as error:
-            if is_foreign_cancellation():
-                raise RuntimeError("the token function has awaited something that was canceled") from error
-            raise
+    result: object = function() if is_async else await in_daemon_thread(function, f"wamp-{option}")
+    if not inspect.isawaitable(result):
+        return result
+    try:
+        return await result
+    except asyncio.CancelledError as error:
+        if is_foreign_cancellation():
+            raise RuntimeError(f"the {option} function has awaited something that was canceled") from error
+        raise
+
+
+async def fetch_token(function: TokenFunction) -> str:
+    token = await call_provider(function, "token")
     if not isinstance(token, str):
         raise TypeError(f"the token function has returned a value of type {type(token).__name__}")
     return token

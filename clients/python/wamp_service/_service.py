@@ -16,6 +16,7 @@ from ._calls import DEFAULT_TIMEOUT, Call
 from ._description import describe
 from ._errors import CallError
 from ._events import Event, SubscriptionDeclaration
+from ._headers import HeadersFunction
 from ._jobs import Lease
 from ._lifecycle import Lifecycle
 from ._login import TokenFunction
@@ -102,6 +103,8 @@ class Service:
         tls: Replaces `ca_file`, `cert_file` and `key_file`.
         server_name: The name in the router's certificate, if it is not the address's host (`WAMP_SERVER_NAME`).
         proxy: An HTTP proxy, as `http://user:password@host:3128` (`WAMP_PROXY`), or `""` for none.
+        headers: Headers for the WebSocket handshake, or a function that returns them for each connection. It may be
+            async.
         silence_timeout: How long a router may be silent before the Service reconnects (`WAMP_SILENCE_TIMEOUT`). The
             default is 2, or 30 for a router that announces no heartbeats.
         redial_after: How long to wait for a connection before the next attempt (`WAMP_REDIAL_AFTER`). The default is
@@ -136,6 +139,7 @@ class Service:
         tls: ssl.SSLContext | None = None,
         server_name: str | None = None,
         proxy: str | None = None,
+        headers: Mapping[str, str] | HeadersFunction | None = None,
         silence_timeout: float | None = None,
         redial_after: float | None = None,
         spread: bool = True,
@@ -160,6 +164,7 @@ class Service:
             max_message_size=_settings.positive_integer(max_message_size, "max_message_size"),
             proxy=_settings.proxy(proxy),
             authextra=_settings.authextra(authextra),
+            headers=_settings.headers(headers),
         )
         if _settings.has_tls_files(ca_file, cert_file, key_file):  # loading the system's authorities is slow
             settings.tls()  # reports bad files now

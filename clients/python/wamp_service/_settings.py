@@ -6,13 +6,14 @@ import re
 import socket
 import ssl
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
 from . import _json
 from ._errors import PayloadError
+from ._headers import HeadersFunction, copy_headers
 from ._login import Login, TokenFunction
 from ._proxy import Proxy
 from ._tasks import log
@@ -35,6 +36,7 @@ class Settings:
     max_message_size: int
     proxy: Proxy | None
     authextra: dict[str, Any]
+    headers: dict[str, str] | HeadersFunction = field(repr=False)
 
 
 def variable(name: str) -> str | None:
@@ -99,6 +101,12 @@ def authextra(given: Mapping[str, Any] | None) -> dict[str, Any]:
     if reserved:
         log.warning("ignoring entries of authextra that the package sets itself: %s", ", ".join(reserved))
     return {key: value for key, value in extra.items() if key not in reserved}
+
+
+def headers(given: Mapping[str, str] | HeadersFunction | None) -> dict[str, str] | HeadersFunction:
+    if given is None:
+        return {}
+    return given if callable(given) else copy_headers(given)
 
 
 def instance(given: str | None) -> str:

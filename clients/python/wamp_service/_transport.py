@@ -131,6 +131,19 @@ class Protocol(WampWebSocketClientProtocol):
                 self.sendPing()
 
 
+class _ProtocolWithHeaders(Protocol):
+    """Adds headers to the handshake's request. Autobahn's option for that would write their values to its debug log."""
+
+    def __init__(self, headers: dict[str, str]) -> None:
+        super().__init__()
+        self._header_lines = b"".join(b"%b: %b\r\n" % (key.encode(), value.encode()) for key, value in headers.items())
+
+    def sendData(self, data: bytes, *args: Any, **kwargs: Any) -> None:
+        if self.state == self.STATE_CONNECTING:
+            data = data.removesuffix(b"\r\n") + self._header_lines + b"\r\n"
+        super().sendData(data, *args, **kwargs)
+
+
 async def _sleep_and_report_stall(seconds: float) -> None:
     """Sleeps, and warns if the event loop resumes late. A blocked loop cannot be told from a paused process."""
     due = time.monotonic() + seconds
@@ -166,11 +179,13 @@ def _xor_table(key: int) -> bytes:
     return bytes(value ^ key for value in range(256))
 
 
-async def dial(address: str, settings: Settings, session: Any) -> Protocol:
+async def dial(address: str, settings: Settings, session: Any, headers: dict[str, str]) -> Protocol:
     """Connects to a router. The WebSocket handshake follows, and then Autobahn opens the session."""
     loop = asyncio.get_running_loop()
     factory = WampWebSocketClientFactory(lambda: session, url=address, serializers=[TolerantSerializer()], loop=loop)
-    factory.protocol = Protocol
+    factory.protocol = functools.partial(_ProtocolWithHeaders, headers) if headers else Protocol
+    if "user-agent" in map(str.lower, headers):
+        factory.useragent = None
     # The caller has a timeout. Decoding a message checks its UTF-8, much faster than Autobahn does.
     factory.setProtocolOptions(openHandshakeTimeout=0, utf8validateIncoming=False)
     tls = settings.tls() if factory.isSecure else None

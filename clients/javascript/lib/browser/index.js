@@ -36,9 +36,10 @@ const platform = {
   },
   dialer(options) {
     if (options.proxy) throw new TypeError('proxy is not available in a browser, which has its own proxy settings');
+    if (options.headers) throw new TypeError('headers is not available in a browser; use a cookie, or the option token');
     const given = NODE_OPTIONS.find((name) => options[name]);
     if (given) throw new TypeError(`${given} is not available in a browser; to log in, use the option token`);
-    return (address, listener) => new BrowserSocket(address, listener);
+    return (address, _, listener) => new BrowserSocket(address, listener);
   },
   createStorage() {
     /** @type {any} */

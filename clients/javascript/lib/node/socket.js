@@ -38,15 +38,16 @@ class NodeSocket {
 
   /**
    * @param {string} address
+   * @param {Record<string, string>} headers
    * @param {object | undefined} tls
    * @param {Tunnel | undefined} tunnel
    * @param {SocketListener} listener
    */
-  constructor(address, tls, tunnel, listener) {
+  constructor(address, headers, tls, tunnel, listener) {
     this.#tunnel = tunnel;
     /** @type {object | undefined} */
     const transport = tunnel ? { createConnection: tunnel.open.bind(tunnel) } : tls;
-    this.#socket = new WebSocket(address, ['wamp.2.json'], { ...transport, perMessageDeflate: false, maxPayload: 0 });
+    this.#socket = new WebSocket(address, ['wamp.2.json'], { ...transport, headers, perMessageDeflate: false, maxPayload: 0 });
     this.#socket.on('upgrade', (response) => {
       this.#stream = response.socket;
     });
@@ -137,10 +138,18 @@ function dialer(options, env) {
   checkTls(files);
   const servername = options.serverName || env.WAMP_SERVER_NAME || undefined;
   const proxy = options.proxy === undefined ? readProxy('WAMP_PROXY', env.WAMP_PROXY) : readProxy('proxy', options.proxy);
-  return (address, listener) => {
+  return (address, headers, listener) => {
     const tls = address.startsWith('wss:') ? { ...readTls(files), servername } : undefined;
-    return new NodeSocket(address, tls, proxy && new Tunnel(proxy, tls), listener);
+    return new NodeSocket(address, inUtf8(headers), tls, proxy && new Tunnel(proxy, tls), listener);
   };
+}
+
+/**
+ * Returns headers whose values arrive as UTF-8. Node.js writes one byte for each character.
+ * @param {Record<string, string>} headers
+ */
+function inUtf8(headers) {
+  return Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, Buffer.from(value).toString('latin1')]));
 }
 
 /** @param {TlsFiles} files */

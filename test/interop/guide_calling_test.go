@@ -26,3 +26,12 @@ func TestCallingGuideWithoutATransactionHash(t *testing.T) {
 		t.Errorf("the repeated call printed %q", got)
 	}
 }
+
+func TestCallingGuideWithCustomOptions(t *testing.T) {
+	t.Parallel()
+	inServiceLanguages(t, "refund", func(t *testing.T, command string) {
+		g := startServiceGuide(t, "calling")
+		g.terminal(g.line(".venv/bin/python payments.py")).prints(packageReady)
+		g.terminal(command).prints(g.shownAfter(".venv/bin/python refund.py"))
+	})
+}

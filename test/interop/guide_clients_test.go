@@ -1,6 +1,12 @@
 package interop
 
-import "testing"
+import (
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"testing"
+)
 
 // The client logs in once its ticket is corrected, and reconnects after its router's restart.
 func TestClientsGuide(t *testing.T) {
@@ -21,5 +27,32 @@ func TestClientsGuide(t *testing.T) {
 		g.run("curl -X POST")
 		client.prints(connecting)
 		client.prints(ready)
+	})
+}
+
+// The client passes a gateway once its token is renewed.
+func TestClientsGuideBehindAGateway(t *testing.T) {
+	t.Parallel()
+	inServiceLanguages(t, "gateway", func(t *testing.T, command string) {
+		g := startServiceGuide(t, "clients")
+		toRouter := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: "127.0.0.1:" + g.ports[1]})
+		gateway := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.Header.Get("Authorization") != "Bearer renewed" {
+				w.WriteHeader(http.StatusUnauthorized)
+				return
+			}
+			toRouter.ServeHTTP(w, r)
+		}))
+		t.Cleanup(gateway.Close)
+		address := "ws://" + gateway.Listener.Addr().String() + "/ws"
+		g.export()
+		g.run("echo only-for")
+		g.write("gateway-token", "expired\n")
+		client := g.terminal("WAMP_ADDRESS=" + address + " " + command)
+		client.prints("not connected: " + address)
+		client.prints("401")
+
+		g.write("gateway-token", "renewed\n")
+		client.prints("connected to " + address)
 	})
 }

@@ -26,5 +26,11 @@ async def audit() -> str:
     return "balanced"
 
 
+@service.procedure("com.payments.refund")
+async def refund(cents: int) -> str:
+    request_id = service.invocation.details.get("_request_id", "none")
+    return f"refunding {cents} cents (request {request_id})"
+
+
 if __name__ == "__main__":
     service.run()

@@ -42,3 +42,28 @@ func TestTypesGuide(t *testing.T) {
 	caller := startProcess(t, "caller", []string{"node", filepath.Join(project, "caller.mjs")}, w.settings("caller")...)
 	caller.prints(find(`\$ node caller.mjs\n(.+)`))
 }
+
+// The TypeScript service of docs/types.md compiles with the page's command, and answers.
+func TestTypeScriptServiceOfTheGuide(t *testing.T) {
+	t.Parallel()
+	manual, err := os.ReadFile("../../docs/types.md")
+	must(t, err)
+	command := regexp.MustCompile(`npx (tsc .* desks.mts)`).FindSubmatch(manual)
+	if command == nil {
+		t.Fatal("the page does not compile desks.mts")
+	}
+	project := javascriptProject(t, "../../examples/guides/types")
+	run(t, project, "sh", "-ec", "'"+installed(t, ".bin")+"'/"+string(command[1]))
+	w := newWorld(t)
+	w.start(setup{})
+	desks := startProcess(t, "desks", []string{"node", filepath.Join(project, "desks.mjs")}, w.settings("desks")...)
+	eventually(t, "the service", func() bool { return strings.Contains(desks.log(), "ready (procedures: 2") })
+
+	result, err := w.peer(0).Call(t.Context(), "com.desks.book", "window", 2)
+	must(t, err)
+	var booked struct{ Cents int }
+	must(t, result.Decode(&booked))
+	if booked.Cents != 600 {
+		t.Errorf("two hours cost %d cents, want 600", booked.Cents)
+	}
+}

@@ -68,5 +68,6 @@ func TestServicesGuide(t *testing.T) {
 		for _, line := range g.shownLines() {
 			stock.prints(line)
 		}
+		g.terminal(strings.Replace(command, "stock", "ask", 1)).prints("not for sale: sofa")
 	})
 }

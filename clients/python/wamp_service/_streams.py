@@ -1,6 +1,7 @@
 """Reads the partial results of a call."""
 
 import asyncio
+import time
 from collections.abc import Callable, Coroutine
 from typing import Any
 
@@ -11,6 +12,8 @@ from ._json import Message
 from ._tasks import cancel
 
 END = object()
+# A reader that always finds items waiting yields to the event loop after this many seconds, so that a lease is renewed.
+_YIELD_INTERVAL = 0.02
 
 
 class Stream:
@@ -27,6 +30,8 @@ class Stream:
         self._changed = asyncio.Event()
         self._calling: asyncio.Task[Any] | None = None
         self._ended = False  # the reader has got the final result
+        self._yield_at = 0.0  # in monotonic time
+        self._yielding = False  # the backlog may exceed its limit by the data of one turn of the event loop
 
     async def next(self) -> Any:
         """Returns the next partial result, then the result unless that is None, and then END."""
@@ -36,6 +41,10 @@ class Stream:
         while not self._items and not self._calling.done():
             self._changed.clear()
             await self._changed.wait()
+            self._yield_at = time.monotonic() + _YIELD_INTERVAL
+        # Each turn of the loop reads further items. So from half of the backlog on, the reader slows the stream down.
+        if time.monotonic() > self._yield_at and (self._calling.done() or not self._items.half_full):
+            await self._yield_to_loop()
         if self._items:
             _, result = self._items.pop()
             self._call.set_behind(self._items.half_full)
@@ -50,8 +59,16 @@ class Stream:
         elif self._calling:
             await cancel(self._calling)
 
+    async def _yield_to_loop(self) -> None:
+        self._yielding = True
+        try:
+            await asyncio.sleep(0)
+        finally:
+            self._yielding = False
+        self._yield_at = time.monotonic() + _YIELD_INTERVAL
+
     def _receive(self, result: Message, data: bytes) -> None:
-        if self._items.full:
+        if self._items.full and not self._yielding:
             self._call.abort(CallError(CANCELED, [f"the reader of {self._call.uri} is {self._items.describe_limit()}"]))
             return
         self._items.push(None, data, result)

@@ -1,0 +1,48 @@
+"""Readers of streams that compute and never wait."""
+
+import asyncio
+import json
+import unittest
+from unittest import mock
+
+from wamp_service._calls import Call
+from wamp_service._streams import END, Stream
+
+from .router import RESULT
+
+ROW = [RESULT, 1, {"progress": True}, ["x" * 1000]]
+TEN_ROWS = 13_000  # in the backlog
+
+
+class BusyReaderTest(unittest.IsolatedAsyncioTestCase):
+    async def asyncSetUp(self) -> None:
+        asyncio.get_running_loop().set_debug(False)
+
+    async def read(self, bursts: list[int], seconds_per_row: float) -> set[int]:
+        """Delivers a burst of rows in each turn of the event loop, and returns the counts of read rows at the turns."""
+        rows = 0
+        counts = set()
+
+        async def perform(call: Call) -> None:
+            assert call.on_progress
+            for burst in [*bursts, *[0] * 20]:
+                counts.add(rows)
+                for _ in range(burst):
+                    call.on_progress(ROW, json.dumps(ROW).encode())
+                await asyncio.sleep(0)
+
+        stream = Stream(Call("com.rows", [], {}, False, None, None), perform, TEN_ROWS)
+        with mock.patch("time.monotonic", lambda: rows * seconds_per_row):
+            while await stream.next() is not END:
+                rows += 1
+        self.assertEqual(rows, sum(bursts))
+        return counts
+
+    async def test_slow_reader_yields_below_half_of_the_backlog(self) -> None:
+        self.assertEqual(await self.read([9], 0.03), {0, 4, 5, 6, 7, 8, 9})
+
+    async def test_quick_reader_does_not_yield(self) -> None:
+        self.assertEqual(await self.read([9], 0.001), {0, 9})
+
+    async def test_rows_that_arrive_while_the_reader_yields_are_kept(self) -> None:
+        self.assertIn(18 - 5, await self.read([9, 9, 9], 0.03))

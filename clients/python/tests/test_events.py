@@ -1,4 +1,5 @@
 import asyncio
+from contextvars import ContextVar
 from typing import Any
 
 from wamp_service import CallError, Lease, PublishOptions, _options
@@ -27,6 +28,29 @@ async def accept(peer: Peer) -> Any:
 
 
 class SubscriptionsTest(RouterTest):
+    async def test_event_in_a_backlog_does_not_see_the_variables_of_an_earlier_one(self) -> None:
+        user: ContextVar[object] = ContextVar("user", default="nobody")
+        level: ContextVar[object] = ContextVar("level")
+        level.set(1)
+        changes: list[Any] = [(user, "ann"), (user, None), (level, True), None, None]
+        seen = []
+        tasks = []
+
+        @self.service.subscribe("com.t")
+        async def handler(index: int) -> None:
+            seen.append(f"{index} {user.get()} {level.get()}")
+            tasks.append(asyncio.current_task())
+            if changes[index]:
+                ContextVar.set(*changes[index])
+
+        peer = await self.join()
+        await accept(peer)
+        for index in range(5):
+            peer.send(EVENT, 5, 1, {}, [index])
+        await self.until(lambda: len(seen) == 5)
+        self.assertEqual(seen, [f"{index} nobody 1" for index in range(5)])
+        self.assertIs(tasks[3], tasks[4], "an event that sets nothing must not cost a task")
+
     async def test_late_subscription_survives_a_reconnect_and_ends_with_its_last_handler(self) -> None:
         got: list[object] = []
 

@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import contextvars
 import functools
 import logging
 from collections.abc import Awaitable, Callable
@@ -106,11 +107,23 @@ class EventHandler(Inbox):
         self.on_arrival()
 
     async def _deliver(self) -> None:
+        inherited = contextvars.copy_context()
         while self.queue and not self.declaration.ended:
             event = event_of(self.uri, *self.take())
             self.declaration.position = event.position
             await self._process(event)
             await asyncio.sleep(0)  # a backlog must not block renewals of the lease
+            if self.queue and self._has_set_variables(inherited):
+                return  # _on_done starts another task, so the next event does not see those values
+
+    def _has_set_variables(self, inherited: contextvars.Context) -> bool:
+        """Reports whether the handler has changed a context variable. The package sets its own for each event."""
+        for variable, value in contextvars.copy_context().items():
+            if variable is self._runtime.current or variable is _traces.handled_details:
+                continue
+            if variable not in inherited or inherited[variable] is not value:
+                return True
+        return False
 
     async def _process(self, event: Event) -> None:
         self._runtime.current.set(event)
@@ -129,7 +142,8 @@ class EventHandler(Inbox):
             self._runtime.on_failure(error)
 
     async def _handle(self, event: Event) -> None:
-        with contextlib.closing(Worker(self._runtime.threads, self)) as worker:
+        worker = Worker(self._runtime.threads, self)
+        try:
             if event.details.get("_notice") is None:
                 invoke = self._invoke_in_hooks if self._runtime.hooks else self._invoke
                 await invoke(worker, event)
@@ -137,6 +151,8 @@ class EventHandler(Inbox):
                 await worker.invoke(self.declaration.on_gap, (), {})
             else:
                 log.warning("events of %s may be missing", self.uri)
+        finally:
+            worker.close()
 
     def _invoke(self, worker: Worker, event: Event) -> Awaitable[Any]:
         arguments = (event.args, event.kwargs)

@@ -18,14 +18,14 @@ Address = Callable[[], str | None]  # returns the URL of the router, if it is kn
 
 _OPERATIONS = {"PRODUCER": "publish", "CONSUMER": "process"}
 # The details of the INVOCATION or EVENT that is being handled, by any Service of the process.
-_handled: ContextVar[Mapping[str, Any] | None] = ContextVar("wamp_service_trace", default=None)
+handled_details: ContextVar[Mapping[str, Any] | None] = ContextVar("wamp_service_trace", default=None)
 
 
 def sending(uri: str, kind: str, address: Address) -> AbstractContextManager[dict[str, str]]:
     """Encloses a call or publication, and provides its options. kind is the name of a SpanKind."""
     tracer = _tracer()
     if not tracer:
-        return contextlib.nullcontext(_as_options(_carrier(_handled.get())))
+        return contextlib.nullcontext(_as_options(_carrier(handled_details.get())))
     return _sending_span(tracer, uri, kind, address())
 
 
@@ -36,7 +36,7 @@ def handling(
 
     The span has the name of the declared URI, because a pattern can match any number.
     """
-    _handled.set(details)
+    handled_details.set(details)
     tracer = _tracer()
     if not tracer:
         return contextlib.nullcontext()
@@ -78,7 +78,7 @@ def _sending_span(tracer: Any, uri: str, kind: str, address: str | None) -> Iter
         carrier: dict[str, str] = {}
         _propagator().inject(carrier)
         try:
-            yield _as_options(carrier or _carrier(_handled.get()))
+            yield _as_options(carrier or _carrier(handled_details.get()))
         except ApplicationError as error:
             if kind == "CLIENT":
                 set_status(span, error.error)

@@ -5,7 +5,7 @@ import importlib.util
 import itertools
 import unittest
 from collections import deque
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator, Iterable, Iterator
 from typing import Annotated, Any
 from unittest import mock
 
@@ -296,3 +296,16 @@ class DescribeTest(unittest.TestCase):
 
         with self.assertRaisesRegex(TypeError, "handler of com.p"):
             self.describe(handler)
+
+
+class IterablesTest(unittest.TestCase):
+    def test_items_survive_a_key_that_needs_conversion(self) -> None:
+        class Page(BaseModel):
+            rows: Iterable[int]
+
+        page = Page(rows=[1, 2])
+        self.assertEqual(_json.dumps([page, {datetime.date(2026, 1, 2): 0}]), b'[{"rows":[1,2]},{"2026-01-02":0}]')
+        with self.assertRaisesRegex(Exception, "cannot be sent"):
+            _json.dumps([page, object()])
+        page.rows = iter([3])
+        self.assertEqual(_json.dumps(page), b'{"rows":[3]}')

@@ -10,6 +10,7 @@ import datetime
 import decimal
 import enum
 import json
+import threading
 import uuid
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
@@ -45,6 +46,25 @@ _ESCAPE = "backslashreplace"
 Message = list[Any]
 
 
+class _Encoding(threading.local):
+    """The state of a running call of fields."""
+
+    def __init__(self) -> None:
+        # Each model with its dump, by id. A second dump would find the model's iterators empty.
+        self.dumps: dict[int, tuple[Any, Any]] = {}
+
+
+_encoding = _Encoding()
+
+
+def _dump_once(model: Any) -> Any:
+    known = _encoding.dumps.get(id(model))
+    if not known:
+        known = (model, dump(model))  # the reference keeps the id from being reused
+        _encoding.dumps[id(model)] = known
+    return known[1]
+
+
 def _to_json(value: Any) -> Any:
     """Returns what is sent for a value that JSON does not have."""
     if isinstance(value, BINARY):
@@ -56,7 +76,7 @@ def _to_json(value: Any) -> Any:
     if isinstance(value, uuid.UUID | decimal.Decimal):
         return str(value)
     if is_model(value):
-        return dump(value)
+        return _dump_once(value)
     if dataclasses.is_dataclass(value) and not isinstance(value, type):
         return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
     raise TypeError(f"a value of type {type(value).__name__} cannot be sent")
@@ -99,6 +119,8 @@ def fields(*values: Any) -> bytes:
         return b"," + text[1:-1].encode("utf-8", _ESCAPE)
     except Exception as error:
         raise PayloadError(INVALID_PAYLOAD, f"not valid JSON: {error}") from None
+    finally:
+        _encoding.dumps.clear()
 
 
 def dumps(value: Any) -> bytes:

@@ -309,3 +309,23 @@ class IterablesTest(unittest.TestCase):
             _json.dumps([page, object()])
         page.rows = iter([3])
         self.assertEqual(_json.dumps(page), b'{"rows":[3]}')
+
+    def test_bytes_that_arrive_as_text_are_logged_once(self) -> None:
+        class Node(BaseModel):
+            type: bytes
+            children: "list[Node]" = []
+
+        for annotation, value, warnings in [
+            (Iterable[bytes], [b"a"], 1),
+            (Iterable[Node] | None, [Node(type=b"a")], 1),
+            (set[tuple[int, bytes]], {(1, b"a")}, 1),
+            (list[frozenset[frozenset[bytes]]], [[[b"a"]]], 1),
+            (set[bytes], {b"a"}, 0),
+            (list[tuple[int, bytes]], [(1, b"a")], 0),
+            (tuple[Iterable[int], Node], ([1], Node(type=b"a")), 0),
+        ]:
+            kind = pydantic.create_model("Holder", data=(annotation, ...))
+            with self.subTest(annotation), mock.patch("wamp_service._tasks.log.warning") as warning:
+                for _ in range(2):
+                    self.assertEqual(b"\\u0000" in _json.dumps(kind(data=value)), not warnings)
+                self.assertEqual(warning.call_count, warnings)

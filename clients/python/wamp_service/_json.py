@@ -17,6 +17,7 @@ from typing import Any
 
 from ._errors import INVALID_PAYLOAD, PAYLOAD_SIZE_EXCEEDED, PayloadError
 from ._models import BINARY, as_objects, dump, is_model
+from ._options import warn_once
 
 WELCOME = 2
 GOODBYE = 6
@@ -191,4 +192,8 @@ def arguments(message: Message, index: int) -> tuple[list[Any], dict[str, Any]]:
     """Returns the positional and keyword arguments of a message, which begin at an index."""
     args = message[index] if len(message) > index else None
     kwargs = message[index + 1] if len(message) > index + 1 else None
-    return args if isinstance(args, list) else [], kwargs if isinstance(kwargs, dict) else {}
+    if not isinstance(args, list):
+        if args is not None:
+            warn_once("enc_algo", "an encrypted payload (enc_algo) cannot be read, and is treated as no arguments")
+        args = []
+    return args, kwargs if isinstance(kwargs, dict) else {}

@@ -9,12 +9,19 @@ import base64
 import dataclasses
 import functools
 import sys
+import weakref
 from collections import deque
+from collections.abc import Iterator
 from typing import Any
+
+from ._tasks import log
 
 BINARY = (bytes, bytearray, memoryview)
 _COLLECTIONS = (list, tuple, set, frozenset)
 _DATA = ("default", "metadata", "expected", "members")  # the parts of a core schema that hold no schemas
+_SCALARS = frozenset([str, int, float, bool, type(None)])
+# The classes that _warn_of_bytes_as_text has checked.
+_checked: "weakref.WeakSet[type]" = weakref.WeakSet()
 
 
 def is_model(value: Any) -> bool:
@@ -59,6 +66,8 @@ def dump(model: Any) -> Any:
         if written != _dump_with_base64(model):  # binary data would arrive as text
             raise
         return written
+    if kind not in _checked:
+        _warn_of_bytes_as_text(kind)
     if not _has_bytes(objects):
         return _writer(model)(mode="json", by_alias=True)
     written = _dump_with_base64(model)
@@ -68,6 +77,35 @@ def dump(model: Any) -> Any:
     # A model_dump of the program's own may add, change or remove fields, which the serializer does not know.
     plain = plain_dump(model, by_alias=True)
     return _with_changes(_with_bytes(written, plain), plain, objects)
+
+
+def _warn_of_bytes_as_text(kind: type[Any]) -> None:
+    """Warns of bytes that dump cannot put back. It reads the types, because an iterator can be read only once."""
+    _checked.add(kind)
+    parts = list(_schemas_in(kind.__pydantic_core_schema__, {}))
+    definitions = {part["ref"]: part for part in parts if "ref" in part}
+    for part in parts:
+        if part["type"] not in ("generator", "set", "frozenset"):
+            continue
+        inside = {each["type"] for each in _schemas_in(part.get("items_schema"), dict(definitions))}
+        if "bytes" in inside and (part["type"] == "generator" or inside & {"tuple", "frozenset"}):
+            log.warning(
+                "%s has bytes in an iterable or a set of tuples, which arrive as text; use a list", kind.__name__
+            )
+            return
+
+
+def _schemas_in(schema: Any, definitions: dict[str, Any]) -> Iterator[dict[str, Any]]:
+    """Yields the schemas in a part of a core schema. It follows a reference once, and removes it from definitions."""
+    parts = schema if isinstance(schema, list | tuple) else []
+    if isinstance(schema, dict) and isinstance(schema.get("type"), str):
+        yield schema
+        parts = [part for key, part in schema.items() if key not in (*_DATA, "serialization")]
+        parts.append(definitions.pop(schema.get("schema_ref", ""), None))
+    elif isinstance(schema, dict):  # fields or choices by their names
+        parts = list(schema.values())
+    for part in parts:
+        yield from _schemas_in(part, definitions)
 
 
 def _dump_with_base64(model: Any) -> Any:
@@ -103,6 +141,8 @@ def _as_json(value: Any) -> Any:
 
 
 def _has_bytes(value: Any) -> bool:
+    if type(value) in _SCALARS:
+        return False
     if isinstance(value, dict):
         return any(map(_has_bytes, value.values()))
     if isinstance(value, _COLLECTIONS):

@@ -1,6 +1,12 @@
 """Arguments that a handler cannot take."""
 
+import functools
+import inspect
+from typing import Any
 from unittest import mock
+
+from wamp_service import CallError
+from wamp_service.testing import TestClient
 
 from .router import INVOCATION, YIELD, RouterTest
 
@@ -16,3 +22,21 @@ class ArgumentsTest(RouterTest):
             peer.send(INVOCATION, request, 1, *rest)
             self.assertEqual((await peer.expect(YIELD))[3], ["all"])
             self.assertEqual(str(self.log).count("enc_algo"), warnings)
+
+    async def test_only_wrong_arguments_are_blamed_on_the_caller_behind_a_decorator(self) -> None:
+        def add(left: int, right: int) -> int:
+            return left + right
+
+        wrappers: dict[str, tuple[Any, list[int]]] = {  # with the arguments before the last
+            "com.passes": (lambda *args: add(*args), [1]),
+            "com.binds": (lambda *args: add(*inspect.signature(add).bind(*args).args), [1]),
+            "com.supplies": (lambda *args: add(1, *args), []),
+            "com.narrows": (lambda right: add(1, right), []),
+        }
+        for uri, (wrapper, _) in wrappers.items():
+            self.service.procedure(uri)(functools.wraps(add)(wrapper))
+        async with TestClient(self.service) as client:
+            for uri, (_, first) in wrappers.items():
+                for last, want in (["x"], "runtime_error"), ([], "invalid_argument"), ([1, 2, 3], "invalid_argument"):
+                    with self.subTest(uri, last=last), self.assertRaisesRegex(CallError, f"^wamp.error.{want}"):
+                        await client.call(uri, *first, *last)

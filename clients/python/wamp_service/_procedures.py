@@ -243,7 +243,7 @@ class Procedure:
             return _RUNTIME_ERROR
         if isinstance(error, ApplicationError) and is_uri(error.error):
             return cast(str, error.error)
-        if isinstance(error, MismatchError) or (isinstance(error, TypeError) and not self._accepts(msg)):
+        if isinstance(error, MismatchError) or (isinstance(error, TypeError) and self._is_mismatch(msg, error)):
             return INVALID_ARGUMENT
         return _RUNTIME_ERROR
 
@@ -266,18 +266,23 @@ class Procedure:
         log.error("the handler of %s failed", invocation.procedure, exc_info=error)
         return _error(uri, [f"{type(error).__name__}: {error}"])
 
-    def _accepts(self, msg: Message) -> bool:
-        """Reports whether the arguments of a call fit the handler's parameters."""
+    def _is_mismatch(self, msg: Message, error: TypeError) -> bool:
+        """Reports whether an error means that the arguments of a call do not fit the handler's parameters."""
         if self._parameters:  # they know aliases, and raise MismatchError for arguments that do not fit
-            return True
+            return False
         args, kwargs = _json.arguments(msg, 4)
         try:
             inspect.signature(self._handler).bind(*args, **kwargs)
-        except TypeError:
-            return False
+        except TypeError as mismatch:
+            inner = inspect.unwrap(self._handler)
+            if inner is self._handler or not inspect.isroutine(inner):
+                return True
+            # A decorator may supply arguments, so the signature proves nothing. Python's own error names the function,
+            # and a decorator that binds the arguments raises the error of bind.
+            return str(error).startswith(f"{inner.__qualname__}() ") or error.args == mismatch.args
         except ValueError:  # the handler has no signature
             pass
-        return True
+        return False
 
 
 async def _stream(

@@ -10,7 +10,7 @@ from typing import Annotated, Any
 from unittest import mock
 
 from wamp_service import Service, _json
-from wamp_service._types import MismatchError, Parameters
+from wamp_service._types import MismatchError, Parameters, take_converter
 
 if not importlib.util.find_spec("pydantic"):
     raise unittest.SkipTest("pydantic is not installed")
@@ -51,6 +51,27 @@ CALLS: list[tuple[list[Any], dict[str, Any]]] = [
 
 
 class SignaturesTest(unittest.TestCase):
+    def test_each_name_in_alias_choices_is_accepted(self) -> None:
+        choices = pydantic.AliasChoices("userId", "uid", "other", pydantic.AliasPath("ids", 0))
+
+        def handler(user: int = Field(0, validation_alias=choices), other: int = 0) -> tuple[int, int]:
+            return user, other
+
+        parameters = Parameters("com.p", handler)
+        for keyword, want in {"userId": (5, 0), "uid": (5, 0), "user": (5, 0), "other": (0, 5)}.items():
+            args, kwargs = parameters.convert([], {keyword: "5"})
+            self.assertEqual(handler(*args, **kwargs), want)
+        with self.assertRaisesRegex(MismatchError, "uid"):
+            parameters.convert([], {"uid": 1, "userId": 2})
+
+    def test_order_of_a_union_in_returns_counts(self) -> None:
+        class Cat(BaseModel): ...
+
+        class Dog(BaseModel): ...
+
+        for union, want in (Cat | Dog, Cat), (Dog | Cat, Dog):
+            self.assertIsInstance(take_converter("com.p", {"returns": union})({}), want)
+
     def test_validator_that_changes_its_input_takes_effect_once(self) -> None:
         class Price(BaseModel):
             cents: int = Field(ge=1000)

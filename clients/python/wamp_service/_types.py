@@ -46,9 +46,9 @@ def take_converter(uri: str, keywords: dict[str, Any]) -> Callable[[Any], Any]:
         return lambda value: value
     annotation = keywords.pop("returns")
     try:
-        adapter = _cached_adapter(annotation)
+        adapter = _cached_adapter(annotation, repr(annotation))
     except TypeError:  # the annotation is not hashable
-        adapter = _cached_adapter.__wrapped__(annotation)
+        adapter = _cached_adapter.__wrapped__(annotation, "")
 
     def convert(value: Any) -> Any:
         try:
@@ -60,7 +60,8 @@ def take_converter(uri: str, keywords: dict[str, Any]) -> Callable[[Any], Any]:
 
 
 @functools.lru_cache(256)
-def _cached_adapter(annotation: Any) -> Any:
+def _cached_adapter(annotation: Any, _spelling: str) -> Any:
+    """Returns a TypeAdapter. The key has the spelling, since A | B equals B | A, but pydantic prefers the first."""
     return require_pydantic("returns").TypeAdapter(annotation)
 
 
@@ -70,6 +71,7 @@ class Parameter:
     keyword: str  # its name in a call, which is its alias if it has one
     adapter: Any  # None if it takes any value
     field: Any  # pydantic's FieldInfo, if that decides whether the parameter has a default
+    choices: tuple[str, ...] = ()  # the names in its AliasChoices
 
     @property
     def required(self) -> bool:
@@ -90,11 +92,16 @@ class Parameters:
             self.all = {name: _parameter(each, annotations[name]) for name, each in self._signature.parameters.items()}
         self.returns = annotations["return"]
         self._aliases = {each.keyword: name for name, each in self.all.items() if each.keyword != name}
+        taken = self.all.keys() | self._aliases.keys()
+        self._choices = [(key, name) for name, each in self.all.items() for key in each.choices if key not in taken]
 
     def convert(self, args: list[Any], kwargs: dict[str, Any]) -> Arguments:
         """Returns the arguments with the types of their parameters, or raises MismatchError."""
-        if self._aliases:
+        if self._aliases or self._choices:
             kwargs = {self._aliases.get(keyword, keyword): value for keyword, value in kwargs.items()}
+            for choice, name in self._choices:
+                if choice in kwargs and name not in kwargs:
+                    kwargs[name] = kwargs.pop(choice)
         try:
             bound = self._signature.bind_partial(*args, **kwargs)
         except TypeError as error:
@@ -150,7 +157,7 @@ def _with_names_resolved(hint: Any, namespace: dict[str, Any]) -> Any:
 
 
 def _parameter(declared: inspect.Parameter, annotation: Any) -> Parameter:
-    from pydantic import Field, TypeAdapter
+    from pydantic import AliasChoices, Field, TypeAdapter
     from pydantic.fields import FieldInfo
 
     plain_default = not isinstance(declared.default, FieldInfo)
@@ -169,8 +176,10 @@ def _parameter(declared: inspect.Parameter, annotation: Any) -> Parameter:
     tagged = Field(discriminator=field.discriminator)
     adapter: Any = TypeAdapter(Annotated[(field.annotation, tagged, *field.metadata, described)])  # type: ignore[arg-type]
     keyword = field.validation_alias if isinstance(field.validation_alias, str) else declared.name
+    aliases = field.validation_alias.choices if isinstance(field.validation_alias, AliasChoices) else []
+    choices = tuple(alias for alias in aliases if isinstance(alias, str))
     decides = not plain_default or (declared.default is inspect.Parameter.empty and not field.is_required())
-    return Parameter(declared, keyword, adapter, field if decides or field.validate_default else None)
+    return Parameter(declared, keyword, adapter, field if decides or field.validate_default else None, choices)
 
 
 def _default(field: Any, earlier: dict[str, Any]) -> Any:

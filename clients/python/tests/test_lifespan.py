@@ -11,7 +11,7 @@ from typing import Any
 
 from wamp_service import Service, run
 
-from .router import GOODBYE, INVOCATION, UNREGISTER, UNREGISTERED, YIELD, RouterTest, soon
+from .router import GOODBYE, INVOCATION, RESULT, UNREGISTER, UNREGISTERED, YIELD, RouterTest, soon
 from .test_threads import start_python
 
 # The placeholders are the address and a signal.
@@ -35,8 +35,52 @@ async def lifespan():
 service.run(lifespan=lifespan)
 """
 
+# The placeholder is the address.
+EXITS_DURING_A_CALL = """
+import asyncio, contextlib, sys
+from wamp_service import Service
+
+service = Service("%s", redial_after=60)
+began = asyncio.Event()
+
+@service.procedure("com.p")
+async def handler():
+    began.set()
+    await service.call("com.q", timeout=None)
+    print("handler ended")
+
+@contextlib.asynccontextmanager
+async def lifespan():
+    try:
+        yield
+    finally:
+        await asyncio.sleep(0)
+        print("pool closed")
+
+async def main():
+    await began.wait()
+    sys.exit(3)
+
+service.run(main, lifespan=lifespan)
+"""
+
 
 class LifespanTest(RouterTest):
+    async def test_exit_of_main_waits_for_the_handlers(self) -> None:
+        running = start_python(EXITS_DURING_A_CALL % self.address)
+        peer = await self.welcome()
+        await peer.accept_registration()
+        peer.send(INVOCATION, 1, 1, {})
+        call = await peer.expect_call("com.q")
+        peer.send(UNREGISTERED, (await peer.expect(UNREGISTER))[1])
+        peer.send(RESULT, call[1], {})
+        await peer.expect(YIELD)
+        await peer.expect(GOODBYE)
+        peer.drop()
+        program = await running
+        self.assertEqual((program.returncode, program.stdout), (3, "handler ended\npool closed\n"))
+        self.assertNotIn("Traceback", program.stderr)
+
     async def test_lifespan_surrounds_the_connection_the_handlers_and_main(self) -> None:
         steps: list[str] = []
         pool: ContextVar[str] = ContextVar("pool")

@@ -26,8 +26,25 @@ async def main():
 service.run(main)
 """
 
+# The placeholders are the address and the lifespan.
+EXITS = """
+import contextlib, sys
+from wamp_service import Service
+
+async def main():
+    sys.exit(3)
+
+Service("%s").run(main, lifespan=%s)
+"""
+
 
 class ProgramTest(RouterTest):
+    async def test_exit_prints_no_traceback(self) -> None:
+        for lifespan in "None", "contextlib.AsyncExitStack":
+            program = await start_python(EXITS % (self.address, lifespan))
+            self.assertEqual(program.returncode, 3)
+            self.assertNotIn("Traceback", program.stderr)
+
     async def test_exit_survives_a_cleanup_that_awaits_after_stop(self) -> None:
         async def main() -> None:
             try:

@@ -8,7 +8,7 @@ import sys
 import threading
 import time
 from collections.abc import Awaitable, Callable, Sequence
-from contextlib import AbstractAsyncContextManager, AsyncExitStack
+from contextlib import AbstractAsyncContextManager, AsyncExitStack, suppress
 from typing import Any, Protocol
 
 from ._interrupts import run_resuming
@@ -146,7 +146,7 @@ async def _run(
         if lifespan is not None:
             await _unless_stopped(stack.enter_async_context(lifespan()), signals.stop)
         if not signals.stop.is_set():
-            await _serve(services, stopping, main, signals)
+            await _serve(services, stopping, main, signals, lifespan is not None)
 
 
 async def _unless_stopped(start: Awaitable[Any], stop: asyncio.Event) -> None:
@@ -168,22 +168,44 @@ async def _unless_stopped(start: Awaitable[Any], stop: asyncio.Event) -> None:
         watching.cancel()
 
 
-async def _serve(services: Sequence[Startable], stopping: Stopping, main: Main | None, signals: _Signals) -> None:
+async def _serve(
+    services: Sequence[Startable], stopping: Stopping, main: Main | None, signals: _Signals, has_lifespan: bool
+) -> None:
     stop = signals.stop
+    stopped = asyncio.Event()
+
+    async def run_main(running: Awaitable[Any]) -> None:
+        try:
+            await Program(lambda: signals.received).run(running)
+        except SystemExit:
+            if has_lifespan:  # SystemExit cancels all tasks at once, so the lifespan would end before the handlers
+                stop.set()
+                with suppress(asyncio.CancelledError):
+                    await stopped.wait()
+            raise
+
+    def on_main_done(task: "asyncio.Task[None]") -> None:
+        stop.set()
+        if not task.cancelled():
+            task.exception()  # after SystemExit nothing else reads it, and asyncio would log a traceback
+
     program = None
     try:
         for service in services:
             await service.start()
         if main:
-            program = asyncio.create_task(Program(lambda: signals.received).run(main()))
-            program.add_done_callback(lambda _: stop.set())
+            program = asyncio.create_task(run_main(main()))
+            program.add_done_callback(on_main_done)
         await wait_any(stop, *stopping())
         if program and program.done():
             log.info("stopping: main has ended")
         elif not stop.is_set():
             log.info("stopping: the program has called stop")
     finally:
-        await asyncio.gather(*(service.stop() for service in services))
+        try:
+            await asyncio.gather(*(service.stop() for service in services))
+        finally:
+            stopped.set()
     if program:
         await cancel(program)
         if not program.cancelled():

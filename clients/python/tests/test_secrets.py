@@ -4,6 +4,7 @@ import importlib.util
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 from wamp_service import Service
 from wamp_service._login import Login
@@ -26,6 +27,17 @@ class PasswordTest(RouterTest):
         for start in "htp://ann:sesame", "ann:sesame", *(f"ws://ann:sesame{mark}sesame" for mark in "#/, "):
             with self.subTest(start), self.assertRaisesRegex(ValueError, r"'(\w+://)?ann:xxxxx@host' is not"):
                 Service(f"{start}@host")
+
+
+class EncodingTest(unittest.TestCase):
+    @mock.patch("io.text_encoding", lambda encoding, *_: encoding or "cp1252")
+    def test_secret_is_utf8_or_else_in_the_encoding_of_the_locale(self) -> None:
+        for encoding in "utf-8", "cp1252":
+            with self.subTest(encoding), tempfile.TemporaryDirectory() as folder:
+                file = Path(folder, "secret")
+                file.write_text("clé\n", encoding)
+                for method, authid in ("ticket", "ann"), ("ticket", None), ("wampcra", "ann"):
+                    self.assertEqual(Login(method, authid, str(file)).secret(), "clé")
 
 
 class ByteOrderMarkTest(unittest.TestCase):

@@ -62,9 +62,9 @@ class Login:
             return None
         file = Path(self.secret_file)
         if self.method == "ticket" and self.authid:  # a principal's secret may look like a JWT
-            return file.read_text().strip()
+            return _read_secret(file)
         marked = _MARKED[self.method].fullmatch(file.read_bytes()) if self.method in _MARKED else None
-        return marked[1].decode() if marked else file.read_text().strip()
+        return marked[1].decode() if marked else _read_secret(file)
 
     async def token_for_renewal(self) -> str | None:
         function = self.fresh_token or self.token
@@ -76,6 +76,14 @@ class Login:
             return None
         arguments = {_WITH_SECRET[self.method][0]: secret, "authid": self.authid or ""}
         return auth.create_authenticator(self.method.removeprefix("wamp-"), **arguments)
+
+
+def _read_secret(file: Path) -> str:
+    """Reads UTF-8, as routers and the other clients do, or else the locale's encoding."""
+    try:
+        return file.read_text("utf-8").strip()
+    except UnicodeDecodeError:
+        return file.read_text().strip()
 
 
 async def call_provider(function: Callable[[], object], option: str) -> object:

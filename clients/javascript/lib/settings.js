@@ -43,7 +43,7 @@ function readSettings(options, env) {
     instance: options.instance || env.INSTANCE || defaults.instance,
     dial: platform.dialer(options, env),
     headers: readHeaders(options.headers),
-    login: login(options, env),
+    login: login(options, env, logger),
     authextra: readAuthExtra(options.authextra, losses),
     /** If it is undefined, the choice depends on what the router announces. */
     silenceTimeout: duration(options.silenceTimeout, 'silenceTimeout', env, 'WAMP_SILENCE_TIMEOUT'),
@@ -108,13 +108,19 @@ function duration(given, option, env, name) {
 /**
  * @param {ServiceOptions} options
  * @param {Environment} env
+ * @param {Logger} logger
  * @returns {Login}
  */
-function login(options, env) {
+function login(options, env, logger) {
   const { token, freshToken } = options;
   if (token === undefined) {
     if (freshToken !== undefined) throw new TypeError('freshToken needs the option token');
-    return platform.login(options, env);
+    const chosen = platform.login(options, env);
+    if (chosen.authid && chosen.method === 'anonymous' && !options.authmethod && !env.WAMP_AUTHMETHOD) {
+      const advice = options.authid ? 'pass token or authmethod' : 'set WAMP_TICKET_FILE or WAMP_AUTHMETHOD';
+      logger.warn(`joining anonymously: the authid "${chosen.authid}" has no ticket; ${advice}`);
+    }
+    return chosen;
   }
   const sign = tokenSource('token', token);
   if (options.ticketFile || options.secretFile || (options.authmethod ?? 'ticket') !== 'ticket') {

@@ -35,3 +35,19 @@ test('the lost router is tried last', () => {
   const orders = Array.from({ length: 100 }, () => attemptOrder(['a', 'b', 'c'], true, 'b').join(''));
   assert.deepEqual(new Set(orders), new Set(['acb', 'cab']));
 });
+
+test('an authid without a ticket or method is logged', () => {
+  for (const [options, env, warnings] of [
+    [{}, { WAMP_AUTHID: 'ann' }, 1],
+    [{ authid: 'ann' }, {}, 1],
+    [{}, {}, 0],
+    [{ authid: 'ann', authmethod: 'anonymous' }, {}, 0],
+    [{ authid: 'ann', token: () => 't' }, {}, 0],
+    [{ authid: 'ann' }, { WAMP_AUTHMETHOD: 'anonymous' }, 0],
+    [{ authid: 'ann' }, { WAMP_TICKET_FILE: __filename }, 0],
+  ]) {
+    const log = [];
+    readSettings({ ...options, logger: { warn: (line) => log.push(line.split(';')[0]) } }, env);
+    assert.deepEqual(log, Array(warnings).fill('joining anonymously: the authid "ann" has no ticket'));
+  }
+});

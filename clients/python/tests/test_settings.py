@@ -36,3 +36,16 @@ class SettingsTest(unittest.TestCase):
         self.assertEqual(attempt_order(["a", "b", "c"], False, "a"), ["b", "c", "a"])
         orders = {"".join(attempt_order(["a", "b", "c"], True, "b")) for _ in range(100)}
         self.assertEqual(orders, {"acb", "cab"})
+
+    @mock.patch.dict(os.environ, {"WAMP_AUTHID": "ann"}, clear=True)
+    def test_authid_without_a_ticket_or_method_is_logged(self) -> None:
+        with self.assertLogs("wamp_service", "WARNING") as logged:
+            Service()
+        self.assertIn("joining anonymously: the authid 'ann' has no ticket", logged.output[0])
+        with self.assertNoLogs("wamp_service"):
+            Service(authmethod="anonymous")
+            Service(authmethod="tls")
+            Service(ticket_file=__file__)
+            Service(token=str)
+            del os.environ["WAMP_AUTHID"]
+            Service()

@@ -175,7 +175,10 @@ def _login_from_files(
             Path(file).read_bytes()
         except OSError as error:
             raise ValueError(f"{'WAMP_TICKET_FILE' if ticket_file else 'WAMP_SECRET_FILE'}: {error}") from None
-    return Login(method or ("ticket" if file else "anonymous"), authid or variable("WAMP_AUTHID"), file)
+    authid = authid or variable("WAMP_AUTHID")
+    if authid and not method and not file:
+        log.warning("joining anonymously: the authid %r has no ticket; set WAMP_TICKET_FILE or WAMP_AUTHMETHOD", authid)
+    return Login(method or ("ticket" if file else "anonymous"), authid, file)
 
 
 def has_tls_files(*given: str | None) -> bool:

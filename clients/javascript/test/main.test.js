@@ -79,3 +79,22 @@ test('the error of a callee fails the script, also during the stop', async (t) =
   assert.equal(status, 1);
   assert.match(log, /com\.error\.disk_full/);
 });
+
+test('after a signal, the time until the exit begins when the last run has ended', async (t) => {
+  const { address } = await setUp(t);
+  const { status, log } = await runCode(address, `
+    const { run } = require('..');
+    const { timers } = require('node:test').mock;
+    void sleep(60_000); // keeps the process alive
+    timers.enable({ apis: ['setTimeout'] });
+    const idle = run([{ start() {}, async stop() {} }]);
+    const busy = run([{ start() {}, stop: () => idle.then(() => timers.tick(5000)) }]);
+    busy.then(() => {
+      console.error('both have ended');
+      timers.tick(5000);
+      process.exit(9);
+    });
+    process.kill(process.pid);`);
+  assert.match(log, /both have ended/);
+  assert.equal(status, 0, log);
+});

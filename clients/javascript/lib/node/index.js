@@ -15,6 +15,9 @@ const SILENCE_WITH_HEARTBEATS = 2000;
 // A router without heartbeats is silent for as long as a large message to it is under way.
 const SILENCE_WITHOUT_HEARTBEATS = 30_000;
 
+// The number of runs that have received a signal and are not over.
+let stoppingRuns = 0;
+
 /** @type {import('../platform').Platform} */
 const platform = {
   get environment() {
@@ -33,12 +36,15 @@ const platform = {
     function listener(signal) {
       unlisten(); // a second signal ends the process
       received = true;
+      stoppingRuns++;
       signaled(signal);
     }
     SIGNALS.forEach((signal) => process.on(signal, listener));
     return () => {
       unlisten();
-      if (received) setTimeout(() => process.exit(), EXIT_AFTER).unref();
+      if (!received) return;
+      stoppingRuns--;
+      if (stoppingRuns === 0) setTimeout(() => process.exit(), EXIT_AFTER).unref();
     };
   },
   markFailed() {

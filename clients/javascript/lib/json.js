@@ -100,7 +100,7 @@ function toJson(value, key, depth, onLoss) {
   if (value instanceof Uint8Array) return `\0${toBase64(value)}`;
   if (value instanceof Date && Number.isNaN(value.getTime())) onLoss(at('an invalid Date', key), false);
   const plain = typeof value.toJSON === 'function' ? value.toJSON(String(key)) : value;
-  if (plain !== value) return toJson(plain, key, depth + 1, onLoss);
+  if (plain !== value) return toJson(unwrap(plain, key), key, depth + 1, onLoss);
   if (Array.isArray(value)) return arrayToJson(value, depth + 1, onLoss);
   if (Object.getPrototypeOf(value) !== Object.prototype) {
     const kind = Object.prototype.toString.call(value).slice('[object '.length, -1);
@@ -112,6 +112,24 @@ function toJson(value, key, depth, onLoss) {
     }
   }
   return objectToJson(value, depth + 1, onLoss);
+}
+
+/**
+ * Returns the value inside nested wrappers that have toJSON. A toJSON that returns `{...this}` makes them endless. Its first
+ * result then counts, as in JSON.stringify.
+ * @param {any} first the result of a toJSON
+ * @param {string | number} key
+ */
+function unwrap(first, key) {
+  let value = first;
+  for (let i = 0; i < MAX_DEPTH; i++) {
+    if (typeof value !== 'object' || typeof value?.toJSON !== 'function') return value;
+    if (value instanceof Uint8Array || value instanceof Date) return value; // toJson has rules for these
+    const inner = value.toJSON(String(key));
+    if (inner === value) return value;
+    value = inner;
+  }
+  return Array.isArray(first) ? [...first] : { ...first, toJSON: undefined };
 }
 
 /**

@@ -173,3 +173,16 @@ test('nested wrappers that share their toJSON are all unwrapped', () => {
   const wrap = (/** @type {unknown} */ value) => ({ get: () => value, toJSON });
   assert.equal(encode([wrap(wrap(5))]), ',[5]');
 });
+
+test('a toJSON that returns a copy with the method takes effect once', () => {
+  function toJSON() {
+    return { ...this, price: this.price / 100, password: undefined };
+  }
+  let order = null;
+  for (let i = 0; i < 30; i++) order = { price: 500, password: 'sesame', previous: order, toJSON };
+  assert.equal(encode([order]), `,${JSON.stringify([order])}`);
+  order.previous = { toJSON: () => Buffer.from([1, 2]) };
+  assert.equal(encode([order]), ',[{"price":5,"previous":"\\u0000AQI="}]');
+  order.previous = order;
+  assert.throws(() => encode([order]), /refers to itself/);
+});

@@ -9,6 +9,7 @@ const { Hold } = require('./hold');
 const { decode, encode } = require('./json');
 const messages = require('./messages');
 const { platform } = require('./node/index');
+const { OpenSubscribes } = require('./sharing');
 const { Watch } = require('./watch');
 
 /** @import { Kwargs } from '..' */
@@ -111,6 +112,7 @@ class Session {
   callees = new Map();
   /** By subscription. @type {Map<number, Receiver>} */
   subscribers = new Map();
+  openSubscribes = new OpenSubscribes((key, subscription) => this.unsubscribe(key, subscription));
   /** For each invocation without an answer, the function that interrupts it. @type {Map<number, () => void>} */
   invocations = new Map();
 
@@ -163,6 +165,16 @@ class Session {
    */
   guestShares(subscription) {
     return this.#guest?.hasSubscription(subscription) ?? false;
+  }
+
+  /**
+   * Ends a subscription at the router, unless the package or Autobahn has it or is about to get it.
+   * @param {string} key its topicKey
+   * @param {number} subscription
+   */
+  unsubscribe(key, subscription) {
+    if (this.subscribers.has(subscription) || this.guestShares(subscription) || this.openSubscribes.defer(key, subscription)) return;
+    this.request(messages.UNSUBSCRIBE, `,${subscription}`).answer.catch(() => {}); // it has ended either way
   }
 
   /** The number of bytes that wait to be sent. */

@@ -6,7 +6,8 @@
 'use strict';
 const { SessionLostError } = require('./errors');
 const { fields } = require('./json');
-const { SUBSCRIBE, UNSUBSCRIBE } = require('./messages');
+const { SUBSCRIBE } = require('./messages');
+const { topicKey } = require('./sharing');
 
 /** @import { Subscription } from './events' */
 /** @import { Session } from './session' */
@@ -16,6 +17,7 @@ class Topic {
   subscriptions = new Set();
 
   #match;
+  #key;
   #onChange;
   /** Behind the last event that was received. It is undefined if no handler resumes. @type {string | undefined} */
   #position;
@@ -43,6 +45,7 @@ class Topic {
     this.uri = uri;
     this.action = `subscribe to ${uri}`;
     this.#match = match;
+    this.#key = topicKey(uri, match);
     this.#onChange = onChange;
   }
 
@@ -111,14 +114,17 @@ class Topic {
     const wanting = session === this.#session ? this.#wantRetained : this.subscriptions;
     const retained = new Set([...wanting].filter((subscription) => subscription.declaration.retained));
     const options = { match: this.#match, _position: this.#position, get_retained: retained.size > 0 || undefined };
-    const { answer } = session.request(SUBSCRIBE, fields(options, this.uri), ([, , id]) => {
+    const { answer, id: request } = session.request(SUBSCRIBE, fields(options, this.uri), ([, , id]) => {
       this.#session = session;
       this.#id = id;
       session.subscribers.set(id, (message, data) => this.#receive(message, data));
+      session.openSubscribes.end(this.#key, request);
       if (this.#settle()) this.#confirm(fresh, retained);
     });
+    session.openSubscribes.begin(this.#key, request);
     this.#opening = answer;
     answer.catch((error) => {
+      session.openSubscribes.end(this.#key, request);
       this.#settle();
       if (error instanceof SessionLostError || error.error === 'wamp.error.unavailable') return;
       for (const subscription of [...this.subscriptions]) void subscription.reportRefusal(error);
@@ -151,9 +157,7 @@ class Topic {
 
   #unsubscribe() {
     const session = this.#session;
-    if (session?.subscribers.delete(this.#id) && !session.guestShares(this.#id)) {
-      session.request(UNSUBSCRIBE, fields(this.#id)).answer.catch(() => {}); // it has ended either way
-    }
+    if (session?.subscribers.delete(this.#id)) session.unsubscribe(this.#key, this.#id);
     this.#id = 0;
     if (this.idle) this.#onChange();
   }
@@ -177,7 +181,7 @@ class Topic {
   #pauseIfBehind() {
     const [subscription] = this.subscriptions;
     if (this.subscriptions.size !== 1 || !subscription.full || !subscription.position) return false;
-    if (this.#opening || this.#session?.guestShares(this.#id)) return false;
+    if (this.#session?.openSubscribes.has(this.#key) || this.#session?.guestShares(this.#id)) return false;
     this.#paused = true;
     this.#unsubscribe();
     subscription.onRoom = () => {

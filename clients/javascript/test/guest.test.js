@@ -3,7 +3,7 @@
 const assert = require('node:assert/strict');
 const { test } = require('node:test');
 const autobahn = require('autobahn');
-const { CALL, CANCEL, ERROR, INVOCATION, RESULT, setUp } = require('./router');
+const { CALL, CANCEL, ERROR, EVENT, INVOCATION, RESULT, SUBSCRIBE, SUBSCRIBED, UNSUBSCRIBE, setUp, until } = require('./router');
 
 test('the end of a registration through Autobahn keeps that of the package', async (t) => {
   const { service, join } = await setUp(t);
@@ -65,3 +65,51 @@ test('a handler of Autobahn cannot change the event that the package delivers', 
   await Promise.all([service.session.subscribe('com.t', (args) => args.shift()), peer.acceptSubscription(1, [{}, 'a', 'b'])]);
   assert.deepEqual(await received, ['a', 'b']);
 });
+
+/** Each subscribes a handler, and resolves with the function that unsubscribes it. */
+const SUBSCRIBERS = {
+  async 'the package'(service, topic, handler) {
+    const end = service.subscribe(topic, handler);
+    await service.ready();
+    return end;
+  },
+  async Autobahn(service, topic, handler) {
+    const subscription = await service.session.subscribe(topic, handler);
+    return () => subscription.unsubscribe();
+  },
+};
+
+for (const [leaving, coming] of [['the package', 'Autobahn'], ['Autobahn', 'the package'], ['Autobahn', 'Autobahn']]) {
+  /** Ends the subscription 5 of com.t while a SUBSCRIBE of a topic is open. */
+  async function overlap(t, topic) {
+    const { service, join } = await setUp(t);
+    const peer = await join();
+    await service.ready();
+    const [end] = await Promise.all([SUBSCRIBERS[leaving](service, 'com.t', () => {}), peer.acceptSubscription(5)]);
+    const events = [];
+    SUBSCRIBERS[coming](service, topic, (args) => events.push(args)).catch(() => {});
+    end();
+    const [, request] = await peer.expect(SUBSCRIBE);
+    const sendsNothingElse = () => Promise.all([service.call('com.next'), peer.answer('com.next')]);
+    return { peer, request, events, sendsNothingElse };
+  }
+
+  test(`${leaving} keeps a subscription that ${coming} is about to get`, async (t) => {
+    const { peer, request, events, sendsNothingElse } = await overlap(t, 'com.t');
+    peer.sendTogether([SUBSCRIBED, request, 5], [EVENT, 5, 1, {}, []]);
+    await until(() => events.length > 0);
+    await sendsNothingElse();
+  });
+
+  test(`${leaving} unsubscribes once ${coming} is refused`, async (t) => {
+    const { peer, request, sendsNothingElse } = await overlap(t, 'com.t');
+    await sendsNothingElse();
+    peer.send(ERROR, SUBSCRIBE, request, {}, 'wamp.error.not_authorized');
+    assert.equal((await peer.expect(UNSUBSCRIBE))[2], 5);
+  });
+
+  test(`${leaving} unsubscribes at once while ${coming} asks for another topic`, async (t) => {
+    const { peer } = await overlap(t, 'com.other');
+    assert.equal((await peer.expect(UNSUBSCRIBE))[2], 5);
+  });
+}

@@ -4,9 +4,10 @@ const autobahn = require('autobahn');
 const { INVALID_PAYLOAD, PayloadError, trace } = require('../errors');
 const { fields, programFields } = require('../json');
 const {
-  CALL, CANCEL, ERROR, EVENT, GOODBYE, HELLO, INVOCATION, RESULT, SUBSCRIBED, UNREGISTER, UNREGISTERED, UNSUBSCRIBE, UNSUBSCRIBED,
-  WELCOME, YIELD,
+  CALL, CANCEL, ERROR, EVENT, GOODBYE, HELLO, INVOCATION, RESULT, SUBSCRIBE, SUBSCRIBED, UNREGISTER, UNREGISTERED, UNSUBSCRIBE,
+  UNSUBSCRIBED, WELCOME, YIELD,
 } = require('../messages');
+const { topicKey } = require('../sharing');
 
 /** @import { Guest } from '../platform' */
 /** @import { Session } from '../session' */
@@ -20,8 +21,10 @@ const ARGS_AT = { [YIELD]: 1, [ERROR]: 2 };
 class AutobahnGuest {
   #host;
   #transport;
-  /** The ids of Autobahn's subscriptions. The package has the same id if it has subscribed to the same topic. */
-  #subscriptions = new Set();
+  /** The topicKey of each of Autobahn's subscriptions, by id. The package has the same id if it has subscribed to the same topic. */
+  #subscriptions = new Map();
+  /** The topicKey of each open SUBSCRIBE, by request. */
+  #subscribing = new Map();
   /** The ids of the calls that Autobahn awaits. It forgets a canceled one, and would end the session at the router's answer. */
   #calls = new Set();
 
@@ -54,7 +57,8 @@ class AutobahnGuest {
     if (type === RESULT && !this.#calls.has(message[1])) return;
     if (type === RESULT && !message[2].progress) this.#calls.delete(message[1]);
     if (type === EVENT && !this.#subscriptions.has(message[1])) return;
-    if (type === SUBSCRIBED) this.#subscriptions.add(message[2]);
+    if (type === SUBSCRIBED) this.#endSubscribe(message[1], message[2]);
+    if (type === ERROR && message[1] === SUBSCRIBE) this.#endSubscribe(message[2]);
     if (type === UNSUBSCRIBED && message[1] === 0 && !this.#subscriptions.delete(message[2].subscription)) return;
     if (type === INVOCATION) this.#host.invocations.set(message[1], () => {}); // a stopping service waits for the answer
     this.#transport.onmessage(message);
@@ -70,10 +74,9 @@ class AutobahnGuest {
     this.#host.share();
     if (type === CALL) this.#calls.add(rest[0]);
     if (type === CANCEL && rest[1].mode !== 'kill') this.#calls.delete(rest[0]);
-    if (type === UNSUBSCRIBE) this.#subscriptions.delete(rest[1]);
     if (type === GOODBYE) {
       this.#host.leave(rest[0], rest[1]);
-    } else if (type === UNSUBSCRIBE && this.#host.subscribers.has(rest[1])) {
+    } else if (type === UNSUBSCRIBE && this.#giveUp(rest[1])) {
       queueMicrotask(() => this.#transport.onmessage([UNSUBSCRIBED, rest[0]]));
     } else if (type === UNREGISTER && this.#host.callees.has(rest[1])) {
       queueMicrotask(() => this.#transport.onmessage([UNREGISTERED, rest[0]]));
@@ -83,7 +86,38 @@ class AutobahnGuest {
       this.#answer(YIELD, rest[0], rest.slice(1));
     } else {
       this.#host.send(type, rest[0], programFields(rest.slice(1), this.#host.settings.losses.inValues(SOURCE), ARGS_AT[type]));
+      if (type === SUBSCRIBE) this.#beginSubscribe(rest[0], topicKey(rest[2], rest[1].match));
     }
+  }
+
+  /**
+   * @param {number} request
+   * @param {string} key
+   */
+  #beginSubscribe(request, key) {
+    this.#subscribing.set(request, key);
+    this.#host.openSubscribes.begin(key, request);
+  }
+
+  /**
+   * @param {number} request
+   * @param {number} [subscription] undefined after a refusal
+   */
+  #endSubscribe(request, subscription) {
+    const key = this.#subscribing.get(request);
+    this.#subscribing.delete(request);
+    if (subscription !== undefined) this.#subscriptions.set(subscription, key);
+    this.#host.openSubscribes.end(key, request);
+  }
+
+  /**
+   * Forgets a subscription of Autobahn, and reports whether the router has to keep it.
+   * @param {number} subscription
+   */
+  #giveUp(subscription) {
+    const key = this.#subscriptions.get(subscription);
+    this.#subscriptions.delete(subscription);
+    return this.#host.subscribers.has(subscription) || this.#host.openSubscribes.defer(key, subscription);
   }
 
   /**

@@ -1,0 +1,67 @@
+// A router gives a session the same id each time that it subscribes to a topic, and one UNSUBSCRIBE ends that id. The package
+// and Autobahn share a session, so neither may end an id that the other is about to get.
+'use strict';
+
+/** The SUBSCRIBE requests of a session that have no answer yet. */
+class OpenSubscribes {
+  #release;
+  /**
+   * By topicKey: the open requests, and the ids that were given up meanwhile.
+   * @type {Map<string, {requests: Set<number>, spare: Set<number>}>}
+   */
+  #topics = new Map();
+
+  /** @param {(key: string, subscription: number) => void} release gets each deferred id after the last answer for its topic */
+  constructor(release) {
+    this.#release = release;
+  }
+
+  /**
+   * @param {string} key
+   * @param {number} request
+   */
+  begin(key, request) {
+    const topic = this.#topics.get(key) ?? { requests: new Set(), spare: new Set() };
+    topic.requests.add(request);
+    this.#topics.set(key, topic);
+  }
+
+  /**
+   * Records an answer. The subscription that it confirms must have been recorded before.
+   * @param {string} key
+   * @param {number} request
+   */
+  end(key, request) {
+    const topic = this.#topics.get(key);
+    topic?.requests.delete(request);
+    if (!topic || topic.requests.size > 0) return;
+    this.#topics.delete(key);
+    for (const subscription of topic.spare) this.#release(key, subscription);
+  }
+
+  /** @param {string} key */
+  has(key) {
+    return this.#topics.has(key);
+  }
+
+  /**
+   * Defers the end of a subscription if a request for its topic is open, and reports whether it has done so.
+   * @param {string} key
+   * @param {number} subscription
+   */
+  defer(key, subscription) {
+    this.#topics.get(key)?.spare.add(subscription);
+    return this.#topics.has(key);
+  }
+}
+
+/**
+ * Returns the key of the subscriptions that share an id.
+ * @param {string} uri
+ * @param {string | undefined} match
+ */
+function topicKey(uri, match) {
+  return `${match || 'exact'} ${uri}`;
+}
+
+module.exports = { OpenSubscribes, topicKey };

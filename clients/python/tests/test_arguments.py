@@ -17,8 +17,9 @@ class ArgumentsTest(RouterTest):
         self.service.procedure("com.p")(lambda customer="all": customer)
         peer = await self.join()
         await peer.accept_registration()
-        encrypted = [{"enc_algo": "cryptobox"}, "\0AQI="]
-        for request, (rest, warnings) in enumerate([([{}], 0), (encrypted, 1), (encrypted, 1)], 1):
+        plain: list[Any] = [{}]
+        encrypted: list[Any] = [{"enc_algo": "cryptobox"}, "\0AQI="]
+        for request, (rest, warnings) in enumerate([(plain, 0), (encrypted, 1), (encrypted, 1)], 1):
             peer.send(INVOCATION, request, 1, *rest)
             self.assertEqual((await peer.expect(YIELD))[3], ["all"])
             self.assertEqual(str(self.log).count("enc_algo"), warnings)

@@ -336,7 +336,7 @@ class IterablesTest(unittest.TestCase):
             type: bytes
             children: "list[Node]" = []
 
-        for annotation, value, warnings in [
+        cases: list[tuple[Any, object, int]] = [
             (Iterable[bytes], [b"a"], 1),
             (Iterable[Node] | None, [Node(type=b"a")], 1),
             (set[tuple[int, bytes]], {(1, b"a")}, 1),
@@ -344,7 +344,8 @@ class IterablesTest(unittest.TestCase):
             (set[bytes], {b"a"}, 0),
             (list[tuple[int, bytes]], [(1, b"a")], 0),
             (tuple[Iterable[int], Node], ([1], Node(type=b"a")), 0),
-        ]:
+        ]
+        for annotation, value, warnings in cases:
             kind = pydantic.create_model("Holder", data=(annotation, ...))
             with self.subTest(annotation), mock.patch("wamp_service._tasks.log.warning") as warning:
                 for _ in range(2):

@@ -73,6 +73,8 @@ func (s *Service) Procedure(uri string, handler Handler, options ...RegisterOpti
 func (s *Service) serviceHandler(handler Handler) Handler {
 	var refused refusalLog
 	return func(ctx context.Context, call *Invocation) (any, error) {
+		s.runningHandlers.Add(1)
+		defer s.runningHandlers.Add(-1)
 		result, err := s.hooks.call(context.WithValue(ctx, invocationKey{}, call), call, handler)
 		if err == nil || ctx.Err() != nil {
 			return result, err

@@ -36,6 +36,8 @@ type Service struct {
 	unregistered atomic.Bool
 	// earlyCalls counts the open calls that began before answered was set, and lateCalls the others.
 	earlyCalls, lateCalls atomic.Int64
+	// runningHandlers counts the running handlers of procedures, including those of local calls and of lost sessions.
+	runningHandlers atomic.Int64
 	// readings has the *Subscription of each loop over Events as a key.
 	readings sync.Map
 
@@ -124,15 +126,17 @@ func (s *Service) Call(ctx context.Context, procedure string, args ...any) (_ *R
 		end := s.client.startSending(ctx, Operation{URI: procedure}, &what)
 		defer func() { end(err) }()
 	}
+	early, ok := s.beginCall()
+	if ok {
+		defer s.endCall(early)
+	}
 	handler, outer := s.localHandler(ctx, procedure, &what)
 	if handler != nil {
 		return callLocally(ctx, handler, outer, procedure, &what)
 	}
-	early, ok := s.beginCall()
 	if !ok {
 		return nil, fmt.Errorf("%w: %w", ErrNotExecuted, ErrClosed)
 	}
-	defer s.endCall(early)
 	if !early && s.handlers[procedure] != nil { // it is unregistered, so repeats could use up the time of the event handlers
 		return nil, fmt.Errorf("%w: %w", ErrNotExecuted, ErrClosed)
 	}
@@ -194,8 +198,8 @@ func (s *Service) Main() {
 
 // Run connects, registers all procedures, and then runs the jobs whenever this instance is active. When ctx ends, it lets the
 // jobs finish, releases the lease, serves on until a standby has taken over, unregisters, waits for running handlers and
-// open calls, and returns nil. It waits at most 5 s in all for event handlers and for calls that begin meanwhile. Such calls
-// then end with [ErrClosed]. A stop that lasts 5 s logs what it waits for.
+// open calls, and returns nil. It waits at most 5 s in all for event handlers, for handlers whose session is lost, and for
+// calls that begin meanwhile. Such calls then end with [ErrClosed]. A stop that lasts 5 s logs what it waits for.
 //
 // A registration or subscription that the router refuses or revokes is logged and requested again. Run returns an error only
 // for an invalid configuration, URI or option, and if the client is closed. A service runs only once.
@@ -274,6 +278,9 @@ func (s *Service) finish(ctx context.Context) {
 	}
 	s.client.Close()
 	s.finishEvents(left) // those that have crossed GOODBYE
+	if n := s.runningHandlers.Load(); n > 0 {
+		slog.Warn("WAMP service has stopped before its handlers returned", "handlers", n)
+	}
 	for _, latest := range s.subscribed {
 		if sub := latest.Load(); sub != nil {
 			sub.logUnhandled()
@@ -284,9 +291,10 @@ func (s *Service) finish(ctx context.Context) {
 // eventPatience is how long a stop waits for event handlers in all. One may be sending to a channel that nobody reads any more.
 const eventPatience = 5 * time.Second
 
-// finishEvents waits until the events that have arrived are handled, and returns what is left of limit.
+// finishEvents waits until the events that have arrived are handled and the remaining handlers of procedures have returned.
+// It returns what is left of limit.
 func (s *Service) finishEvents(limit time.Duration) time.Duration {
-	return waitWhile(limit, s.endBusySubscriptions)
+	return waitWhile(limit, func() bool { return s.endBusySubscriptions() || s.runningHandlers.Load() > 0 })
 }
 
 // waitWhile waits until busy reports false or limit has passed, and returns what is left of limit.

@@ -169,7 +169,12 @@ func decode(v wamp.Value, into any) error {
 	if fits {
 		return nil
 	}
-	value, err := v.Any()
+	read := wamp.Value.AnyExact
+	switch into.(type) {
+	case *any, *float64: // these take a big integer as a float64
+		read = wamp.Value.Any
+	}
+	value, err := read(v)
 	if err != nil {
 		return err
 	}

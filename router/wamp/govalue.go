@@ -2,6 +2,7 @@ package wamp
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -17,11 +18,19 @@ func decodeValue(f Format, raw []byte) (any, error) { return decodeAtMost(f, raw
 
 // decodeAtMost is decodeValue for a value with a limited number of elements, at any depth.
 func decodeAtMost(f Format, raw []byte, elements int) (any, error) {
+	return readGoValue(f, raw, elements, false)
+}
+
+// AnyExact is [Value.Any], except that an integer beyond 64 bits is a json.Number instead of a rounded float64.
+func (v Value) AnyExact() (any, error) { return readGoValue(v.Format, v.Raw, math.MaxInt, true) }
+
+// readGoValue implements decodeAtMost and Value.AnyExact.
+func readGoValue(f Format, raw []byte, elements int, exact bool) (any, error) {
 	s := f.syntax()
 	if s == nil {
 		return nil, fmt.Errorf("no serialization %d", f)
 	}
-	r := goReader{syntax: s, format: f, b: raw, left: elements}
+	r := goReader{syntax: s, format: f, b: raw, left: elements, exact: exact}
 	v, next, why := r.value(jsonStart(f, raw), MaxDepth)
 	if r.left < 0 {
 		return nil, fmt.Errorf("it has more than %d values", elements)
@@ -41,7 +50,8 @@ type goReader struct {
 	format Format
 	b      []byte
 	it     item
-	left   int // elements that may still be read
+	left   int  // elements that may still be read
+	exact  bool // integers beyond 64 bits become json.Number
 }
 
 func (r *goReader) value(i, depth int) (v any, next int, why string) {
@@ -52,6 +62,9 @@ func (r *goReader) value(i, depth int) (v any, next int, why string) {
 				return nil, i, whyDeep
 			}
 			return r.value(next, depth-1)
+		}
+		if r.exact && why == "" && r.it.kind == itemBig && r.it.big.BitLen() <= mostBits {
+			return json.Number(r.it.digits()), next, ""
 		}
 		return r.it.goValue(), next, why
 	}

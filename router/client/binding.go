@@ -56,7 +56,14 @@ func (b *binding) Err() error {
 // key names a topic with the way in which it matches.
 func (b *binding) key() string {
 	match, _ := b.options["match"].(string)
-	return cmp.Or(match, "exact") + " " + b.uri
+	typed, _ := b.options["match"].(Match)
+	return cmp.Or(match, string(typed), "exact") + " " + b.uri
+}
+
+// hasTypedPattern reports whether the option match is a [Match] for a pattern, rather than a string.
+func (b *binding) hasTypedPattern() bool {
+	match := b.options["match"]
+	return match == MatchPrefix || match == MatchWildcard
 }
 
 // end reports whether it had not ended before.

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"maps"
 	"strings"
 	"time"
@@ -49,7 +50,11 @@ func (c *Client) conflicts(b *binding) bool {
 	}
 	for other := range c.kept {
 		if (b.resumeOptions != nil || other.resumeOptions != nil) && other.what == b.what && other.key() == b.key() {
-			return true
+			if b.hasTypedPattern() == other.hasTypedPattern() {
+				return true
+			}
+			// For compatibility, a pair that writes the option in both ways is admitted.
+			slog.Warn("WAMP client has another subscription to a topic that it follows; events may be repeated or missed", "topic", b.uri)
 		}
 	}
 	return false

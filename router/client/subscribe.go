@@ -103,7 +103,15 @@ func (s *session) event(m *wamp.Message) {
 	if e.details.Raw != nil {
 		topic, _ = e.details.Str("topic")
 	}
+	// The router sends a retained event to the shared id, also if only one of the subscriptions has asked for it.
+	retained := false
+	if len(subs) > 1 {
+		retained, _ = e.details.Bool("retained")
+	}
 	for i, sub := range subs {
+		if retained && !sub.wantsRetained() {
+			continue
+		}
 		own := e
 		if i > 0 {
 			copied := *e
@@ -114,6 +122,12 @@ func (s *session) event(m *wamp.Message) {
 		}
 		sub.add(own)
 	}
+}
+
+// wantsRetained reports whether the option get_retained is set. Its value need not be a bool: it may be encoded already.
+func (sub *Subscription) wantsRetained() bool {
+	option := sub.options["get_retained"]
+	return option != nil && option != false
 }
 
 // add has an event taken, by a goroutine that is there while events are.

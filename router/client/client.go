@@ -130,7 +130,8 @@ type Client struct {
 	// progress is that of the loops over Service.Events, which requests about the lease report.
 	progress readingProgress
 	// loginMu is held while the program is asked for a ticket, which a log-in and a renewal may need at the same time.
-	loginMu sync.Mutex
+	// The clients of a Service's loops over Events share it with the Service's own client.
+	loginMu *sync.Mutex
 	// onConnectTurn is full while Config.OnConnect runs.
 	onConnectTurn chan struct{}
 
@@ -185,7 +186,7 @@ func newClient(cfg Config) *Client {
 	}
 	c := &Client{
 		cfg: cfg, overtakes: overtakes, changed: make(chan struct{}), sessions: map[*session]struct{}{}, kept: map[*binding]struct{}{},
-		onConnectTurn: make(chan struct{}, 1),
+		onConnectTurn: make(chan struct{}, 1), loginMu: new(sync.Mutex),
 	}
 	c.ctx, c.stop = context.WithCancel(context.Background())
 	return c

@@ -55,7 +55,7 @@ func Ticket(authID, ticket string) *Login {
 
 // TicketFunc is [Ticket] for secrets that change, such as the token of a Kubernetes ServiceAccount: each log-in asks for it.
 // If the ticket is a token that expires, the client also asks from the middle of its life on, and presents a new one inside
-// the session. Each loop over [Service.Events] has a session of its own, so it can call ticket at the same time.
+// the session. One Client or Service never calls ticket concurrently.
 func TicketFunc(authID string, ticket func() (string, error)) *Login {
 	return &Login{method: "ticket", authID: authID, freshTicket: ticket, begin: func() proof {
 		return proof{answer: func(map[string]any) (string, map[string]any, error) {

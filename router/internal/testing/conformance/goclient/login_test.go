@@ -1,0 +1,70 @@
+package goclient_test
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// startWithPrincipal starts a router at which ann logs in with the ticket or secret "sesame", and returns its addresses.
+func startWithPrincipal(t *testing.T) []string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "realm.yaml")
+	err := os.WriteFile(path, []byte(`apiVersion: wamp-operator.io/v1alpha1
+kind: WampRealm
+metadata: {name: realm1}
+spec:
+  clusterRef: {name: dev}
+  realm: realm1
+  roles: [{name: all, permissions: [{uri: com., match: prefix, allow: [subscribe]}]}]
+  eventHistory: [{uri: com.news, limit: 10}]
+  principals:
+  - {authid: ann, role: all, ticket: {secretRef: {name: ann, key: secret}}, wampcra: {secretRef: {name: ann, key: secret}}}
+---
+{apiVersion: v1, kind: Secret, metadata: {name: ann}, stringData: {secret: sesame}}
+`), 0o600)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return []string{web(start(t, 1, path).Routers[0])}
+}
+
+// This test runs in real time, because virtual time stands still while a goroutine waits for a mutex.
+func TestReadersAskForTicketsInTurn(t *testing.T) {
+	t.Parallel()
+	var asking atomic.Int32
+	service := client.NewService(func(cfg *client.Config) {
+		cfg.Addresses = startWithPrincipal(t)
+		cfg.Login = client.TicketFunc("ann", func() (string, error) {
+			defer asking.Add(-1)
+			if asking.Add(1) > 1 {
+				t.Error("the function is called concurrently")
+			}
+			time.Sleep(30 * time.Millisecond) // the token's issuer is slow
+			return "sesame", nil
+		})
+	})
+	var readers sync.WaitGroup
+	defer readers.Wait()
+	for range 4 {
+		readers.Go(func() {
+			ctx, cancel := context.WithCancel(within(t))
+			defer cancel()
+			joined := false
+			for _, err := range service.Events(ctx, "com.news", "") {
+				joined = err == nil
+				cancel()
+			}
+			if !joined {
+				t.Error("a reader got no position")
+			}
+		})
+	}
+	startService(t, service)
+}

@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"strconv"
 	"strings"
@@ -89,6 +90,14 @@ func loginFromEnv() (*Login, error) {
 		return secretFromEnv(func(secret string) (*Login, error) { return cryptosignFromHex(authID, secret) })
 	}
 	return nil, fmt.Errorf("WAMP_AUTHMETHOD is %q, and must be anonymous, ticket, wampcra, scram, cryptosign or tls", method)
+}
+
+// warnOfUnusedAuthID warns a client without a Login of WAMP_AUTHID, unless WAMP_AUTHMETHOD shows that this is intended.
+func warnOfUnusedAuthID() {
+	authID := os.Getenv("WAMP_AUTHID")
+	if authID != "" && os.Getenv("WAMP_AUTHMETHOD") == "" && os.Getenv("WAMP_TICKET_FILE") == "" {
+		slog.Warn("WAMP_AUTHID has no effect without WAMP_TICKET_FILE or WAMP_AUTHMETHOD; joining anonymously", "authid", authID)
+	}
 }
 
 func ticketFromEnv(authID string) (*Login, error) {

@@ -147,7 +147,7 @@ func (c *Client) greet(conn transport.Conn, predecessor uint64, signature *strin
 			}
 			return m, err
 		case wamp.Abort:
-			return nil, newError(m)
+			return nil, proof.explainAbort(m, *signature)
 		case wamp.Challenge:
 			if proof.answer == nil || !slices.Contains(l.methods(), m.Text) {
 				return nil, fmt.Errorf("the router asks for the log-in %q", m.Text)

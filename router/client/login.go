@@ -44,7 +44,22 @@ type proof struct {
 	extra  map[string]any // HELLO.Details.authextra
 	answer func(challenge map[string]any) (signature string, extra map[string]any, err error)
 	check  func(welcome *wamp.Message) error
+	// padded reports that the secret begins or ends with white space.
+	padded bool
 }
+
+// explainAbort returns the error for an ABORT, which follows the signature unless that is empty. It mentions white space
+// around a denied secret. The client cannot trim the secret, because a password may really end in a space.
+func (p *proof) explainAbort(abort *wamp.Message, signature string) error {
+	err := newError(abort)
+	padded := p.padded || isPadded(signature) // a ticket is its own signature
+	if padded && errors.Is(err, ErrAuthenticationDenied) {
+		return fmt.Errorf("%w; the secret begins or ends with white space", err)
+	}
+	return err
+}
+
+func isPadded(secret string) bool { return secret != strings.TrimSpace(secret) }
 
 // Ticket logs in with a secret that is sent as it is: use it over TLS.
 func Ticket(authID, ticket string) *Login {
@@ -102,7 +117,7 @@ func LoginFunc(read func() (*Login, error)) (*Login, error) {
 // CRA logs in with a shared secret by WAMP-CRA. Where the router keeps a salted one, the secret is the password.
 func CRA(authID, secret string) *Login {
 	return &Login{method: "wampcra", authID: authID, begin: func() proof {
-		return proof{answer: func(extra map[string]any) (string, map[string]any, error) {
+		return proof{padded: isPadded(secret), answer: func(extra map[string]any) (string, map[string]any, error) {
 			key := secret
 			if salt, ok := extra["salt"].(string); ok && salt != "" {
 				iterations, length := number(extra["iterations"], 1000), number(extra["keylen"], 32)
@@ -126,7 +141,7 @@ func SCRAM(authID, secret string) *Login {
 	return &Login{method: scramMethod, authID: authID, begin: func() proof {
 		nonce := rand.Text()
 		nonce = base64.StdEncoding.EncodeToString([]byte(nonce))
-		p := proof{extra: map[string]any{"nonce": nonce, "channel_binding": nil}}
+		p := proof{padded: isPadded(secret), extra: map[string]any{"nonce": nonce, "channel_binding": nil}}
 		verifier := ""
 		p.answer = func(extra map[string]any) (answer string, _ map[string]any, err error) {
 			answer, verifier, err = scram(authID, secret, nonce, extra)

@@ -73,6 +73,9 @@ func NewService(configure ...func(*Config)) *Service {
 	if cfg.OnError == nil {
 		cfg.OnError = func(err error) { slog.Warn("WAMP client is retrying", "error", err) }
 	}
+	if err == nil && cfg.Login == nil {
+		warnOfUnusedAuthID()
+	}
 	err = cmp.Or(err, checkAddresses(cfg.Addresses), cfg.prepare())
 	c := newClient(cfg)
 	c.watchesIdle = true

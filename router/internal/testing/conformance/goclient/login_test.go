@@ -2,8 +2,10 @@ package goclient_test
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -67,4 +69,38 @@ func TestReadersAskForTicketsInTurn(t *testing.T) {
 		})
 	}
 	startService(t, service)
+}
+
+func TestDenialMentionsWhiteSpaceAroundTheSecret(t *testing.T) {
+	t.Parallel()
+	for method, login := range map[string]func(authID, secret string) *client.Login{"ticket": client.Ticket, "wampcra": client.CRA} {
+		addresses := startWithPrincipal(t)
+		for secret, mentioned := range map[string]bool{"sesame ": true, "\tsesame": true, "open sesame": false} {
+			_, err := client.Dial(within(t), client.Config{Addresses: addresses, Realm: "realm1", Login: login("ann", secret)})
+			if !errors.Is(err, client.ErrAuthenticationDenied) || strings.Contains(err.Error(), "white space") != mentioned {
+				t.Errorf("%s with %q: %v", method, secret, err)
+			}
+		}
+	}
+}
+
+func TestServiceWarnsOfAnUnusedAuthID(t *testing.T) {
+	logged := captureLog(t)
+	for _, test := range []struct {
+		authID, method string
+		login          *client.Login
+		warnings       int
+	}{
+		{"ann", "", nil, 1},
+		{"", "", nil, 0},
+		{"ann", "anonymous", nil, 0},
+		{"ann", "", client.Ticket("ann", "sesame"), 0},
+	} {
+		t.Setenv("WAMP_AUTHID", test.authID)
+		t.Setenv("WAMP_AUTHMETHOD", test.method)
+		client.NewService(func(cfg *client.Config) { cfg.Login = test.login })
+		if log := logged(); strings.Count(log, "WAMP_AUTHID") != test.warnings {
+			t.Errorf("%+v: %q", test, log)
+		}
+	}
 }

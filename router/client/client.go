@@ -118,6 +118,8 @@ type Client struct {
 	overtakes bool
 	// watchesIdle reports whether Config.SilenceTimeout also applies while the client is idle, as in a Service.
 	watchesIdle bool
+	// logsRetries reports whether Config.OnError is the default of a Service, which writes to the log.
+	logsRetries bool
 	ctx         context.Context // ends with Close
 	stop        context.CancelFunc
 	running     sync.WaitGroup
@@ -210,16 +212,18 @@ func (c *Client) joinAny(ctx context.Context) (*session, error) {
 
 // connectAndRun is run for a client that has no session yet. It waits for the routers.
 func (c *Client) connectAndRun() {
+	retries := retryLog{client: c, subject: "connection"}
 	for backoff := leastBackoff; ; backoff = min(2*backoff, c.cfg.MaxBackoff) {
 		s, err := c.joinAny(c.ctx)
 		if err == nil {
+			retries.succeeded()
 			c.run(s)
 			return
 		}
 		if c.ctx.Err() != nil {
 			return
 		}
-		c.report(fmt.Errorf("not connected: %w", err))
+		retries.failed(fmt.Errorf("not connected: %w", err))
 		if !pause(c.ctx, backoff) {
 			return
 		}
@@ -288,7 +292,8 @@ func (c *Client) run(s *session) {
 			s = next
 			continue
 		}
-		c.report(fmt.Errorf("%s: the session ended: %w", redact.Address(s.Address), s.reason()))
+		retries := retryLog{client: c, subject: "connection"}
+		retries.failed(fmt.Errorf("%s: the session ended: %w", redact.Address(s.Address), s.reason()))
 		if time.Since(since) > c.cfg.MaxBackoff {
 			backoff = leastBackoff
 		}
@@ -308,9 +313,10 @@ func (c *Client) run(s *session) {
 				if c.ctx.Err() != nil {
 					return
 				}
-				c.report(fmt.Errorf("not connected: %w", err))
+				retries.failed(fmt.Errorf("not connected: %w", err))
 			}
 		}
+		retries.succeeded()
 		c.replace(s, next)
 		s = next
 	}
@@ -340,6 +346,7 @@ func pause(ctx context.Context, d time.Duration) bool {
 // restore puts registrations and subscriptions in place, for as long as the session is there.
 func (c *Client) restore(s *session) {
 	backoff := leastBackoff
+	retries := retryLog{client: c, subject: "registrations and subscriptions"}
 	attempted := sync.OnceFunc(func() { close(s.restored) })
 	for {
 		err := c.restoreAll(s)
@@ -348,9 +355,10 @@ func (c *Client) restore(s *session) {
 			return
 		}
 		if err == nil {
+			retries.succeeded()
 			break
 		}
-		c.report(err)
+		retries.failed(err)
 		if !pause(s.ctx, backoff) {
 			return
 		}

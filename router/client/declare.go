@@ -149,7 +149,8 @@ func (s *Service) bindAll(ctx context.Context, fail context.CancelCauseFunc, wat
 			answered := make(chan struct{})
 			noteAnswer := sync.OnceFunc(func() { close(answered) })
 			watchers.Go(func() {
-				b, err := s.bindWithRetries(ctx, declarations[i], noteAnswer)
+				retries := &retryLog{client: s.client, subject: declarations[i].name}
+				b, err := s.bindWithRetries(ctx, declarations[i], retries, noteAnswer)
 				if err != nil {
 					fail(err)
 				}
@@ -182,10 +183,11 @@ func (s *Service) keepBound(ctx context.Context, d declaration, b *binding) erro
 		if b.Err() == nil || errors.Is(b.Err(), ErrClosed) {
 			return ErrClosed
 		}
-		s.client.report(fmt.Errorf("%s was revoked: %w", d.name, b.Err()))
+		retries := &retryLog{client: s.client, subject: d.name}
+		retries.failed(fmt.Errorf("%s was revoked: %w", d.name, b.Err()))
 		pause(ctx, revokedPause)
 		var err error
-		b, err = s.bindWithRetries(ctx, d, func() {})
+		b, err = s.bindWithRetries(ctx, d, retries, func() {})
 		if err != nil {
 			return err
 		}
@@ -193,16 +195,17 @@ func (s *Service) keepBound(ctx context.Context, d declaration, b *binding) erro
 }
 
 // bindWithRetries requests a declaration until it is in place. It calls refused after each refusal that can end.
-func (s *Service) bindWithRetries(ctx context.Context, d declaration, refused func()) (*binding, error) {
+func (s *Service) bindWithRetries(ctx context.Context, d declaration, retries *retryLog, refused func()) (*binding, error) {
 	for backoff := leastBackoff; ; backoff = min(2*backoff, maxBindBackoff) {
 		b, err := d.bind(ctx)
 		if err == nil {
+			retries.succeeded()
 			return b, nil
 		}
 		if !isTemporary(err) {
 			return nil, fmt.Errorf("%s: %w", d.name, err)
 		}
-		s.client.report(fmt.Errorf("%s was refused: %w", d.name, err))
+		retries.failed(fmt.Errorf("%s was refused: %w", d.name, err))
 		refused()
 		pause(ctx, backoff)
 	}

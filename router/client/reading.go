@@ -65,6 +65,7 @@ func (r *reading) read(parent context.Context) (again bool) {
 	cfg.Tracer = nil // the loop is no handler
 	c := newClient(cfg)
 	c.watchesIdle = true
+	c.logsRetries = r.service.client.logsRetries
 	c.loginMu = r.service.client.loginMu
 	c.running.Go(c.connectAndRun)
 	defer c.Close()

@@ -20,7 +20,8 @@ type renewal struct {
 	s       *session
 	expires time.Time
 	// used is the latest token that the router has accepted or denied. It is not sent again.
-	used string
+	used    string
+	retries retryLog
 }
 
 // startRenewal presents fresh tokens while the session is in use, if the router takes them and the log-in has a source.
@@ -30,6 +31,7 @@ func (s *session) startRenewal(token string) {
 		return
 	}
 	r := &renewal{s: s, expires: time.Now().Add(s.abilities.TokenExpiresIn), used: token}
+	r.retries = retryLog{client: s.c, subject: "token renewal"}
 	go r.run()
 }
 
@@ -56,6 +58,7 @@ func (r *renewal) attempt() time.Duration {
 	}
 	err = r.present(token)
 	if err == nil {
+		r.retries.succeeded()
 		r.used = token
 		return time.Until(r.expires) / 2
 	}
@@ -84,6 +87,6 @@ func (r *renewal) present(token string) error {
 // report reports an error unless the end of the session has caused it.
 func (r *renewal) report(err error) {
 	if r.s.ctx.Err() == nil && !errors.Is(err, errGone) && !errors.Is(err, ErrLost) {
-		r.s.c.report(fmt.Errorf("the token was not renewed: %w", err))
+		r.retries.failed(fmt.Errorf("the token was not renewed: %w", err))
 	}
 }

@@ -70,7 +70,8 @@ func NewService(configure ...func(*Config)) *Service {
 	for _, change := range configure {
 		change(&cfg)
 	}
-	if cfg.OnError == nil {
+	logsRetries := cfg.OnError == nil
+	if logsRetries {
 		cfg.OnError = func(err error) { slog.Warn("WAMP client is retrying", "error", err) }
 	}
 	if err == nil && cfg.Login == nil {
@@ -79,6 +80,7 @@ func NewService(configure ...func(*Config)) *Service {
 	err = cmp.Or(err, checkAddresses(cfg.Addresses), cfg.prepare())
 	c := newClient(cfg)
 	c.watchesIdle = true
+	c.logsRetries = logsRetries
 	return &Service{
 		client:   c,
 		invalid:  err,

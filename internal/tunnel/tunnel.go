@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 )
 
 // Variable is the environment variable that names the proxy of clients and commands.
@@ -23,7 +24,7 @@ var errInvalid = errors.New("the proxy (" + Variable + ") is not a URL such as h
 
 // Parse returns the URL of a proxy, which has the form http://[user:password@]host[:port].
 func Parse(text string) (*url.URL, error) {
-	u, err := url.Parse(text)
+	u, err := url.Parse(strings.TrimSpace(text)) // a value from a Secret often ends in a line break
 	if err != nil || u.Scheme != "http" || u.Hostname() == "" {
 		return nil, errInvalid
 	}

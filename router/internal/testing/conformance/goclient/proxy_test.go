@@ -105,6 +105,15 @@ func TestProxy(t *testing.T) {
 			}
 		}
 	})
+	t.Run("ignores a final line break", func(t *testing.T) {
+		for _, end := range []string{"\n", "\r\n"} {
+			proxy := startProxy(t, r.Address())
+			dial(t, client.Config{Addresses: []string{web(r)}, Proxy: proxy.url() + end})
+			if proxy.tunnels.Load() == 0 {
+				t.Errorf("the proxy was not used with %q", end)
+			}
+		}
+	})
 	t.Run("yields to NetDial", func(t *testing.T) {
 		proxy := startProxy(t, r.Address())
 		dial(t, client.Config{Addresses: []string{web(r)}, Proxy: proxy.url(), NetDial: new(net.Dialer).DialContext})

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"net"
+	"net/http"
 	"reflect"
 	"slices"
 	"sync"
@@ -64,6 +65,14 @@ type Config struct {
 	// Proxy is the URL of an HTTP proxy, http://[user:password@]host[:port], for all addresses but Unix sockets. The
 	// router's certificate is checked inside the tunnel. NetDial takes precedence.
 	Proxy string
+	// Header is sent with each WebSocket handshake, for example to give a gateway its token or cookie. It is copied, and is
+	// not sent to Proxy. Control characters are refused, and so are Host, Upgrade, Connection, Content-Length,
+	// Transfer-Encoding and Sec-WebSocket-*. All addresses must be for WebSocket.
+	Header http.Header
+	// HeaderFunc is Header for values that change. Its entries replace those of Header with the same name. It is called each
+	// time that the client connects, never concurrently, and with a context that ends after 10 s. The attempts of
+	// RedialAfter share its result. An error, or a refused header, fails that connection.
+	HeaderFunc func(ctx context.Context) (http.Header, error)
 	// MaxBackoff is the longest time between two attempts to connect again. Default 10 s.
 	MaxBackoff time.Duration
 	// RedialAfter is how long an attempt to connect may hang before another one begins beside it. The first that
@@ -98,7 +107,7 @@ type Config struct {
 
 // prepare checks and converts the settings that each connection needs.
 func (cfg *Config) prepare() error {
-	return errors.Join(cfg.applyProxy(), cfg.copyAuthExtra())
+	return errors.Join(cfg.applyProxy(), cfg.copyAuthExtra(), cfg.copyHeader())
 }
 
 // Session is what the router says of a connection.
@@ -131,7 +140,7 @@ type Client struct {
 	jobFailed atomic.Bool
 	// progress is that of the loops over Service.Events, which requests about the lease report.
 	progress readingProgress
-	// loginMu is held while the program is asked for a ticket, which a log-in and a renewal may need at the same time.
+	// loginMu is held while the program is asked for a ticket or headers, which a log-in and a renewal may need at the same time.
 	// The clients of a Service's loops over Events share it with the Service's own client.
 	loginMu *sync.Mutex
 	// onConnectTurn is full while Config.OnConnect runs.

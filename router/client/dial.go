@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -41,6 +42,10 @@ func headStartWithin(ctx context.Context) time.Duration {
 // address, where a load balancer can choose another router, and tries each following address after a head start. No attempt
 // is given up early, so a slow line connects too.
 func (c *Client) dial(ctx context.Context, first int) dialed {
+	header, err := c.handshakeHeader(ctx) // first, so that a slow function does not look like a slow address
+	if err != nil {
+		return dialed{at: first, err: err}
+	}
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	results := make(chan dialed)
 	var attempts sync.WaitGroup
@@ -53,7 +58,7 @@ func (c *Client) dial(ctx context.Context, first int) dialed {
 	begin := func(at int) {
 		pending++
 		attempts.Go(func() {
-			result := c.dialAddress(ctx, at)
+			result := c.dialAddress(ctx, at, header)
 			select {
 			case results <- result:
 			case <-finished:
@@ -113,8 +118,8 @@ func (c *Client) dial(ctx context.Context, first int) dialed {
 	return dialed{at: first, err: errors.Join(failures...)}
 }
 
-func (c *Client) dialAddress(ctx context.Context, at int) dialed {
-	dialer := &transport.Dialer{TLS: reread.Current(c.cfg.TLS), NetDial: c.cfg.NetDial, Config: transport.Config{KeepAlive: c.cfg.KeepAlive}}
+func (c *Client) dialAddress(ctx context.Context, at int, header http.Header) dialed {
+	dialer := &transport.Dialer{TLS: reread.Current(c.cfg.TLS), NetDial: c.cfg.NetDial, Header: header, Config: transport.Config{KeepAlive: c.cfg.KeepAlive}}
 	began := time.Now()
 	conn, err := dialer.Dial(ctx, c.cfg.Addresses[at], c.cfg.Serialization)
 	if mayLackTLS(c.cfg.Addresses[at], err) {

@@ -32,6 +32,7 @@ func (s *Service) attach(dial inside.Dial) (inside.Service, error) {
 	cfg.Addresses = []string{testAddress}
 	cfg.NetDial = dial
 	cfg.Login = nil
+	cfg.HeaderFunc = nil
 	s.invalid = nil // it is about the settings of the environment
 	attached := &underTest{service: s, jobs: s.jobs}
 	s.jobs = nil

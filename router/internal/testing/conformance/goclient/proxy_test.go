@@ -31,6 +31,9 @@ func startProxy(t *testing.T, target string) *forwardProxy {
 			w.WriteHeader(http.StatusProxyAuthRequired)
 			return
 		}
+		if r.Header.Get("Authorization") != "" {
+			t.Error("the proxy got a header of the WebSocket handshake")
+		}
 		if r.Method != http.MethodConnect || r.Host != target {
 			w.WriteHeader(http.StatusForbidden)
 			return

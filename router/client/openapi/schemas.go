@@ -84,7 +84,7 @@ func (s *schemas) supply(t reflect.Type) error {
 		s.supplied[t] = &jsonschema.Schema{Type: anyValue}
 	case implements[encoding.TextMarshaler](t):
 		s.supplied[t] = &jsonschema.Schema{Type: "string"}
-	case kind == reflect.Slice && t.Elem().Kind() == reflect.Uint8:
+	case kind == reflect.Slice && t.Elem().Kind() == reflect.Uint8 && !encodesItself(t.Elem()):
 		s.supplied[t] = &jsonschema.Schema{Types: []string{"null", "string"}}
 	case kind == reflect.Struct:
 		return s.supplyStruct(t)
@@ -100,6 +100,10 @@ func (s *schemas) supply(t reflect.Type) error {
 
 func implements[Interface any](t reflect.Type) bool {
 	return reflect.PointerTo(t).Implements(reflect.TypeFor[Interface]())
+}
+
+func encodesItself(t reflect.Type) bool {
+	return implements[json.Marshaler](t) || implements[encoding.TextMarshaler](t)
 }
 
 func (s *schemas) supplyStruct(t reflect.Type) error {
@@ -135,41 +139,6 @@ func (s *schemas) freeName(t reflect.Type) string {
 		name = base + strconv.Itoa(n)
 	}
 	return name
-}
-
-// jsonFields returns the fields that encoding/json writes of a struct, with those of embedded structs, for reflect.StructOf.
-func jsonFields(t reflect.Type) []reflect.StructField {
-	var fields []reflect.StructField
-	// named are the embedded fields with a name in JSON. Their own fields are not promoted.
-	var named [][]int
-	for _, field := range reflect.VisibleFields(t) {
-		within := func(outer []int) bool {
-			return len(field.Index) > len(outer) && slices.Equal(field.Index[:len(outer)], outer)
-		}
-		if slices.ContainsFunc(named, within) {
-			continue
-		}
-		tag := field.Tag.Get("json")
-		name, options, _ := strings.Cut(tag, ",")
-		if field.Anonymous && name == "" && isStruct(field.Type) {
-			continue
-		}
-		if field.Anonymous {
-			named = append(named, field.Index)
-		}
-		if !field.IsExported() || tag == "-" {
-			continue
-		}
-		if slices.Contains(strings.Split(options, ","), "string") {
-			field.Type = reflect.TypeFor[string]()
-		}
-		fields = append(fields, reflect.StructField{Name: field.Name, Type: field.Type, Tag: field.Tag})
-	}
-	return fields
-}
-
-func isStruct(t reflect.Type) bool {
-	return t.Kind() == reflect.Struct || t.Kind() == reflect.Pointer && t.Elem().Kind() == reflect.Struct
 }
 
 // correct rewrites what package jsonschema makes of supplied schemas behind pointers.

@@ -1,0 +1,69 @@
+package openapi_test
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"testing"
+)
+
+// grade is a byte that is written as a letter.
+type grade uint8
+
+func (g grade) MarshalText() ([]byte, error) { return []byte{'A' + byte(g)}, nil }
+
+func (g *grade) UnmarshalText(text []byte) error {
+	*g = grade(text[0] - 'A')
+	return nil
+}
+
+func TestBytesWithTheirOwnEncodingAreAList(t *testing.T) {
+	expectTrue(t, [][]grade{nil, {0, 1}}, `["AAE="]`, `[[0]]`)
+}
+
+func TestOptionStringAppliesOnlyToScalars(t *testing.T) {
+	type quoted struct {
+		Count *int  `json:",string"`
+		List  []int `json:",string"` //nolint:staticcheck // encoding/json ignores the option
+		Audit Audit `json:",string"` //nolint:staticcheck // likewise
+	}
+	expectTrue(t, []quoted{{}, {Count: new(1), List: []int{2}}}, `[{"Count": 1, "List": [], "Audit": {"By": ""}}]`)
+}
+
+func TestEmbeddedFieldsAreThoseOfEncodingJSON(t *testing.T) {
+	type Left struct {
+		ID        int `json:"id"`
+		Ambiguous int
+		Tagged    int `json:"Contested"`
+		Deep      int `json:"Shallow"`
+		Ignored   int
+	}
+	type Right struct {
+		Ambiguous string
+		Contested string
+	}
+	type Whole struct {
+		Shallow string
+		Left
+		Right
+		*Whole
+		stamped `json:"stamp"`
+		ID      string `json:"order_id" jsonschema:"the number"`
+		Ignored string `json:"-"`
+	}
+	service := newService()
+	service.Procedure("com.example.echo", echo[Whole]())
+	var schemas map[string]struct {
+		Properties map[string]struct{ Description string }
+	}
+	must(t, json.Unmarshal(describe(t, service).Components.Schemas, &schemas))
+	described := schemas["Whole"].Properties
+	text, err := json.Marshal(Whole{})
+	must(t, err)
+	var written map[string]any
+	must(t, json.Unmarshal(text, &written))
+	if !slices.Equal(slices.Sorted(maps.Keys(described)), slices.Sorted(maps.Keys(written))) || described["order_id"].Description != "the number" {
+		t.Errorf("%s is described by %v", text, described)
+	}
+	expectTrue(t, []Whole{{}})
+}

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -94,6 +95,24 @@ func TestRouterWithAFullLogServesAndStops(t *testing.T) {
 	_, afterCall, _ := strings.Cut(string(text), "call failed")
 	if !strings.Contains(afterCall, "draining") {
 		t.Errorf("the log lacks the failed call, followed by the drain:\n%s", strings.TrimSpace(string(text)))
+	}
+}
+
+func TestRouterDrainsAfterItsLogIsClosed(t *testing.T) {
+	t.Parallel()
+	cmd := serveCommandLine(t, os.Args[0], "127.0.0.1:0")
+	log, err := cmd.StderrPipe()
+	if err := errors.Join(err, cmd.Start()); err != nil {
+		t.Fatal(err)
+	}
+	lines := bufio.NewScanner(log)
+	for lines.Scan() {
+		if strings.Contains(lines.Text(), "msg=serving") {
+			break
+		}
+	}
+	if err := errors.Join(log.Close(), cmd.Process.Signal(os.Interrupt), cmd.Wait()); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"log/slog"
 	"math"
+	"os/signal"
+	"syscall"
 	"time"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
@@ -34,6 +36,7 @@ within drainTimeout. With drainDelay it continues to admit clients for that long
 			if file == "" {
 				return errors.New("serve needs --config FILE; for a first try use: wamp-router dev")
 			}
+			signal.Ignore(syscall.SIGPIPE) // Ctrl-C also ends a tee that reads the log, and the drain has to go on
 			log, err := logging.logger(cmd, slog.LevelInfo)
 			if err != nil {
 				return err

@@ -9,11 +9,15 @@ spec:
   principals:
   - authid: linda
     role: staff
-    wampcra: {secretRef: {name: shop-people, key: linda}}
+    wampcra:
+      secretRef: {name: shop-people, key: linda}
+      salted: {salt: KgfP8z+A8L2gaWqCDw+VMA==, iterations: 10000, keyLength: 32}
   - authid: stock
     role: backend
     ticket: {secretRef: {name: shop-people, key: stock}}
-    wampcra: {secretRef: {name: shop-people, key: stock}}
+    wampcra:
+      secretRef: {name: shop-people, key: stock-wampcra}
+      salted: {salt: hHkShDUv4JENeQyX3d3Fqw==, iterations: 10000, keyLength: 32}
   - authid: till-7
     role: tills
     cryptosign: {publicKeys: [545efb0a2192db8d43f118e9bf9aee081466e1ef36c708b96ee6f62dddad9122]}
@@ -39,5 +43,6 @@ apiVersion: v1
 kind: Secret
 metadata: {name: shop-people}
 stringData:
-  linda: correct-horse-battery
+  linda: b2OyDQ4Wjo6nkuWqp0T4vjpGWlDe0MLr4UlsXXV1sBc=
   stock: another-long-one
+  stock-wampcra: d3woMZXH47U/PCMDM1T72uFeNU8GbePQru/aKWhtXnQ=

@@ -1,11 +1,14 @@
 package convert
 
 import (
+	"crypto/rand"
+	"encoding/base64"
 	"errors"
 	"slices"
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/auth"
 )
 
 // bondyRealm is a realm of Bondy with what it has from its prototype.
@@ -233,7 +236,10 @@ func (b *bondyRealm) user(out *output, r *realm, from *value, all map[string]*va
 		r.warn("spec.principals", "%s is left out: authmethods and sources allow none of password, wampcra and cryptosign with its credentials.", name)
 		return
 	}
-	warnOfTrimmedPassword(r, name, password)
+	if ticket {
+		warnOfTrimmedPassword(r, name, password)
+	}
+	var salted *v1alpha1.CRACredential // aliases share it
 	for _, id := range loginNames(r, from) {
 		p, _ := r.principal(id, role(title, groups))
 		if p == nil {
@@ -244,17 +250,32 @@ func (b *bondyRealm) user(out *output, r *realm, from *value, all map[string]*va
 			p.Ticket = &v1alpha1.TicketCredential{SecretRef: out.secrets.keep(name, "password", password)}
 			out.hint("clients that log in by password have to offer the method ticket")
 		}
-		if cra {
-			p.WampCRA = &v1alpha1.CRACredential{SecretRef: out.secrets.keep(name, "password", password)}
+		if cra && salted == nil {
+			salted = saltedCredential(r, name, password)
 		}
+		p.WampCRA = salted
 		if signs {
 			p.Cryptosign = &v1alpha1.CryptosignCredential{PublicKeys: keys}
 		}
 	}
 }
 
+// saltedCredential returns a credential for WAMP-CRA with a new salt and Bondy's default parameters. Bondy salts each
+// challenge, and its clients rely on that. If the key cannot be derived, it warns and returns nil.
+func saltedCredential(r *realm, user, password string) *v1alpha1.CRACredential {
+	random := make([]byte, 16)
+	_, _ = rand.Read(random) // it never fails
+	salt := v1alpha1.CRASalt{Salt: base64.StdEncoding.EncodeToString(random), Iterations: 10000, KeyLength: 32}
+	key, err := auth.DeriveCRA(password, salt)
+	if err != nil {
+		r.warn("spec.principals", "%s cannot log in with wampcra: %v.", user, err)
+		return nil
+	}
+	return &v1alpha1.CRACredential{SecretRef: r.out.secrets.keep(user, "wampcra", key), Salted: &salt}
+}
+
 func warnOfTrimmedPassword(r *realm, user, password string) {
 	if password != strings.TrimSpace(password) {
-		r.warn("spec.principals", "The password of %s has white space around it, which routers remove: its clients have to leave that out.", user)
+		r.warn("spec.principals", "The password of %s has white space around it, which routers remove: its clients have to leave that out of the ticket.", user)
 	}
 }

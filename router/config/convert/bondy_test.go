@@ -235,3 +235,24 @@ func TestBondyPasswordWithWhiteSpaceAroundItIsReported(t *testing.T) {
 		}
 	}
 }
+
+func TestBondyUsersGetSalts(t *testing.T) {
+	_, docs := converted(t, `[{"uri": "shop", "security_enabled": false,
+		"users": [{"username": "Ann", "password": "sesame"}, {"username": "ben", "password": "sesame"}]}]`)
+	secrets, _ := docs.Secret("", "shop-people")
+	salts := map[string]bool{}
+	for _, p := range docs.Realms[0].Spec.Principals {
+		salt := p.WampCRA.Salted
+		if salt == nil || salt.Iterations != 10000 || salt.KeyLength != 32 {
+			t.Fatalf("%s has the salt %+v", p.AuthID, salt)
+		}
+		salts[salt.Salt] = true
+		key, err := auth.DeriveCRA("sesame", *salt)
+		if err != nil || string(secrets[p.WampCRA.SecretRef.Key]) != key || string(secrets[p.Ticket.SecretRef.Key]) != "sesame" {
+			t.Errorf("%s cannot log in with both methods: %q, %v", p.AuthID, secrets, err)
+		}
+	}
+	if len(salts) != 2 {
+		t.Errorf("two users have the salts %v", salts)
+	}
+}

@@ -97,17 +97,23 @@ func admittedVisitors(docs *config.Documents, realm *v1alpha1.WampRealm) map[vis
 		all[guest] = a.Role
 	}
 	for _, p := range realm.Spec.Principals {
-		add := func(method string, ref v1alpha1.SecretKeyReference) {
+		add := func(method string, ref v1alpha1.SecretKeyReference, salt *v1alpha1.CRASalt) {
 			values, _ := docs.Secret("", ref.Name)
-			if secret := string(values[ref.Key]); slices.Contains(sourceSecrets, secret) {
-				all[visitor{guest.outside, guest.authority, p.AuthID, secret, method}] = p.Role
+			for _, secret := range sourceSecrets {
+				stored := secret
+				if salt != nil {
+					stored, _ = auth.DeriveCRA(secret, *salt) // the parameters have been validated
+				}
+				if stored == string(values[ref.Key]) {
+					all[visitor{guest.outside, guest.authority, p.AuthID, secret, method}] = p.Role
+				}
 			}
 		}
 		if p.Ticket != nil {
-			add("ticket", p.Ticket.SecretRef)
+			add("ticket", p.Ticket.SecretRef, nil)
 		}
 		if p.WampCRA != nil {
-			add("wampcra", p.WampCRA.SecretRef)
+			add("wampcra", p.WampCRA.SecretRef, p.WampCRA.Salted)
 		}
 	}
 	return all

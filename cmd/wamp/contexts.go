@@ -122,7 +122,7 @@ WAMP_CONFIG names.`,
 
 // withoutPasswords joins addresses, each of which may be a list itself.
 func withoutPasswords(addresses []string) string {
-	all := strings.Split(strings.Join(addresses, ","), ",")
+	all := redact.Split(strings.Join(addresses, ","))
 	for i, address := range all {
 		all[i] = redact.Address(strings.TrimSpace(address))
 	}

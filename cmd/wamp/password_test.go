@@ -56,3 +56,20 @@ func TestCommandsOfThePageHaveNoPassword(t *testing.T) {
 		}
 	}
 }
+
+func TestUnescapedPasswordIsNotPrinted(t *testing.T) {
+	host := startRouter(t).Address()
+	// The user and the start of the password spell the router's address, so each reading of the URL leads there.
+	for _, rest := range []string{"/sesame", "?sesame", "#sesame", `"sesame`, ",sesame", ",%sesame,x"} {
+		address := "http://" + host + rest + "@" + host + "/elsewhere"
+		exits(t, 0, "context set shop --address "+address)
+		t.Setenv("WAMP_ADDRESS", address)
+		t.Setenv("WAMP_ADMIN", address)
+		for _, line := range []string{"context", "call echo --realm unknown", "status", "status --admin " + address} {
+			_, out, stderr := execute(t, "", strings.Fields(line)...)
+			if printed := out + stderr; printed == "" || strings.Contains(printed, "sesame") || strings.Contains(printed, "://"+host) {
+				t.Errorf("%s with %s: %s", line, rest, printed)
+			}
+		}
+	}
+}

@@ -2,10 +2,12 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/connection"
 	"github.com/wamp-operator/wamp-operator/router/client"
@@ -25,9 +27,18 @@ func (p *chooser) flags(root *cobra.Command) {
 		panic(err) // the flag has just been added
 	}
 	p.flagged.Flags(root)
+	root.SetFlagErrorFunc(withoutAdminValue)
 	f := root.PersistentFlags()
 	f.StringSliceVar(&p.flagged.Admin, "admin", nil, "administration addresses of the routers, for status, events, callees, calls, top and ui; if unset, those of wamp-router dev")
 	f.StringVar(&p.flagged.AdminTokenFile, "admin-token-file", "", "file with the token of the administration ports")
+}
+
+// withoutAdminValue replaces the error for an invalid --admin, in which pflag quotes the value with its passwords.
+func withoutAdminValue(_ *cobra.Command, err error) error {
+	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok && invalid.GetFlag().Name == "admin" {
+		return fmt.Errorf("--admin: %w; percent-encode special characters of a password", invalid.Unwrap())
+	}
+	return err
 }
 
 // chosen returns where to connect. Flags come first, then the environment unless --context is given, then the context.

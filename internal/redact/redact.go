@@ -3,6 +3,8 @@ package redact
 
 import (
 	"net/url"
+	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -13,7 +15,7 @@ const mask = "xxxxx"
 // special characters of a password are a likely cause of that.
 func Address(address string) string {
 	u, err := url.Parse(address)
-	if err == nil && u.User == nil && u.Opaque == "" && !strings.HasSuffix(u.Host, ":") {
+	if err == nil && u.User == nil && u.Opaque == "" && !strings.HasSuffix(u.Host, ":") && !portMayBeginPassword(u) {
 		return address
 	}
 	start := 0
@@ -30,4 +32,26 @@ func Address(address string) string {
 	// A name without a password is hidden too: it is a token, or the rest of such a password.
 	start += strings.Index(address[start:end], ":") + 1
 	return address[:start] + mask + address[end:]
+}
+
+// portMayBeginPassword reports whether an @ follows the port of a URL, as it does with the unescaped password 12/34.
+// An @ in the value of a query parameter does not count.
+func portMayBeginPassword(u *url.URL) bool {
+	parameter, _, _ := strings.Cut(u.RawQuery, "=")
+	return u.Port() != "" && strings.Contains(u.Path+parameter+u.Fragment, "@")
+}
+
+// listEntry matches an optional [scheme://]user:password@, and the text up to the next comma.
+var listEntry = regexp.MustCompile(`(([^,:]*://)?[^,:/?#@]*:[^:/?#@]*@)?[^,]*`)
+
+// Split splits a list of addresses at commas, but not inside a password, whose parts [Address] could not recognize.
+func Split(list string) []string { return listEntry.FindAllString(list, -1) }
+
+// Fields is [Split] for a list in which white space separates addresses too. It omits empty entries.
+func Fields(list string) []string {
+	var addresses []string
+	for field := range strings.FieldsSeq(list) {
+		addresses = append(addresses, Split(field)...)
+	}
+	return slices.DeleteFunc(addresses, func(address string) bool { return address == "" })
 }

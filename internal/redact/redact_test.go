@@ -9,6 +9,9 @@ func TestAddress(t *testing.T) {
 		"ws://ann:se/sa?m%e@router":      "ws://ann:xxxxx@router",
 		"ws://ann:#sesame@router":        "ws://ann:xxxxx@router",
 		"ann:sesame@router:8080":         "ann:xxxxx@router:8080",
+		"ws://ann:12/same@router":        "ws://ann:xxxxx@router",
+		"ws://ann:12?same@router":        "ws://ann:xxxxx@router",
+		"ws://ann:12#same@router":        "ws://ann:xxxxx@router",
 		"ws://ann:ses":                   "ws://ann:xxxxx",
 		"ws://ame@router:8080":           "ws://xxxxx@router:8080",
 	} {

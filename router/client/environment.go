@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/bom"
+	"github.com/wamp-operator/wamp-operator/internal/redact"
 	"github.com/wamp-operator/wamp-operator/internal/reread"
 	"github.com/wamp-operator/wamp-operator/internal/tunnel"
 )
@@ -42,7 +43,7 @@ const maxSeconds = 24 * 60 * 60
 func ConfigFromEnv() (Config, error) {
 	host, _ := os.Hostname()
 	cfg := Config{
-		Addresses: strings.Fields(strings.ReplaceAll(os.Getenv("WAMP_ADDRESS"), ",", " ")),
+		Addresses: redact.Fields(os.Getenv("WAMP_ADDRESS")),
 		Realm:     cmp.Or(os.Getenv("WAMP_REALM"), "realm1"),
 		Instance:  cmp.Or(os.Getenv("INSTANCE"), fmt.Sprintf("%s-%d", host, os.Getpid())),
 		Proxy:     os.Getenv(tunnel.Variable),

@@ -13,6 +13,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 	"github.com/wamp-operator/wamp-operator/internal/bom"
+	"github.com/wamp-operator/wamp-operator/internal/redact"
 	"github.com/wamp-operator/wamp-operator/internal/reread"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -111,7 +112,7 @@ func (p *Place) Config(ask func() (string, error)) (cfg client.Config, err error
 
 // urls returns the addresses as a client takes them.
 func (p *Place) urls() (urls []string) {
-	for address := range strings.SplitSeq(strings.Join(p.Addresses, ","), ",") {
+	for _, address := range redact.Split(strings.Join(p.Addresses, ",")) {
 		if address = strings.TrimSpace(address); address != "" {
 			urls = append(urls, withScheme(address))
 		}

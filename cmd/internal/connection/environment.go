@@ -6,6 +6,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"github.com/wamp-operator/wamp-operator/internal/redact"
 )
 
 // FromEnvironment returns what the variables choose. Those for log-in and TLS are the ones that the packages for
@@ -66,7 +68,7 @@ func (p *Place) IsApartFrom(other *Place) bool {
 }
 
 func listIn(variable string) []string {
-	return strings.Fields(strings.ReplaceAll(os.Getenv(variable), ",", " "))
+	return redact.Fields(os.Getenv(variable))
 }
 
 // Files returns the fields that name files.

@@ -40,7 +40,7 @@ func NewStandalone(addresses []string, tokenFile string) (*Standalone, error) {
 	if token != nil {
 		rejected = "the router refused the token: it differs from that in the router's admin.tokenFile"
 	}
-	for _, address := range addresses {
+	for _, address := range rejoinPasswords(addresses) {
 		base := strings.TrimSuffix(address, "/")
 		if !strings.Contains(base, "://") {
 			base = "http://" + base
@@ -52,6 +52,14 @@ func NewStandalone(addresses []string, tokenFile string) (*Standalone, error) {
 		s.byAddress[redact.Address(address)] = NewReader(Port{URL: base, Token: token, Rejected: rejected})
 	}
 	return s, nil
+}
+
+// rejoinPasswords joins the entries that --admin has split at a comma in a password.
+func rejoinPasswords(addresses []string) []string {
+	if slices.ContainsFunc(addresses, func(address string) bool { return strings.Contains(address, ",") }) {
+		return addresses // the commas were quoted
+	}
+	return redact.Split(strings.Join(addresses, ","))
 }
 
 // Close ends the connections.

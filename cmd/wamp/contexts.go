@@ -69,7 +69,17 @@ func (c *contexts) save() error {
 	if err != nil {
 		return err
 	}
+	// A symbolic link stays, unless its target cannot be replaced, as in a read-only folder.
+	target, err := filepath.EvalSymlinks(path)
+	if err == nil && isRegular(target) && write(target, text) == nil {
+		return nil
+	}
 	return write(path, text)
+}
+
+func isRegular(path string) bool {
+	info, err := os.Lstat(path)
+	return err == nil && info.Mode().IsRegular()
 }
 
 // write replaces the file at once and makes it readable for its owner alone.
@@ -270,31 +280,46 @@ func removeCommand() *cobra.Command {
 				}
 				at := saved.Contexts[args[0]]
 				delete(saved.Contexts, args[0])
-				if path, err := ownSecret(args[0]); err != nil || at.SecretFile != path {
-					return err
-				}
-				if saved.usesSecret(at.SecretFile) {
-					fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s stays, because another context uses it\n", at.SecretFile)
-					return nil
-				}
-				if err := os.Remove(at.SecretFile); !errors.Is(err, fs.ErrNotExist) {
-					return err
-				}
-				return nil
+				return saved.removeSecret(cmd, args[0], at)
 			})
 		},
 	}
 }
 
-// usesSecret reports whether a context has its secret in the file with this absolute path.
-func (c *contexts) usesSecret(path string) bool {
-	for name := range c.Contexts {
-		used, err := filepath.Abs(withFilesFound(c.Contexts[name]).SecretFile)
-		if err == nil && used == path {
-			return true
+// removeSecret deletes the secret that was saved for a removed context, also if it belongs to an earlier log-in.
+func (c *contexts) removeSecret(cmd *cobra.Command, name string, removed connection.Place) error {
+	path, err := ownSecret(name)
+	if err != nil {
+		return err
+	}
+	// A folder, a link, or a file that the context names in another way, was put there by the user.
+	leftOver := validName.MatchString(name) && isRegular(path) && !usesFile(removed, path)
+	if removed.SecretFile != path && !leftOver {
+		return nil
+	}
+	for _, other := range c.Contexts {
+		if usesFile(other, path) {
+			fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s stays, because another context uses it\n", path)
+			return nil
 		}
 	}
-	return false
+	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// usesFile reports whether a context names a file, by any path.
+func usesFile(at connection.Place, path string) bool {
+	wanted, err := os.Stat(path)
+	if err != nil {
+		return false
+	}
+	at = withFilesFound(at)
+	return slices.ContainsFunc(at.Files(), func(name *string) bool {
+		used, err := os.Stat(*name)
+		return err == nil && os.SameFile(used, wanted)
+	})
 }
 
 // change changes the file because of a context that has to be there.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -95,5 +96,51 @@ func TestContextRemoveDeletesTheSecret(t *testing.T) {
 		if left, err := os.ReadDir("secrets"); err != nil || len(left) > 0 {
 			t.Errorf("%s: left %v, error %v", config, left, err)
 		}
+	}
+}
+
+func TestContextRemoveDeletesTheSecretOfAnEarlierLogin(t *testing.T) {
+	t.Setenv("WAMP_CONFIG", "contexts.yaml")
+	for change, stays := range map[string]bool{
+		"shop --realm shop":                                false,
+		"shop --admin-token-file secrets/shop":             true,
+		"store --admin-token-file secrets/shop":            true,
+		"store --method ticket --secret-file secrets/shop": true,
+	} {
+		t.Chdir(t.TempDir())
+		expect(t, "", "ticket\n", "context", "set", "shop", "--method", "ticket")
+		exits(t, 0, "context set shop --method anonymous")
+		exits(t, 0, "context set "+change)
+		exits(t, 0, "context remove shop")
+		if _, err := os.Stat("secrets/shop"); (err == nil) != stays {
+			t.Errorf("after %s, the secret exists: %t", change, err == nil)
+		}
+	}
+}
+
+func TestContextRemoveKeepsAFolderWithItsName(t *testing.T) {
+	t.Chdir(t.TempDir())
+	t.Setenv("WAMP_CONFIG", "contexts.yaml")
+	if err := os.MkdirAll("secrets/shop", 0o700); err != nil {
+		t.Fatal(err)
+	}
+	exits(t, 0, "context set shop")
+	exits(t, 0, "context remove shop")
+	if _, err := os.Stat("secrets/shop"); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestContextsAreSavedThroughALink(t *testing.T) {
+	t.Chdir(t.TempDir())
+	t.Setenv("WAMP_CONFIG", "contexts.yaml")
+	if err := errors.Join(os.WriteFile("dotfile", nil, 0o600), os.Symlink("dotfile", "contexts.yaml")); err != nil {
+		t.Fatal(err)
+	}
+	exits(t, 0, "context set shop")
+	text, readErr := os.ReadFile("dotfile")
+	_, linkErr := os.Readlink("contexts.yaml")
+	if err := errors.Join(readErr, linkErr); err != nil || !strings.Contains(string(text), "shop") {
+		t.Errorf("the target has %q: %v", text, err)
 	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -23,6 +24,9 @@ import (
 type contexts struct {
 	Current  string                      `yaml:"current,omitempty"`
 	Contexts map[string]connection.Place `yaml:"contexts"`
+
+	// unknown describes the keys of the file that have no effect. They are no error, since a later release may write them.
+	unknown []string
 }
 
 // file returns where the contexts are.
@@ -57,7 +61,30 @@ func load() (*contexts, error) {
 	if err := yaml.Unmarshal(text, c); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
+	c.unknown = unknownKeys(path, text)
 	return c, nil
+}
+
+// unknownKeys describes each unknown key of a contexts file that is otherwise valid.
+func unknownKeys(path string, text []byte) []string {
+	strict := yaml.NewDecoder(bytes.NewReader(text))
+	strict.KnownFields(true)
+	refused, ok := errors.AsType[*yaml.TypeError](strict.Decode(&contexts{}))
+	if !ok {
+		return nil
+	}
+	var unknown []string
+	for _, problem := range refused.Errors {
+		field, _, _ := strings.Cut(problem, " not found in type ")
+		unknown = append(unknown, fmt.Sprintf("%s: %s is not known and has no effect", path, field))
+	}
+	return unknown
+}
+
+func (c *contexts) warnOfUnknownKeys(cmd *cobra.Command) {
+	for _, unknown := range c.unknown {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", unknown)
+	}
 }
 
 func (c *contexts) save() error {
@@ -116,6 +143,7 @@ WAMP_CONFIG names.`,
 			if err != nil {
 				return err
 			}
+			saved.warnOfUnknownKeys(cmd)
 			for _, name := range slices.Sorted(maps.Keys(saved.Contexts)) {
 				at, mark := saved.Contexts[name].Over(connection.Place{Addresses: []string{connection.DefaultAddress}, Realm: connection.DefaultRealm, Method: "anonymous"}), " "
 				if name == saved.Current {
@@ -160,6 +188,7 @@ file that only you may read.`,
 			if err != nil {
 				return err
 			}
+			saved.warnOfUnknownKeys(cmd)
 			before := saved.Contexts[name]
 			at := p.flagged.Over(withFilesFound(before))
 			if at.SecretFile, err = secretFile(cmd, name, p.flagged, before, at); err != nil {
@@ -261,8 +290,8 @@ func ownSecret(name string) (string, error) {
 func useCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "use NAME", Short: "Make a context the current one", Args: cobra.ExactArgs(1), ValidArgsFunction: verbs.FirstArgument(completeContexts),
-		RunE: func(_ *cobra.Command, args []string) error {
-			return change(args[0], func(saved *contexts) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return change(cmd, args[0], func(saved *contexts) error {
 				saved.Current = args[0]
 				return nil
 			})
@@ -274,7 +303,7 @@ func removeCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "remove NAME", Short: "Delete a context and its secret", Args: cobra.ExactArgs(1), ValidArgsFunction: verbs.FirstArgument(completeContexts),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return change(args[0], func(saved *contexts) error {
+			return change(cmd, args[0], func(saved *contexts) error {
 				if saved.Current == args[0] {
 					saved.Current = ""
 				}
@@ -323,11 +352,12 @@ func usesFile(at connection.Place, path string) bool {
 }
 
 // change changes the file because of a context that has to be there.
-func change(name string, how func(*contexts) error) error {
+func change(cmd *cobra.Command, name string, how func(*contexts) error) error {
 	saved, err := load()
 	if err != nil {
 		return err
 	}
+	saved.warnOfUnknownKeys(cmd)
 	if _, ok := saved.Contexts[name]; !ok {
 		return fmt.Errorf("there is no context %q: wamp context lists them", name)
 	}

@@ -144,3 +144,18 @@ func TestContextsAreSavedThroughALink(t *testing.T) {
 		t.Errorf("the target has %q: %v", text, err)
 	}
 }
+
+func TestUnknownKeyOfAContextGetsOneWarning(t *testing.T) {
+	r := startRouter(t)
+	t.Setenv("WAMP_ADDRESS", r.Address())
+	t.Setenv("WAMP_ADMIN", r.AdminAddress())
+	for _, line := range []string{"context", "context use shop", "context set shop", "sessions", "top --count 1 --every 1ms"} {
+		if err := os.WriteFile(os.Getenv("WAMP_CONFIG"), []byte("current: shop\ncontexts: {shop: {realm: realm1, address: x}}"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		code, _, stderr := execute(t, "", strings.Fields(line)...)
+		if code != 0 || strings.Count(stderr, "warning") != 1 || !strings.Contains(stderr, "line 2: field address is not known") {
+			t.Errorf("%s: code %d: %q", line, code, stderr)
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"sync"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -19,6 +20,8 @@ type chooser struct {
 	flagged connection.Place
 
 	secret string // read from the terminal, once
+	// warnings limits those about the contexts file, which a command may read several times.
+	warnings sync.Once
 }
 
 func (p *chooser) flags(root *cobra.Command) {
@@ -43,7 +46,7 @@ func withoutAdminValue(_ *cobra.Command, err error) error {
 
 // chosen returns where to connect. Flags come first, then the environment unless --context is given, then the context.
 func (p *chooser) chosen(cmd *cobra.Command) (connection.Place, error) {
-	saved, err := p.savedContext()
+	saved, err := p.savedContext(cmd)
 	if err != nil {
 		return connection.Place{}, err
 	}
@@ -66,11 +69,12 @@ func (p *chooser) chosen(cmd *cobra.Command) (connection.Place, error) {
 }
 
 // savedContext returns the selected context, which is empty if there is none.
-func (p *chooser) savedContext() (connection.Place, error) {
+func (p *chooser) savedContext(cmd *cobra.Command) (connection.Place, error) {
 	saved, err := load()
 	if err != nil {
 		return connection.Place{}, err
 	}
+	p.warnings.Do(func() { saved.warnOfUnknownKeys(cmd) })
 	name := cmp.Or(p.context, saved.Current)
 	selected, ok := saved.Contexts[name]
 	if !ok && name != "" {

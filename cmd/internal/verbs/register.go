@@ -249,7 +249,12 @@ func (a *answering) execute(ctx context.Context, c call) (any, error) {
 	program.Stdin, program.Stdout, program.Stderr = bytes.NewReader(input), &out, &said
 	isolate(program)
 	program.WaitDelay = time.Second
-	if err := program.Run(); err != nil {
+	err = program.Run()
+	if errors.Is(err, exec.ErrWaitDelay) && ctx.Err() == nil { // the program itself has exited with 0
+		a.print.Lock()
+		warn(a.cmd, "a child of the program keeps its output open; later output is not part of the result")
+		a.print.Unlock()
+	} else if err != nil {
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}

@@ -183,10 +183,19 @@ func eachLine(cmd *cobra.Command, in io.Reader, m *message, send func() error) e
 		}
 		m.fill(plain(line))
 		if err := send(); err != nil {
-			return fmt.Errorf("line %d: %w", n, err)
+			return &lineError{line: n, err: err}
 		}
 	}
 }
+
+// lineError is the failure of the message for one line of standard input.
+type lineError struct {
+	line int
+	err  error
+}
+
+func (e *lineError) Error() string { return fmt.Sprintf("line %d: %s", e.line, errorMessage(e.err)) }
+func (e *lineError) Unwrap() error { return e.err }
 
 var errTruncated = errors.New("standard input ends in the middle of a JSON value")
 

@@ -240,7 +240,7 @@ func Explained(err error) string {
 }
 
 func errorMessage(err error) string {
-	if ExitCode(err) == Late && !errors.As(err, new(*missingEventsError)) {
+	if ExitCode(err) == Late && !errors.As(err, new(*missingEventsError)) && !errors.As(err, new(*lineError)) {
 		return "timed out waiting for an answer; see --timeout"
 	}
 	return err.Error()

@@ -1,0 +1,19 @@
+package verbs
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+)
+
+func TestTimeoutNamesItsLine(t *testing.T) {
+	cmd := &cobra.Command{}
+	cmd.SetContext(t.Context())
+	err := eachLine(cmd, strings.NewReader("\n\nslow\n"), &message{fill: func(any) {}}, func() error { return context.DeadlineExceeded })
+	const want = "line 3: timed out waiting for an answer; see --timeout"
+	if Explained(err) != want || failureOf(err).Message != want || ExitCode(err) != Late {
+		t.Errorf("code %d: %s", ExitCode(err), Explained(err))
+	}
+}

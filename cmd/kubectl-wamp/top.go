@@ -90,6 +90,9 @@ last 30 seconds. With a URI, it also shows each callee of that procedure, the sl
 					if of == nil && realm != "" {
 						top.Only(realm)
 					}
+					if p.output == "yaml" {
+						fmt.Fprintln(cmd.OutOrStdout(), "---") // each refresh is a document
+					}
 					if err := p.print(cmd.OutOrStdout(), top); err != nil {
 						return err
 					}

@@ -84,6 +84,10 @@ func TestTopFindsTheSlowCallee(t *testing.T) {
 		}
 		t.Logf("kubectl wamp %s\n%s", strings.Join(args, " "), out)
 	}
+	code, out, said = s.execute(t.Context(), "top", "demo", "--every", "100ms", "--count", "2", "-o", "yaml")
+	if code != 0 || strings.Count("\n"+out, "\n---\n") != 2 {
+		t.Errorf("two refreshes are not two YAML documents: %s%s", out, said)
+	}
 	for _, wrong := range []struct{ args, says string }{
 		{"top demo com.example.other", "neither registered nor declared"},
 		{"top demo --every 1ms", "at least 100ms"},

@@ -219,3 +219,18 @@ func TestTopNeedsOnlyTheAdministrationToken(t *testing.T) {
 		}
 	}
 }
+
+func TestTopChoosesByPattern(t *testing.T) {
+	startServing(t, operated+`---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: below}
+spec: {clusterRef: {name: dev}, realm: realm1, uri: com.slow, match: prefix}
+`)
+	const top = "top com.slow --count 1 --every 1ms -o json"
+	shows(t, top, "--realm realm1 --pattern prefix")
+	for _, match := range []string{"exact", "prefix"} {
+		shows(t, top+" --realm realm1 --pattern "+match, `"match":\s*"`+match)
+	}
+	shows(t, top+" --pattern any", "write exact, prefix or wildcard")
+}

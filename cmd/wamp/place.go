@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/connection"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/inspect"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -18,6 +19,7 @@ import (
 type chooser struct {
 	context string
 	flagged connection.Place
+	pattern inspect.Pattern // of top
 
 	secret string // read from the terminal, once
 	// warnings limits those about the contexts file, which a command may read several times.

@@ -44,6 +44,7 @@ connection was lost during a call, which may have run, 4 timeout.`,
 	p := &chooser{}
 	p.flags(root)
 	verbs.Add(root, "wamp", p.connect, p.watchCalls)
+	p.addTopFlags(root)
 	root.AddCommand(statusCommand(p), eventsCommand(p), calleesCommand(p), callsCommand(p), uiCommand(p))
 	p.addCompletions(root)
 	root.AddCommand(contextCommand(p), &cobra.Command{

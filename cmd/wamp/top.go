@@ -25,8 +25,21 @@ type callWatch struct {
 	window  render.TopWindow
 }
 
+// addTopFlags adds the flag that watchCalls reads to the command top.
+func (p *chooser) addTopFlags(root *cobra.Command) {
+	for _, cmd := range root.Commands() {
+		if cmd.Name() == "top" {
+			p.pattern.Flag(cmd)
+		}
+	}
+}
+
 // watchCalls implements verbs.WatchCalls.
 func (p *chooser) watchCalls(cmd *cobra.Command, uri string) (verbs.CallWatch, error) {
+	match, err := p.pattern.Match()
+	if err != nil {
+		return nil, err
+	}
 	at, err := p.chosen(cmd)
 	if err != nil || len(at.Admin) == 0 && uri == "" { // the router may be that of another project
 		return nil, err
@@ -42,7 +55,7 @@ func (p *chooser) watchCalls(cmd *cobra.Command, uri string) (verbs.CallWatch, e
 	}
 	if uri != "" {
 		readers.Find(cmd.Context(), c, uri)
-		key, err := render.Choose(c, p.flagged.Realm, uri, "")
+		key, err := render.Choose(c, p.flagged.Realm, uri, match)
 		if err == nil && !render.Declared(c, key) {
 			err = fmt.Errorf("%s is not declared, and routers count only the calls of declared procedures: create a WampProcedure for it", uri)
 		}

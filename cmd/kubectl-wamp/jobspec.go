@@ -39,6 +39,9 @@ const (
 
 // luggage returns the files that the pod needs to log in, and the flags that name them and the realm.
 func (d *door) luggage(ctx context.Context) (files map[string][]byte, flags []string, err error) {
+	if err := d.at.CheckAuthID(); err != nil {
+		return nil, nil, err
+	}
 	scheme := "ws"
 	files = map[string][]byte{}
 	add := func(flag, name string, content []byte) {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -23,5 +24,14 @@ func TestJobHasThePullSecretsOfTheRouters(t *testing.T) {
 		if got := d.job("", nil, time.Second, false).Spec.Template.Spec.ImagePullSecrets; !slices.Equal(got, test.want) {
 			t.Errorf("%s: the Job has %v, want %v", name, got, test.want)
 		}
+	}
+}
+
+func TestJobRefusesAnAuthIDWithoutAMethod(t *testing.T) {
+	d := &door{cluster: &v1alpha1.WampCluster{}}
+	d.at.AuthID = "typo"
+	_, flags, err := d.luggage(t.Context())
+	if err == nil || !strings.Contains(err.Error(), "--authid needs a --method") {
+		t.Errorf("the Job gets %q, with the error %v", flags, err)
 	}
 }

@@ -172,10 +172,18 @@ func (p *Place) tls() (*tls.Config, error) {
 	return cfg, nil
 }
 
+// CheckAuthID returns an error for an authid without a method, with which the client would join anonymously.
+func (p *Place) CheckAuthID() error {
+	if p.Method == "" && p.AuthID != "" {
+		return errors.New("--authid needs a --method: " + strings.Join(Methods[1:], ", "))
+	}
+	return nil
+}
+
 // Login makes the log-in. ask returns the secret where no file is named.
 func (p *Place) Login(ask func() (string, error)) (*client.Login, error) {
-	if p.Method == "" && p.AuthID != "" {
-		return nil, errors.New("--authid needs a --method: " + strings.Join(Methods[1:], ", "))
+	if err := p.CheckAuthID(); err != nil {
+		return nil, err
 	}
 	var make func(authID, secret string) *client.Login
 	switch p.Method {

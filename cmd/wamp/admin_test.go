@@ -234,3 +234,17 @@ spec: {clusterRef: {name: dev}, realm: realm1, uri: com.slow, match: prefix}
 	}
 	shows(t, top+" --pattern any", "write exact, prefix or wildcard")
 }
+
+func TestInstancesOfAServiceHaveTheirRoles(t *testing.T) {
+	c := startOperated(t)
+	var rows []string
+	for i, uri := range []string{"com.billing.pay", "com.billing.pay", "com.billing.refund"} {
+		session := c.join(i, "", uri, func(context.Context, *client.Invocation) (any, error) { return nil, nil }).Session()
+		rows = append(rows, regexp.QuoteMeta(session.AuthID)+`",\s*"authrole":\s*"`+session.AuthRole)
+	}
+	shows(t, "callees billing -o json", rows...)
+}
+
+func TestStatusKnowsThatServicesDeclareProcedures(t *testing.T) {
+	shows(t, "status --admin "+startRouter(t).AdminAddress(), "Procedures: declared by 1 WampService")
+}

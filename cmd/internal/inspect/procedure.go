@@ -59,10 +59,38 @@ func Callees(ctx context.Context, c *routers.Cluster, readers routers.Readers, r
 		return calleesOf(ctx, c, readers, key, now), nil
 	}
 	instances, err := render.NewInstances(c, realm, name, now)
-	if instances == nil && err == nil {
+	if err != nil {
+		return nil, err
+	}
+	if instances == nil {
 		return nil, notFound
 	}
-	return instances, err
+	addAuthRoles(ctx, c, readers, instances)
+	return instances, nil
+}
+
+// addAuthRoles looks up the roles of a service's instances. Routers report roles only with the callees of a procedure, so it
+// asks for one procedure of each instance whose role is still unknown. Usually the first answer has them all.
+func addAuthRoles(ctx context.Context, c *routers.Cluster, readers routers.Readers, instances *render.Callees) {
+	procedures := map[uint64]view.ProcedureKey{} // by session
+	for key, procedure := range c.Registered() {
+		for _, callee := range procedure.Callees {
+			procedures[callee.Session] = key
+		}
+	}
+	roles := map[uint64]string{}
+	asked := map[view.ProcedureKey]bool{}
+	for i := range instances.Items {
+		instance := &instances.Items[i]
+		key, found := procedures[instance.Session]
+		if found && !asked[key] && roles[instance.Session] == "" {
+			asked[key] = true
+			for id, session := range render.CalleeSessions(readers.Callees(ctx, c, key)) {
+				roles[id] = session.AuthRole
+			}
+		}
+		instance.AuthRole = roles[instance.Session]
+	}
 }
 
 func calleesOf(ctx context.Context, c *routers.Cluster, readers routers.Readers, key view.ProcedureKey, now time.Time) *render.Callees {

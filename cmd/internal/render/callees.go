@@ -112,14 +112,9 @@ func NewCallees(c *routers.Cluster, key view.ProcedureKey, details map[string]*v
 		}
 	}
 	out.Notes = append(out.Notes, unusedTraffic(TrafficOf(c, key), live.Callees)...)
-	sessions := map[uint64]v1alpha1.RouterSessionState{}
+	sessions := CalleeSessions(details)
 	lastTurn := uint64(0)
 	for replica, d := range details {
-		for i, callee := range d.Callees {
-			if i < len(d.Sessions) && d.Sessions[i].AuthID != "" {
-				sessions[callee.Session] = d.Sessions[i]
-			}
-		}
 		if d.Deals {
 			out.Dealer, lastTurn = replica, d.LastTurn
 		}
@@ -180,6 +175,19 @@ func NewCallees(c *routers.Cluster, key view.ProcedureKey, details map[string]*v
 		}
 	}
 	return out
+}
+
+// CalleeSessions returns the sessions that the routers' answers about a procedure describe, by id.
+func CalleeSessions(details map[string]*v1alpha1.RouterCallees) map[uint64]v1alpha1.RouterSessionState {
+	sessions := map[uint64]v1alpha1.RouterSessionState{}
+	for _, d := range details {
+		for i, callee := range d.Callees {
+			if i < len(d.Sessions) && d.Sessions[i].AuthID != "" {
+				sessions[callee.Session] = d.Sessions[i]
+			}
+		}
+	}
+	return sessions
 }
 
 // selectionOf returns the rule by which callees are chosen; empty where invoke alone decides.

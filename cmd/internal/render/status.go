@@ -346,14 +346,20 @@ func (s *Status) writeRouters(w io.Writer) error {
 }
 
 func (s *Status) writeCounts(w io.Writer) {
+	const none = "none declared."
+	noProcedures := none
+	if len(s.Services) > 0 {
+		noProcedures = "declared by " + plural(len(s.Services), "WampService") + "."
+	}
 	for _, one := range []struct {
 		name  string
 		count Count
-	}{{"Realms:        ", s.Realms}, {"Procedures:    ", s.Procedures}} {
+		empty string
+	}{{"Realms:        ", s.Realms, none}, {"Procedures:    ", s.Procedures, noProcedures}} {
 		text := fmt.Sprintf("%d declared, all Ready.", one.count.Total)
 		switch n := len(one.count.NotReady); {
 		case one.count.Total == 0:
-			text = "none declared."
+			text = one.empty
 		case s.standalone:
 			text = fmt.Sprintf("%d declared.", one.count.Total)
 		case n > 0:

@@ -1,9 +1,15 @@
 package config
 
 import (
+	"bytes"
+	"cmp"
+	"errors"
 	"fmt"
+	"io"
+	"net"
 	"os"
 	"reflect"
+	"slices"
 
 	"go.yaml.in/yaml/v3"
 
@@ -32,5 +38,38 @@ func misreadIn[T any](path, kind string) []*Problem {
 	}
 	d := &decoder{file: path}
 	d.value(&doc, reflect.TypeFor[T](), "")
-	return d.rounded
+	return slices.Concat(d.rounded, gossipHostName(path, doc.Content[0]), furtherDocument(path, content))
+}
+
+// furtherDocument returns a problem if anything but empty documents follows the first YAML document of a file.
+func furtherDocument(path string, content []byte) []*Problem {
+	stream := yaml.NewDecoder(bytes.NewReader(rewriteJSONEscapes(content)))
+	for first := true; ; first = false {
+		var doc yaml.Node
+		err := stream.Decode(&doc)
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil || !first && doc.Content[0].Tag != "!!null" {
+			return []*Problem{{File: path, Line: doc.Line, Message: "only the first YAML document of this file is read"}}
+		}
+	}
+}
+
+// gossipHostName returns a problem if gossip listens on all addresses because its host is a name. The name is not
+// resolved: Debian maps a machine's own name to 127.0.1.1, which no other router could reach.
+func gossipHostName(path string, root *yaml.Node) []*Problem {
+	var written struct {
+		Cluster struct{ Gossip, Advertise string }
+	}
+	_ = root.Decode(&written) // LoadRouter reports errors
+	host, _, _ := net.SplitHostPort(written.Cluster.Gossip)
+	advertised := net.ParseIP(cmp.Or(written.Cluster.Advertise, "127.0.0.1"))
+	loopback := host == "localhost" && advertised.IsLoopback() // see bindHost in package membership
+	if host == "" || loopback || net.ParseIP(host) != nil {
+		return nil
+	}
+	const field = "cluster.gossip"
+	return []*Problem{{File: path, Line: lineOf(root, field), Path: field,
+		Message: "with a name as its host, gossip listens on all addresses: write an IP address"}}
 }

@@ -78,7 +78,7 @@ func StartDev(cfg DevConfig) (*Dev, error) {
 		if docs, err = config.ParseDocuments("dev.yaml", openRealm); err != nil {
 			return nil, err
 		}
-	} else if _, err := config.LoadDocuments(cfg.Documents); err != nil {
+	} else if _, err := config.LoadProject(cfg.Documents); err != nil {
 		return nil, err // reported to the user, who can correct them
 	}
 	loopback := loopbackLike(host)

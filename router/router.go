@@ -61,6 +61,7 @@ type Config struct {
 	PromptRefusals bool
 	// Development allows pages of this machine and from files to connect, and logs events that
 	// concern clients at the level WARN.
+	// It also skips the files of other tools in folders of documents.
 	Development bool
 	// AuthenticatorWait is how long a client waits for an authenticator that is not registered.
 	// Default 5 s, and at most half of HandshakeTimeout.
@@ -293,6 +294,8 @@ func (r *Router) serve() {
 			r.log.Warn("no documents are configured: no realm is served")
 		}
 		r.apply(docs, nil)
+	} else if r.cfg.Development {
+		r.wg.Go(func() { config.WatchProject(r.ctx, r.log, r.cfg.Configuration.Documents, r.apply) })
 	} else {
 		r.wg.Go(func() { config.Watch(r.ctx, r.log, r.cfg.Configuration.Documents, r.apply) })
 	}

@@ -31,8 +31,9 @@ listens on --listen, and each further router ten ports higher. A router's admini
 above its client port, and serves a page that shows routers, callees and take-overs live.
 
 -f names files or folders with WampRealm, WampProcedure and WampService documents, as kubectl apply
-takes them; they are watched, and other kinds are skipped. Without -f there is one realm, realm1,
-open to everyone. If the files have no WampRealm, the realms that they name are open to everyone.
+takes them; they are watched. Other kinds are skipped, and so are a folder's files without kind and
+apiVersion. Without -f there is one realm, realm1, open to everyone. If the files have no WampRealm,
+the realms that they name are open to everyone.
 
 A POST request to an administration port stops one router and starts it again 10 s later:
 
@@ -60,7 +61,7 @@ A POST request to an administration port stops one router and starts it again 10
 
 func dev(ctx context.Context, out io.Writer, cfg router.DevConfig) error {
 	began := time.Now()
-	docs, err := config.LoadDocuments(cfg.Documents)
+	docs, err := config.LoadProject(cfg.Documents)
 	if err != nil {
 		return err
 	}
@@ -92,6 +93,7 @@ func introduce(out io.Writer, d *router.Dev, cfg router.DevConfig, took time.Dur
 	}
 	first, last := d.Routers[0], d.Routers[len(d.Routers)-1]
 	fmt.Fprintln(out)
+	procedure := "a procedure with\n{invoke: \"roundrobin\"}"
 	if len(cfg.Documents) == 0 {
 		fmt.Fprintln(out, "Realm realm1 is open to everyone; serve your own with -f FILE.")
 	} else {
@@ -100,18 +102,20 @@ func introduce(out io.Writer, d *router.Dev, cfg router.DevConfig, took time.Dur
 			realms += " (" + strings.Join(first.Realms(), ", ") + ")"
 		}
 		fmt.Fprintf(out, "Serving %s from %s; changes apply when you save a file.\n", realms, strings.Join(cfg.Documents, ", "))
-		if docs, err := config.LoadDocuments(cfg.Documents); err == nil {
+		if docs, err := config.LoadProject(cfg.Documents); err == nil {
 			describeDocuments(out, docs, cfg.OpenRealms)
+			if len(docs.Procedures)+len(docs.Services) > 0 {
+				procedure = "one of the\ndeclared procedures"
+			}
 		}
 	}
 	fmt.Fprintf(out, `
-Try it: connect a callee to %s and register a procedure with
-{invoke: "roundrobin"}, a second callee to %s, and call the procedure
+Try it: connect a callee to %s and register %s, a second callee to %s, and call the procedure
 from any router: the routers act as one. Watch it in a browser:
 
   http://%s/
 
-`, "ws://"+first.Address()+"/ws", "ws://"+last.Address()+"/ws", last.AdminAddress())
+`, "ws://"+first.Address()+"/ws", procedure, "ws://"+last.Address()+"/ws", last.AdminAddress())
 	if last != first { // the last one serves the page
 		fmt.Fprintf(out, "Stop the router of the first callee for 10 s:\n\n  curl -X POST http://%s/restart/%s\n\n", last.AdminAddress(), first.State().Replica)
 	}

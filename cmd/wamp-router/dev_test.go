@@ -3,7 +3,10 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"io"
 	"net/http"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -82,5 +85,48 @@ spec: {listener: {tls: {secretName: tls}}, limits: {messageSize: 1Ki}}
 	defer c.Close()
 	if _, err := c.Register(t.Context(), "com.example.greet", func(context.Context, *client.Invocation) (any, error) { return nil, nil }); err == nil {
 		t.Error("the declared policy does not apply")
+	}
+}
+
+func TestDevSkipsTheFilesOfOtherTools(t *testing.T) {
+	compose := file(t, "compose.yaml", "services: {db: {image: postgres}}")
+	folder := filepath.Dir(compose)
+	err := os.WriteFile(filepath.Join(folder, "wamp.yaml"), []byte(`apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: greeter}
+spec: {clusterRef: {name: example}, realm: shop, procedures: [{uri: com.example.greet}]}
+`), 0o600)
+	if err != nil {
+		t.Fatal(err)
+	}
+	out := background(t, "dev", "--listen", "127.0.0.1:0", "--replicas", "1", "-f", folder)
+	eventually(t, "the introduction", func() bool { return strings.Contains(out.String(), "Ctrl-C stops") })
+	for _, want := range []string{"Serving 1 realm (shop)", "note: " + compose + " is skipped", "declared procedures"} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("dev did not print %q:\n%s", want, out.String())
+		}
+	}
+	if err := run(t.Context(), io.Discard, "check", "-f", folder); err == nil {
+		t.Error("check accepts the folder")
+	}
+}
+
+func TestDevRefusesDamagedAndNamedFiles(t *testing.T) {
+	folderWith := func(content string) string { return filepath.Dir(file(t, "a.yaml", content)) }
+	named := file(t, "compose.yaml", "services: {}")
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	for paths, want := range map[string]string{
+		named:                             "kind: WampService",
+		filepath.Dir(named) + "," + named: "without kind",
+		folderWith("apiVersion: wamp-operator.io/v1alpha1"): "without kind",
+		folderWith("spec: {}\n---\n" + realm):               "without kind",
+		folderWith("spec: {}\n---\nspec: {"):                "not YAML",
+		folderWith("workers: []"):                           "wamp-router convert",
+	} {
+		err := run(ended, io.Discard, "dev", "--listen", "127.0.0.1:0", "--replicas", "1", "-f", paths)
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
 	}
 }

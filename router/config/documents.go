@@ -97,6 +97,10 @@ type parser struct {
 }
 
 func (p *parser) file(f file) {
+	if f.unrelated {
+		p.docs.Ignored = append(p.docs.Ignored, f.path+" is skipped: it has neither kind nor apiVersion")
+		return
+	}
 	if f.operator {
 		f.content = optional.Reveal(f.content)
 	}
@@ -145,7 +149,8 @@ func (p *parser) document(f file, doc *yaml.Node) {
 			problem(doc.Line, "this is a configuration of %s: convert it with wamp-router convert %s", other, path)
 			return
 		}
-		problem(doc.Line, "a document without kind: write kind: %s or kind: %s", v1alpha1.KindWampRealm, v1alpha1.KindWampProcedure)
+		problem(doc.Line, "a document without kind: write kind: %s, kind: %s or kind: %s",
+			v1alpha1.KindWampRealm, v1alpha1.KindWampProcedure, v1alpha1.KindWampService)
 		return
 	default:
 		if isForeign(version, kind) {

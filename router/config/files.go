@@ -23,6 +23,8 @@ type file struct {
 	// operator is set when an operator wrote the file. It may be of a later version than this
 	// router.
 	operator bool
+	// unrelated is set for the file of another tool in a project's folder, which is skipped.
+	unrelated bool
 }
 
 // readFiles reads the files, and the *.yaml and *.yml files in the folders, in order. Names that

@@ -97,6 +97,8 @@ type watcher struct {
 	paths []string
 	apply func(*Documents, error)
 	last  string // what apply was called for
+	// project selects the rule of LoadProject.
+	project bool
 	// filled has the files that had content when they were last applied, by path.
 	filled map[string]os.FileInfo
 	// emptySince is when one of those was first found empty. It is zero while none is.
@@ -149,6 +151,9 @@ func (w *watcher) load() {
 	if err != nil {
 		w.apply(nil, err)
 		return
+	}
+	if w.project {
+		markUnrelated(files, w.paths)
 	}
 	w.apply(parseDocuments(files))
 }

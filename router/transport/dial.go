@@ -3,6 +3,7 @@ package transport
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -113,6 +114,9 @@ func (d *Dialer) dialWebSocket(ctx context.Context, u *url.URL, f wamp.Format) (
 		dialer.NetDial = func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return d.connect(ctx, "unix", u.Path)
 		}
+	}
+	if _, err := url.ParseRequestURI(address); err != nil { // package ws would quote the address, with its password
+		return nil, errors.New("invalid URL: percent-encode special characters, such as # in a password")
 	}
 	nc, br, hs, err := dialer.Dial(ctx, address)
 	if err != nil && explanation != "" {

@@ -44,6 +44,7 @@ type seat struct {
 	cutOffEnded time.Time
 	// passedOver is the stamp of the last standby that was logged as unfit.
 	passedOver uint64
+	ineligible ineligibility
 	switchover *switchover
 	runOut     runOutSeat
 	poolJob    poolJob

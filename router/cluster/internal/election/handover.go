@@ -137,10 +137,10 @@ func (m *Machine) dueChange(c *candidate) (change, bool) {
 		return next, true
 	case s.Left:
 		return change{cause: CauseOfLeaving(c.entry)}, true
-	case s.Barred, s.Drained && m.drainsAll(c):
+	case c.ineligible.barred, c.ineligible.drained && m.drainsAll(c):
 		return change{cause: standing.InstanceDrained}, true
 	case s.Term == 0: // it may hold the procedure only in order to hand it over
-		return change{regroups: true}, !s.Switching && !s.Drained
+		return change{regroups: true}, !s.Switching && !c.ineligible.drained
 	case s.Term < m.ledger.LargestTerm(c.key) && !m.ledger.HasRival(c.id()) && !m.members.ListsPending:
 		// Another callee was active on the other side of a split. A fence would refuse this term for ever. A pending list
 		// may show that callee as a holder, which would stay if this one resumed now.
@@ -194,7 +194,7 @@ func (m *Machine) successor(c *candidate) change {
 func (m *Machine) choose(c *candidate, except []*registry.Entry) (*registry.Entry, succession.Reason) {
 	s := &c.next
 	active := &succession.Active{
-		Instance: instanceOf(c.entry, 0), Left: s.Left || c.stepsBack, Drained: s.Drained,
+		Instance: instanceOf(c.entry, 0), Left: s.Left || c.stepsBack, Drained: c.ineligible.applies(),
 		Pinned: s.Pinned, Forced: s.Forced, Horizon: s.Horizon,
 	}
 	if m.yieldsToLeave(c) {

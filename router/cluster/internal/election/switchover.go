@@ -157,7 +157,7 @@ func (m *Machine) planSwitchover(key Key, name string) (from, to *registry.Entry
 		outcome = failedSwitch(wamp.ErrUnavailable, "the active callee of %q is changing; try again", subject)
 	case to == nil && name != "" && list.Find(func(e *registry.Entry) bool { return meant(e) && e.Standing().Barred }) != nil:
 		outcome = failedSwitch(wamp.ErrNoAvailableCallee, "the standby %q of %q cannot take over: its role may not register all procedures", name, subject)
-	case to == nil && name != "" && list.Find(func(e *registry.Entry) bool { return meant(e) && e.Standing().Drained }) != nil:
+	case to == nil && name != "" && list.Find(func(e *registry.Entry) bool { return meant(e) && isMarkedIneligible(e) }) != nil:
 		outcome = failedSwitch(wamp.ErrNoAvailableCallee, "the standby %q of %q cannot take over: spec.traffic drains it", name, subject)
 	case to == nil && name == "":
 		outcome = failedSwitch(wamp.ErrNoAvailableCallee, "%q has no standby", subject)

@@ -38,7 +38,7 @@ type exclusiveness struct {
 	declared bool
 	// pool reports that the election is for the job of a pool.
 	pool bool
-	// presumed reports that the declaration is gone, so that a claim cannot know whether the last holder was exclusive.
+	// presumed reports that a lease has outlasted the declaration, so that a claim cannot know whether its holder was exclusive.
 	presumed bool
 	// inherited reports that an exclusive record has outlasted its declaration. Its terms are checked by the same fences as
 	// before. That ends when the record no longer keeps the election going; see describeUndeclared.

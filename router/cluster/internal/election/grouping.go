@@ -31,6 +31,9 @@ type service struct {
 	pool bool
 	// roles are those that instances of the service have had. They outlast edits of the declarations.
 	roles map[string]struct{}
+	// holderRole is the role of the latest holder that this router has seen, or "". It outlasts edits too. Both fields are
+	// cleared only when the service is deleted or renamed.
+	holderRole string
 }
 
 func serviceKey(procedure Key, id string) Key { return registry.ServiceKey(procedure.Realm, id) }
@@ -72,8 +75,10 @@ func (m *Machine) Declare(procedures []*registry.Procedure) {
 		for session, r := range rosters {
 			if old := before[key][session]; old != nil {
 				r.registeredAt = old.registeredAt
+				r.role = cmp.Or(r.role, old.role)
 			}
 		}
+		m.noteHolderRole(key)
 	}
 	m.wakeAll()
 }
@@ -92,6 +97,7 @@ func (m *Machine) readServices() map[Key]*service {
 			s = &service{pool: isOpen(d.Invoke)}
 			if before := m.declared[serviceKey(key, d.Service)]; before != nil {
 				s.roles = before.roles
+				s.holderRole = before.holderRole
 			}
 			all[serviceKey(key, d.Service)] = s
 		}

@@ -76,6 +76,7 @@ func (t *trial) settleTime() time.Duration {
 
 // noteHolder keeps the history of a service in step with a change of a candidacy. Either entry may be nil.
 func (m *Machine) noteHolder(el *election, list *registry.CalleeList, old, next *registry.Entry) {
+	m.noteHolderRole(el.key)
 	if m.isPool(el.key) {
 		m.noteJobRunner(el, list.Holder())
 	}

@@ -1,6 +1,7 @@
 package election
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -14,11 +15,41 @@ import (
 
 // permission is the part of a seat that concerns the role of its session.
 type permission struct {
-	// forbidden is a procedure of the service that the role may not register, or the zero value. It outlasts the
-	// registration that revealed it.
-	forbidden Key
+	bar bar
 	// revokeAt is when the registrations may be revoked again; see revokeIfOutdone.
 	revokeAt time.Time
+}
+
+// bar has the procedures for which a candidate is barred. Each is required, and its role may not register it. Either may be zero.
+type bar struct {
+	// declared is a listed procedure, or a pattern that the realm gives to another role. Each comparison derives it anew.
+	declared Key
+	// registered is a procedure that an instance of another role has registered. It outlasts that registration, to keep a narrow
+	// role out while the owner restarts. It is cleared when the role gets the permission, when the procedure becomes optional
+	// or leaves the service, and with the seat.
+	registered Key
+}
+
+// procedure returns one procedure of the bar, or the zero value if there is no bar.
+func (b bar) procedure() Key { return cmp.Or(b.registered, b.declared) }
+
+// roleOf returns the role of a session, or "" if the session is not listed.
+func (m *Machine) roleOf(session wamp.ID) string {
+	info, ok := m.table.Sessions.Get(session)
+	if !ok {
+		return ""
+	}
+	return info.AuthRole
+}
+
+// noteHolderRole remembers the role of the holder of a service, if there is one.
+func (m *Machine) noteHolderRole(service Key) {
+	s := m.declared[service]
+	holder := m.list(service).Holder()
+	if s == nil || holder == nil {
+		return
+	}
+	s.holderRole = cmp.Or(m.roleOf(holder.Session), s.holderRole)
 }
 
 // noteRole remembers the role of an instance, for as long as its service is declared.
@@ -32,22 +63,24 @@ func (m *Machine) noteRole(service Key, session wamp.ID) {
 
 // comparePermissions bars the candidates of this router whose role may not register the rest of their service.
 func (m *Machine) comparePermissions(el *election) {
+	m.noteHolderRole(el.key) // a session can be listed later than its record
 	unrestricted := map[string]bool{}
 	for _, session := range slices.Sorted(maps.Keys(el.seats)) {
 		s := el.seats[session]
-		before := s.forbidden
-		s.forbidden = Key{}
+		before := s.bar
+		s.bar = bar{}
 		if !m.mayRegisterAll(el.key, session, unrestricted) {
-			s.forbidden = m.findForbidden(el.key, session, before)
+			s.bar.declared = m.findDeclaredBar(m.declared[el.key], session)
+			s.bar.registered = m.findRegisteredBar(el.key, session, before.registered)
 		}
-		if s.forbidden != before {
+		if s.bar.procedure() != before.procedure() {
 			el.markDue(session)
-			m.logForbidden(el.key, session, s.forbidden)
+			m.logForbidden(el.key, session, s.bar.procedure())
 		}
 	}
 }
 
-func (m *Machine) isBarred(c *candidate) bool { return c.forbidden != Key{} }
+func (m *Machine) isBarred(c *candidate) bool { return c.bar != bar{} }
 
 // mayRegister reports false if the role of a session is known to forbid a procedure.
 func (m *Machine) mayRegister(session wamp.ID, procedure Key) bool {
@@ -102,28 +135,49 @@ func (m *Machine) forbids(session wamp.ID) func(Key) bool {
 	return func(procedure Key) bool { return !m.mayRegister(session, procedure) && !m.isOptional(procedure) }
 }
 
-// findForbidden returns a procedure of a service that is not optional and that the role of a session may not register, or
-// the zero value. It considers the one found before, those that are listed, those of instances that may register all that
-// the session has, and the patterns of other roles. So of two roles that each have only a part, neither bars the other.
-func (m *Machine) findForbidden(key Key, session wamp.ID, before Key) Key {
-	s := m.declared[key]
-	forbids := m.forbids(session)
-	if before != (Key{}) && s.scope.Contains(before) && !slices.Contains(s.scope.Patterns, before) && forbids(before) {
-		return before
-	}
-	procedures := slices.Clone(s.listed)
-	own := m.proceduresOf(key, session)
-	for _, other := range slices.Sorted(maps.Keys(m.rosters[key])) {
-		if !slices.ContainsFunc(own, func(procedure Key) bool { return !m.mayRegister(other, procedure) }) {
-			procedures = append(procedures, m.proceduresOf(key, other)...)
-		}
-	}
-	procedures = append(procedures, m.patternsOfOthers(s, session)...)
-	at := slices.IndexFunc(procedures, forbids)
+// firstForbidden returns the first of some procedures that is not optional and that the role of a session may not register, or
+// the zero value.
+func (m *Machine) firstForbidden(session wamp.ID, procedures []Key) Key {
+	at := slices.IndexFunc(procedures, m.forbids(session))
 	if at < 0 {
 		return Key{}
 	}
 	return procedures[at]
+}
+
+// findDeclaredBar returns the field declared of a session's bar.
+func (m *Machine) findDeclaredBar(s *service, session wamp.ID) Key {
+	if m.isOnlyProvider(s, m.roleOf(session)) {
+		return Key{}
+	}
+	return m.firstForbidden(session, slices.Concat(s.listed, m.patternsOfOthers(s, session)))
+}
+
+// isOnlyProvider reports whether a role has held a service last, and no instance has had a role that covers the service. A bar
+// would then stop the service in favor of nobody.
+func (m *Machine) isOnlyProvider(s *service, role string) bool {
+	covers := func(used string) bool { return m.roleCovers(used, s) }
+	return role == s.holderRole && !slices.ContainsFunc(slices.Collect(maps.Keys(s.roles)), covers)
+}
+
+// findRegisteredBar returns the field registered of a session's bar. It considers the previous value, and the procedures of
+// other roles that may register all that the session has. So of two roles that each have only a part, neither bars the other.
+func (m *Machine) findRegisteredBar(key Key, session wamp.ID, before Key) Key {
+	s := m.declared[key]
+	if before != (Key{}) && s.scope.Contains(before) && !slices.Contains(s.scope.Patterns, before) && m.forbids(session)(before) {
+		return before
+	}
+	var procedures []Key
+	role := m.roleOf(session)
+	own := m.proceduresOf(key, session)
+	for _, other := range slices.Sorted(maps.Keys(m.rosters[key])) {
+		isDenied := func(procedure Key) bool { return !m.mayRegister(other, procedure) }
+		if m.rosters[key][other].role != role && !slices.ContainsFunc(own, isDenied) {
+			// A denied registration only shows that an edit of the permissions has not reached all routers.
+			procedures = append(procedures, slices.DeleteFunc(m.proceduresOf(key, other), isDenied)...)
+		}
+	}
+	return m.firstForbidden(session, procedures)
 }
 
 func (m *Machine) logForbidden(service Key, session wamp.ID, procedure Key) {

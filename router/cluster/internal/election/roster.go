@@ -18,6 +18,8 @@ const registerPause = time.Second
 // them back.
 type roster struct {
 	procedures map[Key]rosterEntry
+	// role is that of the session, or "" if it is not known. It is kept here because records can outlast their session.
+	role string
 	// required counts the procedures that this router declares in the service and that are not optional. registered counts
 	// those that are not away, and misplaced those of them that this router declares elsewhere.
 	required, registered, misplaced int
@@ -112,7 +114,7 @@ func (m *Machine) addToRoster(service, procedure Key, e *registry.Entry) {
 	}
 	r := m.rosters[service][e.Session]
 	if r == nil {
-		r = &roster{procedures: map[Key]rosterEntry{}}
+		r = &roster{procedures: map[Key]rosterEntry{}, role: m.roleOf(e.Session)}
 		m.rosters[service][e.Session] = r
 		m.noteRole(service, e.Session)
 	}

@@ -112,6 +112,20 @@ func (m *Machine) roleCovers(role string, s *service) bool {
 	return !slices.ContainsFunc(s.scope.Patterns, forbids) && !slices.ContainsFunc(s.scope.Procedures, forbids)
 }
 
+// MissingPermissions returns the listed procedures and the patterns of a service that are not optional, and that a role may not
+// register. A role with these permissions is never barred.
+func (m *Machine) MissingPermissions(service Key, role string) []Key {
+	s := m.declared[service]
+	if s == nil || m.rules == nil {
+		return nil
+	}
+	declared := slices.Concat(s.scope.Patterns, s.scope.Procedures, s.listed)
+	slices.SortFunc(declared, compareKeys)
+	return slices.DeleteFunc(slices.Compact(declared), func(key Key) bool {
+		return m.rules.MayRegister(key.Realm, role, key.Match, key.URI) || m.isOptional(key)
+	})
+}
+
 // patternsOfOthers returns the patterns of a service that the realm gives to another role than that of a session: that role
 // has a permission with the same pattern, may register the whole service, and has been used by an instance. A role that may
 // register much more, such as an administrator's, says nothing about whom the service belongs to.

@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -15,10 +14,7 @@ import (
 
 var _ admin.ServiceSource = (*Reporter)(nil)
 
-const (
-	notExclusive = "failover.exclusive does not hold in a split, because the WampCluster does not have partitionPolicy: Majority."
-	barredRole   = "Instances with the role %q get neither term nor lease, because that role may not register all procedures of the service."
-)
+const notExclusive = "failover.exclusive does not hold in a split, because the WampCluster does not have partitionPolicy: Majority."
 
 // ServiceOf implements admin.ServiceSource.
 func (r *Reporter) ServiceOf(named admin.ProcedureKey) (service admin.ServiceKey, itself bool) {
@@ -135,9 +131,7 @@ func (r *Reporter) serviceState(key cluster.ProcedureKey, procedures []cluster.P
 	}
 	state.Term = election.Term
 	if active == nil {
-		for _, role := range node.BarredRoles(key) {
-			state.Limitations = append(state.Limitations, fmt.Sprintf(barredRole, role))
-		}
+		state.Limitations = append(state.Limitations, r.barredRoles(key)...)
 	}
 	serving := r.serving(key, state.Invoke, instances, active)
 	covered := r.coverageOf(key, procedures, serving)
@@ -150,6 +144,9 @@ func (r *Reporter) serviceState(key cluster.ProcedureKey, procedures []cluster.P
 		}
 		described := v1alpha1.RouterInstanceState{RouterCalleeState: r.calleeState(key, &i.callee), Procedures: len(i.procedures)}
 		covered.describeLacks(&described, i)
+		if i == active && described.LacksListed > 0 && len(election.Callees) > 0 {
+			state.Limitations = append(state.Limitations, r.limitedActiveRole(key, i.callee.Session)...)
+		}
 		described.ProcedureSet = sets.add(i)
 		state.Instances = append(state.Instances, described)
 	}

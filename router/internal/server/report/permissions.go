@@ -1,0 +1,65 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const (
+	barredRole   = "Instances with the role %q get neither term nor lease, because that role may not register all procedures of the service."
+	barredRemedy = " If that role should serve, permit it to register %s."
+	limitedRole  = "The active instance may not register all listed procedures, so the service stops if all routers restart at once. " +
+		"Permit the role %q to register %s."
+
+	// maxNamedPermissions bounds the length of a limitation.
+	maxNamedPermissions = 5
+)
+
+// barredRoles returns a limitation for each role whose instances of a service are barred.
+func (r *Reporter) barredRoles(service cluster.ProcedureKey) (limitations []string) {
+	for _, role := range r.realms.Node.BarredRoles(service) {
+		text := fmt.Sprintf(barredRole, role)
+		missing := r.realms.Node.MissingPermissions(service, role)
+		if len(missing) > 0 { // the router of the instance may have other documents
+			text += fmt.Sprintf(barredRemedy, describePermissions(missing))
+		}
+		limitations = append(limitations, text)
+	}
+	return limitations
+}
+
+// limitedActiveRole returns a limitation if the active instance of a service may not register a listed procedure. A role need
+// not cover the patterns of its service.
+func (r *Reporter) limitedActiveRole(service cluster.ProcedureKey, active wamp.ID) []string {
+	session, listed := r.realms.Node.Realm(service.Realm).Session(active)
+	if !listed {
+		return nil
+	}
+	isPattern := func(key cluster.ProcedureKey) bool { return key.Match != cluster.Exact }
+	missing := slices.DeleteFunc(r.realms.Node.MissingPermissions(service, session.AuthRole), isPattern)
+	if len(missing) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf(limitedRole, session.AuthRole, describePermissions(missing))}
+}
+
+func describePermissions(keys []cluster.ProcedureKey) string {
+	var names []string
+	for _, key := range keys[:min(len(keys), maxNamedPermissions)] {
+		name := strconv.Quote(key.URI)
+		if key.Match != cluster.Exact {
+			name = fmt.Sprintf("the %s %s", key.Match, name)
+		}
+		names = append(names, name)
+	}
+	text := strings.Join(names, ", ")
+	if len(keys) > len(names) {
+		text += fmt.Sprintf(" and %d more", len(keys)-len(names))
+	}
+	return text
+}

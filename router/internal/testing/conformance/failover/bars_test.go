@@ -1,0 +1,146 @@
+package failover_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+)
+
+// These tests ask when a role is barred, and when that ends.
+
+const (
+	mayRegisterAAndB = mayRegisterA + ", {uri: svc.b, allow: [register]}"
+	listsAAndB       = "{uri: svc.a}, {uri: svc.b}"
+	listsFuture      = ", {uri: svc.future}"
+)
+
+// startOwner starts an instance with the role owner and a job, and lets it settle.
+func (f *fenced) startOwner(replica int, name string) *job {
+	owner := f.logIn(replica, "owner", name)
+	owner.register("svc.a", "svc.b")
+	job := owner.runJob("svc.a", 0)
+	time.Sleep(2 * time.Second)
+	return job
+}
+
+// declareRoles declares the permissions of the role owner and the entries of the service, and lets them take effect.
+func (f *fenced) declareRoles(permissions, entries string, replicas ...int) {
+	f.c.Declare(rolesRealm(permissions)+serviceWith("svc", entries, "hold: 1s"), replicas...)
+	time.Sleep(7 * time.Second)
+}
+
+// visit registers a procedure for a moment, with a role that may register everything.
+func (f *fenced) visit(uri string) {
+	visitor := f.start(2, "visitor", uri)
+	time.Sleep(time.Second)
+	visitor.Kill()
+}
+
+// reportsLimitation checks that each router names a limitation with a text, or none if the text is empty.
+func (f *fenced) reportsLimitation(want string) {
+	f.t.Helper()
+	for replica := range 3 {
+		got := strings.Join(f.state(replica).Limitations, " ")
+		if !strings.Contains(got, want) || (want == "" && got != "") {
+			f.t.Errorf("replica %d reports the limitations %q, want %q", replica, got, want)
+		}
+	}
+}
+
+func (f *fenced) isNotServed(uri string) {
+	f.t.Helper()
+	answer := f.startCall(uri, 0).await()
+	if answer.err == nil {
+		f.t.Errorf("a call of %s got %v", uri, answer)
+	}
+}
+
+func TestActiveRoleServesWithoutAListedPermission(t *testing.T) {
+	t.Parallel()
+	for name, entries := range map[string]string{"list": listsAAndB, "prefix": belowSvc} {
+		t.Run(name, func(t *testing.T) {
+			withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
+				f.declareRoles(mayRegisterAAndB, entries)
+				active := f.startOwner(0, "active")
+				f.reportsLimitation("")
+				f.declareRoles(mayRegisterAAndB, entries+listsFuture)
+				active.runsIn(f.servedBy("active", "svc.a", "svc.b"))
+				f.reportsLimitation(`Permit the role "owner" to register "svc.future".`)
+
+				// A restarted router learns the role although it has no instance.
+				<-f.c.Drain(1)
+				f.c.Start(1)
+				f.c.Settle()
+				active.Kill()
+				time.Sleep(6 * time.Second)
+				next := f.startOwner(1, "next")
+				next.runsIn(f.servedBy("next", "svc.a", "svc.b"))
+
+				f.declareRoles(mayRegisterAll, entries+listsFuture)
+				f.reportsLimitation("")
+			})
+		})
+	}
+}
+
+// Until the edit has reached the second router, the standby keeps a registration that the active instance may not have.
+func TestRemovedPermissionStopsNoOtherProcedure(t *testing.T) {
+	t.Parallel()
+	for name, entries := range map[string]string{"list": listsAAndB, "prefix": belowSvc} {
+		t.Run(name, func(t *testing.T) {
+			withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
+				f.declareRoles(mayRegisterAAndB, entries)
+				first := f.startOwner(0, "first")
+				second := f.startOwner(1, "second")
+				f.declareRoles(mayRegisterA, entries, 0)
+				f.declareRoles(mayRegisterA, entries)
+				second.Kill()
+				time.Sleep(time.Second)
+				f.servedBy("first", "svc.a")
+				first.runsIn(0)
+			})
+		})
+	}
+}
+
+func TestBarOfAListedProcedureEndsWithItsEntry(t *testing.T) {
+	withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
+		f.declareRoles(mayRegisterAAndB, belowSvc)
+		job := f.startOwner(0, "owner-0")
+		f.visit("svc.a")
+		f.declareRoles(mayRegisterAAndB, belowSvc+listsFuture)
+		f.isNotServed("svc.a")
+		f.reportsLimitation(`"svc.future"`)
+
+		f.declareRoles(mayRegisterAAndB, belowSvc)
+		job.runsIn(f.servedBy("owner-0", "svc.a"))
+	})
+}
+
+func TestBarOfARegistrationEndsWithAPermissionForThePrefix(t *testing.T) {
+	withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
+		f.declareRoles(mayRegisterAAndB, belowSvc)
+		job := f.startOwner(0, "owner-0")
+		f.visit("svc.debug")
+		f.declareRoles(mayRegisterAAndB, belowSvc+listsFuture)
+		f.declareRoles(mayRegisterAAndB, belowSvc)
+		f.isNotServed("svc.a")
+		f.reportsLimitation(`permit it to register the prefix "svc."`)
+
+		f.declareRoles(mayRegisterAll, belowSvc)
+		job.runsIn(f.servedBy("owner-0", "svc.a"))
+		f.reportsLimitation("")
+	})
+}
+
+func TestPoolWhoseRolesShareTheProceduresHasNoLimitation(t *testing.T) {
+	withFenced(t, "roundrobin", routertest.Service("svc", "invoke: roundrobin"), func(_ *testing.T, f *fenced) {
+		f.c.Declare(rolesRealm(mayRegisterA) + serviceWith("svc", "{uri: svc.a}, {uri: svc.hook}", "invoke: roundrobin"))
+		f.logIn(0, "owner", "owner-0").register("svc.a")
+		f.logIn(1, "plugin", "plugin-0").register("svc.hook")
+		time.Sleep(time.Second)
+		f.reportsLimitation("")
+	})
+}

@@ -45,6 +45,7 @@ type seat struct {
 	// passedOver is the stamp of the last standby that was logged as unfit.
 	passedOver uint64
 	ineligible ineligibility
+	ejection   ejection
 	switchover *switchover
 	runOut     runOutSeat
 	poolJob    poolJob

@@ -25,6 +25,7 @@ import (
 //
 // If the cause disappears before the last step, or a call turns out to be long in step 3, the holder becomes Active again, in the same term.
 // A switchover without force fails when its time is over, and a failback waits. Any other handover goes on.
+// The end of an ejection does not end a handover; see ejection.go.
 
 const (
 	// defaultFinishWithin applies to procedures that declare no failover.
@@ -57,6 +58,7 @@ func (m *Machine) hold(c *candidate) {
 		m.regroup(c)
 		return
 	}
+	m.noteEjection(c)
 	next, due := m.dueChange(c)
 	m.noteDue(c, next, due)
 	if next.regroups && (c.phase != Active || c.next.RunsOut) {
@@ -98,6 +100,7 @@ func (m *Machine) noteDue(c *candidate, next change, due bool) {
 	c.next.Switching = c.switchover != nil
 	c.next.RunsOut = next.regroups && !m.hasRunOut(c, next)
 	if !due {
+		c.ejection = ejection{}
 		m.noteHandedOver(c.key, c.entry.Session)
 	}
 }
@@ -197,6 +200,7 @@ func (m *Machine) choose(c *candidate, except []*registry.Entry) (*registry.Entr
 		Instance: instanceOf(c.entry, 0), Left: s.Left || c.stepsBack, Drained: c.ineligible.applies(),
 		Pinned: s.Pinned, Forced: s.Forced, Horizon: s.Horizon,
 	}
+	active.Health, _ = c.health()
 	if m.yieldsToLeave(c) {
 		active.Drained = true
 		active.Health = max(active.Health, succession.Leaving)
@@ -238,7 +242,7 @@ func (m *Machine) causeOf(c *candidate, to *registry.Entry, reason succession.Re
 	case succession.Preferred:
 		return standing.Failback
 	case succession.Drained, succession.Healthier:
-		_, cause := c.entry.Handicap()
+		_, cause := c.health()
 		return cmp.Or(cause, CauseOfLeaving(c.entry))
 	case succession.Vacant:
 		if c.next.Away && to == heir(c) {

@@ -70,6 +70,7 @@ func (m *Machine) enter(c *candidate, to Phase) {
 
 	session := c.entry.Session
 	if !to.holds() {
+		c.ejection = ejection{}
 		c.next.RunsOut = false
 		m.leaveRunOut(c.seat, c.key, session)
 		m.noteHandedOver(c.key, session)

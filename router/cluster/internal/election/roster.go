@@ -231,15 +231,6 @@ func lackedBy(own, other *roster) []Key {
 	return succession.Missing(maps.Keys(own.procedures), other.has, optional, compareKeys)
 }
 
-// hasEjectedProcedure reports whether a standby has a procedure for which the holder is ejected.
-func (m *Machine) hasEjectedProcedure(c *candidate, standby *registry.Entry) bool {
-	own := m.rosters[c.key][c.entry.Session]
-	if own == nil {
-		return false
-	}
-	return slices.ContainsFunc(slices.Collect(maps.Keys(own.ejected)), m.rosters[c.key][standby.Session].has)
-}
-
 // stillRegisters reports whether a session has just added a procedure to a service, and wakes a candidate when that is over.
 func (m *Machine) stillRegisters(c *candidate, session wamp.ID) bool {
 	r := m.rosters[c.key][session]

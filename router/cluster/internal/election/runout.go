@@ -83,7 +83,7 @@ type runOut struct {
 
 // runsOut reports whether a holder that is to be replaced is fit to serve on meanwhile.
 func runsOut(c *candidate, next change) bool {
-	unfit := c.next.Left || c.next.Barred || isFailing(c.entry) || c.stepsBack
+	unfit := c.next.Left || c.next.Barred || isFailing(c.entry) || c.ejection.pending || c.stepsBack
 	return !unfit && !c.pool && !c.outlastsElection() && next.cause != standing.Recovered
 }
 

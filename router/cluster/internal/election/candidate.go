@@ -38,7 +38,8 @@ type seat struct {
 	standsInFor *Key
 	// cause is what the claim reports once it has won.
 	cause standing.Cause
-	// stepsBack reports that the holder has unregistered and registered again, which costs it the first place.
+	// stepsBack reports that the holder has unregistered and registered again, which costs it the first place. It is cleared
+	// when no handover is due, and when the seat no longer holds the election.
 	stepsBack bool
 	// cutOffEnded is when the router of the holder met the others again.
 	cutOffEnded time.Time

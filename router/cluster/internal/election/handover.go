@@ -90,7 +90,7 @@ func (m *Machine) hold(c *candidate) {
 }
 
 // noteDue adds a holder to its session's run-out while a handover is due, and removes it otherwise. If no handover is
-// due, a pending Leave stops waiting for this election.
+// due, the causes of the last one are cleared, and a pending Leave stops waiting for this election.
 func (m *Machine) noteDue(c *candidate, next change, due bool) {
 	if due && runsOut(c, next) {
 		m.joinRunOut(c, next)
@@ -100,6 +100,7 @@ func (m *Machine) noteDue(c *candidate, next change, due bool) {
 	c.next.Switching = c.switchover != nil
 	c.next.RunsOut = next.regroups && !m.hasRunOut(c, next)
 	if !due {
+		c.stepsBack = false
 		c.ejection = ejection{}
 		m.noteHandedOver(c.key, c.entry.Session)
 	}

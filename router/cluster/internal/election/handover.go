@@ -137,6 +137,8 @@ func (m *Machine) dueChange(c *candidate) (change, bool) {
 	}
 	next := m.successor(c)
 	switch {
+	case next.cause == standing.Failback && m.postponesFailback(c):
+		return change{}, false
 	case next.to != nil:
 		return next, true
 	case s.Left:

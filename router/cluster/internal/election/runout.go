@@ -77,6 +77,8 @@ type runOut struct {
 	hurried bool
 	// heldUp reports that a call has outlasted a failback. Gaps would then slow down other calls to no purpose.
 	heldUp bool
+	// urgent reports that a handover other than a failback was among the elections at the last tick.
+	urgent bool
 	// reportAt is when the calls that delay the handover are reported next.
 	reportAt time.Time
 }
@@ -114,6 +116,16 @@ func (m *Machine) joinRunOut(c *candidate, next change) {
 		s.hurried = s.hurried || o.force
 	}
 	s.optional = next.cause == standing.Failback && !s.hurried
+}
+
+// postponesFailback reports whether the failback of a holder has to wait for another handover of its session. A failback can
+// wait for long calls without end, so it shares a run-out only if it has joined already and no such call is open.
+func (m *Machine) postponesFailback(c *candidate) bool {
+	r := m.runOuts[c.entry.Session]
+	if r == nil || !r.urgent || m.isLeaving(c.entry.Session) {
+		return false
+	}
+	return m.runOutOf(c) == nil || !r.clear
 }
 
 // leaveRunOut removes an election from the run-out of a session, if it is in it.
@@ -196,6 +208,7 @@ func (m *Machine) advanceRunOuts() {
 	for _, session := range slices.Sorted(maps.Keys(m.runOuts)) {
 		r := m.runOuts[session]
 		s, leased := m.situationOf(r, session)
+		r.urgent = !s.Optional
 		work := allWorkOf(r.handle, m.now.Add(-r.finishWithin))
 		s.Gap = work.Gap
 		open := longcalls.ByProcedure(m.awaitedCalls(r, session, work.Long), s.Waited)

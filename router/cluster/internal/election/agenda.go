@@ -28,6 +28,9 @@ const (
 	// maxPolls bounds the candidates that one Tick polls. Many that wait at the same time take turns, so that polling does
 	// not keep the router from the work that they wait for.
 	maxPolls = 64
+	// maxSleep bounds the timer of a candidate. Timers stay until they are due, and a long one is set again after each shorter
+	// one, such as that of a lease request. The derivation after an early wake sets the next timer.
+	maxSleep = 5 * time.Second
 )
 
 // agenda has the work that is due.
@@ -84,12 +87,15 @@ func (m *Machine) setTimer(at time.Time, key Key, session wamp.ID) {
 	heap.Push(&m.agenda.timers, timer{at: at, key: key, session: session})
 }
 
-// wakeAt derives a candidate again at the first tick from a time on.
+// wakeAt derives a candidate again at the first tick from a time on, or earlier.
 func (m *Machine) wakeAt(c *candidate, at time.Time) {
 	m.wakeSeatAt(c.seat, seatKey{c.key, c.entry.Session}, at)
 }
 
 func (m *Machine) wakeSeatAt(s *seat, key seatKey, at time.Time) {
+	if at.Sub(m.now) > maxSleep {
+		at = m.now.Add(maxSleep)
+	}
 	if s.wakesAt.IsZero() || at.Before(s.wakesAt) {
 		s.wakesAt = at
 		m.setTimer(at, key.election, key.session)

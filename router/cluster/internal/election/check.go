@@ -12,11 +12,21 @@ import (
 
 // Check returns an error if an invariant of this router does not hold. Tests call it between steps. It reads all state.
 func (m *Machine) Check() error {
-	errs := []error{m.violation, m.ledger.Check()}
+	errs := []error{m.violation, m.ledger.Check(), m.checkTimers()}
 	for _, key := range sortedKeys(m.elections) {
 		errs = append(errs, m.checkElection(m.elections[key]))
 	}
 	return errors.Join(errs...)
+}
+
+// checkTimers verifies that the timer of a candidate cannot outlast its cause for long.
+func (m *Machine) checkTimers() error {
+	for _, t := range m.agenda.timers {
+		if t.session != 0 && t.at.Sub(m.now) > maxSleep {
+			return fmt.Errorf("%s: session %d has a timer that stays for %v", t.key.URI, t.session, t.at.Sub(m.now))
+		}
+	}
+	return nil
 }
 
 func (m *Machine) checkElection(el *election) error {

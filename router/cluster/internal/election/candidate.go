@@ -239,6 +239,7 @@ func (m *Machine) advance(c *candidate) {
 		m.resign(c)
 	case c.phase.holds(): // another holder stays, as after a split
 		m.endCallsOfLostTerm(c)
+		m.restartFailbackWait(c) // a router that has forgotten the others does not know that it was lost
 		m.resign(c)
 	case holder != nil, !m.mayClaim(c):
 		m.resign(c)

@@ -41,6 +41,8 @@ type seat struct {
 	// stepsBack reports that the holder has unregistered and registered again, which costs it the first place. It is cleared
 	// when no handover is due, and when the seat no longer holds the election.
 	stepsBack bool
+	// ejections counts the handovers for which the seat was ejected. It is cleared by a tenure that is active for trialTime.
+	ejections int
 	// cutOffEnded is when the router of the holder met the others again.
 	cutOffEnded time.Time
 	// passedOver is the stamp of the last standby that was logged as unfit.

@@ -118,6 +118,9 @@ func (m *Machine) complete(c *candidate, next change) {
 	default:
 		c.next.Successor = next.to.Stamp
 		c.next.Handover = next.cause
+		if next.cause == standing.Ejected {
+			c.ejections++
+		}
 		if next.cause == standing.Switchover {
 			c.next.Forced = next.to.Standing().Incomplete
 		}

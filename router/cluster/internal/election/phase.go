@@ -61,6 +61,9 @@ func (m *Machine) enter(c *candidate, to Phase) {
 	case c.handoverSince.IsZero():
 		c.handoverSince = m.now
 	}
+	if c.phase == Active && m.now.Sub(c.phaseSince) >= trialTime {
+		c.ejections = 0
+	}
 	c.phase = to
 	c.phaseSince = m.now
 	c.next.Phase = phases[to].published

@@ -436,6 +436,7 @@ func (*router) Acknowledged(uint64) bool                                       {
 func (*router) Registering(Key, wamp.ID) bool                                  { return false }
 func (*router) DropIfSilent(wamp.ID, time.Time)                                {}
 func (*router) Horizon(Key) uint64                                             { return 0 }
+func (*router) Failures(Key, uint64) int                                       { return 0 }
 func (*router) FailbackWait(_ Key, _ uint64, wait time.Duration) time.Duration { return wait }
 func (*router) Cause(Key, *registry.CalleeList, *registry.Entry) standing.Cause {
 	return standing.Registered

@@ -63,8 +63,9 @@ type Standing struct {
 	Identity uint64 `cbor:"5,keyasint,omitempty"`
 	// Principal is the role and the authid in Identity.
 	Principal string `cbor:"40,keyasint,omitempty"`
-	// Rank is higher for callees that are preferred more. Settled reports that failbackAfter is over. It is cleared when the
-	// callee is no longer healthy or preferred, when its router is cut off, and when it yields to another holder after a split.
+	// Rank is higher for callees that are preferred more, and negative for a standby that keeps failing. Settled reports that
+	// failbackAfter is over. It is cleared when the callee is no longer healthy or preferred, when its router is cut off, and
+	// when it yields to another holder after a split.
 	Rank    int  `cbor:"6,keyasint,omitempty"`
 	Settled bool `cbor:"7,keyasint,omitempty"`
 	// Returns reports that the callee keeps its place when it is sent away.

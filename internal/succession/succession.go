@@ -34,6 +34,8 @@ type Instance struct {
 	// Incomplete reports that another instance, which is at least as healthy, has more of the required procedures that
 	// the manifest lists, or else of those that the latest active instance has served.
 	Incomplete bool
+	// Listed and Served count those two kinds of procedures. They order incomplete instances, and may be 0 for all.
+	Listed, Served int
 	// Supersedes reports that the procedures of a standby are a reason to replace the active instance now.
 	Supersedes bool
 	// Rank is higher for an instance that is preferred more. Settled reports that failbackAfter is over.
@@ -78,7 +80,8 @@ func Compare(a, b Instance, last bool) int {
 	if last {
 		order = -order
 	}
-	return cmp.Or(cmp.Compare(a.Health, b.Health), trueFirst(!a.Incomplete, !b.Incomplete), cmp.Compare(b.Rank, a.Rank), order)
+	completeness := cmp.Or(trueFirst(!a.Incomplete, !b.Incomplete), cmp.Compare(b.Listed, a.Listed), cmp.Compare(b.Served, a.Served))
+	return cmp.Or(cmp.Compare(a.Health, b.Health), completeness, cmp.Compare(b.Rank, a.Rank), order)
 }
 
 func trueFirst(a, b bool) int {

@@ -15,7 +15,8 @@ import (
 // Instances are compared by their required procedures, for two questions.
 //
 // Who fills a vacancy? Each router marks its own candidates as incomplete if another one has more of what the manifest lists,
-// or else more of what the latest holder has served. All routers order the candidates by these marks.
+// or else more of what the latest holder has served. All routers order the candidates by these marks. Beside the holder, all
+// standbys can be incomplete, so the router that names a successor also compares their procedures.
 //
 // Who replaces a healthy holder? Only a challenger: a standby that has all procedures of the holder, and more. A holder that
 // has never been complete also yields to a standby that restores what is listed or lost, whatever else the holder has.

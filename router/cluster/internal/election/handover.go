@@ -221,6 +221,11 @@ func (m *Machine) choose(c *candidate, except []*registry.Entry) (*registry.Entr
 			standby.Requested = c.switchover != nil && c.switchover.to == e.Session && !c.switchover.refused()
 			standby.Settled = standby.Settled && c.declared != nil // without a declaration, the holder does not know its rank
 			standby.Supersedes = m.supersedes(c, e)
+			if standby.Incomplete && !c.pool && !m.isRestartOfFailedRelease(c.election, e) {
+				covered := m.coverageOf(c.election, e)
+				standby.Listed = covered.listed
+				standby.Served = covered.served
+			}
 			if !yield(standby) {
 				return
 			}

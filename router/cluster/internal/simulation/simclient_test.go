@@ -13,6 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/servicetest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -36,7 +37,11 @@ func (w *simEdits) openClient(n *simNode, instance string, client servicetest.Cl
 	w.session++
 	c := &simClient{w: w, node: n, id: w.session, instance: instance, client: client}
 	w.net.note("%v connects to %s as session %d", client, n.id, c.id)
-	c.conn = &simConn{node: n, receive: client.Receive, next: &simMessage{bytes: simHello}}
+	hello := simHello
+	if client.Login().LacksInterrupt {
+		hello = encoded(wamptest.HelloWith("realm1", wamp.MessagePack, map[string]any{"roles": wamptest.Roles("callee.call_canceling")}))
+	}
+	c.conn = &simConn{node: n, receive: client.Receive, next: &simMessage{bytes: hello}}
 	session.New(w.net.bubble.ctx, session.Config{Logger: w.net.logger}, c.conn).Run(c)
 	r := w.routers[n]
 	r.clients = append(r.clients, c)
@@ -108,8 +113,12 @@ func (c *simClient) Join(joined *session.Session, _ session.Hello) (session.Hand
 	c.inbox = joined
 	joined.ID = c.id
 	joined.Realm = "realm1"
-	joined.Access = simAccess
-	joined.Identity, _ = simAccess.Load().Admit(joined.JoinContext(), &auth.Attempt{Guest: "someone"})
+	joined.Access = &c.w.routers[c.node].access
+	joined.Identity, _ = joined.Access.Load().Admit(joined.JoinContext(), &auth.Attempt{Guest: "someone"})
+	role := c.client.Login().Role
+	if role != "" {
+		joined.Identity.Role = joined.Access.Load().Role(role)
+	}
 	joined.Identity.Instance = c.instance
 	c.dealer = c.w.routers[c.node].dealer.Join(joined)
 	details := map[string]any{"authmethod": joined.Identity.Method}
@@ -130,6 +139,8 @@ func (c *simClient) Handle(m *wamp.Message) {
 		c.dealer.Call(m)
 	case wamp.Yield:
 		c.dealer.Yield(m)
+	case wamp.Error:
+		c.dealer.Error(m)
 	case wamp.Register:
 		c.dealer.Register(m)
 	case wamp.Unregister:

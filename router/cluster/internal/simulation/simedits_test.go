@@ -6,12 +6,14 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/config"
@@ -31,12 +33,17 @@ type simEdits struct {
 	routers  map[*simNode]*simEditedRouter
 	// edits is the number of edits so far.
 	edits int
+	// documents are the latest ones.
+	documents *config.Documents
+	// appliesRules reports that the routers also apply the permissions and timeouts of the documents.
+	appliesRules bool
 }
 
 // simEditedRouter is what a router of simEdits has beside its simNode.
 type simEditedRouter struct {
 	dealer  *dealer.Dealer
 	clients []*simClient
+	access  atomic.Pointer[auth.Realm]
 	// edit is the number of the edit that it has loaded.
 	edit int
 	// quorum is that of the documents that the router has loaded.
@@ -172,13 +179,14 @@ func (w *simEdits) playScenario() {
 	}
 }
 
-// compile returns the declarations and the quorum of documents, as a router derives them.
+// compile makes documents the latest ones, and returns their declarations and quorum, as a router derives them.
 func (w *simEdits) compile(documents string) (map[registry.ProcedureKey]registry.Declaration, int) {
 	docs, err := config.ParseDocuments("simulation.yaml", []byte(documents))
 	if err != nil {
 		w.net.fail("%v in\n%s", err, documents)
 		return nil, 0
 	}
+	w.documents = docs
 	declared, err := realms.DeclarationsOf(docs)
 	if err != nil {
 		w.net.fail("%v in\n%s", err, documents)
@@ -191,7 +199,12 @@ func (w *simEdits) equipRouter(n *simNode) {
 	r := &simEditedRouter{dealer: dealer.New("realm1", realm, meta.New(meta.Config{Realm: realm}), dealer.Limits{}), edit: w.edits}
 	r.quorum = w.net.quorum
 	r.declare(w.net.declare)
+	r.access.Store(simAccess.Load())
 	w.routers[n] = r
+	if w.appliesRules {
+		w.setRules(n, w.documents)
+		w.enforceRules(n)
+	}
 	n.dealerPending = r.pending
 	n.revoked = func(k registry.RecordKey) {
 		if c := r.client(k.Session); c != nil {
@@ -293,6 +306,7 @@ func (w *simEdits) Declare(documents string, lag time.Duration, loaded func()) {
 	s.quorum = quorum
 	w.edits++
 	edit := w.edits
+	docs := w.documents
 	behind := func(n *simNode) bool { return w.routers[n].edit < edit }
 	for _, n := range s.live() {
 		n.later(s.between(0, lag), func() {
@@ -302,6 +316,10 @@ func (w *simEdits) Declare(documents string, lag time.Duration, loaded func()) {
 				if w.routers[n].quorum != quorum {
 					w.routers[n].quorum = quorum
 					n.core.SetQuorum(quorum)
+				}
+				if w.appliesRules {
+					w.setRules(n, docs)
+					defer w.enforceRules(n)
 				}
 				n.step(func(m *control.Machine) { m.SetDeclared(declared) })
 				w.routers[n].declare(declared)

@@ -401,16 +401,20 @@ func (n *simNode) AfterStep(control.Output) {
 		n.later(0, n.admit)
 	}
 	if n.net.checksElection {
-		err := n.m.CheckElection()
-		if err != nil {
-			n.net.fail("the election at %s: %v", n.id, err)
-		}
+		n.checkElection()
 	}
 	for _, f := range callbacks {
 		f()
 	}
 	for _, k := range revocations {
 		n.later(n.net.between(0, time.Millisecond), func() { n.revoked(k) })
+	}
+}
+
+func (n *simNode) checkElection() {
+	err := n.m.CheckElection()
+	if err != nil {
+		n.net.fail("the election at %s: %v", n.id, err)
 	}
 }
 

@@ -116,10 +116,13 @@ func anyMagnitude(random *rand.Rand, least, most time.Duration) time.Duration {
 }
 
 // rank returns a number that is higher for an instance that is preferred more.
-func (l *CrashLoop) rank(name string) int {
-	for i, pattern := range l.prefer {
+func (l *CrashLoop) rank(name string) int { return rankIn(l.prefer, name) }
+
+// rankIn returns the position of an instance in a list of failover.prefer, counted from the end, or 0.
+func rankIn(prefer []string, name string) int {
+	for i, pattern := range prefer {
 		if strings.HasPrefix(name, strings.TrimSuffix(pattern, "*")) {
-			return len(l.prefer) - i
+			return len(prefer) - i
 		}
 	}
 	return 0

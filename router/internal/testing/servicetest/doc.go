@@ -16,4 +16,7 @@
 //
 // A [CrashLoop] has the same clients and no edits. One instance stays healthy while the others keep failing, with timers from
 // their whole ranges. The healthy one has to get the work as docs/handovers.md says.
+//
+// A [Recovery] has the same clients in two declarations. It draws edits of permissions and listed procedures, sessions of another
+// role, hung and crashing instances, endless streams, drains, switchovers and paused routers. It is judged by P9.
 package servicetest

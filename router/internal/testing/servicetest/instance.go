@@ -27,6 +27,10 @@ type instance struct {
 	leaving, hasLeft bool
 	// streams has a function that ends each stream.
 	streams []func()
+	// withholds, unless it is nil, is called for each invocation, and reports whether the handler never answers.
+	withholds func(uri string) bool
+	// confirmsInterrupts reports that the instance answers INTERRUPT with an error.
+	confirmsInterrupts bool
 }
 
 func (w *World) startInstance(p program) {
@@ -83,7 +87,9 @@ func (i *instance) register(uri string) {
 
 func (i *instance) receive(m *wamp.Message) {
 	if m.Type == wamp.Interrupt {
-		i.endCall(m.Request)
+		if i.endCall(m.Request) && i.confirmsInterrupts {
+			i.conn.Send(&wamp.Message{Type: wamp.Error, Of: wamp.Invocation, Request: m.Request, URI: wamp.ErrCanceled})
+		}
 		return
 	}
 	id := m.ID
@@ -124,6 +130,9 @@ func (i *instance) invoked(uri string, m *wamp.Message) {
 	}
 	if w.observer != nil {
 		w.observer.invoked(i)
+	}
+	if i.withholds != nil && i.withholds(uri) {
+		return
 	}
 	request := m.Request
 	answer := func() {

@@ -47,6 +47,9 @@ func (s *session) connect(instance string) {
 	s.conn = conn
 }
 
+// Login implements Client.
+func (s *session) Login() Login { return s.w.logins[s.name] }
+
 // Receive implements Client.
 func (s *session) Receive(m *wamp.Message) {
 	switch {

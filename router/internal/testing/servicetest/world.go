@@ -37,6 +37,15 @@ type Client interface {
 	Receive(m *wamp.Message)
 	// Ended reports that the session or its connection has ended.
 	Ended()
+	Login() Login
+}
+
+// Login describes how a client joins. It is zero unless the client belongs to a Recovery.
+type Login struct {
+	// Role replaces the anonymous role, unless it is empty.
+	Role string
+	// LacksInterrupt reports that the callee does not announce call_canceling.
+	LacksInterrupt bool
 }
 
 // observer follows the instances of a World.
@@ -60,6 +69,8 @@ type World struct {
 	observer observer
 	// restartsWithin bounds the time from the end of an instance's session to its next one.
 	restartsWithin time.Duration
+	// logins are by the name of the instance.
+	logins map[string]Login
 
 	// lastCall is when the callers stop.
 	lastCall time.Duration
@@ -111,7 +122,7 @@ func New(s *Scenario, driver Driver, replicas int) *World {
 		scenario: s, driver: driver, replicas: replicas, random: rand.New(rand.NewPCG(s.seed, 2)), declared: s.first,
 		gaps: map[string][]*gap{}, instances: map[string]*instance{}, open: map[*call]bool{},
 		servedBy: map[string]*instance{}, probes: map[string]*call{}, pools: map[string][]*gap{},
-		restartsWithin: 800 * time.Millisecond,
+		restartsWithin: 800 * time.Millisecond, logins: map[string]Login{},
 	}
 	if s.first.pool() {
 		for _, uri := range procedures {

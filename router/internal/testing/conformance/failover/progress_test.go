@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -26,6 +26,9 @@ func TestCrashingPreferredInstancesYieldToAHealthyStandby(t *testing.T) {
 				time.Sleep(2 * time.Second)
 				for range 4 {
 					name := f.startCall("svc.a", 0).await().instance
+					if east[name] == nil {
+						break
+					}
 					east[name].Kill()
 					time.Sleep(200 * time.Millisecond)
 					east[name] = f.start(0, name)
@@ -182,28 +185,28 @@ func TestWaitingFailbackDelaysNoOtherHandover(t *testing.T) {
 
 func TestFailbackWaitsAfterTheLossOfARouter(t *testing.T) {
 	t.Parallel()
-for fault, lasts := range map[string]time.Duration{"pause": 2 * time.Second, "short split": 2 * time.Second, "long split": 30 * time.Second} {
-t.Run(fault, func(t *testing.T) {
-				withFenced(t, "first", routertest.Service("svc", "failover: {prefer: [east], failbackAfter: 10s}"), func(_ *testing.T, f *fenced) {
-					f.start(0, "east")
-					f.start(1, "west")
-					time.Sleep(11 * time.Second)
-					if fault == "pause" {
-						f.c.Pause(0)
-						time.Sleep(lasts)
-						f.c.Resume(0)
-					} else {
-						f.c.Split(0)
-						time.Sleep(lasts)
-						f.c.Heal()
-					}
-					f.c.Settle()
-					time.Sleep(5 * time.Second)
-					f.servedBy("west", "svc.a")
-					f.answersWithin("east", 7*time.Second)
-				})
-})
-}
+	for fault, lasts := range map[string]time.Duration{"pause": 2 * time.Second, "short split": 2 * time.Second, "long split": 30 * time.Second} {
+		t.Run(fault, func(t *testing.T) {
+			withFenced(t, "first", routertest.Service("svc", "failover: {prefer: [east], failbackAfter: 10s}"), func(_ *testing.T, f *fenced) {
+				f.start(0, "east")
+				f.start(1, "west")
+				time.Sleep(11 * time.Second)
+				if fault == "pause" {
+					f.c.Pause(0)
+					time.Sleep(lasts)
+					f.c.Resume(0)
+				} else {
+					f.c.Split(0)
+					time.Sleep(lasts)
+					f.c.Heal()
+				}
+				f.c.Settle()
+				time.Sleep(5 * time.Second)
+				f.servedBy("west", "svc.a")
+				f.answersWithin("east", 7*time.Second)
+			})
+		})
+	}
 }
 
 func TestLastRouterFailsBack(t *testing.T) {

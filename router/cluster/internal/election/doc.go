@@ -10,7 +10,8 @@
 //   - An instance is a session that has procedures of a service. A pool is a service whose invoke is roundrobin or random.
 //   - An election chooses among candidates: the callees of a procedure, or the instances of a service. Each candidate has a
 //     record, which only its own router writes. Its place is its position in the order of first registration.
-//   - A candidate is drained if spec.traffic gives it no calls, and barred if its role may not register a required procedure.
+//   - A candidate is drained if spec.traffic gives it no calls, and barred if its role may not register a required procedure
+//     (permission.go). Its record has one mark for both, and one for all causes of exclusiveness; marks.go tells them apart.
 //   - Package tenure defines claim, tenure, term, scope, holder, lease and overlap. The scope of a tenure has the procedures
 //     that its router declared for the election when it began. The holder gets the calls. In a pool all instances get calls,
 //     so the election only decides who runs the job, among those that ask to.
@@ -49,6 +50,31 @@
 //     so if its job or open calls may be waiting for the procedure. It also does so if it has ended its tenure for the
 //     procedure ahead of the others, so that no standby takes the procedure.
 //
+// # Progress
+//
+// These two rules are P9 of docs/guarantees.md:
+//
+//   - If a healthy instance stays connected, then within a bound that follows from the declared times, calls are answered, the job
+//     runs, and each switchover and drain has ended.
+//   - A drain, an ejection or an edit that is undone leaves nothing behind but the choice of the active instance: no bar, no
+//     exclusiveness, and no timer.
+//
+// An instance is healthy if it is not drained, is not barred in favor of another role that has had an instance, has all procedures
+// and a job that works, and is at a router that may serve. These refusals, bars, waits and back-offs apply all the same:
+//
+//   - A claim waits for the last lease, and for an instance that is away (places.go). In a strict election it needs a majority.
+//   - A handover waits for calls and the job. A failback, and a session that is leaving, can wait without end. A switchover fails
+//     if its successor is unfit, and without force if its time is over (runout.go, switchover.go).
+//   - A failback waits for failbackAfter, and a challenger for settleTime. Both times grow with failures (history.go).
+//   - A hung holder stays unless it is ejected, and one whose job fails stays unless it belongs to a pool (pooljob.go). With last,
+//     and in the race of single, an instance that keeps crashing can take over after each restart.
+//   - A listed procedure bars a role that a router has not seen as the latest holder. A bar from another role's registration
+//     outlasts that registration. A session that has lost a registration with its permission gets no lease (permission.go).
+//   - An exclusive holder that outlasts its declaration stays exclusive. So does one that claims beside the lease of a deleted
+//     declaration (marks.go).
+//
+// The comment of each flag that outlasts a derivation must say what clears it.
+//
 // # Names in the code
 //
 // A seat is what only a candidate's own router knows about it. A territory has the tenures and the lease with the same election
@@ -57,5 +83,6 @@
 // # Checks
 //
 // [Machine.Check] verifies a machine's state. search_test.go runs several machines through the scenarios of searchscenarios_test.go.
-// Package simulation runs them with real records, links and calls, from random seeds.
+// Package simulation runs them with real records, links and calls, from random seeds. Its recoveries and crash loops, which
+// package servicetest generates, judge progress.
 package election

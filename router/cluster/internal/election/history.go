@@ -42,7 +42,8 @@ type serviceHistory struct {
 	unregistered []unregistration
 	// earlier has the procedures of earlier holders, and when the last holder with each was replaced. It is empty if complete is set.
 	earlier map[Key]time.Time
-	// complete reports that the holder has at some time had all procedures that are listed or in earlier.
+	// complete reports that the holder has at some time had all procedures that are listed or in earlier. It is cleared
+	// when another instance becomes the holder, and when an edit brings procedures from another service.
 	complete bool
 	trial    trial
 }

@@ -26,7 +26,8 @@ const (
 type name struct {
 	instance, authID, principal string
 	identity                    uint64
-	// nameTaken reports that another principal had the preferred name first. It stays set when that one fails.
+	// nameTaken reports that another principal had the preferred name first. It stays set when that principal fails,
+	// so that an impostor gains no preference by the failure. It ends only with the seat.
 	nameTaken    bool
 	healthySince time.Time
 	// closedAt is when the session of a record that is away ended.

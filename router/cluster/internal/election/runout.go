@@ -39,7 +39,7 @@ type runOutSeat struct {
 	// endsStreams reports that the handover ends endless streams.
 	endsStreams       bool
 	hurried, optional bool // see longcalls.Situation
-	// stuck reports that a switchover has waited long enough for a call.
+	// stuck reports that a switchover has waited long enough for a call. It is cleared when the election leaves the run-out.
 	stuck bool
 }
 
@@ -66,12 +66,14 @@ type runOut struct {
 	realm        string
 	finishWithin time.Duration
 
-	// clear reports that no long call was awaited at the last tick. begun reports that a holder has acted on that.
+	// clear reports that no long call was awaited at the last tick. begun reports that a holder has acted on that. It is
+	// cleared when the holder serves on, because a call has turned out to be long or a partner still runs out.
 	clear, begun bool
 	// paused is published in the records of the procedures. pausedSince is when it last grew.
 	paused      longcalls.Pauses
 	pausedSince time.Time
-	// pausesAll reports that the handover goes on although the paused procedures have long calls; see lacksCallbacks.
+	// pausesAll reports that the handover goes on although the paused procedures have long calls; see lacksCallbacks. It is
+	// cleared when no procedure is paused, or the holder serves on.
 	pausesAll bool
 	// hurried reports that the slow procedures without an open call were paused too.
 	hurried bool

@@ -65,7 +65,8 @@ func failedSwitch(uri, format string, args ...any) Switched {
 	return Switched{Error: &registry.Error{URI: uri, Message: fmt.Sprintf(format, args...)}}
 }
 
-// Switch starts a switchover away from a holder at this router. Its Outcome follows in Out.
+// Switch starts a switchover away from a holder at this router. Its Outcome follows in Out. A switchover to the holder
+// succeeds, and changes nothing.
 func (m *Machine) Switch(s Switchover) {
 	from, to, outcome := m.planSwitchover(s.Election, s.To)
 	if outcome.Error != nil || from == to {

@@ -1,0 +1,80 @@
+package programs
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+	"syscall"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// The caller's router stops during the first call. The second call follows after a pause, and so belongs in the next session.
+func TestPlainCallerThatPausesLosesNoCallAtAStop(t *testing.T) {
+	compare(t, scenario{release: "0.11.0", peers: 1, outcome: "first second", play: func(w *world) string {
+		idle := w.join("idle")
+		_, err := w.joinSecond("worker").Register(w.ctx, "com.work", answers(func(call *client.Invocation) (any, error) {
+			item := call.Args()[0]
+			if item != "first" {
+				return item, nil
+			}
+			err := w.process.Signal(syscall.SIGTERM)
+			w.await(func() bool { return idle.Session().ID == 0 }) // the router has begun to end its sessions
+			return item, err
+		}))
+		must(w.t, err)
+		caller := w.start("pauses.js", "caller", "ROUTERS="+w.url()+",ws://"+w.second.Address+"/ws")
+		caller.exitStatus()
+		return caller.output()
+	}})
+}
+
+const httpProcedure = `
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
+metadata: {name: test}
+spec: {egress: {allow: [{host: 127.0.0.1}]}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: desk}
+spec:
+  clusterRef: {name: test}
+  realm: realm1
+  uri: com.desk.work
+  invoke: roundrobin
+  idempotent: true
+  reroute: true
+  http: {url: %q}
+`
+
+// A proxy answers the first request with 502, and the next ones with 503 until the backend has restarted.
+func TestIdempotentCallSurvivesTheRestartOfItsHTTPService(t *testing.T) {
+	for _, file := range []string{"waiting.py", "waiting.js"} {
+		s := scenario{release: "0.11.0", outcome: "done", play: func(w *world) string {
+			var requests atomic.Int32
+			backend := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) {
+				switch n := requests.Add(1); {
+				case n == 1:
+					out.WriteHeader(http.StatusBadGateway)
+				case n < 10:
+					out.WriteHeader(http.StatusServiceUnavailable)
+				default:
+					fmt.Fprint(out, `"done"`)
+				}
+			}))
+			defer backend.Close()
+			documents := w.write("next", fmt.Sprintf(openRealm+httpProcedure, "", backend.URL))
+			must(w.t, os.Rename(documents, filepath.Join(w.dir, "documents.yaml")))
+			caller := w.start(file, "caller") // it retries until the procedure exists
+			caller.exitStatus()
+			return caller.output()
+		}}
+		t.Run(file, func(t *testing.T) { compare(t, s) })
+	}
+}

@@ -6,7 +6,7 @@ import "time"
 const MaxOpenCalls = 200
 
 // OpenCalls is what GET /v1/calls answers: the open calls of this router's callers, the oldest first. The parameters
-// realm and procedure select those of a realm, and those whose declared URI contains a text or that have no
+// realm and procedure select those of a realm, and those whose called or declared URI contains a text or that have no
 // declaration.
 type OpenCalls struct {
 	Calls []OpenCall `json:"calls"`

@@ -17,6 +17,8 @@ func (cl *callerSide) findCall(request wamp.ID) **call {
 // OpenCall is a call of this session that has no answer yet.
 type OpenCall struct {
 	Request wamp.ID
+	// URI is the called URI, or its first 256 bytes.
+	URI string
 	// Declared is the URI or pattern of its declaration; empty without one.
 	Declared string
 	Age      time.Duration
@@ -33,7 +35,7 @@ func (cl *callerSide) EachOpenCall(f func(OpenCall)) {
 		if !c.Open() || c.since == 0 {
 			continue
 		}
-		open := OpenCall{Request: request, Age: time.Duration(now - c.since), Number: c.sentNumber.Load()}
+		open := OpenCall{Request: request, URI: c.uri, Age: time.Duration(now - c.since), Number: c.sentNumber.Load()}
 		if c.figures != nil {
 			open.Declared = c.figures.URI
 		}

@@ -34,7 +34,7 @@ func Calls(in *realms.Set, ofRealm, text string) *view.OpenCalls {
 			return
 		}
 		client.EachOpenCall(func(call dealer.OpenCall) {
-			if call.Declared != "" && !strings.Contains(call.Declared, text) && !strings.HasPrefix(text, call.Declared) {
+			if !mayMatch(call, text) {
 				return
 			}
 			total++
@@ -58,6 +58,12 @@ func Calls(in *realms.Set, ofRealm, text string) *view.OpenCalls {
 		out.Calls = append(out.Calls, one)
 	}
 	return out
+}
+
+// mayMatch reports whether the called or the declared URI contains a text, or the text begins with the declared URI. The
+// latter holds for every call without a declaration.
+func mayMatch(call dealer.OpenCall, text string) bool {
+	return strings.Contains(call.URI, text) || strings.Contains(call.Declared, text) || strings.HasPrefix(text, call.Declared)
 }
 
 // Deliveries returns those of the named calls that callees here have.

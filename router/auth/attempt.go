@@ -31,6 +31,8 @@ type Attempt struct {
 	Origins []string
 	// OnCookie is called with the value of a session cookie before an authenticator is asked about it. It may be nil.
 	OnCookie func(value string)
+	// OnInvalidCookie is called with the name of a session cookie that is ignored because of its value. It may be nil.
+	OnInvalidCookie func(name string)
 	// Transport returns the description of the connection for authenticators; it may be nil.
 	Transport func() map[string]any
 	// Challenge sends a CHALLENGE, at most once. Admit returns its errors unchanged.

@@ -79,6 +79,9 @@ func (a *Attempt) cookie(name string) string {
 	}
 	found := (&http.Request{Header: a.headers()}).CookiesNamed(name)
 	if len(found) == 0 {
+		if a.OnInvalidCookie != nil && hasCookie(a.headers(), name) {
+			a.OnInvalidCookie(name)
+		}
 		return ""
 	}
 	return found[len(found)-1].Value
@@ -109,6 +112,16 @@ func (a *Attempt) transportFor(by *authenticator) map[string]any {
 		headers["cookie"] = others
 	}
 	return about
+}
+
+// hasCookie reports whether a request has a cookie, even one that package http skips because of its value.
+func hasCookie(request http.Header, name string) bool {
+	for pair := range strings.SplitSeq(strings.Join(request.Values("Cookie"), ";"), ";") {
+		if key, _, _ := strings.Cut(pair, "="); strings.TrimSpace(key) == name {
+			return true
+		}
+	}
+	return false
 }
 
 // withoutCookie returns the header Cookie without the cookies of one name.

@@ -40,6 +40,7 @@ func (g *Gate) newAttempt(s *session.Session, hello *session.Hello) (*attempt, e
 		a.ticket = value
 		a.kills = g.Realms.MarkKills()
 	}
+	a.OnInvalidCookie = func(name string) { g.logInvalidCookie(hello.Realm, name) }
 	var err error
 	if a.Extra, err = sizelimit.DecodeExtra(hello.AuthExtra); err != nil {
 		return nil, fmt.Errorf("HELLO.Details.authextra cannot be read: %w", err)

@@ -35,3 +35,11 @@ func applyLaterKills(admission context.Context, s *session.Session, in *httpapi.
 		}
 	})
 }
+
+// logInvalidCookie warns once for each realm and cookie. It omits the value, which is a secret.
+func (g *Gate) logInvalidCookie(realm, name string) {
+	const message = "ignoring a session cookie whose value has a character that RFC 6265 forbids, such as a backslash"
+	if g.invalidCookies.First(message, realm+" "+name) {
+		g.Log.Warn(message, "realm", realm, "cookie", name)
+	}
+}

@@ -50,6 +50,8 @@ type Gate struct {
 	undecided loglimit.Limit
 	// unnamed limits those about invalid instances.
 	unnamed loglimit.Limit
+	// invalidCookies has the session cookies whose invalid value was logged.
+	invalidCookies loglimit.Once
 }
 
 // New returns a Gate. Delays of failed authentications end with ctx.

@@ -2,11 +2,13 @@ package identity_test
 
 import (
 	"fmt"
+	"log/slog"
 	"net/http"
 	"strings"
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/transport"
@@ -174,4 +176,30 @@ func TestSessionsByCookieAreCountedAndEndWithTheSetting(t *testing.T) {
 			t.Errorf("the session has ended with %s", end.URI)
 		}
 	})
+}
+
+func TestInvalidSessionCookieIsLogged(t *testing.T) {
+	for header, want := range map[string]bool{
+		`theme=dark; sessionid="of-ann\075"`: true,
+		`sessionid=of-ann-ä`:                 true,
+		`theme=a\b; sessionid=of-ann`:        false,
+		`theme=a\b`:                          false,
+		`sessionid=`:                         false,
+	} {
+		t.Run(header, func(t *testing.T) {
+			var log suite.Logbook
+			cfg := siteConfig(siteRealm("site", "methods: [ticket], cookie: sessionid") + "  anonymous: {role: user}\n")
+			cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
+			run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
+				admitAnn(c)
+				must(wamptest.LogIn(t, dialWith(t, c, 0, http.Header{"Cookie": {header}}), "site", &wamptest.Login{}))
+				if got := log.Has("ignoring a session cookie", "cookie=sessionid"); got != want {
+					t.Errorf("logged: %v, want %v", got, want)
+				}
+				if log.Has("of-ann") {
+					t.Error("the log has the cookie's value")
+				}
+			})
+		})
+	}
 }

@@ -120,7 +120,7 @@ func (i *issuer) unverifiedBy(p *proof) string {
 	}
 	for _, mark := range marks {
 		switch claimAt(p.claims, mark) {
-		case nil, true, "true", "1": // some issuers write booleans as text
+		case nil, true, "true", "1", json.Number("1"): // some issuers write booleans as text or numbers
 		default:
 			return mark
 		}

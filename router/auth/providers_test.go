@@ -42,6 +42,8 @@ func TestTokensOfProviders(t *testing.T) {
 		"B2C":                      {`discoveryURL: "https://a.test/flow", roleClaim: scp`, `scp: user, tfp: B2C_1_signin`, "", "as user"},
 		"group with a space":       {`roleClaim: groups`, `groups: former admin`, "", "as guest"},
 		"verified email":           {email, `email_verified: true`, "", "alice@example.com as guest"},
+		"verified, as number":      {email, `email_verified: 1`, "", "alice@example.com as guest"},
+		"unverified, as number":    {email, `email_verified: 0`, "", "not verified"},
 		"unverified email":         {email, `email_verified: false`, "", "not verified (email_verified)"},
 		"unverified, as text":      {email, `email_verified: "false"`, "", "not verified"},
 		"unverified, as list":      {email, `email_verified: [false]`, "", "not verified"},

@@ -50,7 +50,7 @@ func unmatched(methods []string, missing string) error {
 		return &Refusal{URI: wamp.ErrAuthenticationRequired, Message: missing}
 	case len(methods) == 1 && methods[0] == Anonymous:
 		return &Refusal{URI: wamp.ErrAuthenticationRequired,
-			Message: "the realm does not admit anonymous clients: spec.anonymous of its WampRealm is not set"}
+			Message: "the realm does not admit anonymous clients: spec.anonymous of its WampRealm is not set, and the client has sent no usable credentials"}
 	}
 	return &Refusal{URI: wamp.ErrNoMatchingAuthMethod,
 		Message: fmt.Sprintf("the realm does not support authentication by %s", shorten(methods))}

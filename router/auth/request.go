@@ -43,6 +43,9 @@ func (r *Realm) AdmitTicket(ctx context.Context, a *Attempt, ticket string) (Ide
 	case r.authenticators[Ticket] != nil:
 		return r.admitDynamic(ctx, Ticket, a)
 	}
+	if by := r.tokens.of(ticket); by != nil {
+		return r.admitToken(ctx, a, by, ticket)
+	}
 	if foreign := r.foreignToken(ticket); foreign != nil {
 		return Identity{}, foreign
 	}

@@ -81,6 +81,9 @@ func (t *tokens) of(token string) *issuer {
 		return nil
 	}
 	name := issuerOf(claimed)
+	if name == "" { // the issuer of ServiceAccounts has no name either, until its keys arrive
+		return nil
+	}
 	var found *issuer
 	for _, i := range t.all() {
 		if i.name != name {

@@ -1,0 +1,46 @@
+package auth
+
+import (
+	"crypto/ed25519"
+	"strings"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+func TestTokenOfARequestNeedsNoName(t *testing.T) {
+	r := withTokens(t)
+	otherKey := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	for want, token := range map[string]string{
+		"alice@example.com as user":  sign(t, issuerKey, nil),
+		"the token expired":          sign(t, issuerKey, map[string]any{"exp": 1000}),
+		"not by a key of its issuer": sign(t, otherKey, nil),
+		"add it to spec.tokens":      sign(t, issuerKey, map[string]any{"iss": "https://other.example.com"}),
+	} {
+		for _, name := range []string{"", "alice"} {
+			if got := admitted(r.AdmitTicket(t.Context(), &Attempt{AuthID: name}, token)); !strings.Contains(got, want) {
+				t.Errorf("with the name %q: got %q, want %q", name, got, want)
+			}
+		}
+	}
+}
+
+func TestMissingAccountKeysClaimNoTokenWithoutAnIssuer(t *testing.T) {
+	r := withTokens(t, func(r *v1alpha1.WampRealm) { r.Namespace = "without-keys" })
+	if r.tokens.of(sign(t, issuerKey, map[string]any{"iss": nil})) != nil {
+		t.Error("an issuer decides on the token, so no authenticator gets it")
+	}
+	pod := sign(t, issuerKey, map[string]any{"iss": kubernetes, "sub": accountPrefix + "shop:billing-pods"})
+	if got := admitted(r.AdmitTicket(t.Context(), &Attempt{}, pod)); !strings.Contains(got, "no keys") {
+		t.Errorf("the token of a pod gets %q", got)
+	}
+}
+
+func TestAnonymousClientLearnsThatItSentNoCredentials(t *testing.T) {
+	got := admitted(withTokens(t).Admit(t.Context(), &Attempt{}))
+	for _, want := range []string{"spec.anonymous of its WampRealm is not set", "no usable credentials"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%q lacks %q", got, want)
+		}
+	}
+}

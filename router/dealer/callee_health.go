@@ -53,7 +53,7 @@ func (i *invocation) ownError(m *wamp.Message) string {
 		return m.URI
 	}
 	switch {
-	case m.URI == wamp.ErrTimeout && refusals.IsMarked(m.Payload):
+	case (m.URI == wamp.ErrTimeout || m.URI == wamp.ErrUnavailable) && refusals.IsMarked(m.Payload):
 		return ""
 	case i.registration.listsError(m.URI) && (refusals.IsMarked(m.Payload) || refusals.HasCause(m.Payload)):
 		return ""

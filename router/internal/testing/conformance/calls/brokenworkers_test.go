@@ -88,6 +88,20 @@ func TestListedErrorsEjectAWorker(t *testing.T) {
 	})
 }
 
+func TestNestedRefusalEjectsNoWorker(t *testing.T) {
+	t.Parallel()
+	documents := routertest.OpenRealm + routertest.Service("pool", "invoke: roundrobin, outlierDetection: {}")
+	for _, uri := range []string{wamp.ErrUnavailable, wamp.ErrNoAvailableCallee, wamp.ErrNoSuchProcedure} {
+		routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+			raisingPool(t, c, "pool.work", 1, uri, map[string]any{"refused_by_router": true})
+			errorsOf(c, "pool.work")
+			if failed := errorsOf(c, "pool.work"); failed[wamp.ErrRuntime] != 6 {
+				t.Errorf("%s: later calls got %v, want the worker's share of 6 errors", uri, failed)
+			}
+		})
+	}
+}
+
 func TestUnavailableWorkerIsAvoidedWhileListedErrorsAreIgnored(t *testing.T) {
 	t.Parallel()
 	documents := routertest.OpenRealm + routertest.Service("pool", "invoke: roundrobin, outlierDetection: {errors: [wamp.error.runtime_error]}")

@@ -44,6 +44,7 @@ func (r *Router) Drain(ctx context.Context) {
 	if r.stopped.Swap(true) {
 		return
 	}
+	began := time.Now()
 	r.draining.Store(true)
 	r.admin.Changed(admin.ProcedureKey{})
 	r.recorder.NoteDrain()
@@ -58,8 +59,9 @@ func (r *Router) Drain(ctx context.Context) {
 	r.realms.Refusing.Store(true)
 	r.http.RefuseStreamedCalls()
 	if deadline, ok := ctx.Deadline(); ok {
+		reserved := min(goodbyeWait, deadline.Sub(began)/2) // open calls keep half of a short drain
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithDeadline(ctx, deadline.Add(-goodbyeWait))
+		ctx, cancel = context.WithDeadline(ctx, deadline.Add(-reserved))
 		defer cancel()
 	}
 	r.realms.SendAway(ctx)

@@ -218,8 +218,27 @@ func resolveBelow(declared, reference string, params url.Values) (string, error)
 	for name, values := range params {
 		query[name] = append(query[name], values...)
 	}
-	u.RawQuery = encodeWithDeclared(query, declaredQuery)
+	u.RawQuery = restoreBare(encodeWithDeclared(query, declaredQuery), u.RawQuery+"&"+declaredQuery)
 	return u.String(), nil
+}
+
+// restoreBare removes the = that package url adds to a parameter which was written without one, as in ?wsdl. If a name was
+// written several times, the last one decides.
+func restoreBare(encoded, written string) string {
+	bare := map[string]bool{}
+	for parameter := range strings.SplitSeq(written, "&") {
+		escaped, _, hasValue := strings.Cut(parameter, "=")
+		if name, err := url.QueryUnescape(escaped); err == nil && name != "" {
+			bare[url.QueryEscape(name)] = !hasValue
+		}
+	}
+	parameters := strings.Split(encoded, "&")
+	for i, parameter := range parameters {
+		if name := strings.TrimSuffix(parameter, "="); bare[name] {
+			parameters[i] = name
+		}
+	}
+	return strings.Join(parameters, "&")
 }
 
 // encodeWithDeclared encodes a query in which the declared parameters replace those of the same name. Parameters that

@@ -66,3 +66,26 @@ func TestDeclaredParametersAreKept(t *testing.T) {
 		}
 	}
 }
+
+func TestParameterWithoutAValueStaysAsWritten(t *testing.T) {
+	for _, c := range []struct {
+		declared, reference string
+		params              map[string][]string
+		want                string
+	}{
+		{"", "?wsdl", nil, "wsdl"},
+		{"", "?wsdl=", nil, "wsdl="},
+		{"?wsdl", "", nil, "wsdl"},
+		{"?b", "?a&c=&d=1", nil, "a&b&c=&d=1"},
+		{"", "?a%20b", nil, "a+b"},
+		{"?a=", "?a", nil, "a="},
+		{"?a", "?a=1", nil, "a"},
+		{"", "?=", nil, "="},
+		{"", "?a", map[string][]string{"a": {"1"}, "b": {""}}, "a&a=1&b="},
+	} {
+		got, err := resolveBelow("https://a.test/"+c.declared, c.reference, c.params)
+		if got != "https://a.test/?"+c.want {
+			t.Errorf("%+v: got %q, %v", c, got, err)
+		}
+	}
+}

@@ -29,6 +29,7 @@ const (
 	sayNoMethod          = "must contain at least one of anonymous, ticket, wampcra, cryptosign"
 	sayCookieMethod      = "cookie requires ticket or anonymous in methods"
 	sayMethodTwice       = "each method must be listed in at most one authenticator"
+	sayMethodRepeated    = "this authenticator lists the method twice: " + sayMethodTwice + ", and only once"
 	sayAnonymousDeclared = "anonymous and an authenticator for the method anonymous are mutually exclusive"
 )
 
@@ -201,7 +202,9 @@ func validateAuthenticators(spec *field.Path, realm *WampRealmSpec) (errs field.
 		}
 		for j, method := range a.Methods {
 			errs = append(errs, validateEnum(at.Child("methods").Index(j), method, AuthAnonymous, AuthTicket, AuthWampCRA, AuthCryptosign)...)
-			if seen[method] {
+			if slices.Contains(a.Methods[:j], method) {
+				errs = append(errs, field.Invalid(at.Child("methods").Index(j), method, sayMethodRepeated))
+			} else if seen[method] {
 				errs = append(errs, field.Invalid(spec, method, sayMethodTwice))
 			}
 			seen[method] = true

@@ -11,7 +11,7 @@ const (
 	// pinged, needs all of it.
 	nextCallWait = 200 * time.Millisecond
 	// reactionTime is the wait after the pong, which a library may send before the program has seen the answer.
-	reactionTime = 10 * time.Millisecond
+	reactionTime = 20 * time.Millisecond
 )
 
 // nextCall delays the end of a session that has just got an answer. Many programs send their next call at that moment, and

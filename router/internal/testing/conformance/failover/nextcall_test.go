@@ -38,7 +38,7 @@ func TestStoppingRouterRefusesTheNextCall(t *testing.T) {
 	t.Parallel()
 	for _, delay := range []time.Duration{0, 30 * time.Millisecond, 100 * time.Millisecond, 170 * time.Millisecond} {
 		afterAnswerInDrain(t, nil, delay, func(t *testing.T, caller *wamptest.Client) {
-			time.Sleep(8 * time.Millisecond) // the pong precedes the call
+			time.Sleep(15 * time.Millisecond) // the pong precedes the call
 			if _, err := caller.Call("app.work"); wamptest.URI(err) != wamp.ErrUnavailable {
 				t.Errorf("with a delay of %v the next call ended with %v, want %s", delay, err, wamp.ErrUnavailable)
 			}
@@ -53,8 +53,8 @@ func TestWaitForTheNextCallIsShort(t *testing.T) {
 		repeats     bool
 		delay, most time.Duration
 	}{
-		{false, 0, 30 * time.Millisecond},
-		{false, 50 * time.Millisecond, 130 * time.Millisecond},
+		{false, 0, 45 * time.Millisecond},
+		{false, 50 * time.Millisecond, 145 * time.Millisecond},
 		{false, 400 * time.Millisecond, 330 * time.Millisecond},
 		{true, 50 * time.Millisecond, 80 * time.Millisecond},
 	} {

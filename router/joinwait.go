@@ -2,7 +2,11 @@ package router
 
 import (
 	"context"
+	"net/http"
+	"strings"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/transport"
 )
 
 // Readiness keeps most clients away from a router that starts, but one that knows the address can connect at once.
@@ -45,4 +49,26 @@ func (r *Router) awaitJoined(ctx context.Context) {
 		case <-ctx.Done():
 		}
 	}
+}
+
+// httpHandler returns the handler for a path of the HTTP API, or nil. No realm is known before the documents are read, and
+// clients do not retry a 404. So a request waits for the documents, for at most half of the time that it has to send its body.
+func (r *Router) httpHandler(path string) transport.RequestHandler {
+	if r.hasReadDocuments() || strings.Count(path, "/") < 2 { // a path such as /ws names no realm
+		return r.http.Handler(path)
+	}
+	ctx, cancel := context.WithTimeout(r.ctx, r.cfg.HandshakeTimeout/2)
+	defer cancel()
+	select {
+	case <-r.documentsRead:
+		return r.http.Handler(path)
+	case <-ctx.Done():
+		return refuseWhileStarting
+	}
+}
+
+func refuseWhileStarting(w http.ResponseWriter, _ *transport.Request) {
+	w.Header().Set("Connection", "close")
+	w.Header().Set("Retry-After", "1")
+	http.Error(w, "This router is starting, and has not read its documents yet.", http.StatusServiceUnavailable)
 }

@@ -204,7 +204,7 @@ func (r *Router) start() error {
 	r.cfg.Limits.EventLoop = config.EventLoop(c.EventLoop, eventloop.AssignedProcessors())
 	r.problems = report.NewProblemFinder(r.reporter, r.recorder, &r.clients.Stats, r.judgedDocuments)
 	r.problems.AuthenticatorAnswers = r.logins.AuthenticatorAnswers
-	r.clients = transport.Server{Handler: r.connected, Requests: r.http.Handler, Config: r.cfg.Limits, Log: r.log, Refused: r.realms.Log.Refused}
+	r.clients = transport.Server{Handler: r.connected, Requests: r.httpHandler, Config: r.cfg.Limits, Log: r.log, Refused: r.realms.Log.Refused}
 	if c.TLS != nil {
 		var err error
 		if r.certificate, err = newCertificate(c.TLS.CertFile, c.TLS.KeyFile, r.log); err != nil {
@@ -248,8 +248,9 @@ func (r *Router) newHTTP() *httpapi.Server {
 	return httpapi.New(httpapi.Config{
 		Realm: r.realms.HTTP, Admit: r.logins.AdmitRequest, Sessions: r.sessions,
 		Rate: r.cfg.Limits.MessageRate, Burst: r.cfg.Limits.MessageBurst, RateExempt: r.realms.RateExempt, Stopping: r.draining.Load,
-		Close:  func(session wamp.ID) { r.node.CloseSession(session) },
-		Memory: r.memory, Backlog: r.cfg.Limits.SoftLimit, MaxBacklog: r.cfg.Limits.HardLimit, MaxBody: r.cfg.Limits.MaxMessage,
+		Minority: func() bool { return r.node.Minority() },
+		Close:    func(session wamp.ID) { r.node.CloseSession(session) },
+		Memory:   r.memory, Backlog: r.cfg.Limits.SoftLimit, MaxBacklog: r.cfg.Limits.HardLimit, MaxBody: r.cfg.Limits.MaxMessage,
 	})
 }
 

@@ -123,12 +123,20 @@ func (q *request) refuseClient(r *session.Refusal) {
 	q.refuse(status, r.URI, r.Message)
 }
 
+// closeInMinority closes the connection after the answer if a router without a majority has refused the call, or has got no
+// decision from the authorizer. A load balancer sends only new connections to the majority.
+func (q *request) closeInMinority() {
+	minority := q.server.cfg.Minority
+	lacksAuthorizer := q.authorizerIsDown() && minority != nil && minority()
+	if lacksAuthorizer || q.exchange.refusedInMinority.Load() {
+		q.w.Header().Set("Connection", "close")
+	}
+}
+
 // fail answers with the ERROR of a call or publication. Crossbar.io answers with the status 200, and so do
 // requests in its form.
 func (q *request) fail(a *answer) {
-	if q.exchange.refusedInMinority.Load() { // a load balancer sends only new connections to the majority
-		q.w.Header().Set("Connection", "close")
-	}
+	q.closeInMinority()
 	status := http.StatusOK
 	if q.uri != "" || q.stream != nil || q.results != nil {
 		status = statusOf(a.error)

@@ -98,6 +98,7 @@ func (q *request) events(*input) {
 	case a == nil:
 		return
 	case a.error != "":
+		q.closeInMinority()
 		if !q.authorizerIsDown() || !q.postponeStream(http.StatusServiceUnavailable) {
 			q.fail(a)
 		}

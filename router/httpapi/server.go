@@ -60,6 +60,8 @@ type Config struct {
 	MaxBody int
 	// Stopping reports whether clients are to send their next request elsewhere.
 	Stopping func() bool
+	// Minority reports whether the router lacks the majority that its partition policy requires. Nil is false.
+	Minority func() bool
 	// Mixed reports whether the cluster has older routers, which refuse an event id with a position. Nil is false.
 	Mixed func() bool
 }

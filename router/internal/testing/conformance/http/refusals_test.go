@@ -167,3 +167,44 @@ func TestHalfClosedCallerGetsNoSuccess(t *testing.T) {
 		t.Errorf("got %s %q", response.Status, text)
 	}
 }
+
+func TestOnlyAMinorityClosesTheConnectionWithoutAnAuthorizer(t *testing.T) {
+	t.Parallel()
+	documents := guardedRealm +
+		"---\n{apiVersion: wamp-operator.io/v1alpha1, kind: WampCluster, metadata: {name: test}, spec: {replicas: 3, partitionPolicy: Majority}}\n"
+	routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+		client := &http.Client{Transport: &http.Transport{DialContext: c.NetDial}}
+		defer client.CloseIdleConnections()
+		expect := func(closes bool) {
+			for _, path := range []string{"call/add", "call/add?stream=true", "publish/news"} {
+				response, err := client.Post("http://"+c.Address(0)+"/shop/"+path, "application/json", strings.NewReader("[]"))
+				if err != nil {
+					t.Fatal(err)
+				}
+				_ = response.Body.Close()
+				if response.StatusCode != http.StatusForbidden || response.Close != closes {
+					t.Errorf("%s: got %s, closed: %v; want 403, closed: %v", path, response.Status, response.Close, closes)
+				}
+			}
+			page, err := http.NewRequest(http.MethodGet, "http://"+c.Address(0)+"/shop/events/news", nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			page.Header.Set("Accept", "text/event-stream")
+			response, err := client.Do(page)
+			if err != nil {
+				t.Fatal(err)
+			}
+			_ = response.Body.Close()
+			if response.Close != closes {
+				t.Errorf("an EventSource: closed: %v, want %v", response.Close, closes)
+			}
+		}
+		expect(false)
+		suite.Provide(t, c.Join(1), "com.authorize", func(*wamptest.Message) any { return true })
+		c.Split(0)
+		c.Eventually("a minority", func() bool { return !slices.Contains(c.Ready(), 0) })
+		time.Sleep(3 * time.Second)
+		expect(true)
+	})
+}

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/oldcrd"
 )
 
@@ -21,7 +22,7 @@ import (
 func Write(ctx context.Context, c client.Client, recorder events.EventRecorder, kind string, object client.Object, desired runtime.ApplyConfiguration, before, after []metav1.Condition) (ctrl.Result, error) {
 	err := oldcrd.ApplyStatus(ctx, c, desired)
 	switch {
-	case apierrors.IsConflict(err):
+	case apierror.Classify(err) == apierror.Conflict:
 		return ctrl.Result{RequeueAfter: CacheLag}, nil
 	case apierrors.IsNotFound(err):
 		return ctrl.Result{}, nil

@@ -13,7 +13,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -22,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
@@ -153,7 +153,7 @@ func (r *Reconciler) adopt(ctx context.Context, s *scope, kind string, name type
 	adopted.OwnerReferences = []metav1.OwnerReference{*owner}
 	adopted.ManagedFields = takeOverFields(adopted.ManagedFields)
 	err = r.Client.Patch(ctx, adopted, client.MergeFromWithOptions(object, client.MergeFromWithOptimisticLock{}), client.FieldOwner(ssa.FieldOwner))
-	if apierrors.IsForbidden(err) {
+	if apierror.Classify(err) == apierror.Forbidden {
 		return false, fmt.Errorf("%s %s has no owner and cannot be adopted (%s): %w", kind, name, err.Error(), errAdoptionForbidden)
 	}
 	if err != nil {

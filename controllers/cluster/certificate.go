@@ -17,6 +17,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
@@ -137,7 +138,7 @@ func (r *Reconciler) certificateSecret(ctx context.Context, s *scope, name types
 	if secret.Annotations[certificateName] == name.Name && !ownedBy(secret, s.cluster) {
 		// One of an earlier operator. Some API servers take an owner only from those who may delete the Secret: it stays.
 		err := r.Client.Apply(ctx, resource.CertificateSecretOwner(s.cluster, secret), client.FieldOwner(ssa.FieldOwner), client.ForceOwnership)
-		if err != nil && !apierrors.IsForbidden(err) {
+		if err != nil && apierror.Classify(err) != apierror.Forbidden {
 			return false, fmt.Errorf("making the WampCluster an owner of Secret %s: %w", name, err)
 		}
 	}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/placement"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/scaling"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/servicekind"
@@ -201,7 +202,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 			"The API server rejected an object of this WampCluster: %v. Correct its spec.", refused))
 		s.problem, err = &state, nil
 	}
-	if isDenied(err) && s.problem == nil {
+	if apierror.Classify(err).IsRefusal() && s.problem == nil {
 		// A quota or a policy can change at any time, so the pass is repeated.
 		s.problem = new(conditions.False(ReasonRefused, fmt.Sprintf(
 			"The API server denies a request for this WampCluster: %v. Check quotas, admission policies and the operator's role.", err)))

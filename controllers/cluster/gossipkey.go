@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
@@ -179,8 +179,7 @@ func (r *Reconciler) rotateGossipKey(ctx context.Context, s *scope) error {
 			why, reason = "gossip key replaced", ReasonKeyReplaced
 		}
 		err := r.writeGossipKey(ctx, s, next, m.version, why)
-		var status apierrors.APIStatus
-		if apierrors.IsConflict(err) && errors.As(err, &status) {
+		if apierror.Classify(err) == apierror.Conflict {
 			s.rotation = "The gossip key is being replaced. Its Secret was modified and is read again."
 			s.requeueAfter(time.Second)
 			return nil

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 )
 
 // reasonObjectRefused is the reason of the event about an optional object that Kubernetes refuses.
@@ -24,12 +24,6 @@ type refusedObject struct {
 	generation int64
 }
 
-// isDenied reports whether a quota, a role or an admission webhook has refused a request.
-func isDenied(err error) bool { return apierrors.IsForbidden(err) || apierrors.IsBadRequest(err) }
-
-// isRefused is like isDenied, and includes Invalid, with which a ValidatingAdmissionPolicy answers by default.
-func isRefused(err error) bool { return isDenied(err) || apierrors.IsInvalid(err) }
-
 // applyOptional calls apply for an object without which routers can run. A refusal becomes a warning, which names the
 // object and what is lost with it.
 func (r *Reconciler) applyOptional(s *scope, object, loss string, apply func() error) error {
@@ -38,7 +32,7 @@ func (r *Reconciler) applyOptional(s *scope, object, loss string, apply func() e
 		return nil
 	}
 	err := apply()
-	if !isRefused(err) {
+	if !apierror.Classify(err).IsRefusal() {
 		if err == nil {
 			delete(s.memory.refusedObjects, object)
 		}

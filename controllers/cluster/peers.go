@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
@@ -64,12 +65,12 @@ func (r *Reconciler) peersAddress(ctx context.Context, s *scope) (string, error)
 	service := &corev1.Service{}
 	err := r.applier.Apply(ctx, s.cluster, resource.PeersService(s.cluster), service)
 	err = r.adoptTaken(ctx, s, err)
-	if isRefused(err) && service.Spec.ClusterIP != "" {
+	if apierror.Classify(err).IsRefusal() && service.Spec.ClusterIP != "" {
 		ctrl.LoggerFrom(ctx).Info("the peers Service cannot be updated", "reason", err.Error())
 		return service.Spec.ClusterIP, nil
 	}
 	var taken *ssa.NameTakenError
-	if isRefused(err) || errors.As(err, &taken) && !taken.Collected {
+	if apierror.Classify(err).IsRefusal() || errors.As(err, &taken) && !taken.Collected {
 		ctrl.LoggerFrom(ctx).Info("routers find each other by DNS only: the peers Service cannot be applied", "reason", err.Error())
 		return "", nil
 	}

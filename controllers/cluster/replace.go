@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/lostrouters"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/placement"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
@@ -169,7 +170,7 @@ func (r *Reconciler) updateObstacle(ctx context.Context, s *scope, set *appsv1.S
 	if err == nil {
 		obstacle, err = placement.UpdateObstacle(bounded, r.uncached(), set, router, nodes)
 	}
-	if err != nil && !apierrors.IsForbidden(err) {
+	if err != nil && apierror.Classify(err) != apierror.Forbidden {
 		ctrl.LoggerFrom(ctx).Error(err, "checking the room for a router's successor", "pod", router.Name)
 	}
 	// A search that the end of ctx has cut short finds no obstacle. It is not cached, or the next pass would stop the router
@@ -207,7 +208,7 @@ func (r *Reconciler) act(ctx context.Context, s *scope, pod *corev1.Pod, force b
 		err = r.Client.Delete(ctx, pod.DeepCopy(), client.Preconditions{UID: &pod.UID})
 	}
 	switch {
-	case apierrors.IsNotFound(err), apierrors.IsConflict(err):
+	case apierrors.IsNotFound(err), apierror.Classify(err) == apierror.Conflict:
 		s.requeueAfter(settle) // it is gone, or another pod has its name
 		return nil
 	case err != nil:

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 	"github.com/wamp-operator/wamp-operator/controllers/secrets"
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
@@ -141,7 +142,7 @@ func (r *Reconciler) readSecret(ctx context.Context, name types.NamespacedName, 
 	switch err := r.Live.Get(ctx, name, secret); {
 	case apierrors.IsNotFound(err):
 		return out, nil
-	case apierrors.IsForbidden(err):
+	case apierror.Classify(err) == apierror.Forbidden:
 		out.secret = snapshot.Secret{Reason: snapshot.ReasonSecretUnreadable, Trouble: fmt.Sprintf(
 			"the operator is not allowed to read Secret %s: grant it get and watch on secrets in that namespace.", name)}
 		return out, nil

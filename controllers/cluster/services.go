@@ -11,6 +11,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
@@ -55,7 +56,8 @@ func (r *Reconciler) firstFamily(ctx context.Context, namespace string) (corev1.
 		Spec:       corev1.ServiceSpec{Ports: []corev1.ServicePort{{Port: 1}}},
 	}
 	err := r.Client.Create(ctx, service, client.DryRunAll)
-	if isRefused(err) {
+	kind := apierror.Classify(err)
+	if kind.IsRefusal() || kind == apierror.DryRunUnsupported {
 		return "", nil // what could not be made anew is not deleted
 	}
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	applyconfiguration "github.com/wamp-operator/wamp-operator/api/v1alpha1/applyconfiguration/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/oldcrd"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
@@ -109,7 +110,7 @@ func (r *Reconciler) writeStatus(ctx context.Context, s *scope) error {
 		WithStatus(ssa.Convert[applyconfiguration.WampClusterStatusApplyConfiguration](next))
 	err := oldcrd.ApplyStatus(ctx, r.Client, desired)
 	switch {
-	case apierrors.IsConflict(err):
+	case apierror.Classify(err) == apierror.Conflict:
 		s.requeueAfter(settle) // the cache is a moment behind
 		return nil
 	case apierrors.IsNotFound(err):

@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/placement"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/trial"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
@@ -97,7 +98,7 @@ func (r *Reconciler) recordImages(ctx context.Context, s *scope) error {
 	}
 	err = r.writeRecord(ctx, set, trial.Annotation, &record)
 	// A policy may refuse every edit of the StatefulSet but the one that corrects its template, which comes next.
-	if isRefused(err) {
+	if apierror.Classify(err).IsRefusal() {
 		ctrl.LoggerFrom(ctx).Error(err, "recording the images that have served")
 		return nil
 	}

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
@@ -117,10 +118,10 @@ func (r *Reconciler) annotate(ctx context.Context, pod *corev1.Pod, annotations 
 		return err
 	}
 	err = r.Client.Patch(ctx, pod, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(ssa.FieldOwner))
-	if apierrors.IsNotFound(err) || apierrors.IsConflict(err) {
+	if apierrors.IsNotFound(err) || apierror.Classify(err) == apierror.Conflict {
 		return nil // it is gone, or another pod has its name: that one mounts what is there now
 	}
-	if isRefused(err) {
+	if apierror.Classify(err).IsRefusal() {
 		// The kubelet refreshes the volumes by itself, and the rest of the pass may replace the pod that a policy refuses.
 		ctrl.LoggerFrom(ctx).Error(err, "annotating a pod to refresh its volumes", "pod", pod.Name)
 		return nil

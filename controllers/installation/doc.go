@@ -12,10 +12,10 @@ import (
 	"strings"
 	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
@@ -39,7 +39,8 @@ func (r refusal) Error() string { return string(r) }
 // Refused reports whether trying again cannot help: somebody has to write something else first.
 func Refused(err error) bool {
 	var refused refusal
-	return errors.As(err, &refused) || ssa.Refused(err) != nil || apierrors.IsBadRequest(err)
+	kind := apierror.Classify(err)
+	return errors.As(err, &refused) || ssa.Refused(err) != nil || kind == apierror.BadRequest || kind == apierror.DryRunUnsupported
 }
 
 // until tries again what fails, as definitions and rights take a moment to be in force after they

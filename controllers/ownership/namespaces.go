@@ -17,6 +17,7 @@ import (
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
@@ -213,7 +214,7 @@ func (n *Namespaces) write(ctx context.Context, c *claim, read *coordinationv1.L
 // namespace is being deleted, admission refuses Leases, or the operator's role is that of a release without such Leases.
 // The operator then works as that release did.
 func without(c *claim, err error) (string, error) {
-	refused := apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err)
+	refused := apierror.Classify(err).IsRefusal()
 	if refused || apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) {
 		return c.owner, nil
 	}

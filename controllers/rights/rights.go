@@ -8,10 +8,10 @@ import (
 	"fmt"
 
 	authorizationv1 "k8s.io/api/authorization/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 )
 
 // needed are rights without which no WampCluster can be served. The operator's role has more. A role that was
@@ -30,7 +30,7 @@ func Missing(ctx context.Context, c client.Client, namespace string) ([]string, 
 		right.Namespace = namespace
 		review := &authorizationv1.SelfSubjectAccessReview{Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: &right}}
 		err := c.Create(ctx, review)
-		if apierrors.IsForbidden(err) {
+		if apierror.Classify(err) == apierror.Forbidden {
 			return nil, nil // reviews are not granted to everyone here: take the role for complete
 		}
 		if err != nil {

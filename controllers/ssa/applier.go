@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -17,6 +16,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/apiutil"
 	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 )
 
 // Object is an apply configuration of one object.
@@ -111,7 +112,7 @@ func (a *Applier) Apply(ctx context.Context, owner client.Object, desired Object
 	}
 
 	err = a.Client.Apply(ctx, desired, client.FieldOwner(FieldOwner), client.ForceOwnership)
-	if apierrors.IsInvalid(err) && exists && a.replaceSpec(ctx, current, key, data) {
+	if apierror.Classify(err) == apierror.Invalid && exists && a.replaceSpec(ctx, current, key, data) {
 		err = a.Client.Apply(ctx, desired, client.FieldOwner(FieldOwner), client.ForceOwnership)
 	}
 	if err != nil {
@@ -152,18 +153,16 @@ func (a *Applier) replaceSpec(ctx context.Context, current client.Object, key ob
 	return true
 }
 
-// untyped begins the answer to a server-side apply of an object that cannot be merged, such as one with two entries
-// of one key in a list. The API server sends it as an internal error.
-const untyped = "failed to create typed patch object"
-
 // Refused returns the answer of an API server that finds an object invalid, and nil when err is
 // something else: trying again does not help, another spec does.
 func Refused(err error) error {
-	var status *apierrors.StatusError
-	if errors.As(err, &status) && (apierrors.IsInvalid(status) || strings.Contains(status.ErrStatus.Message, untyped)) {
+	switch apierror.Classify(err) {
+	case apierror.Invalid, apierror.Unmergeable:
+		status, _ := errors.AsType[*apierrors.StatusError](err)
 		return status
+	default:
+		return nil
 	}
-	return nil
 }
 
 // Forget drops what is remembered of the objects of a cluster.

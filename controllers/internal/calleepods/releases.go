@@ -10,6 +10,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 )
 
 // +kubebuilder:rbac:groups=apps,resources=replicasets;controllerrevisions,verbs=get
@@ -68,7 +70,7 @@ func (r *Reconciler) readRelease(ctx context.Context, namespace string, of revis
 	object.SetGroupVersionKind(appsv1.SchemeGroupVersion.WithKind(of.kind))
 	err := r.Live.Get(ctx, types.NamespacedName{Namespace: namespace, Name: of.name}, object)
 	// The role of an earlier release does not allow the request.
-	if apierrors.IsNotFound(err) || apierrors.IsForbidden(err) {
+	if apierrors.IsNotFound(err) || apierror.Classify(err) == apierror.Forbidden {
 		return release{}, nil
 	}
 	if err != nil {

@@ -11,9 +11,10 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 )
 
 // +kubebuilder:rbac:groups="",resources=pods,verbs=create
@@ -47,13 +48,14 @@ func admit(ctx context.Context, api API, set *appsv1.StatefulSet, router *corev1
 	if answer == nil {
 		return admission{pod: submitted}, nil
 	}
-	if isWebhookDown(answer) {
+	kind := apierror.Classify(answer)
+	if kind == apierror.WebhookDown {
 		return admission{obstacle: Obstacle{Transient: true, Uncertain: true, Message: fmt.Sprintf(
 			"Kubernetes cannot create the successor of %s while an admission webhook is down: %s. Restore the webhook.",
 			router.Name, quote(answer, submitted.GenerateName, router))}}, nil
 	}
 	exceeded, requested := parseExceeded(answer.Error())
-	if exceeded == nil && isRefusal(answer) && mayCreatePods(ctx, api, router.Namespace) {
+	if exceeded == nil && kind.IsRefusal() && mayCreatePods(ctx, api, router.Namespace) {
 		return admission{obstacle: refusal(answer, submitted.GenerateName, router)}, nil
 	}
 	pod, err := estimateSuccessor(ctx, api, set, router)
@@ -62,7 +64,7 @@ func admit(ctx context.Context, api API, set *appsv1.StatefulSet, router *corev1
 	}
 	var quotas corev1.ResourceQuotaList
 	err = api.List(ctx, &quotas, client.InNamespace(router.Namespace))
-	if apierrors.IsForbidden(err) && exceeded != nil {
+	if apierror.Classify(err) == apierror.Forbidden && exceeded != nil {
 		quotas.Items = []corev1.ResourceQuota{*exceeded}
 	} else if err != nil {
 		return admission{}, fmt.Errorf("listing ResourceQuotas: %w", err)
@@ -87,19 +89,6 @@ func admit(ctx context.Context, api API, set *appsv1.StatefulSet, router *corev1
 		}
 	}
 	return admission{pod: pod}, nil
-}
-
-// isWebhookDown reports whether the API server has failed to call a webhook with failurePolicy Fail. Only the text
-// distinguishes that from other internal errors.
-func isWebhookDown(err error) bool {
-	return apierrors.IsInternalError(err) && strings.Contains(err.Error(), "failed calling webhook")
-}
-
-// isRefusal reports whether the API server has judged a pod, or the operator's right to create it. A webhook with
-// side effects makes it refuse every dry run, which says nothing about the pod.
-func isRefusal(err error) bool {
-	denied := apierrors.IsBadRequest(err) && !strings.Contains(err.Error(), "does not support dry run")
-	return denied || apierrors.IsForbidden(err) || apierrors.IsInvalid(err)
 }
 
 // mayCreatePods reports whether the operator is known to have the right to a dry run.

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/util/workqueue"
@@ -20,6 +19,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/source"
+
+	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 )
 
 // +kubebuilder:rbac:groups="",resources=nodes,verbs=list;watch
@@ -86,7 +87,7 @@ func (n *Nodes) watch(ctx context.Context, nodes source.SyncingSource, queue wor
 			break
 		}
 		pause := retryInterval
-		if apierrors.IsForbidden(err) {
+		if apierror.Classify(err) == apierror.Forbidden {
 			pause = forbiddenInterval
 			markChecked()
 		}

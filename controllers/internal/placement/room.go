@@ -8,12 +8,13 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	podresources "k8s.io/component-helpers/resource"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 )
 
 // maxNodesRead bounds the requests of one search for room.
@@ -30,7 +31,7 @@ func FindRoom(ctx context.Context, api API, set *appsv1.StatefulSet, risk *Risk)
 	if err == nil {
 		obstacle, err = nodeObstacle(ctx, api, successor.pod, risk.Targets)
 	}
-	if apierrors.IsForbidden(err) {
+	if apierror.Classify(err) == apierror.Forbidden {
 		return fmt.Sprintf("The operator may not list quotas or the pods of all namespaces, so it moves no router: if node %s has room, delete pod %s.",
 			risk.Targets[0].Name, risk.Move.Name), nil
 	}

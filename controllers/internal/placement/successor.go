@@ -14,6 +14,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 )
 
 // +kubebuilder:rbac:groups=apps,resources=controllerrevisions,verbs=get
@@ -89,7 +91,7 @@ func templateOf(ctx context.Context, api API, pod *corev1.Pod) (corev1.PodSpec, 
 	}
 	var revision appsv1.ControllerRevision
 	err := api.Get(ctx, client.ObjectKey{Namespace: pod.Namespace, Name: name}, &revision)
-	if apierrors.IsNotFound(err) || apierrors.IsForbidden(err) {
+	if apierrors.IsNotFound(err) || apierror.Classify(err) == apierror.Forbidden {
 		return corev1.PodSpec{}, nil
 	}
 	var set appsv1.StatefulSet

@@ -25,6 +25,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 )
 
 const (
@@ -85,7 +86,7 @@ func (g *Gate) Start(ctx context.Context) error {
 			close(g.served)
 			markChecked()
 			return nil
-		case meta.IsNoMatchError(err), apierrors.IsNotFound(err), apierrors.IsForbidden(err):
+		case meta.IsNoMatchError(err), apierrors.IsNotFound(err), apierror.Classify(err) == apierror.Forbidden:
 			if !reported {
 				g.log.Info("WampServices are ignored until their CRD and the operator's role of this release are applied", "reason", err.Error())
 				reported = true

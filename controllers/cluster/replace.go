@@ -107,35 +107,53 @@ func (r *Reconciler) replacePods(ctx context.Context, s *scope) error {
 	if err != nil || set == nil || !metav1.IsControlledBy(set, s.cluster) || unobserved(set) {
 		return err
 	}
-	if s.decision = decide(r.rolloutView(s, set)); s.decision.action == actionNone || s.decision.action == actionWait {
+	view := r.rolloutView(s, set)
+	s.decision = decide(view)
+	if s.decision.action == actionNone || s.decision.action == actionWait {
 		return nil
 	}
 	pod := &s.pods[slices.IndexFunc(s.pods, func(pod corev1.Pod) bool { return pod.UID == s.decision.uid })]
-	if !isReady(pod) || isForced(s, set) {
-		return r.replace(ctx, s, set, pod)
-	}
 	untried, err := r.isUntried(ctx, s, set)
 	if err != nil {
 		return err
 	}
-	if untried {
-		return r.replaceAsTrial(ctx, s, set, pod)
+	beginsTrial := untried && s.decision.conditional && isReady(pod)
+	if beginsTrial {
+		r.trials.turn.Lock()
+		defer r.trials.turn.Unlock()
 	}
-	return r.replaceIfRoom(ctx, s, set, pod)
+	if untried && s.decision.conditional {
+		view.trial, err = r.awaitedTrial(ctx, s)
+		if err != nil {
+			return err
+		}
+		s.decision = decide(view)
+	}
+	if s.decision.conditional {
+		view.obstacle = r.updateObstacle(ctx, s, set, pod)
+		s.decision = decide(view)
+	}
+	if s.decision.action == actionWait {
+		s.requeueAfter(r.recheckAfter(s))
+		return nil
+	}
+	err = r.replace(ctx, s, set, pod)
+	if err != nil || !beginsTrial || !s.memory.rollout.stopped[pod.UID] {
+		return err
+	}
+	r.trials.begin(s.cluster.UID, s.now)
+	return r.recordImages(ctx, s)
 }
 
-// replaceIfRoom replaces a ready router, unless it would lose its place.
-func (r *Reconciler) replaceIfRoom(ctx context.Context, s *scope, set *appsv1.StatefulSet, router *corev1.Pod) error {
-	obstacle := r.updateObstacle(ctx, s, set, router)
-	if obstacle.Message == "" {
-		return r.replace(ctx, s, set, router)
+// recheckAfter returns when to check a trial or a dry run that holds the update. No watch reports their end.
+func (r *Reconciler) recheckAfter(s *scope) time.Duration {
+	switch s.decision.reason {
+	case reasonImageTrial:
+		return trialWait
+	case reasonImageTrialFailed:
+		return failedTrialWait
 	}
-	s.decision = decision{action: actionWait, pod: router.Name, reason: reasonNoRoom, message: obstacle.Message, lasting: !obstacle.Transient}
-	if obstacle.Uncertain {
-		s.decision.message += " " + forceAdvice(s, set)
-	}
-	s.requeueAfter(max(settle, roomWait-r.Now().Sub(s.memory.rollout.room.at)))
-	return nil
+	return max(settle, roomWait-r.Now().Sub(s.memory.rollout.room.at))
 }
 
 // replace replaces a pod, if the cache has shown the latest template.
@@ -237,6 +255,10 @@ func (r *Reconciler) rolloutView(s *scope, set *appsv1.StatefulSet) rolloutView 
 		files:    s.files,
 		set:      set.Name,
 		refusal:  s.refusal,
+
+		forced:       isForced(s, set),
+		forceAdvice:  forceAdvice(s, set),
+		defaultImage: r.Image,
 	}
 	stopped := map[types.UID]bool{}
 	for i := range s.pods {

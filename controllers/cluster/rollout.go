@@ -7,6 +7,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/placement"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/trial"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
@@ -54,6 +56,8 @@ type decision struct {
 	reason, message string
 	// lasting reports that only a person can end the wait.
 	lasting bool
+	// conditional reports that a trial or a dry run can still turn this stop of a pod into a wait.
+	conditional bool
 }
 
 // ordinary reports whether there is nothing in it that people have to know.
@@ -85,6 +89,18 @@ type rolloutView struct {
 	set, refusal string
 	// files is what keeps a router that starts from using what the port for clients is made of.
 	files *conditions.State
+	// forced reports that the user has ordered this update to go on. forceAdvice is the sentence that explains how.
+	forced      bool
+	forceAdvice string
+
+	// The facts below cost requests, so they are read only after a conditional decision. They can hold the pod of that
+	// decision, and never select another one.
+
+	// trial is the WampCluster that tries defaultImage first, or nil.
+	trial        *trial.Cluster
+	defaultImage string
+	// obstacle is the result of the dry run for the pod's successor.
+	obstacle placement.Obstacle
 }
 
 // rolloutPod is one router pod.
@@ -139,7 +155,7 @@ func decide(v rolloutView) decision {
 	}
 	broken := unready(updated, func(p rolloutPod) bool { return p.trouble != "" })
 	if p := unready(outdated, func(p rolloutPod) bool { return !p.running }); p != nil && broken == nil {
-		return p.act(actionRemove, ReasonRemoving, "Replacing pod %s: it is not running a router.", p.name)
+		return v.unlessHeld(*p, p.act(actionRemove, ReasonRemoving, "Replacing pod %s: it is not running a router.", p.name))
 	}
 	if unusable(v.files) {
 		return decision{action: actionWait, reason: v.files.Reason, message: v.files.Message}
@@ -159,13 +175,50 @@ func decide(v rolloutView) decision {
 		return marked.wait(ReasonRouterLost, "Router %s is unreachable.", marked.name)
 	}
 	if p := unready(outdated, nil); p != nil {
-		return p.act(actionDrain, ReasonDraining, "Replacing pod %s: it is not ready.", p.name)
+		return v.unlessHeld(*p, p.act(actionDrain, ReasonDraining, "Replacing pod %s: it is not ready.", p.name))
 	}
 	if hold := v.hold(outdated, updated, serving); hold != nil {
 		return *hold
 	}
 	p := outdated[len(outdated)-1]
-	return p.act(actionDrain, ReasonDraining, "Replacing pod %s: its router is draining.", p.name)
+	return v.unlessHeld(p, p.act(actionDrain, ReasonDraining, "Replacing pod %s: its router is draining.", p.name))
+}
+
+// unlessHeld returns stop, or the decision to keep the pod because its successor might not start.
+func (v rolloutView) unlessHeld(p rolloutPod, stop decision) decision {
+	switch {
+	case !p.ready || v.forced:
+		return stop
+	case v.trial != nil:
+		return v.awaitTrial(p)
+	case v.obstacle.Message != "":
+		return v.awaitRoom(p)
+	}
+	stop.conditional = true
+	return stop
+}
+
+// awaitTrial returns the decision to keep a pod because of v.trial.
+func (v rolloutView) awaitTrial(p rolloutPod) decision {
+	if v.trial.State != trial.Failed {
+		return p.wait(reasonImageTrial,
+			"The update waits until WampCluster %s has tried the new default image %s on one router.", v.trial.Name, v.defaultImage)
+	}
+	wait := p.wait(reasonImageTrialFailed,
+		"The new default image %s has failed in WampCluster %s: %s Provide a working image, or roll the operator back. %s",
+		v.defaultImage, v.trial.Name, v.trial.Failure, v.forceAdvice)
+	wait.lasting = true
+	return wait
+}
+
+// awaitRoom returns the decision to keep a pod because of v.obstacle.
+func (v rolloutView) awaitRoom(p rolloutPod) decision {
+	wait := p.wait(reasonNoRoom, "%s", v.obstacle.Message)
+	wait.lasting = !v.obstacle.Transient
+	if v.obstacle.Uncertain {
+		wait.message += " " + v.forceAdvice
+	}
+	return wait
 }
 
 // hold is what keeps a router that serves from being stopped, nil when nothing does.

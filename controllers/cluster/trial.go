@@ -126,45 +126,16 @@ func (r *Reconciler) isUntried(ctx context.Context, s *scope, set *appsv1.Statef
 	return !slices.ContainsFunc(sets.Items, served), nil
 }
 
-// replaceAsTrial replaces a ready router with one of the untried default image, unless another WampCluster goes first.
-func (r *Reconciler) replaceAsTrial(ctx context.Context, s *scope, set *appsv1.StatefulSet, router *corev1.Pod) error {
-	r.trials.turn.Lock()
-	defer r.trials.turn.Unlock()
+// awaitedTrial returns the WampCluster that tries the default image before this one, or nil.
+func (r *Reconciler) awaitedTrial(ctx context.Context, s *scope) (*trial.Cluster, error) {
 	others, err := r.otherTrials(ctx, s)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	// A candidate that does not begin is held by something that its status does not show.
 	idle := trial.Awaited(others, false) == nil
 	overdue := s.hasLasted(&s.memory.rollout.yielding, idle, stallTimeout)
-	awaited := trial.Awaited(others, !canSpareRouter(s.cluster) && !overdue)
-	if awaited != nil {
-		s.decision = r.awaitTrial(s, set, awaited)
-		return nil
-	}
-	err = r.replaceIfRoom(ctx, s, set, router)
-	if err != nil || !s.memory.rollout.stopped[router.UID] {
-		return err
-	}
-	r.trials.begin(s.cluster.UID, s.now)
-	return r.recordImages(ctx, s)
-}
-
-// awaitTrial returns the decision to wait for another WampCluster, and requests the next pass.
-func (r *Reconciler) awaitTrial(s *scope, set *appsv1.StatefulSet, other *trial.Cluster) decision {
-	wait := decision{action: actionWait, pod: s.decision.pod}
-	if other.State != trial.Failed {
-		s.requeueAfter(trialWait)
-		wait.reason = reasonImageTrial
-		wait.message = fmt.Sprintf("The update waits until WampCluster %s has tried the new default image %s on one router.", other.Name, r.Image)
-		return wait
-	}
-	s.requeueAfter(failedTrialWait)
-	wait.reason = reasonImageTrialFailed
-	wait.lasting = true
-	wait.message = fmt.Sprintf("The new default image %s has failed in WampCluster %s: %s Provide a working image, or roll the operator back. %s",
-		r.Image, other.Name, other.Failure, forceAdvice(s, set))
-	return wait
+	return trial.Awaited(others, !canSpareRouter(s.cluster) && !overdue), nil
 }
 
 // otherTrials returns the part that each other WampCluster of this operator has in the trial of the default image.

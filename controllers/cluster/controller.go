@@ -18,7 +18,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
-	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/placement"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/scaling"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/servicekind"
@@ -100,6 +99,8 @@ type scope struct {
 
 	pods []corev1.Pod
 	view routerstate.View
+	// failures are the errors of this pass, in the order of the phases.
+	failures []error
 	// problem is what stands in the way and does not go away by trying again at once.
 	problem *conditions.State
 	// certificate is what is still to be done about a certificate that cert-manager issues, or that a new template needs.
@@ -181,40 +182,16 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		s.memory.began = s.now
 	}
 	s.requeueAfter(r.Resync)
-	err := r.adoptTaken(ctx, s, r.phases(ctx, s))
-	if errors.Is(err, errAdopting) {
+	r.runPhases(ctx, s)
+	if s.isAdopting() {
 		r.emitEvents(s)
 		return ctrl.Result{RequeueAfter: settle}, nil
 	}
-	var taken *ssa.NameTakenError
-	if errors.As(err, &taken) || errors.Is(err, errAdoptionForbidden) {
-		// Nothing says when the other object goes away: look again now and then.
-		state := conditions.False(ReasonNameTaken, capitalized(err.Error())+".")
-		s.problem, err = &state, nil
-		s.requeueAfter(5 * time.Second)
-	}
-	if errors.Is(err, errUndecodable) {
-		s.problem, err = new(conditions.False(ReasonRefused, err.Error()+".")), nil
-	}
-	if refused := ssa.Refused(err); refused != nil {
-		// Trying again at once would not help; a corrected spec wakes this reconciler.
-		state := conditions.False(ReasonRefused, fmt.Sprintf(
-			"The API server rejected an object of this WampCluster: %v. Correct its spec.", refused))
-		s.problem, err = &state, nil
-	}
-	if apierror.Classify(err).IsRefusal() && s.problem == nil {
-		// A quota or a policy can change at any time, so the pass is repeated.
-		s.problem = new(conditions.False(ReasonRefused, fmt.Sprintf(
-			"The API server denies a request for this WampCluster: %v. Check quotas, admission policies and the operator's role.", err)))
-	}
+	err := s.reportFailures()
 	if failing := s.failing(err); err != nil && failing < gracePeriod {
 		// One request that fails says nothing of the cluster; the status stays as it is.
 		r.emitEvents(s)
 		return ctrl.Result{}, err
-	}
-	if err != nil && s.problem == nil {
-		state := conditions.False(ReasonFailed, fmt.Sprintf("Reconciliation failed and is retried: %v.", err))
-		s.problem = &state
 	}
 	if statusErr := r.writeStatus(ctx, s); statusErr != nil {
 		err = errors.Join(err, statusErr)
@@ -237,47 +214,6 @@ func (s *scope) failing(err error) time.Duration {
 		return 0
 	}
 	return s.now.Sub(*since)
-}
-
-// phase is one step of a pass.
-type phase func(context.Context, *scope) error
-
-// phases runs the phases in order. The owned objects come last: what becomes of a realm, and what
-// is heard from routers that run, does not depend on whether a Service can be made. What was
-// published is known before the first router reports that it serves it. Pods are replaced after the
-// objects: by then the StatefulSet is as the spec says.
-func (r *Reconciler) phases(ctx context.Context, s *scope) error {
-	phases := []phase{
-		r.readRouters, // first, because the status counts the pods after any failure
-		r.adoptOrphans,
-		r.planScaling,
-		r.assessPlacement,
-		r.readWinners,
-		r.compileSnapshot,
-		r.applyKeys,
-		r.publishSnapshot,
-		r.watchRouters,
-		r.rotateGossipKey,
-		r.refreshVolumes,
-		checkDecoded,
-		r.disableRollingUpdate,
-		r.recordImages,
-		r.applyObjects,
-		r.checkCertificates,
-		r.checkMissingPods,
-		r.replacePods,
-		r.repairPlacement,
-		r.writeWinners,
-	}
-	if s.cluster.Spec.Paused {
-		phases = r.pausedPhases()
-	}
-	for _, phase := range phases {
-		if err := phase(ctx, s); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // leave drops a cluster in a namespace of another operator, with one event that names this operator.

@@ -41,6 +41,10 @@ type faults struct {
 	lag atomic.Int64
 	// last is when something was asked for last, watches apart, in nanoseconds since 1970.
 	last atomic.Int64
+	// lasting, if set, answers all requests of one kind with an error.
+	lasting atomic.Pointer[lastingFault]
+	// judge, if set, sees each request, whatever becomes of it.
+	judge func(*http.Request)
 
 	mu    sync.Mutex
 	made  map[string]uint64
@@ -49,6 +53,43 @@ type faults struct {
 }
 
 const mostInARow = 3
+
+// lastingFault is an error that the API server gives to each matching request.
+type lastingFault struct {
+	err     *apierrors.StatusError
+	matches func(*http.Request) bool
+	// met is set by the first such request.
+	met atomic.Bool
+}
+
+func statusError(code int32, reason metav1.StatusReason, message string) *apierrors.StatusError {
+	return &apierrors.StatusError{ErrStatus: metav1.Status{Status: metav1.StatusFailure, Code: code, Reason: reason, Message: message}}
+}
+
+const webhookDenial = `admission webhook "policy.example.com" denied the request: made up`
+
+var (
+	errForbidden = statusError(http.StatusForbidden, metav1.StatusReasonForbidden, "forbidden: made up")
+	// writeErrors has a lasting answer of each kind that admission gives.
+	writeErrors = []*apierrors.StatusError{
+		errForbidden,
+		statusError(http.StatusUnprocessableEntity, metav1.StatusReasonInvalid, "ValidatingAdmissionPolicy denied request: made up"),
+		statusError(http.StatusBadRequest, "", webhookDenial),
+		statusError(http.StatusConflict, "", webhookDenial),
+		statusError(http.StatusInternalServerError, "", webhookDenial),
+		apierrors.NewInternalError(errors.New(`failed calling webhook "policy.example.com": made up`)),
+	}
+)
+
+// bodyOf returns the body of a request without consuming it.
+func bodyOf(request *http.Request) string {
+	if request.GetBody == nil {
+		return ""
+	}
+	body, _ := request.GetBody() // client-go has the body in memory
+	data, _ := io.ReadAll(body)
+	return string(data)
+}
 
 // wrap is for rest.Config.WrapTransport.
 func (f *faults) wrap(next http.RoundTripper) http.RoundTripper {
@@ -81,7 +122,15 @@ func (f *faults) pass(next http.RoundTripper, request *http.Request) (*http.Resp
 	if !watch && resourceOf(request.URL.Path) != "events" {
 		f.last.Store(time.Now().UnixNano())
 	}
+	if f.judge != nil {
+		f.judge(request)
+	}
+	lasting := f.lasting.Load()
 	switch {
+	case lasting != nil && lasting.matches(request):
+		lasting.met.Store(true)
+		closeBody(request)
+		return answer(request, lasting.err), nil
 	case f.down.Load():
 		f.note("down")
 		closeBody(request)

@@ -1,0 +1,218 @@
+package envtest
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+)
+
+// The operator makes a cluster no worse at any moment of a lasting error (errors), or of a held update (holds).
+// Three consecutive seeds have all faults and all holds. The rest is drawn.
+func TestFaultsThatLast(t *testing.T) {
+	t.Parallel()
+	for _, seed := range testrun.Seeds(t, 0, seedsForAll, 4*seedsForAll) {
+		for name, play := range map[string]func(*moments){"errors": (*moments).playErrors, "holds": (*moments).playHolds} {
+			t.Run(fmt.Sprintf("%s/seed=%d", name, seed), func(t *testing.T) {
+				t.Parallel()
+				testrun.ReplayOnFailure(t, seed)
+				play(newMoments(t, seed))
+			})
+		}
+	}
+}
+
+const seedsForAll = 3
+
+// shareOf returns the part of a list that a seed plays, in a drawn order.
+func shareOf[T any](m *moments, list []T) (share []T) {
+	for _, i := range m.Perm(len(list)) {
+		if uint64(i)%seedsForAll == m.faults.seed%seedsForAll {
+			share = append(share, list[i])
+		}
+	}
+	return share
+}
+
+// moments is a world in which each request of the operator is judged.
+type moments struct {
+	*world
+	*rand.Rand
+	faults *faults
+	demo   *v1alpha1.WampCluster
+	// kept has the names of the pods that must not be stopped now.
+	kept sync.Map
+	// hasTicket is set once the routers have the ticket of Secret people.
+	hasTicket atomic.Bool
+	// mark is a text that is new in each round. Edits contain it, so that faults can tell new objects from stored ones.
+	mark string
+}
+
+const lastingURI = "com.example.add"
+
+func newMoments(t *testing.T, seed uint64) *moments {
+	m := &moments{world: newQuietWorld(t), Rand: rand.New(rand.NewPCG(seed, 3)), faults: newFaults(seed)}
+	m.faults.judge = m.judge
+	m.transport = m.faults.wrap
+	m.resync = time.Hour // no 403 lasts long enough to count
+	m.startOperator()
+	m.startKubernetes(lastingURI)
+	return m
+}
+
+// judge fails the test for a request that stops a kept pod or withdraws the ticket.
+func (m *moments) judge(request *http.Request) {
+	path, evicts := strings.CutSuffix(request.URL.Path, "/eviction")
+	_, pod, _ := strings.Cut(path, "/pods/")
+	_, kept := m.kept.Load(pod)
+	if kept && (evicts || request.Method == http.MethodDelete) {
+		m.t.Errorf("the operator stops pod %s while the update is held", pod)
+	}
+	if m.hasTicket.Load() && request.Method == http.MethodPatch && strings.HasSuffix(path, "/"+resource.CredentialsName("demo")) {
+		var published corev1.Secret
+		err := json.Unmarshal([]byte(bodyOf(request)), &published)
+		if err != nil || !bytes.Contains(published.Data[resource.CredentialsFile], []byte(`"alice"`)) {
+			m.t.Errorf("the operator withdraws a credential (decoding error: %v)", err)
+		}
+	}
+}
+
+func (m *moments) maybeRestartOperator() {
+	if m.IntN(2) == 0 {
+		m.t.Log("the operator restarts")
+		m.upgradeTo(m.image)
+	}
+}
+
+// failWrites makes the writes to a path fail: all of them, or only those of this round's edit.
+func (m *moments) failWrites(path string) *lastingFault {
+	content := pick(m.Rand, "", m.mark)
+	if strings.HasPrefix(path, "/pods/") {
+		content = ""
+	}
+	fault := &lastingFault{err: pick(m.Rand, writeErrors...), matches: func(request *http.Request) bool {
+		return request.Method != http.MethodGet && strings.HasSuffix(request.URL.Path, path) && strings.Contains(bodyOf(request), content)
+	}}
+	m.t.Logf("writes to %s that contain %q get %d: %v", path, content, fault.err.ErrStatus.Code, fault.err)
+	m.faults.lasting.Store(fault)
+	return fault
+}
+
+// failReads makes the reads of a path fail.
+func (m *moments) failReads(path string, err *apierrors.StatusError) *lastingFault {
+	fault := &lastingFault{err: err, matches: func(request *http.Request) bool {
+		return request.Method == http.MethodGet && strings.HasSuffix(request.URL.Path, path)
+	}}
+	m.t.Logf("reads of %s get %d", path, err.ErrStatus.Code)
+	m.faults.lasting.Store(fault)
+	return fault
+}
+
+// faultTarget is an object for which requests fail.
+type faultTarget struct {
+	path string
+	// readError is the answer to reads. Without it, writes fail.
+	readError *apierrors.StatusError
+	// invalid, in place of path, is a part of a spec that the CRD admits and the API server refuses in an owned object.
+	invalid string
+	// updates reports that the replacement of pods does not depend on the object.
+	updates bool
+}
+
+var faultTargets = []faultTarget{
+	{path: "/secrets/people", readError: errForbidden, updates: true},
+	{path: "/secrets/people", readError: apierrors.NewServiceUnavailable("made up"), updates: true},
+	{path: "/secrets/" + resource.GossipSecretName("demo"), readError: errForbidden},
+	{path: "/secrets/" + resource.GossipSecretName("demo")},
+	{path: "/secrets/" + resource.AdminSecretName("demo")},
+	{path: "/secrets/" + resource.KeysCopyName("demo")},
+	{path: "/secrets/" + resource.CredentialsName("demo")},
+	{path: "/configmaps/" + resource.SnapshotName("demo", 0)},
+	{path: "/configmaps/" + resource.ConfigName("demo")},
+	{path: "/services/demo", updates: true},
+	{path: "/services/" + resource.HeadlessServiceName("demo")},
+	{path: "/services/" + resource.PeersServiceName("demo")},
+	{path: "/serviceaccounts/" + resource.ServiceAccountName("demo")},
+	{path: "/poddisruptionbudgets/" + resource.PodDisruptionBudgetName("demo")},
+	{path: "/networkpolicies/" + resource.NetworkPolicyName("demo")},
+	{path: "/statefulsets/demo"},
+	{path: "/pods/demo-0/eviction"},
+	{invalid: `"service":{"annotations":{"not/a/key":"x"}}`, updates: true},
+	{invalid: `"commonMetadata":{"labels":{"owner":"shop@example.com"}}`},
+}
+
+// playErrors edits all objects of a WampCluster while the requests for one of them fail.
+func (m *moments) playErrors() {
+	m.demo = m.cluster("demo", 1)
+	people := &corev1.Secret{ObjectMeta: m.meta("people"), StringData: map[string]string{"alice": "ticket"}}
+	realm := m.principals("realm1", "realm1", "demo", map[string]v1alpha1.SecretKeyReference{"alice": {Name: "people", Key: "alice"}})
+	procedure := m.procedure("add", lastingURI, "demo", v1alpha1.InvokeFirst)
+	m.create(people, realm, procedure)
+	m.startClusters(m.demo)
+	m.Eventually(m.credentials("demo", "people")).Should(HaveKey("alice"))
+	m.hasTicket.Store(true)
+	service := &corev1.Service{ObjectMeta: m.meta("demo")}
+	m.patch(service, `{"metadata":{"annotations":{"theirs":"x"}},"spec":{"externalIPs":["192.0.2.8"]}}`)
+	m.patch(m.set("demo")(), `{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Delete"}}}`)
+
+	for round, target := range shareOf(m, faultTargets) {
+		m.mark = fmt.Sprint("round-", round)
+		before := m.routerUIDs(m.demo)["demo-0"]
+		met := m.beginFault(target)
+		m.patch(people, fmt.Sprintf(`{"metadata":{"labels":{"edit":%q}}}`, m.mark))
+		m.patch(m.demo, fmt.Sprintf(`{"spec":{"commonMetadata":{"labels":{"edit":%q}}}}`, m.mark))
+		m.Eventually(met).Should(BeTrue(), "the operator meets the fault")
+		m.maybeRestartOperator()
+		m.expectStatusFollowsCallees(procedure)
+		m.Expect(admin.Get(m.ctx, m.key("demo"), service)).To(Succeed())
+		m.Expect(service).To(And(HaveField("Spec.ExternalIPs", HaveLen(1)), HaveField("Annotations", HaveKey("theirs"))), "other people's fields")
+		m.Expect(m.set("demo")().Spec.PersistentVolumeClaimRetentionPolicy.WhenScaled).To(BeEquivalentTo("Delete"), "other people's fields")
+		if target.updates {
+			m.Eventually(m.routerUIDs).WithArguments(m.demo).ShouldNot(ContainElement(before), "the update goes on")
+		}
+
+		m.faults.lasting.Store(nil)
+		m.patch(m.demo, fmt.Sprintf(`{"spec":{"commonMetadata":{"labels":{"owner":null}},"service":{"annotations":{"not/a/key":null,"after":%q}}}}`, m.mark))
+		m.ready(m.demo)
+	}
+}
+
+// beginFault makes the requests for a target fail. The result reports whether the operator has met the fault.
+func (m *moments) beginFault(target faultTarget) func() bool {
+	switch {
+	case target.readError != nil:
+		return m.failReads(target.path, target.readError).met.Load
+	case target.invalid == "":
+		return m.failWrites(target.path).met.Load
+	}
+	m.t.Log("the spec gets", target.invalid)
+	m.patch(m.demo, `{"spec":{`+target.invalid+`}}`)
+	return func() bool { return m.condition(m.demo, v1alpha1.ConditionReady)().Reason == "Refused" }
+}
+
+// expectStatusFollowsCallees removes the callee of a procedure, and brings it back.
+func (m *moments) expectStatusFollowsCallees(procedure *v1alpha1.WampProcedure) {
+	available := func() metav1.Condition {
+		m.routers.of("demo-0").register(m.calleesOf("demo", lastingURI, []string{"demo-0"}))
+		return m.condition(procedure, v1alpha1.ConditionAvailable)()
+	}
+	m.gone.Store("demo "+lastingURI, true)
+	m.Eventually(available).Should(HaveField("Reason", "NoCallee"), "the status follows the callees")
+	m.gone.Clear()
+	m.Eventually(available).Should(HaveField("Reason", "CalleeRegistered"), "the status follows the callees")
+}

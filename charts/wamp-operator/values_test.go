@@ -40,7 +40,7 @@ var effects = map[string]struct{ set, with, object, text string }{
 	"podDisruptionBudget.enabled":        {`false`, "replicas=2", "!PodDisruptionBudget wamp-operator", ""},
 	"resources":                          {`{"limits":{"cpu":"1"}}`, "", "Deployment wamp-operator", "cpu: \"1\""},
 	"nodeSelector":                       {`{"disk":"ssd"}`, "", "Deployment wamp-operator", "nodeSelector:\n        disk: ssd"},
-	"tolerations":                        {`[{"key":"a"}]`, "", "Deployment wamp-operator", "tolerations:\n      - key: a"},
+	"tolerations":                        {`[{"key":"a"},{"key":"b","effect":"","operator":""}]`, "", "Deployment wamp-operator", "tolerations:\n      - key: a"},
 	"affinity":                           {`{"podAffinity":{}}`, "", "Deployment wamp-operator", "affinity:\n        podAffinity: {}"},
 	"topologySpreadConstraints":          {`[{"maxSkew":2,"topologyKey":"zone","whenUnsatisfiable":"DoNotSchedule"}]`, "replicas=2", "Deployment wamp-operator", "topologyKey: zone"},
 	"priorityClassName":                  {`"high"`, "", "Deployment wamp-operator", "priorityClassName: high"},

@@ -37,3 +37,21 @@ func TestIssued(t *testing.T) {
 		}
 	}
 }
+
+func TestPendingIssuanceNamesTheIssuer(t *testing.T) {
+	type m = map[string]any
+	state := issued(&unstructured.Unstructured{Object: m{
+		"spec": m{"issuerRef": m{"kind": "ClusterIssuer", "name": "letsencrypt"}},
+		"status": m{"conditions": []any{
+			m{"type": "Issuing", "status": "True"},
+			m{"type": "Ready", "status": "False", "message": "Issuing certificate as Secret does not contain a private key"},
+		}},
+	}})
+	if !strings.Contains(state.Message, "ClusterIssuer letsencrypt") || strings.Contains(state.Message, "private key") {
+		t.Errorf("Ready has the message %q", state.Message)
+	}
+	got := stalled(observation{uncertified: state})
+	if got.IsTrue() || !strings.Contains(got.Message, "The operator waits") {
+		t.Errorf("Stalled is %+v", got)
+	}
+}

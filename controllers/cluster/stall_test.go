@@ -97,6 +97,9 @@ func TestTrialState(t *testing.T) {
 		"a sidecar's image":    {pods: router(running, waiting("ErrImagePull", 0)), early: trial.None, lately: trial.None},
 		"a volume is awaited":  {pods: router(waiting("ContainerCreating", 0)), early: trial.Running, lately: trial.None},
 		"the image is missing": {pods: router(waiting("ImagePullBackOff", 0)), early: trial.Failed, lately: trial.Failed},
+		"an unsigned image":    {pods: router(waiting("SignatureValidationFailed", 0)), early: trial.Failed, lately: trial.Failed},
+		"no registry":          {pods: router(waiting("RegistryUnavailable", 0)), early: trial.Failed, lately: trial.Failed},
+		"a damaged image":      {pods: router(waiting("ImageInspectError", 0)), early: trial.Failed, lately: trial.Failed},
 		"a first crash":        {pods: router(waiting("CrashLoopBackOff", 1)), early: trial.Running, lately: trial.Failed},
 		"repeated crashes":     {pods: router(waiting("CrashLoopBackOff", crashes)), early: trial.Failed, lately: trial.Failed},
 		"never ready":          {pods: router(running), early: trial.Running, lately: trial.Failed},
@@ -107,6 +110,21 @@ func TestTrialState(t *testing.T) {
 		lately, _ := trialState(cluster, &appsv1.StatefulSet{}, test.pods, stallTimeout+time.Second)
 		if early != test.early || lately != test.lately {
 			t.Errorf("%s: the states are %d and %d, want %d and %d", name, early, lately, test.early, test.lately)
+		}
+	}
+}
+
+func TestRestartAfterALongRunIsNoCrashLoop(t *testing.T) {
+	end := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	for start, want := range map[time.Time]bool{end.Add(-time.Minute): true, end.Add(-time.Hour): false, time.Unix(0, 0): true, {}: true} {
+		ended := corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{StartedAt: metav1.NewTime(start), FinishedAt: metav1.NewTime(end)}}
+		for _, router := range []corev1.ContainerStatus{{State: ended}, {LastTerminationState: ended, Started: new(false)}} {
+			router.Name = resource.ContainerName
+			router.RestartCount = crashes
+			text, stuck := trouble(&corev1.Pod{Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{router}}})
+			if stuck != want || (text != "") != want {
+				t.Errorf("after a run from %s: stuck is %v, with the text %q", start, stuck, text)
+			}
 		}
 	}
 }

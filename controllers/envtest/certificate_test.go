@@ -1,6 +1,8 @@
 package envtest
 
 import (
+	"fmt"
+	"net/http"
 	"testing"
 
 	. "github.com/onsi/gomega"
@@ -14,6 +16,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // issue writes the Secret of a Certificate as cert-manager does: by server-side apply, with the labels of the template, its own
@@ -106,4 +109,53 @@ func TestCertificateDoesNotBreakWhatRuns(t *testing.T) {
 	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionFalse, "CertManagerMissing"))
 	w.Expect(w.template("demo")).To(Equal(before))
 	w.Expect(w.condition(cluster, v1alpha1.ConditionAvailable)()).To(be(metav1.ConditionTrue, "RoutersReady"))
+}
+
+func TestUnwritableCertificateBlocksNeitherScalingNorUpdates(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
+	w := newQuietWorld(t)
+	install(w, resource.CertificateKind)
+	f := newFaults(0)
+	w.transport = f.wrap
+	w.startOperator()
+	w.startKubernetes()
+	cluster := w.cluster("demo", 1)
+	cluster.Spec.Listener.TLS = &v1alpha1.ListenerTLS{Certificate: &v1alpha1.ListenerCertificate{IssuerRef: v1alpha1.IssuerReference{Name: "ours"}}}
+	w.create(cluster)
+	certificate := &unstructured.Unstructured{}
+	w.Eventually(w.foreign(resource.CertificateKind, "demo-tls", certificate)).Should(Succeed())
+	w.issue(certificate)
+	w.Eventually(w.imagesOf("demo", 2)).Should(HaveLen(1))
+
+	for i, err := range writeErrors {
+		fault := &lastingFault{err: err, matches: func(request *http.Request) bool {
+			return request.Method == http.MethodPatch && resourceOf(request.URL.Path) == "certificates"
+		}}
+		f.lasting.Store(fault)
+		replicas := 2 - i%2
+		image := fmt.Sprint(nextImage, i)
+		w.patch(cluster, fmt.Sprintf(`{"spec":{"replicas":%d,"image":%q,"listener":{"tls":{"certificate":{"duration":"48h"}}}}}`, replicas, image))
+		w.Eventually(w.imagesOf("demo", 2)).Should(Equal(all(replicas, image)), "with %v", err)
+		w.Expect(fault.met.Load()).To(BeTrue())
+	}
+	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(HaveField("Message", ContainSubstring("failed calling webhook")))
+}
+
+// The stored template mounts cert-manager's Secret, which has lost its certificate.
+func TestUpdateWaitsForAReissuedCertificate(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.startKubernetes()
+	secret := w.tlsSecret("demo-tls")
+	cluster := w.cluster("demo", 1)
+	cluster.Spec.Listener.TLS = &v1alpha1.ListenerTLS{SecretName: secret.Name}
+	w.create(secret)
+	w.startClusters(cluster)
+	before := w.routerUIDs(cluster)
+	w.patch(secret, `{"data":null}`)
+	w.patch(cluster, `{"spec":{"image":"`+nextImage+`"}}`)
+	w.Eventually(w.condition(cluster, v1alpha1.ConditionProgressing)).Should(HaveField("Reason", "CertificateMissing"))
+	w.patch(cluster, `{"spec":{"listener":{"tls":{"secretName":null,"certificate":{"issuerRef":{"name":"ours"}}}}}}`)
+	w.awaitPass(cluster)
+	w.Expect(w.routerUIDs(cluster)).To(Equal(before))
 }

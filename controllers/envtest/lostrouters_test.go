@@ -2,6 +2,7 @@ package envtest
 
 import (
 	"fmt"
+	"net/http"
 	"testing"
 
 	. "github.com/onsi/gomega"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers"
+	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
 // A router on a dead node leaves the Service although the leading operator is gone too. The next leader names the node
@@ -130,4 +132,40 @@ func (w *world) readyPods(cluster string, replicas int) func() []string {
 		}
 		return names
 	}
+}
+
+func TestLostRouterLeavesTheServiceWhileAdmissionRefusesPods(t *testing.T) {
+	t.Parallel()
+	w := newQuietWorld(t)
+	w.refuse(errForbidden, func(request *http.Request) bool {
+		return request.Method == http.MethodPatch && resourceOf(request.URL.Path) == "pods"
+	})
+	w.startOperator()
+	w.nodeOf = func(pod string) string { return "node-of-" + pod }
+	w.create(w.cluster("demo", 3))
+	w.startPods("demo", 3)
+	w.loseRouter("demo-2", "demo-0", "demo-1")
+	w.Eventually(w.readyPods("demo", 3)).Should(Equal([]string{"demo-0", "demo-1"}))
+	var pods corev1.PodList
+	w.Expect(admin.List(w.ctx, &pods, client.InNamespace(w.namespace))).To(Succeed())
+	w.Expect(pods.Items).To(ContainElement(HaveField("Annotations", HaveKey("wamp-operator.io/witness-of"))))
+}
+
+// Routers ignore white space around their token.
+func TestAdminTokenWithALineFeed(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.nodeOf = func(pod string) string { return "node-of-" + pod }
+	cluster := w.cluster("demo", 3)
+	w.create(cluster)
+	w.startPods("demo", 3)
+	w.stop()
+	secret := &corev1.Secret{}
+	w.Expect(admin.Get(w.ctx, w.key(resource.AdminSecretName("demo")), secret)).To(Succeed())
+	secret.Data[resource.AdminToken] = append(secret.Data[resource.AdminToken], '\n')
+	w.Expect(admin.Update(w.ctx, secret)).To(Succeed())
+	w.startOperator()
+	w.Eventually(w.served("demo", 3, cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
+	w.loseRouter("demo-2", "demo-0", "demo-1")
+	w.Eventually(w.readyPods("demo", 3)).Should(Equal([]string{"demo-0", "demo-1"}))
 }

@@ -3,12 +3,15 @@ package envtest
 import (
 	"fmt"
 	"net"
+	"net/http"
+	"strings"
 	"testing"
 	"time"
 
 	. "github.com/onsi/gomega"
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/placement"
@@ -70,4 +73,24 @@ func TestUpdateWaitsForASilentWebhook(t *testing.T) {
 	w.Expect(admin.Delete(w.ctx, webhook)).To(Succeed())
 	w.upgradeTo(nextImage) // a new operator tries again without a pause
 	w.awaitImage(nextImage, cluster)
+}
+
+// A webhook that also denies the running template may deny only the operator.
+func TestDenialWithAnUnusualCodeCountsOnlyForTheNewTemplate(t *testing.T) {
+	t.Parallel()
+	w := newQuietWorld(t)
+	router, set := w.routerAndSet("{}", "{}")
+	set.Spec.Template.Labels = map[string]string{"edit": "new-label"}
+	for _, code := range []int32{http.StatusConflict, http.StatusInternalServerError} {
+		for denied, holds := range map[string]bool{"new-label": true, routerImage: false} {
+			w.refuse(statusError(code, "", webhookDenial), func(request *http.Request) bool { return strings.Contains(bodyOf(request), denied) })
+			denying := *config
+			denying.Wrap(w.transport)
+			api, err := client.New(&denying, client.Options{Scheme: admin.Scheme(), Mapper: admin.RESTMapper()})
+			w.Expect(err).NotTo(HaveOccurred())
+			obstacle, err := placement.UpdateObstacle(w.ctx, api, set, router, nil)
+			w.Expect(err).NotTo(HaveOccurred())
+			w.Expect(obstacle.Message != "").To(Equal(holds), "code %d for pods with %s", code, denied)
+		}
+	}
 }

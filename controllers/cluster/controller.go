@@ -99,12 +99,17 @@ type scope struct {
 
 	pods []corev1.Pod
 	view routerstate.View
+	// longOutage reports that rollout.outage has lasted for stallTimeout.
+	longOutage bool
 	// failures are the errors of this pass, in the order of the phases.
 	failures []error
 	// problem is what stands in the way and does not go away by trying again at once.
 	problem *conditions.State
 	// certificate is what is still to be done about a certificate that cert-manager issues, or that a new template needs.
 	certificate *conditions.State
+	// lacksIssuedCertificate reports that the spec asks cert-manager for a certificate, and its Secret has none.
+	// certificate is then not nil.
+	lacksIssuedCertificate bool
 	// files is what is wrong with what the port for clients is made of.
 	files *conditions.State
 	// refusal is why Kubernetes makes no pod of the StatefulSet, in its words.

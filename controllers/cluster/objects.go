@@ -57,6 +57,7 @@ func (r *Reconciler) applyObjects(ctx context.Context, s *scope) error {
 	if err != nil {
 		return err
 	}
+	s.lacksIssuedCertificate = !certified
 	if certified {
 		if err := r.applyStatefulSet(ctx, s, configFile); err != nil {
 			return err

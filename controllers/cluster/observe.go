@@ -25,6 +25,8 @@ func (r *Reconciler) readRouters(ctx context.Context, s *scope) error {
 		return cmp.Or(cmp.Compare(len(a.Name), len(b.Name)), cmp.Compare(a.Name, b.Name))
 	})
 	s.view = r.Watcher.View(s.name)
+	serving := slices.ContainsFunc(s.pods, func(pod corev1.Pod) bool { return isReady(&pod) })
+	s.longOutage = s.hasLasted(&s.memory.rollout.outage, len(s.pods) > 0 && !serving, stallTimeout)
 	return nil
 }
 

@@ -46,6 +46,8 @@ type rollout struct {
 	room roomSearch
 	// yielding lasts while no other WampCluster tries the default image.
 	yielding spell
+	// outage lasts while there are pods and none is ready. The replacement of a pod restarts it.
+	outage spell
 	// held measures how long one cause has blocked the routers, which decides when the WampCluster is Stalled.
 	// heldBy identifies that cause; see timeHold.
 	held   spell
@@ -233,6 +235,7 @@ func (r *Reconciler) act(ctx context.Context, s *scope, pod *corev1.Pod, force b
 		return fmt.Errorf("replacing pod %s (%s): %w", pod.Name, d.action, err)
 	}
 	s.memory.rollout.stopped[pod.UID], s.memory.rollout.refused = true, time.Time{}
+	s.memory.rollout.outage.reset()
 	ctrl.LoggerFrom(ctx).Info("replacing pod", "pod", pod.Name, "action", string(d.action), "reason", d.message)
 	s.recordEvent(pod, d.reason, verbs[d.action], d.message)
 	if d.action == actionRemove {
@@ -259,6 +262,10 @@ func (r *Reconciler) rolloutView(s *scope, set *appsv1.StatefulSet) rolloutView 
 		forced:       isForced(s, set),
 		forceAdvice:  forceAdvice(s, set),
 		defaultImage: r.Image,
+		longOutage:   s.longOutage,
+	}
+	if s.lacksIssuedCertificate && listenerSourcesOf(&set.Spec.Template.Spec).certificate == listenerSourcesOf(&r.desiredTemplate(s).Spec).certificate {
+		v.files = s.certificate
 	}
 	stopped := map[types.UID]bool{}
 	for i := range s.pods {
@@ -289,6 +296,7 @@ func rolloutPodOf(s *scope, set *appsv1.StatefulSet, pod *corev1.Pod, stopped bo
 		stopping: stopped || !pod.DeletionTimestamp.IsZero(),
 		ready:    isReady(pod),
 		running:  routerRuns(pod),
+		hasRun:   routerHasRun(pod),
 		marked:   lostrouters.Marked(pod) && !isLostToMostNodes(s, pod),
 		trouble:  text,
 		heard:    replica.Believed && replica.State != nil,
@@ -300,6 +308,14 @@ func rolloutPodOf(s *scope, set *appsv1.StatefulSet, pod *corev1.Pod, stopped bo
 		p.keyless = len(replica.State.Keys) == 0
 	}
 	return p
+}
+
+// routerHasRun reports whether a pod's router has been started, and its kubelet would start it again. Such a pod is
+// Pending while a sidecar waits, or while init containers run again after a reboot.
+func routerHasRun(pod *corev1.Pod) bool {
+	router := routerStatus(pod)
+	started := router.State.Running != nil || router.State.Terminated != nil || router.LastTerminationState.Terminated != nil
+	return pod.Status.Phase == corev1.PodRunning || pod.Status.Phase == corev1.PodPending && started
 }
 
 // isOutdated reports whether a pod is of an older template than the StatefulSet's.

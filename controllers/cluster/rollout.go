@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -92,6 +93,8 @@ type rolloutView struct {
 	// forced reports that the user has ordered this update to go on. forceAdvice is the sentence that explains how.
 	forced      bool
 	forceAdvice string
+	// longOutage reports that no router has been ready, and no pod has been replaced, for stallTimeout.
+	longOutage bool
 
 	// The facts below cost requests, so they are read only after a conditional decision. They can hold the pod of that
 	// decision, and never select another one.
@@ -112,6 +115,8 @@ type rolloutPod struct {
 	// stopping: it is being deleted. ready: clients are sent to it. running: a router runs in it, whether it
 	// is ready or not.
 	stopping, ready, running bool
+	// hasRun reports that its router has been started, and that its kubelet would start it again.
+	hasRun bool
 	// marked reports that it is unready only because an operator does not reach it, and that operator may be cut off.
 	marked bool
 	// trouble is why it does not get ready, where a person has to look at it.
@@ -126,9 +131,11 @@ type rolloutPod struct {
 	keyless bool
 }
 
-// decide says what to do next. At most one router that serves is stopped at a time, and only when those
-// that were replaced before are as good as those that they replaced. What serves nobody holds nothing
-// up: it is removed at once, so that a corrected image takes effect.
+// decide returns the next step of an update, and is the only function that allows stopping a pod for one.
+//
+// At most one ready router is stopped at a time, and only when the new routers are as good as their predecessors. An
+// unready pod does not wait for other routers, so that a corrected template takes effect. But if its router has run, it
+// may be back in a second, so the pod stays while its successor is known not to start.
 func decide(v rolloutView) decision {
 	var outdated, updated, serving []rolloutPod
 	var stopping *rolloutPod
@@ -154,7 +161,10 @@ func decide(v rolloutView) decision {
 		return decision{}
 	}
 	broken := unready(updated, func(p rolloutPod) bool { return p.trouble != "" })
-	if p := unready(outdated, func(p rolloutPod) bool { return !p.running }); p != nil && broken == nil {
+	// A pod that has never run goes first, since it cannot be held.
+	neverRan := unready(outdated, func(p rolloutPod) bool { return !p.running && !p.hasRun })
+	betweenRuns := unready(outdated, func(p rolloutPod) bool { return !p.running })
+	if p := cmp.Or(neverRan, betweenRuns); p != nil && broken == nil {
 		return v.unlessHeld(*p, p.act(actionRemove, ReasonRemoving, "Replacing pod %s: it is not running a router.", p.name))
 	}
 	if unusable(v.files) {
@@ -186,16 +196,33 @@ func decide(v rolloutView) decision {
 
 // unlessHeld returns stop, or the decision to keep the pod because its successor might not start.
 func (v rolloutView) unlessHeld(p rolloutPod, stop decision) decision {
+	// Overriding a hold may cost the pod, so it is done only while no other pod is missing.
+	mayOverride := v.hasAllPods()
 	switch {
-	case !p.ready || v.forced:
+	case !p.ready && !p.hasRun, v.forced && mayOverride:
 		return stop
-	case v.trial != nil:
+	case unusable(v.files):
+		return decision{action: actionWait, reason: v.files.Reason, message: v.files.Message}
+	case v.trial != nil && (p.ready || v.trial.State == trial.Failed):
 		return v.awaitTrial(p)
+	case v.obstacle.Uncertain && v.longOutage && mayOverride:
+		return stop
 	case v.obstacle.Message != "":
 		return v.awaitRoom(p)
 	}
 	stop.conditional = true
 	return stop
+}
+
+// hasAllPods reports whether each pod of the StatefulSet exists and is not being stopped.
+func (v rolloutView) hasAllPods() bool {
+	present := 0
+	for _, p := range v.pods {
+		if !p.stopping && !p.surplus {
+			present++
+		}
+	}
+	return present >= v.desired
 }
 
 // awaitTrial returns the decision to keep a pod because of v.trial.
@@ -215,7 +242,7 @@ func (v rolloutView) awaitTrial(p rolloutPod) decision {
 func (v rolloutView) awaitRoom(p rolloutPod) decision {
 	wait := p.wait(reasonNoRoom, "%s", v.obstacle.Message)
 	wait.lasting = !v.obstacle.Transient
-	if v.obstacle.Uncertain {
+	if v.obstacle.Uncertain && !v.forced {
 		wait.message += " " + v.forceAdvice
 	}
 	return wait

@@ -5,13 +5,19 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/placement"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/trial"
+	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 )
 
 // fleet is n routers that serve and are of an older template; change makes it another one.
@@ -223,4 +229,80 @@ func TestWaitingIsToldOnce(t *testing.T) {
 			t.Errorf("%v: %+v", quiet, e)
 		}
 	}
+}
+
+// Every combination of facts, for a pod between two runs of its router and for one that never ran.
+func TestWhenAnUnreadyPodStays(t *testing.T) {
+	for facts := range 1 << 10 {
+		has := func(bit int) bool { return facts&(1<<bit) != 0 }
+		v := fleet(2, nil)
+		v.pods[0] = rolloutPod{name: "old", outdated: true, hasRun: has(0)}
+		v.pods[1] = rolloutPod{name: "new"}
+		v.forced = has(1)
+		v.longOutage = has(2)
+		missing := has(3)
+		broken := has(4)
+		failedTrial := has(5)
+		refused := has(6)
+		if missing {
+			v.desired++
+		}
+		if broken {
+			v.pods[1].trouble = "cannot pull the image"
+		}
+		if failedTrial {
+			v.trial = &trial.Cluster{State: trial.Failed}
+		} else if has(7) {
+			v.trial = &trial.Cluster{State: trial.Running}
+		}
+		if refused {
+			v.obstacle = placement.Obstacle{Message: "refused", Uncertain: has(8)}
+		}
+		if has(9) {
+			v.files = &conditions.State{Reason: ReasonCertificateMissing}
+		}
+
+		lastResort := v.obstacle.Uncertain && v.longOutage && !missing
+		held := failedTrial || v.files != nil || refused && !lastResort
+		overridden := v.forced && !missing
+		want := broken || v.pods[0].hasRun && held && !overridden
+		got := decide(v)
+		if (got.action == actionWait) != want {
+			t.Fatalf("%+v for %+v", got, v)
+		}
+	}
+}
+
+func TestHeldPodDoesNotShieldOneThatNeverRan(t *testing.T) {
+	v := fleet(2, nil)
+	v.pods[0] = rolloutPod{name: "pending", outdated: true}
+	v.pods[1] = rolloutPod{name: "restarting", outdated: true, hasRun: true}
+	got := decide(v)
+	if got.pod != "pending" || got.conditional {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestLongOutageAllowsOneReplacement(t *testing.T) {
+	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "demo-0", Labels: resource.Labels("demo")}}
+	other := pod.DeepCopy()
+	other.Name = "demo-1"
+	r := &Reconciler{Client: fake.NewClientBuilder().WithObjects(pod, other).Build(), Watcher: &routerstate.Watcher{}}
+	s := &scope{name: types.NamespacedName{Name: "demo"}, memory: &memory{}, now: time.Unix(1000, 0), decision: decision{action: actionRemove}}
+	s.memory.rollout.stopped = map[types.UID]bool{}
+	expect := func(passed time.Duration, want bool) {
+		t.Helper()
+		s.now = s.now.Add(passed)
+		err := r.readRouters(t.Context(), s)
+		if err != nil || s.longOutage != want {
+			t.Fatalf("longOutage is %v, with the error %v", s.longOutage, err)
+		}
+	}
+	expect(0, false)
+	expect(stallTimeout-time.Second, false)
+	expect(time.Second, true)
+	if err := r.act(t.Context(), s, pod, false); err != nil {
+		t.Fatal(err)
+	}
+	expect(time.Second, false)
 }

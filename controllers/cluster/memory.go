@@ -57,6 +57,7 @@ type memory struct {
 	certificate        issuance
 	files              listenerFiles
 	refused            refusedPod
+	rejected           *rejectedPod
 	refreshes          map[types.UID]volumeRefreshes
 	rollout            rollout
 	scale              scale

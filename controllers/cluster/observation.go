@@ -47,6 +47,8 @@ type observation struct {
 	problem     *conditions.State
 	// refusal is why Kubernetes makes no pod, in its words, when pods have been missing for a while.
 	refusal string
+	// rejected is the pod that kubelets reject, or nil.
+	rejected *rejectedPod
 	// lost names the routers that do not respond and their nodes. It is nil if there are none.
 	lost *conditions.State
 	// mayServeUnheard reports that the routers which the operator does not hear may be a majority that serves. Their pods
@@ -133,6 +135,9 @@ func (o observation) waiting() string {
 	}
 	if o.lost != nil {
 		return cmp.Or(o.minority(), o.lost.Message)
+	}
+	if o.rejected != nil {
+		return o.rejected.message()
 	}
 	first := ""
 	for _, p := range o.pods {
@@ -262,6 +267,18 @@ func isStalled(pod *corev1.Pod) bool {
 // once more.
 const crashes = 3
 
+// healthyRun is the length of a run after which the kubelet resets a container's back-off.
+const healthyRun = 10 * time.Minute
+
+// crashesRepeatedly reports whether a container has restarted often, and its last run was short. The count alone covers
+// the pod's whole life.
+func crashesRepeatedly(c corev1.ContainerStatus) bool {
+	last := cmp.Or(c.State.Terminated, c.LastTerminationState.Terminated)
+	// A container that could not be started has the start time 1970, or none.
+	ranLong := last != nil && last.StartedAt.Unix() > 0 && last.FinishedAt.Sub(last.StartedAt.Time) > healthyRun
+	return c.RestartCount >= crashes && !ranLong
+}
+
 // trouble finds what keeps a pod from starting and needs a person to look at it, and reports whether it
 // does not pass by itself: a node that takes the pod may come.
 func trouble(pod *corev1.Pod) (text string, stuck bool) {
@@ -276,7 +293,7 @@ func trouble(pod *corev1.Pod) (text string, stuck bool) {
 		}
 		waiting := c.State.Waiting
 		switch {
-		case waiting != nil && waiting.Reason == "CrashLoopBackOff", c.RestartCount >= crashes && !stands(c):
+		case waiting != nil && waiting.Reason == "CrashLoopBackOff", crashesRepeatedly(c) && !stands(c):
 			why := ": see its log."
 			if last := c.LastTerminationState.Terminated; last != nil {
 				why = fmt.Sprintf(" with exit code %d: see its log.", last.ExitCode)
@@ -284,7 +301,7 @@ func trouble(pod *corev1.Pod) (text string, stuck bool) {
 					why = " for lack of memory (OOMKilled): raise the memory in spec.pod.resources."
 				}
 			}
-			return "the router keeps crashing" + why, c.RestartCount >= crashes
+			return "the router keeps crashing" + why, crashesRepeatedly(c)
 		case waiting == nil || slices.Contains(starting, waiting.Reason):
 			continue
 		case slices.Contains(imageMissing, waiting.Reason):
@@ -298,7 +315,10 @@ func trouble(pod *corev1.Pod) (text string, stuck bool) {
 // What a container waits for: its turn, or an image that cannot be had.
 var (
 	starting     = []string{"", "ContainerCreating", "PodInitializing"}
-	imageMissing = []string{"ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull"}
+	imageMissing = []string{
+		"ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull",
+		"ImageInspectError", "RegistryUnavailable", "SignatureValidationFailed",
+	}
 )
 
 // besides finds a container that a service mesh, say, has put beside the router, and that does not start.

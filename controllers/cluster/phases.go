@@ -23,6 +23,7 @@ type phase func(context.Context, *scope) error
 func (r *Reconciler) runPhases(ctx context.Context, s *scope) {
 	phases := []phase{
 		r.readRouters, // first, because the status counts the pods after any failure
+		r.checkRejectedPods,
 		r.adoptOrphans,
 		r.planScaling,
 		r.assessPlacement,

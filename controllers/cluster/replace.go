@@ -258,6 +258,7 @@ func (r *Reconciler) rolloutView(s *scope, set *appsv1.StatefulSet) rolloutView 
 		files:    s.files,
 		set:      set.Name,
 		refusal:  s.refusal,
+		rejected: s.memory.rejected,
 
 		forced:       isForced(s, set),
 		forceAdvice:  forceAdvice(s, set),

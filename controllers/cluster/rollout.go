@@ -88,6 +88,8 @@ type rolloutView struct {
 	lasting bool
 	// set is the name of the StatefulSet, and refusal why Kubernetes makes no pod of it.
 	set, refusal string
+	// rejected is the pod of the new template that kubelets reject, or nil.
+	rejected *rejectedPod
 	// files is what keeps a router that starts from using what the port for clients is made of.
 	files *conditions.State
 	// forced reports that the user has ordered this update to go on. forceAdvice is the sentence that explains how.
@@ -161,6 +163,9 @@ func decide(v rolloutView) decision {
 		return decision{}
 	}
 	broken := unready(updated, func(p rolloutPod) bool { return p.trouble != "" })
+	if v.rejected != nil {
+		broken = &rolloutPod{name: v.rejected.name, trouble: v.rejected.trouble}
+	}
 	// A pod that has never run goes first, since it cannot be held.
 	neverRan := unready(outdated, func(p rolloutPod) bool { return !p.running && !p.hasRun })
 	betweenRuns := unready(outdated, func(p rolloutPod) bool { return !p.running })

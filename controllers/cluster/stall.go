@@ -41,6 +41,8 @@ func holdOf(s *scope, outdated int, lost *conditions.State) *hold {
 		return &hold{reason: lost.Reason, message: "The update waits for a lost router. " + lost.Message, patience: stallTimeout}
 	case updating && !d.ordinary() && d.reason != reasonImageTrial && d.reason != ReasonReplacingKey:
 		return &hold{reason: d.reason, message: d.message, patience: stallTimeout}
+	case s.memory.rejected != nil:
+		return &hold{reason: ReasonRouterBroken, message: s.memory.rejected.message(), patience: stallTimeout}
 	}
 	for i := range s.pods {
 		pod := &s.pods[i]

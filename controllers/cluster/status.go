@@ -157,6 +157,7 @@ func (r *Reconciler) observation(ctx context.Context, s *scope) observation {
 		uncertified: s.certificate,
 		files:       s.files,
 		refusal:     s.refusal,
+		rejected:    s.memory.rejected,
 
 		rotation:    s.rotation,
 		keyMismatch: s.keyMismatch,

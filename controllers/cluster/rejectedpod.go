@@ -1,0 +1,68 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+)
+
+// rejectedPod is a pod of the latest template that a kubelet has rejected. It has to be remembered, because the
+// StatefulSet replaces such a pod at once, and the cause disappears with it.
+type rejectedPod struct {
+	name, revision string
+	number         int
+	// trouble has the kubelet's reason and message.
+	trouble string
+}
+
+func (p *rejectedPod) message() string { return "Pod " + p.name + ": " + p.trouble }
+
+// checkRejectedPods updates memory.rejected.
+func (r *Reconciler) checkRejectedPods(ctx context.Context, s *scope) error {
+	set, err := r.statefulSet(ctx, s)
+	if err != nil {
+		return err
+	}
+	s.memory.rejected = rejectedPodOf(s, set)
+	return nil
+}
+
+// rejectedPodOf returns the rejection that is in effect, or nil. set may be nil. An earlier rejection is preferred, so
+// that the time until Stalled does not restart when several pods are rejected in turn.
+func rejectedPodOf(s *scope, set *appsv1.StatefulSet) *rejectedPod {
+	if set == nil {
+		return nil
+	}
+	if last := s.memory.rejected; last != nil && !last.isOver(set, s.pods) {
+		return last
+	}
+	for i := range s.pods {
+		pod := &s.pods[i]
+		if isRejected(pod) && !isOutdated(set, pod) && !surplus(s, pod, sizeOf(set)) {
+			number, _ := ordinal(s, pod)
+			return &rejectedPod{name: pod.Name, revision: set.Status.UpdateRevision, number: number,
+				trouble: fmt.Sprintf("the kubelet rejects it (%s): %s", pod.Status.Reason, sentence(pod.Status.Message))}
+		}
+	}
+	return nil
+}
+
+// isRejected reports whether a kubelet has refused to admit a pod. Only the message distinguishes that from an eviction.
+func isRejected(pod *corev1.Pod) bool {
+	return pod.Status.Phase == corev1.PodFailed && strings.HasPrefix(pod.Status.Message, "Pod was rejected")
+}
+
+// isOver reports whether the StatefulSet no longer wants the pod, or its successor runs or has another problem.
+func (p *rejectedPod) isOver(set *appsv1.StatefulSet, pods []corev1.Pod) bool {
+	if p.revision != set.Status.UpdateRevision || p.number >= int(sizeOf(set)) {
+		return true
+	}
+	return slices.ContainsFunc(pods, func(pod corev1.Pod) bool {
+		text, _ := trouble(&pod)
+		return pod.Name == p.name && (pod.Status.Phase == corev1.PodRunning || text != "")
+	})
+}

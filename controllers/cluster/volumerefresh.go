@@ -118,10 +118,11 @@ func (r *Reconciler) annotate(ctx context.Context, pod *corev1.Pod, annotations 
 		return err
 	}
 	err = r.Client.Patch(ctx, pod, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(ssa.FieldOwner))
-	if apierrors.IsNotFound(err) || apierror.Classify(err) == apierror.Conflict {
+	kind := apierror.Classify(err)
+	if apierrors.IsNotFound(err) || kind == apierror.Conflict {
 		return nil // it is gone, or another pod has its name: that one mounts what is there now
 	}
-	if apierror.Classify(err).IsRefusal() {
+	if kind.IsRefusal() || kind == apierror.WebhookDenied {
 		// The kubelet refreshes the volumes by itself, and the rest of the pass may replace the pod that a policy refuses.
 		ctrl.LoggerFrom(ctx).Error(err, "annotating a pod to refresh its volumes", "pod", pod.Name)
 		return nil

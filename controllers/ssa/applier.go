@@ -112,7 +112,7 @@ func (a *Applier) Apply(ctx context.Context, owner client.Object, desired Object
 	}
 
 	err = a.Client.Apply(ctx, desired, client.FieldOwner(FieldOwner), client.ForceOwnership)
-	if apierror.Classify(err) == apierror.Invalid && exists && a.replaceSpec(ctx, current, key, data) {
+	if apierror.Classify(err) == apierror.InvalidSpec && exists && a.replaceSpec(ctx, current, key, data) {
 		err = a.Client.Apply(ctx, desired, client.FieldOwner(FieldOwner), client.ForceOwnership)
 	}
 	if err != nil {
@@ -157,7 +157,7 @@ func (a *Applier) replaceSpec(ctx context.Context, current client.Object, key ob
 // something else: trying again does not help, another spec does.
 func Refused(err error) error {
 	switch apierror.Classify(err) {
-	case apierror.Invalid, apierror.Unmergeable:
+	case apierror.Invalid, apierror.InvalidSpec, apierror.Unmergeable:
 		status, _ := errors.AsType[*apierrors.StatusError](err)
 		return status
 	default:

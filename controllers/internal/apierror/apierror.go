@@ -6,9 +6,12 @@ package apierror
 
 import (
 	"errors"
+	"regexp"
+	"slices"
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // Kind is the meaning of an error.
@@ -27,11 +30,21 @@ const (
 	DryRunUnsupported
 	// Invalid means that validation or a policy has rejected the object. Only another object can succeed.
 	Invalid
+	// InvalidSpec is like Invalid, and all causes are fields of the spec.
+	InvalidSpec
+	// QuotaRequired means that the API server admits the object only in namespaces with a quota for its scope.
+	QuotaRequired
 	// Unmergeable means that server-side apply cannot merge the object, for example because a list has a key twice.
 	Unmergeable
 	// WebhookDown means that the API server has failed to call a webhook with failurePolicy Fail.
 	WebhookDown
+	// WebhookDenied is a webhook's denial with another code than 400, 403 or 422. It may be a judgment, or a passing
+	// failure of the webhook.
+	WebhookDenied
 )
+
+// webhookDenial matches the words that the API server puts before a webhook's message.
+var webhookDenial = regexp.MustCompile(`^admission webhook "[^"]*" denied the request`)
 
 // Classify returns the kind of an error, which may be wrapped or nil.
 func Classify(err error) Kind {
@@ -47,8 +60,14 @@ func Classify(err error) Kind {
 		return DryRunUnsupported
 	case apierrors.IsBadRequest(answer):
 		return BadRequest
+	case apierrors.IsInvalid(answer) && blamesOnlySpec(answer.ErrStatus.Details):
+		return InvalidSpec
 	case apierrors.IsInvalid(answer):
 		return Invalid
+	case webhookDenial.MatchString(message):
+		return WebhookDenied
+	case strings.Contains(message, "insufficient quota to match these scopes"):
+		return QuotaRequired
 	case apierrors.IsConflict(answer):
 		return Conflict
 	case strings.Contains(message, "failed to create typed patch object"):
@@ -59,7 +78,12 @@ func Classify(err error) Kind {
 	return Other
 }
 
+func blamesOnlySpec(details *metav1.StatusDetails) bool {
+	outside := func(cause metav1.StatusCause) bool { return !strings.HasPrefix(cause.Field, "spec") }
+	return details != nil && len(details.Causes) > 0 && !slices.ContainsFunc(details.Causes, outside)
+}
+
 // IsRefusal reports whether authorization, admission or validation has judged the request, and would refuse it again.
 func (k Kind) IsRefusal() bool {
-	return k == Forbidden || k == BadRequest || k == Invalid
+	return k == Forbidden || k == BadRequest || k == Invalid || k == InvalidSpec || k == QuotaRequired
 }

@@ -54,6 +54,11 @@ func admit(ctx context.Context, api API, set *appsv1.StatefulSet, router *corev1
 			"Kubernetes cannot create the successor of %s while an admission webhook is down: %s. Restore the webhook.",
 			router.Name, quote(answer, submitted.GenerateName, router))}}, nil
 	}
+	if kind == apierror.WebhookDenied && admitsRunningTemplate(ctx, api, set, router) {
+		return admission{obstacle: Obstacle{Transient: true, Uncertain: true, Message: fmt.Sprintf(
+			"An admission webhook denies the successor of %s in a dry run, and admits its present template: %s. Correct the spec or the webhook.",
+			router.Name, quote(answer, submitted.GenerateName, router))}}, nil
+	}
 	exceeded, requested := parseExceeded(answer.Error())
 	if exceeded == nil && kind.IsRefusal() && mayCreatePods(ctx, api, router.Namespace) {
 		return admission{obstacle: refusal(answer, submitted.GenerateName, router)}, nil
@@ -91,6 +96,20 @@ func admit(ctx context.Context, api API, set *appsv1.StatefulSet, router *corev1
 	return admission{pod: pod}, nil
 }
 
+// admitsRunningTemplate reports whether webhooks are known to admit a pod of the template that a router has now. A
+// webhook that denies that pod too may deny only the operator, and admit the StatefulSet controller.
+func admitsRunningTemplate(ctx context.Context, api API, set *appsv1.StatefulSet, router *corev1.Pod) bool {
+	template, err := templateOf(ctx, api, router)
+	if err != nil || len(template.Spec.Containers) == 0 {
+		return false
+	}
+	running := set.DeepCopy()
+	running.Spec.Template = template
+	running.Status.UpdateRevision = router.Labels[appsv1.StatefulSetRevisionLabel]
+	answer := api.Create(ctx, successorOf(running, router), client.DryRunAll)
+	return answer == nil || exceededQuota.MatchString(answer.Error()) // quotas are checked after webhooks
+}
+
 // mayCreatePods reports whether the operator is known to have the right to a dry run.
 func mayCreatePods(ctx context.Context, api API, namespace string) bool {
 	review := &authorizationv1.SelfSubjectAccessReview{}
@@ -121,7 +140,7 @@ func refusal(answer error, prefix string, router *corev1.Pod) Obstacle {
 	text := quote(answer, prefix, router)
 	message := fmt.Sprintf("Kubernetes refuses the successor of %s in a dry run: %s. Correct spec.pod, or the quota or policy.", router.Name, text)
 	// A policy may treat the operator differently from the StatefulSet controller. A quota does not.
-	if strings.Contains(text, "failed quota: ") {
+	if strings.Contains(text, "failed quota: ") || apierror.Classify(answer) == apierror.QuotaRequired {
 		return Obstacle{Message: message}
 	}
 	return Obstacle{Uncertain: true, Message: message + " " + avoidDryRuns}

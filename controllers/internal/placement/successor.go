@@ -60,7 +60,7 @@ func estimateSuccessor(ctx context.Context, api API, set *appsv1.StatefulSet, ro
 			continue
 		}
 		var before corev1.ResourceRequirements
-		if c := containerNamed(previous.Containers, admitted.Name); c != nil {
+		if c := containerNamed(previous.Spec.Containers, admitted.Name); c != nil {
 			before = c.Resources
 		}
 		// A webhook, such as that of a VerticalPodAutoscaler, also changes amounts that the template states.
@@ -76,32 +76,32 @@ func estimateSuccessor(ctx context.Context, api API, set *appsv1.StatefulSet, ro
 	if ptr.Equal(pod.Spec.RuntimeClassName, router.Spec.RuntimeClassName) {
 		pod.Spec.Overhead = router.Spec.Overhead
 	}
-	if pod.Spec.PriorityClassName == previous.PriorityClassName {
+	if pod.Spec.PriorityClassName == previous.Spec.PriorityClassName {
 		pod.Spec.PriorityClassName = router.Spec.PriorityClassName
 		pod.Spec.Priority = router.Spec.Priority
 	}
 	return pod, nil
 }
 
-// templateOf returns the spec from which the StatefulSet has made a pod. It is empty if that cannot be read.
-func templateOf(ctx context.Context, api API, pod *corev1.Pod) (corev1.PodSpec, error) {
+// templateOf returns the template from which the StatefulSet has made a pod. It is empty if that cannot be read.
+func templateOf(ctx context.Context, api API, pod *corev1.Pod) (corev1.PodTemplateSpec, error) {
 	name := pod.Labels[appsv1.StatefulSetRevisionLabel]
 	if name == "" {
-		return corev1.PodSpec{}, nil
+		return corev1.PodTemplateSpec{}, nil
 	}
 	var revision appsv1.ControllerRevision
 	err := api.Get(ctx, client.ObjectKey{Namespace: pod.Namespace, Name: name}, &revision)
 	if apierrors.IsNotFound(err) || apierror.Classify(err) == apierror.Forbidden {
-		return corev1.PodSpec{}, nil
+		return corev1.PodTemplateSpec{}, nil
 	}
 	var set appsv1.StatefulSet
 	if err == nil {
 		err = json.Unmarshal(revision.Data.Raw, &set)
 	}
 	if err != nil {
-		return corev1.PodSpec{}, fmt.Errorf("reading ControllerRevision %s: %w", name, err)
+		return corev1.PodTemplateSpec{}, fmt.Errorf("reading ControllerRevision %s: %w", name, err)
 	}
-	return set.Spec.Template.Spec, nil
+	return set.Spec.Template, nil
 }
 
 func containerNamed(containers []corev1.Container, name string) *corev1.Container {

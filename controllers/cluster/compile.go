@@ -33,13 +33,17 @@ func (r *Reconciler) compileSnapshot(ctx context.Context, s *scope) error {
 	}
 	// Cleared before reading: what changes from here on marks it again.
 	m.dirty.Store(false)
+	failures := len(s.failures)
 	compiled, err := r.read(ctx, s, routers)
 	if err != nil {
 		m.dirty.Store(true)
 		return err
 	}
 	m.compiled, m.generation, m.routers = compiled, s.cluster.Generation, routers
-	m.pace.done(s.now)
+	// After a failed read the next pass has to read again, or it would look like a success.
+	if len(s.failures) == failures {
+		m.pace.done(s.now)
+	}
 	r.snapshots().Decide(s.name, compiled)
 	return nil
 }

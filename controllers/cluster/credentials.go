@@ -102,6 +102,7 @@ func (r *Reconciler) restoreCredentials(ctx context.Context, s *scope) error {
 	case err == nil && s.owns(secret):
 		m.left = secret.Data[resource.CredentialsFile]
 		m.salt = snapshot.SaltOf(m.left)
+		m.secrets.restore(snapshot.PublishedSecrets(m.left))
 		m.issuerKeys = snapshot.PublishedIssuerKeys(m.left)
 	case err != nil && !apierrors.IsNotFound(err):
 		return fmt.Errorf("reading Secret %s: %w", name, err)

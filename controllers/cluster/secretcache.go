@@ -12,6 +12,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/validation"
 	"k8s.io/apimachinery/pkg/types"
+	ctrl "sigs.k8s.io/controller-runtime"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
@@ -36,6 +37,20 @@ type cachedSecret struct {
 	readAt  time.Time
 	// changes is their number before the Secret was read: it is outdated when there are more.
 	changes int
+	// stale reports that the values come from an earlier operator, or that the last read has failed.
+	stale bool
+	// forbidden lasts while the values are kept although the operator may not read the Secret.
+	forbidden spell
+}
+
+// restore fills the cache with the values that an earlier operator has published, in case their first read fails.
+func (c *secretCache) restore(published snapshot.Secrets) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.secrets = map[types.NamespacedName]cachedSecret{}
+	for name, secret := range published {
+		c.secrets[name] = cachedSecret{secret: secret, stale: true}
+	}
 }
 
 // changed records a change that the watch reported, and reports whether the Secret has to be read again.
@@ -55,12 +70,12 @@ func (c *secretCache) changed(change secrets.Change) bool {
 
 // get returns the cached values of these keys, and whether they are up to date. If they are not, the number of changes
 // so far belongs to the Secret that is read next.
-func (c *secretCache) get(name types.NamespacedName, keys []string) (secret snapshot.Secret, current bool, changes int) {
+func (c *secretCache) get(name types.NamespacedName, keys []string) (cached cachedSecret, current bool, changes int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	last, known := c.secrets[name]
 	changes = c.changes[name]
-	return last.secret, known && last.changes == changes && slices.Equal(last.keys, keys), changes
+	return last, known && !last.stale && last.changes == changes && slices.Equal(last.keys, keys), changes
 }
 
 // dropUnreadable forgets the Secrets that the operator was forbidden to read before a time, and reports whether there
@@ -121,19 +136,57 @@ func (r *Reconciler) secretsOf(ctx context.Context, s *scope, compiled *snapshot
 	read := map[types.NamespacedName]cachedSecret{}
 	defer func() { s.memory.secrets.update(references, read) }()
 	for name, keys := range references {
-		secret, fresh, changes := s.memory.secrets.get(name, keys)
+		cached, fresh, changes := s.memory.secrets.get(name, keys)
 		if !fresh {
-			next, err := r.readSecret(ctx, name, keys)
+			var err error
+			cached, err = r.refreshSecret(ctx, s, name, keys, cached)
 			if err != nil {
 				return nil, err
 			}
-			next.changes = changes
-			next.readAt = s.now
-			read[name], secret = next, next.secret
+			cached.changes = changes
+			cached.readAt = s.now
+			read[name] = cached
 		}
-		out[name] = secret
+		if cached.stale {
+			s.memory.dirty.Store(true)
+			s.requeueAfter(paceMax)
+		}
+		out[name] = cached.secret
 	}
 	return out, nil
+}
+
+// refreshSecret reads a Secret again. A failed read keeps the last values, so that it locks no principal out. Only a
+// 403 that has lasted for Resync withdraws them: a shorter one also occurs while a role is replaced.
+func (r *Reconciler) refreshSecret(ctx context.Context, s *scope, name types.NamespacedName, keys []string, last cachedSecret) (cachedSecret, error) {
+	next, err := r.readSecret(ctx, name, keys)
+	if err == nil {
+		return next, nil
+	}
+	kept := cachedSecret{secret: snapshot.Secret{Values: last.secret.Values}, stale: true}
+	lacksKey := slices.ContainsFunc(keys, func(key string) bool { return kept.secret.Values[key] == nil })
+	if apierror.Classify(err) != apierror.Forbidden {
+		if lacksKey {
+			return cachedSecret{}, err
+		}
+		s.failures = append(s.failures, err)
+		return kept, nil
+	}
+
+	unreadable := snapshot.Secret{Reason: snapshot.ReasonSecretUnreadable, Trouble: fmt.Sprintf(
+		"the operator is not allowed to read Secret %s: grant it get and watch on secrets in that namespace.", name)}
+	kept.forbidden = last.forbidden
+	if len(kept.secret.Values) == 0 || s.hasLasted(&kept.forbidden, true, r.Resync) {
+		return cachedSecret{secret: unreadable, keys: keys}, nil
+	}
+	if last.forbidden.since.IsZero() {
+		ctrl.LoggerFrom(ctx).Error(err, "keeping the last values of a forbidden Secret", "for", r.Resync.String())
+	}
+	if lacksKey {
+		kept.secret.Reason = unreadable.Reason
+		kept.secret.Trouble = unreadable.Trouble
+	}
+	return kept, nil
 }
 
 func (r *Reconciler) readSecret(ctx context.Context, name types.NamespacedName, keys []string) (cachedSecret, error) {
@@ -141,10 +194,6 @@ func (r *Reconciler) readSecret(ctx context.Context, name types.NamespacedName, 
 	secret := &corev1.Secret{}
 	switch err := r.Live.Get(ctx, name, secret); {
 	case apierrors.IsNotFound(err):
-		return out, nil
-	case apierror.Classify(err) == apierror.Forbidden:
-		out.secret = snapshot.Secret{Reason: snapshot.ReasonSecretUnreadable, Trouble: fmt.Sprintf(
-			"the operator is not allowed to read Secret %s: grant it get and watch on secrets in that namespace.", name)}
 		return out, nil
 	case err != nil:
 		return out, fmt.Errorf("reading Secret %s: %w", name, err)

@@ -126,6 +126,9 @@ func credentials(salt string, references map[types.NamespacedName][]string, secr
 	return out.Bytes()
 }
 
+// PublishedSecrets returns all values in credentials that were published.
+func PublishedSecrets(credentials []byte) Secrets { return parseCredentials(credentials) }
+
 // PublishedIssuerKeys returns the keys of issuers in credentials that were published.
 func PublishedIssuerKeys(credentials []byte) Secrets {
 	secrets := parseCredentials(credentials)

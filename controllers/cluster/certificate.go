@@ -30,38 +30,46 @@ const certificateWait = time.Second
 const certificateName = "cert-manager.io/certificate-name"
 
 // certificate asks cert-manager for the certificate of the port for clients, if the spec does, or takes
-// back what it asked for. It tells whether routers can be started with it: as long as there is no
-// Secret they would wait for it, a running one that is replaced as well, and the kubelet looks ever
-// more rarely.
-func (r *Reconciler) certificate(ctx context.Context, s *scope) (there bool, err error) {
+// back what it asked for. It sets s.lacksIssuedCertificate. Routers need only the Secret, so a Certificate that cannot
+// be written or deleted is added to s.failures, and does not fail the phase.
+func (r *Reconciler) certificate(ctx context.Context, s *scope) error {
 	name := types.NamespacedName{Namespace: s.name.Namespace, Name: resource.CertificateName(s.name.Name)}
 	var missing *ssa.KindMissingError
 	if !resource.WantsCertificate(s.cluster) {
 		err := r.foreign.Remove(ctx, s.cluster, resource.CertificateKind, name)
-		if errors.As(err, &missing) {
-			err = nil
+		if err != nil && !errors.As(err, &missing) {
+			s.failures = append(s.failures, err)
 		}
-		return true, err
+		return nil
 	}
 	maxAge := r.Resync
 	if s.memory.certificate.waiting {
 		maxAge = certificateWait
 	}
 	current, err := r.foreign.Apply(ctx, s.cluster, resource.Certificate(s.cluster), maxAge)
+	var taken *ssa.NameTakenError
 	switch {
 	case errors.As(err, &missing):
 		s.requeueAfter(missing.Again)
 		state := conditions.False(ReasonCertManagerMissing, fmt.Sprintf(
 			"spec.listener.tls.certificate requires cert-manager, but %v: install cert-manager (https://cert-manager.io/docs/installation/), or set spec.listener.tls.secretName to a Secret with a certificate.", missing))
 		s.certificate = &state
+	case errors.As(err, &taken):
+		return err // the Secret belongs to that other Certificate
 	case err != nil:
-		return false, err
+		s.failures = append(s.failures, err)
 	default:
 		s.certificate = issued(current)
 	}
-	there, err = r.certificateSecret(ctx, s, name)
+	requested := err == nil
+	there, err := r.certificateSecret(ctx, s, name, requested)
 	if err != nil {
-		return false, err
+		return err
+	}
+	s.lacksIssuedCertificate = !there
+	if !there && !requested && s.certificate == nil {
+		s.certificate = new(conditions.False(ReasonCertificateNotIssued, fmt.Sprintf("Certificate %s cannot be written: see the condition Ready.", name)))
+		return nil
 	}
 	if !there && s.certificate == nil {
 		state := conditions.False(ReasonCertificateNotIssued, fmt.Sprintf(
@@ -71,7 +79,7 @@ func (r *Reconciler) certificate(ctx context.Context, s *scope) (there bool, err
 	if s.memory.certificate.waiting = s.certificate != nil; s.certificate != nil {
 		s.requeueAfter(certificateWait)
 	}
-	return there, nil
+	return nil
 }
 
 // issued is what cert-manager says of a Certificate, as long as it is not ready; nil when it is.
@@ -112,8 +120,8 @@ type issuance struct {
 }
 
 // certificateSecret reports whether the Secret has a certificate and its key. One that is there is looked
-// at again once a resync.
-func (r *Reconciler) certificateSecret(ctx context.Context, s *scope, name types.NamespacedName) (bool, error) {
+// at again once a resync. With requested, a missing Secret is created for cert-manager to fill.
+func (r *Reconciler) certificateSecret(ctx context.Context, s *scope, name types.NamespacedName, requested bool) (bool, error) {
 	m := &s.memory.certificate
 	if !m.there.IsZero() && s.now.Sub(m.there) < r.Resync {
 		return true, nil
@@ -121,7 +129,7 @@ func (r *Reconciler) certificateSecret(ctx context.Context, s *scope, name types
 	m.there = time.Time{}
 	secret := &corev1.Secret{}
 	switch err := r.Live.Get(ctx, name, secret); {
-	case apierrors.IsNotFound(err) && s.certificate != nil && s.certificate.Reason == ReasonCertManagerMissing:
+	case apierrors.IsNotFound(err) && !requested:
 		return false, nil
 	case apierrors.IsNotFound(err):
 		err := r.Client.Create(ctx, resource.CertificateSecret(s.cluster))

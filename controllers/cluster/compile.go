@@ -39,6 +39,10 @@ func (r *Reconciler) compileSnapshot(ctx context.Context, s *scope) error {
 		m.dirty.Store(true)
 		return err
 	}
+	if m.compiled == nil {
+		// Routers that were watched during failed passes report again, so that their hashes meet a recorded snapshot.
+		r.Watcher.Forget(s.name)
+	}
 	m.compiled, m.generation, m.routers = compiled, s.cluster.Generation, routers
 	// After a failed read the next pass has to read again, or it would look like a success.
 	if len(s.failures) == failures {

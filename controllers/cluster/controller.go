@@ -118,6 +118,8 @@ type scope struct {
 	// rotation is the progress of the replacement of the gossip key. It is empty when none is under way.
 	// keyMismatch lists the routers whose keys differ from those of the Secret.
 	rotation, keyMismatch string
+	// configFile is the file in the routers' ConfigMap that has the spec's configuration.
+	configFile string
 	// step is the size and the count of routers for this pass.
 	step scaling.Step
 	// decision is what becomes of the pods of an older template, and events what was done in this pass, of

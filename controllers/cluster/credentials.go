@@ -26,9 +26,8 @@ type credential struct {
 	checked time.Time
 }
 
-// applyKeys sees to it that the gossip key and the admin token exist. One that was deleted
-// comes back with the value that it had, so that running routers and new ones still agree.
-func (r *Reconciler) applyKeys(ctx context.Context, s *scope) error {
+// expireOwnSecrets makes this pass read the operator's own Secrets again if one of them, or the spec, has changed.
+func (s *scope) expireOwnSecrets() {
 	if s.memory.ownSecrets.Swap(false) {
 		s.memory.gossip.checked, s.memory.admin.checked, s.memory.credentials.checked = time.Time{}, time.Time{}, time.Time{}
 	}
@@ -39,16 +38,10 @@ func (r *Reconciler) applyKeys(ctx context.Context, s *scope) error {
 		s.memory.credentials.checked = time.Time{}
 		s.memory.copy.checked = time.Time{}
 	}
-	if err := r.gossipSecret(ctx, s); err != nil {
-		return err
-	}
-	if err := r.adminSecret(ctx, s); err != nil {
-		return err
-	}
-	return r.copyKeys(ctx, s)
 }
 
-// adminSecret sees to it that the Secret with the token of the administration port is there.
+// adminSecret sees to it that the Secret with the token of the administration port is there. A deleted Secret
+// comes back with its value, so that running routers and new ones still agree.
 func (r *Reconciler) adminSecret(ctx context.Context, s *scope) error {
 	token := &s.memory.admin
 	if token.value != nil && s.now.Sub(token.checked) < r.Resync {

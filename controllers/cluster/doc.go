@@ -9,13 +9,25 @@
 // What must hold: nothing here stands in a call's way; with the operator gone routers go on with
 // what they have; and nothing but a change of image, listener or pod shape restarts a router.
 //
+// # Three rules
+//
+// The operator never makes a cluster worse:
+//
+//  1. One pure function, decide (rollout.go), says from all facts whether a pod may be stopped for an update. An unready
+//     pod whose router has run stays while there is a failed trial, an unusable listener file, a refused dry run, or a
+//     broken pod of the new template.
+//  2. One function, apierror.Classify, says what an error of the API server means. A call site says only what it does
+//     about each kind.
+//  3. A failed phase stops only the phases that depend on it (phases.go). Routers are read whatever cannot be written,
+//     and statuses follow them.
+//
 // # Replacing pods
 //
 // The StatefulSet has the strategy OnDelete, and the operator replaces pods. rollout.go decides from the pods and from
 // what their routers report whether to wait, drain or remove, and replace.go does it. Nothing of that is stored, so any
 // operator continues where another one stopped. One router that serves is evicted at a time: when those replaced before
 // are ready and serve the snapshot, all lists agree, no key is being replaced and no majority would be lost. A pod that
-// serves no client is deleted at once. Golden files in resource/testdata check that an upgrade of the operator leaves
+// has never run is deleted at once. Golden files in resource/testdata check that an upgrade of the operator leaves
 // the pod template as it is. Admission may change a template, so decisions read what was applied (applied.go).
 //
 // A ready router is kept while its successor would have no place (package placement), and while another WampCluster
@@ -37,5 +49,5 @@
 //
 // adopt.go gives objects that have the operator's labels and no owner back to their WampCluster, before anything else
 // reads them. It also takes over their fields from the tool that restored them. With spec.paused, a pass runs only the
-// phases that write nothing (pause.go).
+// phases that write nothing.
 package cluster

@@ -19,50 +19,33 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
-// applyObjects applies the objects that the cluster owns. The StatefulSet follows the objects that its pods
-// mount. Objects that no pod needs to start come last. Routers get a larger number of replicas before the
-// StatefulSet grows, and a smaller one after it has shrunk.
-func (r *Reconciler) applyObjects(ctx context.Context, s *scope) error {
-	if err := r.replaceServices(ctx, s); err != nil {
-		return err
-	}
+func (r *Reconciler) applyServiceAccount(ctx context.Context, s *scope) error {
+	return r.applier.Apply(ctx, s.cluster, resource.ServiceAccount(s.cluster), &corev1.ServiceAccount{})
+}
+
+// applyRouterConfig applies the peers Service and the routers' ConfigMap, and sets s.configFile.
+func (r *Reconciler) applyRouterConfig(ctx context.Context, s *scope) error {
 	peers, err := r.routerPeers(ctx, s)
 	if err != nil {
 		return err
 	}
-	config, configFile, err := r.routerConfigMap(ctx, s, peers)
+	config, file, err := r.routerConfigMap(ctx, s, peers)
 	if err != nil {
 		return err
 	}
-	for _, o := range []struct {
-		desired ssa.Object
-		current client.Object
-	}{
-		{resource.ServiceAccount(s.cluster), &corev1.ServiceAccount{}},
-		{config, &corev1.ConfigMap{}},
-		{resource.HeadlessService(s.cluster), &corev1.Service{}},
-		{resource.ClientService(s.cluster), &corev1.Service{}},
-	} {
-		if err := r.applier.Apply(ctx, s.cluster, o.desired, o.current); err != nil {
-			return err
-		}
-	}
-	if err := r.disruptionBudget(ctx, s); err != nil {
-		return err
-	}
-	if err := r.networkPolicy(ctx, s); err != nil {
-		return err
-	}
-	certified, err := r.certificate(ctx, s)
-	if err != nil {
-		return err
-	}
-	s.lacksIssuedCertificate = !certified
-	if certified {
-		if err := r.applyStatefulSet(ctx, s, configFile); err != nil {
-			return err
-		}
-	}
+	s.configFile = file
+	return r.applier.Apply(ctx, s.cluster, config, &corev1.ConfigMap{})
+}
+
+func (r *Reconciler) applyHeadlessService(ctx context.Context, s *scope) error {
+	return r.applier.Apply(ctx, s.cluster, resource.HeadlessService(s.cluster), &corev1.Service{})
+}
+
+func (r *Reconciler) applyClientService(ctx context.Context, s *scope) error {
+	return r.applier.Apply(ctx, s.cluster, resource.ClientService(s.cluster), &corev1.Service{})
+}
+
+func (r *Reconciler) applyPodMonitor(ctx context.Context, s *scope) error {
 	return r.applyOptional(s, "PodMonitor "+resource.PodMonitorName(s.name.Name), "Prometheus may not find the routers", func() error {
 		return r.podMonitor(ctx, s)
 	})
@@ -74,7 +57,10 @@ func (r *Reconciler) imageOf(cluster *v1alpha1.WampCluster) string {
 }
 
 // applyStatefulSet applies the StatefulSet, or only its size while the template waits for the listener's files.
-func (r *Reconciler) applyStatefulSet(ctx context.Context, s *scope, configFile string) error {
+func (r *Reconciler) applyStatefulSet(ctx context.Context, s *scope) error {
+	if s.lacksIssuedCertificate {
+		return nil // new pods would wait for the Secret, for which the kubelet looks ever more rarely
+	}
 	held, err := r.awaitListenerFiles(ctx, s)
 	if err != nil {
 		return err
@@ -88,7 +74,7 @@ func (r *Reconciler) applyStatefulSet(ctx context.Context, s *scope, configFile 
 		return err
 	}
 	set := resource.StatefulSet(s.cluster, image, parts)
-	useConfigFile(set, configFile)
+	useConfigFile(set, s.configFile)
 	size := s.size()
 	set.Spec.WithReplicas(size)
 	if len(s.cluster.Spec.ImagePullSecrets) == 0 {

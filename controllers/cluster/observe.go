@@ -44,6 +44,11 @@ func (r *Reconciler) watchRouters(_ context.Context, s *scope) error {
 	r.Watcher.Watch(s.name, targets, string(s.memory.admin.value))
 	s.view = r.Watcher.View(s.name)
 	r.refreshIssuers(s)
+	return nil
+}
+
+// reviewSnapshot causes a compilation if the routers have released a realm's name, or refuse a part of the snapshot.
+func (r *Reconciler) reviewSnapshot(_ context.Context, s *scope) error {
 	if released := r.snapshots().ReleaseRealms(s.name, runningHashes(s)); r.updateUnsupported(s) || released {
 		s.memory.dirty.Store(true)
 		s.requeueAfter(paceMin)

@@ -17,17 +17,10 @@ import (
 // ReasonPaused is the reason of Progressing while spec.paused is set, and of Programmed if that withholds a change.
 const ReasonPaused = "Paused"
 
-// pausedPhases returns the phases of a paused WampCluster. They keep the status up to date and change no object.
-func (r *Reconciler) pausedPhases() []phase {
-	return []phase{
-		r.readRouters, r.planScaling, r.assessPlacement, r.readWinners, r.compileSnapshot, r.readAdminToken, r.watchRouters,
-		r.completeRestore,
-	}
-}
-
-// owns reports whether the WampCluster controls an object, or will adopt it when its pause ends.
+// owns reports whether the WampCluster controls an object, or has yet to adopt it because of a pause or a failure.
 func (s *scope) owns(object metav1.Object) bool {
-	return metav1.IsControlledBy(object, s.cluster) || s.cluster.Spec.Paused && isOrphan(object, s.cluster)
+	pending := s.cluster.Spec.Paused || !s.memory.adopted
+	return metav1.IsControlledBy(object, s.cluster) || pending && isOrphan(object, s.cluster)
 }
 
 // completeRestore creates the routers' ConfigMap for a paused WampCluster that was restored from a backup. Backups leave

@@ -16,42 +16,56 @@ import (
 // phase is one step of a pass.
 type phase func(context.Context, *scope) error
 
-// runPhases runs the phases in order. The owned objects come last: what becomes of a realm, and what
-// is heard from routers that run, does not depend on whether a Service can be made. What was
-// published is known before the first router reports that it serves it. Pods are replaced after the
-// objects: by then the StatefulSet is as the spec says.
+// runPhases runs each phase whose prerequisites have succeeded. The phases of a paused WampCluster keep the statuses up
+// to date, and change no object.
 func (r *Reconciler) runPhases(ctx context.Context, s *scope) {
-	phases := []phase{
-		r.readRouters, // first, because the status counts the pods after any failure
-		r.checkRejectedPods,
-		r.adoptOrphans,
-		r.planScaling,
-		r.assessPlacement,
-		r.readWinners,
-		r.compileSnapshot,
-		r.applyKeys,
-		r.publishSnapshot,
-		r.watchRouters,
-		r.rotateGossipKey,
-		r.refreshVolumes,
-		checkDecoded,
-		r.disableRollingUpdate,
-		r.recordImages,
-		r.applyObjects,
-		r.checkCertificates,
-		r.checkMissingPods,
-		r.replacePods,
-		r.repairPlacement,
-		r.writeWinners,
-	}
-	if s.cluster.Spec.Paused {
-		phases = r.pausedPhases()
-	}
 	run := r.phaseRunner(ctx, s)
-	succeeded := true
-	for _, next := range phases {
-		succeeded = run(next, succeeded)
+	if !run(r.readRouters) {
+		return
 	}
+	paused := s.cluster.Spec.Paused
+	writable := run(r.adoptOrphans, !paused)
+	rejections := run(r.checkRejectedPods)
+	planned := run(r.planScaling)
+	assessed := run(r.assessPlacement)
+	winners := run(r.readWinners)
+	compiled := run(r.compileSnapshot, planned, winners)
+
+	s.expireOwnSecrets()
+	gossipKey := run(r.gossipSecret, writable)
+	adminToken := run(r.adminSecret, writable)
+	keysCopied := run(r.copyKeys, gossipKey, adminToken)
+	// The snapshot is recorded before the first router can report that it serves it.
+	published := run(r.publishSnapshot, writable, compiled)
+	tokenKnown := run(r.readAdminToken)
+	watched := run(r.watchRouters, tokenKnown)
+	run(r.reviewSnapshot, watched, compiled, published || paused)
+	rotated := run(r.rotateGossipKey, watched, keysCopied)
+	run(r.refreshVolumes, watched, published)
+	run(r.completeRestore, paused)
+
+	decoded := run(checkDecoded, writable)
+	onDelete := run(r.disableRollingUpdate, decoded)
+	recorded := run(r.recordImages, decoded)
+	families := run(r.replaceServices, decoded)
+	account := run(r.applyServiceAccount, decoded)
+	// Routers get a larger number of replicas before the StatefulSet grows, and a smaller one after it has shrunk.
+	configured := run(r.applyRouterConfig, decoded, planned, watched)
+	headless := run(r.applyHeadlessService, families)
+	podsCanStart := gossipKey && adminToken && published && account && configured && headless
+	run(r.applyClientService, families)
+	budget := run(r.disruptionBudget, decoded)
+	// A new port in the policy, or the removal of the Certificate, harms old routers that cannot be replaced.
+	policy := run(r.networkPolicy, podsCanStart)
+	certificate := run(r.certificate, podsCanStart)
+	applied := run(r.applyStatefulSet, podsCanStart, onDelete, recorded, budget, policy, certificate)
+	run(r.applyPodMonitor, decoded)
+
+	files := run(r.checkCertificates, !paused)
+	run(r.checkMissingPods, !paused)
+	replaced := run(r.replacePods, applied, files, rotated, rejections)
+	run(r.repairPlacement, replaced, assessed)
+	run(r.writeWinners, published)
 }
 
 // phaseRunner returns a function that runs a phase if all its prerequisites are true, and reports whether the phase has

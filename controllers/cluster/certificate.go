@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -85,6 +87,9 @@ func (r *Reconciler) certificate(ctx context.Context, s *scope) error {
 // issued is what cert-manager says of a Certificate, as long as it is not ready; nil when it is.
 func issued(certificate *unstructured.Unstructured) *conditions.State {
 	var seen struct {
+		Spec struct {
+			IssuerRef v1alpha1.IssuerReference `json:"issuerRef"`
+		} `json:"spec"`
 		Status struct {
 			Conditions []metav1.Condition `json:"conditions"`
 		} `json:"status"`
@@ -104,7 +109,13 @@ func issued(certificate *unstructured.Unstructured) *conditions.State {
 		}
 	}
 	message := fmt.Sprintf("cert-manager has not processed Certificate %s yet: if this persists, check that cert-manager is running.", name)
-	if said != "" {
+	switch {
+	case meta.IsStatusConditionTrue(seen.Status.Conditions, "Issuing"):
+		// Ready then describes the Secret. A missing issuer or a pending challenge shows only on other objects.
+		issuer := seen.Spec.IssuerRef
+		message = fmt.Sprintf("cert-manager has not issued Certificate %s yet: it waits for %s %s. If this persists, see kubectl get --namespace %s certificaterequests,challenges -o wide.",
+			name, cmp.Or(issuer.Kind, "Issuer"), issuer.Name, name.Namespace)
+	case said != "":
 		message = fmt.Sprintf("cert-manager has not issued Certificate %s yet: %s See kubectl describe certificate %s.", name, sentence(said), name.Name)
 	}
 	state := conditions.False(ReasonCertificateNotIssued, message)

@@ -210,9 +210,9 @@ func certified(o observation) conditions.State {
 func stalled(o observation) conditions.State {
 	state := conditions.Stalled(stuckSpec(o), stuckPod(o), stuckKeys(o))
 	switch {
-	case state.IsTrue() || o.hold == nil:
+	case state.IsTrue(), o.hold == nil && o.uncertified == nil:
 		return state
-	case o.hold.stalled:
+	case o.hold != nil && o.hold.stalled:
 		return conditions.True(o.hold.reason, o.hold.message)
 	}
 	return conditions.False(conditions.ReasonNotStalled, "The operator waits, and the cause may end by itself: see the condition Progressing.")

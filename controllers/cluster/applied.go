@@ -61,8 +61,12 @@ func appliedTo(set *appsv1.StatefulSet) traits {
 }
 
 // annotateApplied adds annotationApplied to a StatefulSet whose template is complete.
-func annotateApplied(desired *appsv1ac.StatefulSetApplyConfiguration) error {
-	text, err := json.Marshal(traitsOf(ssa.Convert[appsv1.StatefulSet](desired)))
+func annotateApplied(desired *appsv1ac.StatefulSetApplyConfiguration, shape v1alpha1.PodShape) error {
+	applied := traitsOf(ssa.Convert[appsv1.StatefulSet](desired))
+	// These traits preserve the defaults of earlier releases. A value from the spec has to go when it leaves the spec.
+	applied.HasUser = applied.HasUser && shape.SecurityContext == nil
+	applied.SpreadsOverNodesOnly = applied.SpreadsOverNodesOnly && shape.TopologySpreadConstraints == nil
+	text, err := json.Marshal(applied)
 	if err != nil {
 		return err
 	}

@@ -85,7 +85,7 @@ func (r *Reconciler) applyStatefulSet(ctx context.Context, s *scope) error {
 	if err := r.adaptPodTemplate(ctx, s, set, image); err != nil {
 		return err
 	}
-	if err := annotateApplied(set); err != nil {
+	if err := annotateApplied(set, s.cluster.Spec.Pod); err != nil {
 		return err
 	}
 	if err := r.applier.Apply(ctx, s.cluster, set, &appsv1.StatefulSet{}); err != nil {

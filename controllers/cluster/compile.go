@@ -27,7 +27,8 @@ func (r *Reconciler) compileSnapshot(ctx context.Context, s *scope) error {
 	if m.compiled != nil && !m.dirty.Load() {
 		return nil
 	}
-	if wait := m.pace.wait(s.now); wait > 0 {
+	// A new generation is not paced, because this pass reports it as observed.
+	if wait := m.pace.wait(s.now); wait > 0 && m.generation == s.cluster.Generation {
 		s.requeueAfter(wait)
 		return nil
 	}

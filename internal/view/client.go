@@ -28,6 +28,7 @@ type Port func(ctx context.Context, path string) (*http.Response, error)
 
 // PortAt returns the port whose paths follow a base URL. An empty token sends none.
 func PortAt(client *http.Client, base, token string) Port {
+	token = strings.TrimSpace(token) // as routers do with their token file
 	return func(ctx context.Context, path string) (*http.Response, error) {
 		request, err := http.NewRequestWithContext(ctx, http.MethodGet, base+path, nil)
 		if err != nil {

@@ -78,7 +78,7 @@ func (p prober) read(ctx context.Context, pod *corev1.Pod) answer {
 	if err != nil {
 		return answer{}
 	}
-	request.Header.Set("Authorization", "Bearer "+p.token)
+	request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(p.token))
 	response, err := p.client.Do(request)
 	if err != nil {
 		return answer{silent: !errors.Is(err, syscall.ECONNREFUSED)}

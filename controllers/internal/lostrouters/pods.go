@@ -85,7 +85,8 @@ func takeOut(ctx context.Context, c client.Client, p plan) error {
 	witness := p.witness.DeepCopy()
 	metav1.SetMetaDataAnnotation(&witness.ObjectMeta, annotationWitness, p.lost[0].Name+"@"+p.lost[0].ResourceVersion)
 	patch := client.MergeFromWithOptions(p.witness, client.MergeFromWithOptimisticLock{})
-	err := c.Patch(ctx, witness, patch, client.FieldOwner(ssa.FieldOwner))
+	// The status subresource stores annotations too, and does not depend on webhooks for pods, which may be on the lost node.
+	err := c.Status().Patch(ctx, witness, patch, client.FieldOwner(ssa.FieldOwner))
 	if err != nil {
 		return fmt.Errorf("annotating pod %s: %w", witness.Name, err)
 	}

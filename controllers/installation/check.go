@@ -74,6 +74,9 @@ func ready(ctx context.Context, c client.Client, name types.NamespacedName) erro
 	if s.ObservedGeneration < d.Generation || s.UpdatedReplicas < want || s.AvailableReplicas < want {
 		return fmt.Errorf("of %d replicas of the Deployment %s, %d are updated and %d are available", want, name.Name, s.UpdatedReplicas, s.AvailableReplicas)
 	}
+	if s.Replicas > s.UpdatedReplicas { // old replicas count as available too
+		return fmt.Errorf("the Deployment %s still has replicas of an earlier template: %d of %d are updated", name.Name, s.UpdatedReplicas, s.Replicas)
+	}
 	return nil
 }
 

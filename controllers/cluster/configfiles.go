@@ -103,6 +103,9 @@ func (r *Reconciler) desiredTemplate(s *scope) *corev1.PodTemplateSpec {
 
 // routerConfigMap returns the routers' ConfigMap, and the name of the file in it that has the spec's configuration.
 func (r *Reconciler) routerConfigMap(ctx context.Context, s *scope, peers *v1alpha1.RouterPeers) (*corev1ac.ConfigMapApplyConfiguration, string, error) {
+	if err := checkSettings(&s.cluster.Spec); err != nil {
+		return nil, "", err
+	}
 	users, err := r.configUsers(ctx, s)
 	if err != nil {
 		return nil, "", err

@@ -99,7 +99,7 @@ func (s *scope) reportFailures() error {
 		case errors.As(err, &taken), errors.Is(err, errAdoptionForbidden):
 			lasting = cmp.Or(lasting, new(conditions.False(ReasonNameTaken, capitalized(err.Error())+".")))
 			s.requeueAfter(5 * time.Second) // no watch reports that the other object is gone
-		case errors.Is(err, errUndecodable):
+		case errors.Is(err, errUndecodable), errors.Is(err, errInvalidSetting):
 			lasting = cmp.Or(lasting, new(conditions.False(ReasonRefused, err.Error()+".")))
 		case ssa.Refused(err) != nil:
 			// Trying again at once would not help; a corrected spec wakes this reconciler.

@@ -83,7 +83,7 @@ func RouterConfigMap(cluster *v1alpha1.WampCluster, peers *v1alpha1.RouterPeers)
 func routerConfigFile(cluster *v1alpha1.WampCluster) []byte {
 	content, err := yaml.Marshal(RouterConfiguration(cluster))
 	if err != nil {
-		// Plain strings and numbers: only a change of the type could make this fail.
+		// Only some control characters make this fail, and the reconciler refuses a spec with those first.
 		panic(fmt.Sprintf("marshalling a RouterConfiguration: %v", err))
 	}
 	return content

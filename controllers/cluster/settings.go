@@ -1,0 +1,52 @@
+package cluster
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+
+	"sigs.k8s.io/yaml"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/weborigin"
+)
+
+var errInvalidSetting = errors.New("the routers stay as they are until the spec is corrected")
+
+// checkSettings returns an error that names a setting with which no router could start. The CRD admits such values, and
+// has to keep doing so, or a backup that has one could not be restored.
+func checkSettings(spec *v1alpha1.WampClusterSpec) error {
+	for i, origin := range spec.Listener.WebSocket.AllowedOrigins {
+		if !weborigin.IsValidAllowed(origin) || !fitsYAML(origin) {
+			return invalidSetting(fmt.Sprintf("listener.webSocket.allowedOrigins[%d]", i), origin, "is not an origin such as https://app.example.com")
+		}
+	}
+	if tracing := spec.Tracing; tracing != nil {
+		_, err := url.Parse(tracing.Endpoint)
+		if err != nil || !fitsYAML(tracing.Endpoint) {
+			return invalidSetting("tracing.endpoint", tracing.Endpoint, "is not a URL")
+		}
+	}
+	if longPoll := spec.Listener.LongPoll; longPoll != nil && !fitsYAML(longPoll.Path) {
+		return invalidSetting("listener.longPoll.path", longPoll.Path, "has a control character")
+	}
+	if exempt := spec.Limits.RateExempt; exempt != nil {
+		for i, role := range exempt.Roles {
+			name := role.Realm + "/" + role.Role
+			if !fitsYAML(name) {
+				return invalidSetting(fmt.Sprintf("limits.rateExempt.roles[%d]", i), name, "has a control character")
+			}
+		}
+	}
+	return nil
+}
+
+func invalidSetting(path, value, problem string) error {
+	return fmt.Errorf("spec.%s: %q %s; %w", path, value, problem, errInvalidSetting)
+}
+
+// fitsYAML reports whether a text can be written to the routers' configuration file.
+func fitsYAML(text string) bool {
+	_, err := yaml.Marshal(text)
+	return err == nil
+}

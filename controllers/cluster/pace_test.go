@@ -1,8 +1,16 @@
 package cluster
 
 import (
+	"context"
+	"errors"
 	"testing"
 	"time"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
 // One change by itself does not wait; a hundred seconds of them, fifty a second, make a few dozen
@@ -28,5 +36,24 @@ func TestPace(t *testing.T) {
 	p.done(now)
 	if wait := p.wait(now); wait != paceMin {
 		t.Errorf("the one after it waits %s", wait)
+	}
+}
+
+func TestNewGenerationIsNotPaced(t *testing.T) {
+	errCompiling := errors.New("the compilation has begun")
+	r := &Reconciler{Client: interceptor.NewClient(nil, interceptor.Funcs{
+		List: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) error {
+			return errCompiling
+		},
+	})}
+	for generation, want := range map[int64]error{1: nil, 2: errCompiling} {
+		s := &scope{cluster: &v1alpha1.WampCluster{}, memory: &memory{generation: 1, compiled: &snapshot.Snapshot{}}, now: time.Unix(1000, 0)}
+		s.cluster.Generation = generation
+		s.memory.dirty.Store(true)
+		s.memory.pace.done(s.now)
+		err := r.compileSnapshot(t.Context(), s)
+		if !errors.Is(err, want) {
+			t.Errorf("generation %d: got %v, want %v", generation, err, want)
+		}
 	}
 }

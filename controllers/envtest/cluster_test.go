@@ -1,7 +1,6 @@
 package envtest
 
 import (
-	"fmt"
 	"maps"
 	"testing"
 	"time"
@@ -356,18 +355,4 @@ func TestDisagreement(t *testing.T) {
 	w.Expect(w.condition(cluster, v1alpha1.ConditionReady)()).To(be(metav1.ConditionFalse, "Disagreement"))
 	w.routers.of("demo-1").report(func(s *v1alpha1.RouterReplicaState) { s.Members = []string{"demo-0", "demo-1"} })
 	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
-}
-
-// The edits follow each other faster than compilations are paced.
-func TestObservedGenerationHasItsSnapshot(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	cluster := w.cluster("demo", 0)
-	w.create(cluster)
-	for i := range 6 {
-		before := cluster.Status.SnapshotHash
-		w.patch(cluster, fmt.Sprintf(`{"spec":{"egress":{"allow":[{"host":"host%d.example.com"}]}}}`, i))
-		w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(HaveField("ObservedGeneration", cluster.Generation))
-		w.Expect(cluster.Status.SnapshotHash).NotTo(Equal(before))
-	}
 }

@@ -12,6 +12,7 @@
 // The reports of gossip can be late or wrong, so no decision about a call depends on them alone: package control also
 // uses the links, and what other members report about theirs.
 //
-// memberlist detects a silent member in 1.2 to 1.9 s. Addresses that are not members are tried every two seconds. A
-// router that restarts is a new member with a new id.
+// memberlist detects a silent member in 1.2 to 1.9 s. With three or more members, it waits 5.4 s for a suspicion that no
+// second member confirms. Addresses that are not members are tried every two seconds. A router that restarts is a new
+// member with a new id.
 package membership

@@ -37,7 +37,7 @@ func (b *Broker) catchUp(ctx context.Context, s *subscription) {
 // awaitRoom waits while the connection of a follower is full, and reports whether its replay goes on.
 func (b *Broker) awaitRoom(ctx context.Context, s *subscription, pinned *pin) bool {
 	to := s.client.session
-	if !to.Full() {
+	if !to.ClientIsSlow() {
 		return ctx.Err() == nil && to.Open()
 	}
 	b.changePins(func() { pinned.paused = true })

@@ -6,6 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/semaphore"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
@@ -28,6 +29,9 @@ type delivery struct {
 
 	encoded [wamp.CBOR + 1]encodedEvent
 	m       wamp.Message // the EVENT, except for what is in encoded
+
+	large  bool // converting the event is too much work for this goroutine; see deferred.go
+	shared map[conversion]*contract.SharedPayload
 
 	// The last decision in mayReceive, which is the same for all sessions of a role.
 	role     *auth.Role
@@ -79,6 +83,7 @@ func (b *Broker) deliver(e *cluster.Event, o *options, except *Client) backpress
 	d := deliveries.Get().(*delivery)
 	d.event, d.audience, d.except, d.publisher, d.broker = e, o.audience, except, o.from, b
 	d.recorded, d.after = o.recorded, o.after
+	d.large = e.Via.TooMuchWork(e.Payload.Size() + len(e.Details.Raw))
 	d.m.Type = wamp.Event
 	d.m.Publication = e.Publication
 	for _, t := range topics {
@@ -100,6 +105,7 @@ func (d *delivery) release() {
 	d.role = nil
 	d.delivered = 0
 	d.own = nil
+	d.shared = nil
 	d.work = 0
 	d.backpressure = backpressure{}
 	for f := range d.encoded {
@@ -147,8 +153,13 @@ func (d *delivery) to(t *topic) {
 // write sends the event to one subscriber. An event for several subscribers with one id is encoded only once.
 func (d *delivery) write(s *subscription, pattern, several bool) {
 	to := s.client.session
-	said := d.encodedFor(to)
-	err := said.err
+	deferred := d.large && d.defers(to)
+	var said *encodedEvent
+	var err error
+	if !deferred {
+		said = d.encodedFor(to)
+		err = said.err
+	}
 	d.m.ID = s.id
 	s.mu.Lock()
 	if !s.ready {
@@ -165,6 +176,11 @@ func (d *delivery) write(s *subscription, pattern, several bool) {
 	case !s.ready:
 		d.keepEarly(s)
 		s.mu.Unlock()
+		return
+	case deferred:
+		d.writeDeferred(s)
+		s.mu.Unlock()
+		d.checkRoom(s)
 		return
 	case err != nil:
 	case several:

@@ -142,5 +142,5 @@ func (s *subscription) send(e *cluster.Event, dict wamp.Dict) error {
 	if err != nil {
 		return err
 	}
-	return s.client.session.Send(&wamp.Message{Type: wamp.Event, ID: s.id, Publication: e.Publication, Dict: dict, Payload: payload})
+	return s.client.session.SendVia(e.Via, &wamp.Message{Type: wamp.Event, ID: s.id, Publication: e.Publication, Dict: dict, Payload: payload})
 }

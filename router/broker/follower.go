@@ -111,6 +111,10 @@ func (d *delivery) writeToFollower(s *subscription) {
 		f.gap = !d.keepEarly(s) || f.gap
 		return
 	}
+	if d.large && d.defers(s.client.session) {
+		d.writeDeferred(s)
+		return
+	}
 	in := d.encodedFor(s.client.session)
 	if in.err == nil {
 		e.Payload = in.payload
@@ -142,14 +146,18 @@ func (s *subscription) notify(kind string) { s.sendNotice(kind, false) }
 
 // sendNotice is notify for a notice that may report a proven loss.
 func (s *subscription) sendNotice(kind string, lost bool) {
-	to := s.client.session
-	w := wamp.StartDict(to.Format(), nil)
+	_ = s.client.session.Send(s.notice(kind, lost))
+}
+
+// notice returns a notice with the present position. Called with s.mu or follower.sending held.
+func (s *subscription) notice(kind string, lost bool) *wamp.Message {
+	w := wamp.StartDict(s.client.session.Format(), nil)
 	w.Str(cursor.NoticeKey, kind)
 	if lost {
 		w.Bool(cursor.LostKey, true)
 	}
 	w.Str(cursor.Key, s.follower.at.String())
-	_ = to.Send(&wamp.Message{Type: wamp.Event, ID: s.id, Publication: wamp.RandomID(), Dict: w.Dict()})
+	return &wamp.Message{Type: wamp.Event, ID: s.id, Publication: wamp.RandomID(), Dict: w.Dict()}
 }
 
 // reportGaps notifies live followers before the journal skips events that they may need. Called with journal.mu held.

@@ -107,7 +107,7 @@ func (b *Broker) replay(s *subscription, events []*cluster.Event, prepared prepa
 		return early[e.Publication] // writeEarly sends it
 	})
 	for i, e := range events {
-		if s.client.session.Full() {
+		if s.client.session.ClientIsSlow() {
 			for _, e := range events[i:] {
 				b.lostAtStart(s, e, errFull)
 			}

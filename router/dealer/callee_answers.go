@@ -37,12 +37,13 @@ func (cl *calleeSide) Yield(m *wamp.Message) {
 	if hasEntries(m.Dict) && !cl.yieldOptions(m.Dict) {
 		return
 	}
+	id := cl.session.InvocationID(m.Request)
 	if cl.answer.Progress {
-		cl.progress(m.Request)
+		cl.progress(id)
 		return
 	}
 	cl.mu.Lock()
-	inv := cl.endInvocation(m.Request)
+	inv := cl.endInvocation(id)
 	cl.answer.Served = inv.answered(cl.answer.Via, false)
 	if inv.isSlow(cl.answer.Served) {
 		cl.recordDelivery(&inv, "")
@@ -99,7 +100,7 @@ func (cl *calleeSide) FailInvocation(m *wamp.Message, mayHaveRun bool) {
 	}
 	uri, payload := refusals.PassedOn(m.URI, m.Payload)
 	cl.mu.Lock()
-	inv := cl.endInvocation(m.Request)
+	inv := cl.endInvocation(cl.session.InvocationID(m.Request))
 	served := inv.answered(cl.session.Via(), true)
 	if inv.span != nil {
 		inv.span.End(strings.Clone(m.URI))

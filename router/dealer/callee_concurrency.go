@@ -167,7 +167,7 @@ func (cl *calleeSide) dispatch(reg *registration) {
 // invokeQueued writes the INVOCATION of a queued call. The queue keeps the caller's serialization, since a converted call
 // could be too large to return to its router. Called with mu held.
 func (cl *calleeSide) invokeQueued(reg *registration, d *cluster.Delivery) error {
-	payload, err := cl.session.Convert(d.Payload)
+	payload, err := cl.convertSmall(d.Via, d.Payload)
 	if err != nil {
 		return err
 	}

@@ -14,7 +14,7 @@ func (cl *calleeSide) invocationDetails(d *cluster.Delivery, reg *registration) 
 	if d.URI == "" && d.Flags&cluster.Progress == 0 && !progress && !timeout && !hidden {
 		return d.Details
 	}
-	w := wamp.StartDict(cl.session.Format(), nil)
+	w := wamp.StartDict(formatToExtend(cl.session, d.Details), nil)
 	if d.URI != "" {
 		w.Str("procedure", d.URI)
 	}

@@ -133,7 +133,7 @@ func (cl *calleeSide) admitNested(d *cluster.Delivery) (term uint64, ok bool) {
 
 // withTerm adds the term to the details of an INVOCATION. It replaces a custom option of that name.
 func (cl *calleeSide) withTerm(details wamp.Dict, term uint64) wamp.Dict {
-	w := wamp.StartDict(cl.session.Format(), nil)
+	w := wamp.StartDict(formatToExtend(cl.session, details), nil)
 	w.Uint(termDetail, term)
 	for key, value := range details.All() {
 		if key != termDetail {

@@ -47,7 +47,7 @@ func (cl *calleeSide) deliverPiece(d *cluster.Delivery) (found bool, err error) 
 	if cl.session.Full() {
 		return true, cluster.ErrBusy
 	}
-	payload, err := cl.session.Convert(d.Payload)
+	payload, err := cl.convertSmall(nil, d.Payload)
 	cl.mu.Lock()
 	reg, at := cl.findQueued(d.Caller)
 	if reg != nil {
@@ -106,7 +106,7 @@ func (cl *calleeSide) invokeNext(id wamp.ID, inv *invocation, payload wamp.Paylo
 	if inv.hasTerm {
 		details = cl.withTerm(details, inv.copy.term)
 	}
-	return send(cl.session, nil, wamp.Message{
+	return cl.sendNextPiece(&wamp.Message{
 		Type: wamp.Invocation, Request: id, ID: inv.registration.given, Dict: details, Payload: payload,
 	})
 }

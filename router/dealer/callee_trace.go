@@ -16,7 +16,7 @@ func (cl *calleeSide) traceInvocation(inv *invocation, d *cluster.Delivery, deta
 		return details
 	}
 	inv.span.SetServer(cl.session.Info().Peer)
-	return withTrace(cl.session.Format(), details, key, inv.span.Context())
+	return withTrace(formatToExtend(cl.session, details), details, key, inv.span.Context())
 }
 
 // calledURI returns a copy of the procedure that was called.

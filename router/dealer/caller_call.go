@@ -3,6 +3,7 @@ package dealer
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
@@ -76,34 +77,47 @@ func (c *call) finish(a *cluster.Answer) { c.finishAs(a.Error, a) }
 
 // finishAs is finish with the error URI that the client gets. The figures have that of the answer.
 func (c *call) finishAs(uri string, a *cluster.Answer) {
-	cl := c.client
-	m := wamp.Message{Type: wamp.Result, Request: c.request, Dict: a.Details}
+	m := wamp.Message{Type: wamp.Result, Request: c.request, Dict: a.Details, Payload: a.Payload}
 	if a.Error != "" {
 		m.Type = wamp.Error
 		m.Of = wamp.Call
 		m.URI = uri
 	}
-	err := c.send(a.Via, m, a.Payload)
-	switch {
-	case err != nil:
-		c.refuseAnswer(err)
-	case a.Error == "":
-		c.countAnswer(&cl.results)
-		c.measure(a.Via, OK, a.Served)
+	if c.mustDefer(a.Via, &m) {
+		c.deferAnswer(&m, a)
 		return
 	}
-	c.countAnswer(&cl.failures)
-	if isRefusal(err) || errors.Is(err, errPassthru) {
-		c.measureError(a.Via, Refused, refusalURI(err), a.Served)
-	} else {
-		c.measureError(a.Via, outcomeOf(a, c.killed.Load()), uri, a.Served)
+	err := c.send(a.Via, m, a.Payload)
+	if err != nil {
+		c.refuseAnswer(err)
 	}
+	c.countFinal(a.Via, outcomeOf(a, c.killed.Load()), uri, a.Served, err)
+}
+
+// countFinal counts the final answer. err is the result of sending it.
+func (c *call) countFinal(via *backlog.Via, how Outcome, uri string, served time.Duration, err error) {
+	if err == nil && how == OK {
+		c.countAnswer(&c.client.results)
+		c.measure(via, OK, served)
+		return
+	}
+	c.countAnswer(&c.client.failures)
+	if isRefusal(err) || errors.Is(err, errPassthru) {
+		c.measureError(via, Refused, refusalURI(err), served)
+	} else {
+		c.measureError(via, how, uri, served)
+	}
+}
+
+// lacksPassthru reports whether an answer is in payload passthru mode, which the client did not announce.
+func (c *call) lacksPassthru(details wamp.Dict) bool {
+	return hasEntries(details) && !c.client.session.Has(callerPPT) && isPassthru(details)
 }
 
 // send sends an answer to the client.
 func (c *call) send(via *backlog.Via, m wamp.Message, payload wamp.Payload) (err error) {
 	s := c.client.session
-	if hasEntries(m.Dict) && !s.Has(callerPPT) && isPassthru(m.Dict) {
+	if c.lacksPassthru(m.Dict) {
 		if m.Type == wamp.Result {
 			return errPassthru
 		}
@@ -119,18 +133,22 @@ func (c *call) send(via *backlog.Via, m wamp.Message, payload wamp.Payload) (err
 
 // refuseAnswer sends an ERROR in place of an answer that the client cannot receive.
 func (c *call) refuseAnswer(err error) {
-	s := c.client.session
+	if text := c.refusalText(err); text != "" {
+		c.client.session.Refuse(wamp.Call, c.request, refusalURI(err), text)
+	}
+}
+
+// refusalText returns why the client cannot receive an answer, or "" if err is no such reason.
+func (c *call) refusalText(err error) string {
 	switch {
 	case errors.Is(err, errPassthru):
-		s.Refuse(wamp.Call, c.request, wamp.ErrFeatureNotSupported,
-			"the callee answered in payload passthru mode, which this client did not announce for the role caller")
+		return "the callee answered in payload passthru mode, which this client did not announce for the role caller"
 	case errors.Is(err, wamp.ErrUnrepresentable):
-		s.Refuse(wamp.Call, c.request, wamp.ErrInvalidArgument,
-			fmt.Sprintf("the answer cannot be encoded in %s: %v", s.Format(), err))
+		return fmt.Sprintf("the answer cannot be encoded in %s: %v", c.client.session.Format(), err)
 	case errors.Is(err, transport.ErrTooLarge):
-		s.Refuse(wamp.Call, c.request, wamp.ErrPayloadSizeExceeded,
-			"the answer exceeds this client's maximum message size")
+		return "the answer exceeds this client's maximum message size"
 	}
+	return ""
 }
 
 // endSilently ends a call without an answer, because the session of its caller has ended.

@@ -26,7 +26,13 @@ func (c *call) progress(a *cluster.Answer) {
 		c.extras.timer.Reset(c.extras.timeout)
 	}
 	details := progressDetails(c.client.session, a.Details)
-	err := c.send(a.Via, wamp.Message{Type: wamp.Result, Request: c.request, Dict: details}, a.Payload)
+	m := wamp.Message{Type: wamp.Result, Request: c.request, Dict: details, Payload: a.Payload}
+	var err error
+	if c.mustDefer(a.Via, &m) {
+		err = c.deferProgress(a.Via, &m)
+	} else {
+		err = c.send(a.Via, m, a.Payload)
+	}
 	if err != nil && (errors.Is(err, errPassthru) || isRefusal(err)) {
 		c.abort(refusalURI(err), func() { c.refuseAnswer(err) })
 	}
@@ -60,7 +66,7 @@ func progressDetails(s *session.Session, details wamp.Dict) wamp.Dict {
 	if !hasEntries(details) {
 		return inProgress[s.Format()]
 	}
-	w := wamp.StartDict(s.Format(), nil)
+	w := wamp.StartDict(formatToExtend(s, details), nil)
 	w.Bool("progress", true)
 	for key, value := range details.All() {
 		w.Value(key, value)

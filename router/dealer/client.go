@@ -84,6 +84,9 @@ func (cl *Client) Leave() {
 	cl.answerLost(lost, suspect, why)
 	cl.returnCalls(back)
 	cl.leaveCalls()
+	if cl.callsOpen.Load() > 0 {
+		cl.session.AwaitDeferred() // deferred answers are counted when they are sent
+	}
 }
 
 // withEndCause completes the error text for a call that ends with this session.

@@ -24,6 +24,15 @@ func send(s *session.Session, via *backlog.Via, m wamp.Message) error {
 	return err
 }
 
+// formatToExtend returns the serialization in which entries are added to details for a session. Large details keep their
+// own, and are converted when they are sent.
+func formatToExtend(s *session.Session, details wamp.Dict) wamp.Format {
+	if len(details.Raw) > backlog.LinkWork {
+		return details.Format
+	}
+	return s.Format()
+}
+
 // textPayload returns a payload with one human-readable argument.
 func textPayload(text string) wamp.Payload {
 	return wamp.MustPayload(wamp.MessagePack, []any{strings.ToValidUTF8(text, "?")}, nil)

@@ -66,6 +66,9 @@ func (x *exchange) SendVia(_ *backlog.Via, m *wamp.Message) error { return x.Sen
 // SendEncoded implements session.Conn. Only events are sent in this way.
 func (x *exchange) SendEncoded([]byte) error { return nil }
 
+// Output implements contract.OutputReporter.
+func (x *exchange) Output() contract.Output { return contract.UnbufferedOutput() }
+
 // Format, Info and Via implement session.Conn.
 func (x *exchange) Format() wamp.Format   { return wamp.JSON }
 func (x *exchange) Info() *transport.Info { return x.info }

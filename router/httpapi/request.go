@@ -241,6 +241,7 @@ func (q *request) lastAnswer() *answer {
 	if q.caller != nil {
 		q.caller.RefuseWaitingCalls(stoppingText)
 	}
+	q.session.AwaitDeferred()
 	select {
 	case a := <-q.exchange.answers:
 		if a.error != wamp.ErrUnavailable {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -107,6 +108,13 @@ func (s *stream) Full() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.bytes > s.soft
+}
+
+// Output implements contract.OutputReporter.
+func (s *stream) Output() contract.Output {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return contract.Output{Unread: s.bytes, SoftLimit: s.soft, HardLimit: s.hard, Closed: s.ended}
 }
 
 // WaitRoom implements session.Conn.

@@ -84,7 +84,7 @@ func (c *callee) run() {
 	c.calls.Wait()
 }
 
-// receive handles a message of the dealer, which holds its lock. It never blocks.
+// receive handles a message of the dealer, which may hold its lock. It never blocks.
 func (c *callee) receive(m *wamp.Message) error {
 	switch m.Type {
 	case wamp.Invocation:

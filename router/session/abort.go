@@ -61,7 +61,7 @@ func (s *Session) sendClosing(m *wamp.Message) {
 	if !s.Finishes() {
 		s.outlet.close()
 	}
-	for errors.Is(s.conn.Send(m), transport.ErrTooLarge) && !m.Dict.Empty() {
+	for errors.Is(s.sendInOrder(nil, m), transport.ErrTooLarge) && !m.Dict.Empty() {
 		text, _ := m.Dict.Str("message")
 		if text = firstHalf(text); text == "" {
 			m.Dict = wamp.Dict{}

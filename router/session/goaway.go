@@ -37,7 +37,7 @@ func (s *Session) sendAway(closing, goodbye string) {
 	s.welcomeMu.Unlock()
 	switch {
 	case ended:
-		s.conn.CloseWith(transport.CloseGoingAway, closing)
+		s.afterDeferred(func() { s.conn.CloseWith(transport.CloseGoingAway, closing) })
 	case !silent:
 		s.Kill(wamp.CloseSystemShutdown, goodbye)
 	}

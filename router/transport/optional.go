@@ -14,6 +14,7 @@ var _ interface {
 	backlog.EncodedSender
 	liveness.Source
 	contract.SendLimiter
+	contract.OutputReporter
 	contract.ReceiveLimiter
 	contract.RateLimiter
 	contract.LagReporter

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -26,4 +27,16 @@ func (p *conn) ReceiveLimit() int {
 		return min(p.cfg.MaxMessage, raw.max)
 	}
 	return p.cfg.MaxMessage
+}
+
+// Output implements contract.OutputReporter.
+func (p *conn) Output() contract.Output {
+	out := contract.Output{Unread: int(p.out.queued.Load()), SoftLimit: p.cfg.SoftLimit, HardLimit: p.cfg.HardLimit, Closed: p.closing.Load()}
+	if p.kind == RawSocket {
+		out.MaxMessage = p.framing.maxPayload()
+	}
+	if p.packing != nil && p.packing.deflate != nil {
+		out.CompressFrom = p.packing.deflate.cfg.MinSize
+	}
+	return out
 }

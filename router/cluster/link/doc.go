@@ -24,4 +24,12 @@
 // link avoids that path (padding.go).
 //
 // Keys can be replaced while the router runs (keys.go).
+//
+// # The reader
+//
+// One goroutine calls [Handler.Frame] for the calls, answers and events of all realms. So a link's reader does a small,
+// bounded amount of work for each frame, beside copying and scanning its bytes, and waits for no lock that is held across work
+// whose size a client chooses. Larger work belongs to the receiving connection: see backlog.Via.TooMuchWork, and deferred.go
+// in package session. The reader waits for that work only at a connection's limit, since no client may lose messages or its
+// connection because the router is slow.
 package link

@@ -199,6 +199,7 @@ func (l *Link) Run(user Handler) error {
 	})
 	serve(func() error {
 		via := &l.calls.in.via
+		via.SetLinkReader()
 		defer via.Flush()
 		for {
 			b, err := l.calls.in.next()

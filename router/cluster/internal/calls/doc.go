@@ -48,7 +48,7 @@
 //
 // # Backpressure
 //
-// The reader of a link never waits. A call for a full callee is refused, and then waits for a credit. A
+// The reader of a link never waits for a client. A call for a full callee is refused, and then waits for a credit. A
 // progressive call sends a piece when the previous one was taken (progress.go). Progressive results have a window
 // of bytes (results.go).
 //

@@ -12,6 +12,8 @@ import (
 // the call, and Delivery.Accept releases the lock before the INVOCATION is written. So a turn that is refused is taken
 // back before any other call has seen it. The callee's own lock keeps its invocations in the order of their turns.
 //
+// A link's reader converts no large payload here. The callee's session does that, after the lock is released.
+//
 // A turn for a callee at another router is neither converted nor encoded for that callee here; see dealAway.
 //
 // In two cases the lock is released before the call has a callee: the payload has to be converted for the chosen
@@ -97,6 +99,9 @@ func (r *routing) takeTurn(p *registry.Procedure, e *registry.Entry, cursor *uin
 func (r *routing) convertFor(p *registry.Procedure, e *registry.Entry) bool {
 	if e.Handle == nil || r.payload.Size() == 0 {
 		return false
+	}
+	if r.via.TooMuchWork(r.payload.Size()) && r.via.MayBeLinkReader() {
+		return false // the callee's session converts it
 	}
 	format, limit := sessionOf(e).Conversion(r.payload.Format)
 	if format == r.payload.Format {

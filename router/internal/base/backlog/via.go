@@ -29,6 +29,9 @@ type Via struct {
 	// what it has read. It writes them before it waits for more. This is for dialed connections.
 	Soon bool
 
+	linkReader bool  // see work.go
+	eventWork  int32 // since the last Flush; at most LinkWork
+
 	received int
 	promised []Flusher
 	now      Moment // when the messages at hand were read; 0 if it is not known yet
@@ -97,6 +100,7 @@ func (v *Via) Promise(f Flusher) { v.promised = append(v.promised, f) }
 func (v *Via) Flush() {
 	now := v.received <= 1 || v.loop != nil
 	v.received, v.now = 0, 0
+	v.eventWork = 0
 	for i, f := range v.promised {
 		v.promised[i] = nil
 		f.Flush(now)

@@ -14,7 +14,8 @@
 // window is full, the publishers of that realm wait, and no others.
 //
 // An inline event has at most 256 subscribers and 256 KiB for all of them. A window is about 2 MiB or 260,000
-// deliveries.
+// deliveries. The estimate leaves out conversion and compression, which the reader passes on to the subscribers' sessions
+// beyond backlog.LinkWork.
 //
 // # Order
 //

@@ -1,0 +1,76 @@
+package broker
+
+import (
+	"strings"
+	"sync"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
+	"github.com/wamp-operator/wamp-operator/router/session"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// defers reports whether the subscriber's session has to convert a large event (session/deferred.go). A sender other than
+// a link's reader converts it itself, except for followers, for which it holds the journal's lock.
+func (d *delivery) defers(to *session.Session) bool {
+	e := d.event
+	return (e.Via.MayBeLinkReader() || d.after != nil) && to.DefersConversion(e.Via, e.Details, e.Payload)
+}
+
+// writeDeferred leaves the event to the subscriber's session. If that refuses it, a follower gets a gap notice in its
+// place. Called with s.mu held.
+func (d *delivery) writeDeferred(s *subscription) {
+	b := d.broker
+	e := d.event
+	to := s.client.session
+	topic := strings.Clone(e.Topic)
+	format := to.Format()
+	if len(e.Details.Raw) > backlog.LinkWork {
+		format = e.Details.Format
+	}
+	details := extend(e.Details, format, nil, func(w *wamp.DictWriter) {
+		if d.after != nil {
+			w.Str(cursor.Key, s.follower.at.String())
+		}
+		if s.match != wamp.Exact {
+			w.Str("topic", topic)
+		}
+	})
+	var gap *wamp.Message
+	if d.after != nil {
+		gap = s.notice(cursor.Gap, false)
+	}
+	done := func(err error) *wamp.Message {
+		if err != nil {
+			b.undelivered(reasonOf(err), topic, to, err)
+			return gap
+		}
+		b.counts.delivered.Add(1)
+		return nil
+	}
+	m := wamp.Message{Type: wamp.Event, ID: s.id, Publication: e.Publication, Dict: details}
+	if err := to.Defer(e.Via, contract.Deferred{Message: m, Shared: d.sharedFor(to), Done: done}); err != nil {
+		done(err)
+	}
+}
+
+// conversion identifies the subscribers that can share a converted payload.
+type conversion struct {
+	format wamp.Format
+	limit  int
+}
+
+// sharedFor returns a copy of the payload, which the first session that needs it converts.
+func (d *delivery) sharedFor(to *session.Session) *contract.SharedPayload {
+	key := conversion{to.Format(), to.SendLimit()}
+	if d.shared == nil {
+		d.shared = map[conversion]*contract.SharedPayload{}
+	}
+	if d.shared[key] == nil {
+		payload := d.event.Payload.Clone()
+		convert := sync.OnceValues(func() (wamp.Payload, error) { return to.Convert(payload) })
+		d.shared[key] = &contract.SharedPayload{Size: payload.Size(), Convert: convert}
+	}
+	return d.shared[key]
+}

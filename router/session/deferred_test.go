@@ -1,0 +1,480 @@
+package session_test
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/session"
+	"github.com/wamp-operator/wamp-operator/router/transport"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+var (
+	// beyondBound is too large for a link's reader to convert or compress.
+	beyondBound = strings.Repeat("x", backlog.LinkWork+1)
+	// growing fits a limited client in MessagePack, and not in JSON.
+	growing = strings.Repeat("\x01", backlog.LinkWork+1)
+)
+
+// clientKind describes a client whose peers use MessagePack.
+type clientKind struct {
+	format wamp.Format
+	scheme string
+	config transport.Config
+	hello  map[string]any
+}
+
+var (
+	converting  = clientKind{format: wamp.JSON, scheme: "ws"}
+	compressing = clientKind{format: wamp.MessagePack, scheme: "ws", config: transport.Config{Compression: &transport.Compression{}}}
+	limited     = clientKind{format: wamp.JSON, scheme: "tcp", config: transport.Config{MaxMessage: 64 << 10}}
+)
+
+// linked is two routers, with a sender at the first and a receiver at the second.
+type linked struct {
+	*routertest.Cluster
+	t                *testing.T
+	sender, receiver *wamptest.Client
+
+	mu       sync.Mutex
+	received []string
+}
+
+func runLinked(t *testing.T, kind clientKind, test func(t *testing.T, l *linked)) {
+	t.Helper()
+	cfg := routertest.Config{
+		Replicas:  2,
+		Documents: routertest.OpenRealm + "  http: {}\n  eventHistory:\n    - {uri: stored}\n",
+		Configure: func(_ int, c *v1alpha1.RouterConfiguration) {
+			c.WebSocket.Compression = &v1alpha1.CompressionOptions{}
+			c.Limits.MessageSize = new(resource.MustParse("1Mi"))
+			c.Limits.OutboundSoft = new(resource.MustParse("256Ki"))
+			c.Limits.OutboundHard = new(resource.MustParse("4Mi"))
+		},
+	}
+	routertest.Run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
+		l := &linked{Cluster: c, t: t, sender: c.Join(0)}
+		l.receiver = l.join(kind)
+		neighbor := c.Join(1)
+		l.register(neighbor, "neighbor", nil, func(m *wamptest.Message) { neighbor.Yield(m) })
+		test(t, l)
+	})
+}
+
+func (l *linked) join(kind clientKind) *wamptest.Client {
+	dialer := transport.Dialer{Config: kind.config, NetDial: l.NetDial}
+	url := kind.scheme + "://" + l.Address(1)
+	if kind.scheme == "ws" {
+		url += "/ws"
+	}
+	conn, err := dialer.Dial(l.t.Context(), url, kind.format)
+	l.must(err)
+	l.t.Cleanup(func() {
+		conn.Abort()
+		<-conn.Done()
+	})
+	client, err := wamptest.Enter(l.t, conn, wamptest.HelloWith(routertest.Realm, kind.format, kind.hello), nil)
+	l.must(err)
+	client.On(wamp.Interrupt, l.note)
+	return client
+}
+
+func (l *linked) must(err error) {
+	l.t.Helper()
+	if err != nil {
+		l.t.Fatal(err)
+	}
+}
+
+func (l *linked) register(callee *wamptest.Client, uri string, options map[string]any, handle func(*wamptest.Message)) {
+	_, err := callee.Register(uri, options, handle)
+	l.must(err)
+}
+
+func (l *linked) subscribe(subscriber *wamptest.Client, topic string, options map[string]any) {
+	_, err := subscriber.SubscribeWith(topic, options, l.note)
+	l.must(err)
+}
+
+// echo is a procedure of the receiver.
+func (l *linked) echo(m *wamptest.Message) {
+	l.note(m)
+	if wamptest.Details(m)["progress"] != true {
+		l.receiver.Yield(m, m.Args[0])
+	}
+}
+
+// fetch makes the receiver call a procedure of the sender.
+func (l *linked) fetch(answer func(*wamptest.Message)) {
+	l.register(l.sender, "fetch", nil, answer)
+	_, final := l.receiver.StartOptions("fetch", map[string]any{"receive_progress": true}, l.note)
+	go func() {
+		select {
+		case m := <-final:
+			l.note(m)
+		case <-l.t.Context().Done():
+		}
+	}()
+}
+
+// stream returns a procedure of the sender with the progressive results a and b, and the result c.
+func (l *linked) stream(a, b string) func(*wamptest.Message) {
+	return func(m *wamptest.Message) {
+		l.sender.YieldOptions(m, map[string]any{"progress": true}, "a", a)
+		l.sender.YieldOptions(m, map[string]any{"progress": true}, "b", b)
+		l.sender.Yield(m, "c")
+	}
+}
+
+// note records a message by its first argument, or by what it has instead.
+func (l *linked) note(m *wamptest.Message) {
+	notice := wamptest.Details(m)["_notice"]
+	switch {
+	case notice == "start":
+	case notice != nil:
+		l.record(fmt.Sprint(notice))
+	case m.Type == wamp.Error:
+		l.record(m.URI)
+	case m.Type == wamp.Interrupt:
+		l.record(fmt.Sprintf("%d:interrupt", m.Request))
+	case m.Type == wamp.Invocation:
+		l.record(fmt.Sprintf("%d:%v", m.Request, m.Args[0]))
+	default:
+		l.record(fmt.Sprint(m.Args[0]))
+	}
+}
+
+func (l *linked) record(text string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.received = append(l.received, text)
+}
+
+// take lets the routers come to rest in virtual time, and returns the records since the last call.
+func (l *linked) take() []string {
+	time.Sleep(200 * time.Millisecond)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	received := l.received
+	l.received = nil
+	return received
+}
+
+func (l *linked) expect(want ...string) {
+	l.t.Helper()
+	if got := l.take(); !slices.Equal(got, want) {
+		l.t.Errorf("received %q, want %q", got, want)
+	}
+}
+
+func (l *linked) expectAnswer(answer <-chan *wamptest.Message, want string) {
+	l.t.Helper()
+	m, err := l.sender.Await(answer)
+	got := wamptest.URI(err)
+	if err == nil {
+		got = fmt.Sprint(m.Args[0])
+	}
+	if got != want {
+		l.t.Errorf("the answer is %q, want %q", got, want)
+	}
+}
+
+// expectFreeLink makes a call between two other clients across the link.
+func (l *linked) expectFreeLink() {
+	l.t.Helper()
+	_, err := l.Join(0).Call("neighbor")
+	l.must(err)
+}
+
+// linkLoad sends a message with the given padding across the link, and mostly small ones behind it.
+type linkLoad struct {
+	send func(l *linked, padding string)
+	// delivered is what the receiver gets, and refused what it gets if it cannot take the padding.
+	delivered, refused []string
+}
+
+func callLoad(options map[string]any) linkLoad {
+	return linkLoad{func(l *linked, padding string) {
+		l.register(l.receiver, "echo", options, l.echo)
+		l.sender.StartCall("echo", "a", padding)
+		l.sender.StartCall("echo", "b")
+	}, []string{"1:a", "2:b"}, []string{"1:b"}}
+}
+
+func eventLoad(topic string, options map[string]any, refused ...string) linkLoad {
+	return linkLoad{func(l *linked, padding string) {
+		l.subscribe(l.receiver, topic, options)
+		l.Join(1).Listen(topic, options) // an event for several subscribers is encoded once
+		l.must(l.sender.Tell(topic, "a", padding))
+		l.must(l.sender.Tell(topic, "b"))
+	}, []string{"a", "b"}, refused}
+}
+
+var linkLoads = map[string]linkLoad{
+	"call":     callLoad(nil),
+	"rotation": callLoad(map[string]any{"invoke": "roundrobin"}),
+	"options": {func(l *linked, padding string) {
+		l.register(l.receiver, "echo", map[string]any{"match": "prefix"}, l.echo)
+		l.sender.StartOptions("echo", map[string]any{"_custom": padding}, nil, "a")
+	}, []string{"1:a"}, nil},
+	"progressive call": {func(l *linked, padding string) {
+		l.register(l.receiver, "echo", nil, l.echo)
+		request, _ := l.sender.StartOptions("echo", map[string]any{"progress": true}, nil, "a", padding)
+		l.sender.More(request, "echo", true, "b")
+	}, []string{"1:a", "1:b"}, nil},
+	"further piece": {func(l *linked, padding string) {
+		l.register(l.receiver, "echo", nil, l.echo)
+		request, _ := l.sender.StartOptions("echo", map[string]any{"progress": true}, nil, "first")
+		l.expect("1:first")
+		l.sender.More(request, "echo", false, "a", padding)
+		l.sender.More(request, "echo", true, "b")
+	}, []string{"1:a", "1:b"}, []string{"1:interrupt"}},
+	"result": {func(l *linked, padding string) {
+		l.fetch(func(m *wamptest.Message) { l.sender.Yield(m, "a", padding) })
+	}, []string{"a"}, []string{wamp.ErrPayloadSizeExceeded}},
+	"error": {func(l *linked, padding string) {
+		l.fetch(func(m *wamptest.Message) { l.sender.Fail(m, "app.error", padding) })
+	}, []string{"app.error"}, []string{wamp.ErrPayloadSizeExceeded}},
+	"progressive results": {func(l *linked, padding string) {
+		l.fetch(l.stream(padding, ""))
+	}, []string{"a", "b", "c"}, []string{wamp.ErrPayloadSizeExceeded}},
+	"event":    eventLoad("news", nil, "b"),
+	"pattern":  eventLoad("news", map[string]any{"match": "prefix"}, "b"),
+	"follower": eventLoad("stored", map[string]any{"_position": ""}, "gap", "b"),
+}
+
+// While the encoders are held, each message that arrives was converted or compressed by the link's reader.
+func TestLinkReaderEncodesOnlySmallMessages(t *testing.T) {
+	for work, kind := range map[string]clientKind{"conversion": converting, "compression": compressing} {
+		for name, load := range linkLoads {
+			t.Run(work+"/small "+name, func(t *testing.T) {
+				runLinked(t, kind, func(t *testing.T, l *linked) {
+					defer session.HoldEncoders(t)()
+					load.send(l, beyondBound[:backlog.LinkWork/2])
+					l.expect(load.delivered...)
+				})
+			})
+			t.Run(work+"/large "+name, func(t *testing.T) {
+				runLinked(t, kind, func(t *testing.T, l *linked) {
+					release := session.HoldEncoders(t)
+					load.send(l, beyondBound)
+					l.expect()
+					l.expectFreeLink()
+					release()
+					l.expect(load.delivered...)
+				})
+			})
+		}
+	}
+}
+
+func TestLinkReaderCompressesAnEventForFewSubscribers(t *testing.T) {
+	const subscribers, most = 40, 8
+	for topic, options := range map[string]map[string]any{"news": nil, "stored": {"_position": ""}} {
+		runLinked(t, compressing, func(t *testing.T, l *linked) {
+			for range subscribers {
+				l.subscribe(l.join(compressing), topic, options)
+			}
+			release := session.HoldEncoders(t)
+			l.must(l.sender.Tell(topic, "a", beyondBound[:600]))
+			byReader := len(l.take())
+			l.expectFreeLink()
+			release()
+			if later := len(l.take()); byReader > most || byReader+later != subscribers {
+				t.Errorf("%s: the reader compressed %d events, and sessions %d", topic, byReader, later)
+			}
+		})
+	}
+}
+
+func TestLinkReaderConvertsNoLargeAnswerForHTTP(t *testing.T) {
+	for _, query := range []string{"", "?stream=true"} {
+		runLinked(t, converting, func(t *testing.T, l *linked) {
+			answer := l.stream(beyondBound, "")
+			if query == "" {
+				answer = func(m *wamptest.Message) { l.sender.Yield(m, beyondBound, "c") }
+			}
+			l.register(l.sender, "fetch", nil, answer)
+			release := session.HoldEncoders(t)
+			go func() {
+				response, err := l.HTTP().Post("http://"+l.Address(1)+"/realm1/call/fetch"+query, "application/json", strings.NewReader("{}"))
+				if err != nil {
+					l.record(err.Error())
+					return
+				}
+				defer response.Body.Close()
+				body, _ := io.ReadAll(response.Body)
+				_, rest, _ := strings.Cut(string(body), beyondBound)
+				if response.StatusCode == http.StatusOK && strings.Contains(rest, `"c"`) {
+					l.record("complete")
+				}
+			}()
+			l.expect()
+			l.expectFreeLink()
+			release()
+			l.expect("complete")
+		})
+	}
+}
+
+// A message that is refused later has the same effect as a smaller one that is refused at once.
+func TestDeferredRefusal(t *testing.T) {
+	for when, padding := range map[string]string{"at once": growing[:12<<10], "later": growing} {
+		for name, load := range linkLoads {
+			t.Run(when+"/"+name, func(t *testing.T) {
+				runLinked(t, limited, func(t *testing.T, l *linked) {
+					release := session.HoldEncoders(t)
+					load.send(l, padding)
+					time.Sleep(time.Second)
+					release()
+					l.expect(load.refused...)
+					metrics := l.Metrics(1)
+					if ok := metrics.Sum("calls_total", `result="ok"`); ok != 0 {
+						t.Errorf("%v refused answers count as results", ok)
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestDeferredRefusalInterruptsAStream(t *testing.T) {
+	runLinked(t, limited, func(_ *testing.T, l *linked) {
+		interrupts := make(chan *wamptest.Message, 1)
+		l.sender.On(wamp.Interrupt, func(m *wamptest.Message) { interrupts <- m })
+		l.fetch(func(m *wamptest.Message) { l.sender.YieldOptions(m, map[string]any{"progress": true}, growing) })
+		l.expect(wamp.ErrPayloadSizeExceeded)
+		wamptest.Receive(l.t, interrupts)
+	})
+}
+
+func TestDeferredRefusalLeavesNoGapInInvocationIDs(t *testing.T) {
+	runLinked(t, limited, func(t *testing.T, l *linked) {
+		l.register(l.receiver, "echo", nil, l.echo)
+		l.register(l.receiver, "hang", nil, l.note)
+		l.register(l.receiver, "fail", nil, func(m *wamptest.Message) { l.receiver.Fail(m, "app.error") })
+		oldest, _ := l.sender.StartOptions("hang", nil, nil, "oldest")
+		l.expect("1:oldest")
+
+		release := session.HoldEncoders(t)
+		refused := l.sender.StartCall("echo", "refused", growing)
+		a := l.sender.StartCall("echo", "a", beyondBound)
+		canceled, _ := l.sender.StartOptions("hang", nil, nil, "canceled", growing)
+		l.sender.Cancel(canceled, nil)
+		b, _ := l.sender.StartOptions("hang", nil, nil, "b")
+		l.sender.Cancel(oldest, nil)
+		l.expect()
+		release()
+		l.expect("2:a", "3:b", "1:interrupt")
+		l.expectAnswer(refused, wamp.ErrPayloadSizeExceeded)
+		l.expectAnswer(a, "a")
+
+		l.sender.Cancel(b, nil)
+		l.expectAnswer(l.sender.StartCall("echo", "c"), "c")
+		l.expectAnswer(l.sender.StartCall("fail"), "app.error")
+		l.expect("3:interrupt", "4:c")
+	})
+}
+
+func TestDeferredCallsFillTheirCallee(t *testing.T) {
+	runLinked(t, converting, func(t *testing.T, l *linked) {
+		l.register(l.receiver, "echo", nil, l.echo)
+		release := session.HoldEncoders(t)
+		var want []string
+		for i := 1; i <= 100; i++ {
+			l.sender.StartCall("echo", i, beyondBound)
+			want = append(want, fmt.Sprintf("%d:%d", i, i))
+		}
+		l.expect()
+		l.expectFreeLink()
+		if used := l.Metrics(1).Sum("client_memory_bytes"); used > 1<<20 {
+			t.Errorf("the callee's router holds %v bytes, far above outboundSoft", used)
+		}
+		release()
+		time.Sleep(time.Second)
+		l.expect(want...)
+	})
+}
+
+// The refusal needs the call's lock, which the waiting reader holds.
+func TestDeferredResultsStopTheReaderAtTheLimit(t *testing.T) {
+	runLinked(t, limited, func(t *testing.T, l *linked) {
+		l.register(l.sender, "large", nil, func(m *wamptest.Message) { l.sender.Yield(m, beyondBound) })
+		invocations := make(chan *wamptest.Message, 1)
+		l.fetch(func(m *wamptest.Message) { invocations <- m })
+		stream := wamptest.Receive(t, invocations)
+		release := session.HoldEncoders(t)
+		l.sender.YieldOptions(stream, map[string]any{"progress": true}, growing)
+		var answers []<-chan *wamptest.Message
+		for range 40 {
+			answers = append(answers, l.receiver.StartCall("large"))
+		}
+		l.expect()
+		for range 55 {
+			l.sender.YieldOptions(stream, map[string]any{"progress": true}, "late", beyondBound)
+		}
+		l.expect()
+		if used := l.Metrics(1).Sum("client_memory_bytes"); used < 1<<20 || used > 1.2*(1<<20) {
+			t.Errorf("the copies take %v bytes, want a quarter of outboundHard", used)
+		}
+		release()
+		l.expect(wamp.ErrPayloadSizeExceeded)
+		for _, answer := range answers {
+			_, err := l.receiver.Await(answer)
+			l.must(err)
+		}
+		if used := l.Metrics(1).Sum("client_memory_bytes"); used > backlog.LinkWork {
+			t.Errorf("%v bytes are still taken", used)
+		}
+	})
+}
+
+func TestDeferredMessagesPrecedeGoodbye(t *testing.T) {
+	ends := map[string]func(l *linked){
+		"of the client": func(l *linked) { l.must(l.receiver.Send(&wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseNormal})) },
+		"of the router": func(l *linked) { l.sender.StartCall("wamp.session.kill", uint64(l.receiver.ID)) },
+	}
+	for name, end := range ends {
+		t.Run(name, func(t *testing.T) {
+			runLinked(t, converting, func(t *testing.T, l *linked) {
+				release := session.HoldEncoders(t)
+				linkLoads["event"].send(l, beyondBound)
+				l.expect()
+				end(l)
+				time.Sleep(3 * time.Second)
+				release()
+				l.expect("a", "b")
+				if last := l.receiver.End(); last == nil || last.Type != wamp.Goodbye {
+					t.Errorf("the session ended with %v", last)
+				}
+			})
+		})
+	}
+}
+
+func TestDeferredCompressionCutsNoRetainedEvents(t *testing.T) {
+	runLinked(t, compressing, func(t *testing.T, l *linked) {
+		const topics = 40 // above outboundSoft until they are compressed
+		for i := range topics {
+			_, err := l.sender.Publish(fmt.Sprint("state.", i), map[string]any{"retain": true, "acknowledge": true}, i, beyondBound)
+			l.must(err)
+		}
+		l.expect()
+		l.subscribe(l.receiver, "state.", map[string]any{"match": "prefix", "get_retained": true})
+		if got := l.take(); len(got) != topics {
+			t.Errorf("got %d of %d retained events", len(got), topics)
+		}
+	})
+}

@@ -1,0 +1,323 @@
+package session
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/semaphore"
+	"github.com/wamp-operator/wamp-operator/router/transport"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const (
+	// queuedOverhead is about what a queued message takes beside its content, in bytes.
+	queuedOverhead = 256
+	// A session is full when more than softEvents wait for conversion or compression, and above maxEvents its senders wait.
+	// With limits in bytes alone, small events for many sessions could pile up minutes of work.
+	softEvents = 64
+	maxEvents  = 256
+)
+
+// beforeEncoding is nil except in tests, which hold back deferred work with it.
+var beforeEncoding atomic.Pointer[func()]
+
+// sendQueue has the deferred messages of a session, and a goroutine that sends them in order. A session has one only while
+// messages wait, or if it has skipped an invocation id.
+//
+// At the queue's limit a sender waits for that goroutine, possibly with locks held. This cannot deadlock: the goroutine takes
+// a sender's lock only while refusing is set, and no sender waits then.
+type sendQueue struct {
+	session *Session
+	// running is true from the first push until the last message has been sent. It changes with mu held.
+	running atomic.Bool
+
+	mu       sync.Mutex
+	messages []*queuedMessage // the first one is being sent
+	bytes    int              // the sum of their costs, which is also taken from Config.Memory
+	events   int              // how many of them are costly events
+	refusing bool             // the first message has failed, and its sender is being notified
+	detached bool             // the session no longer points to this queue, and nothing is added
+	advanced chan struct{}    // closed when a message leaves or refusing is set; nil while nothing waits
+	skipped  skippedIDs
+}
+
+// queuedMessage is an entry of a sendQueue.
+type queuedMessage struct {
+	contract.Deferred
+	encoded []byte // sent instead of Message if it is not nil
+	action  func() // called instead of sending if it is not nil
+
+	size       int
+	converts   bool
+	compresses bool
+	fromLink   bool
+}
+
+// copyForQueue returns an entry that shares no memory with the sender's frame.
+func copyForQueue(d contract.Deferred) *queuedMessage {
+	e := &queuedMessage{Deferred: d, size: wamp.SizeHint(&d.Message)}
+	e.URI = strings.Clone(d.URI)
+	e.Dict = d.Dict.Clone()
+	e.Payload = d.Payload.Clone()
+	if d.Shared != nil {
+		e.size += d.Shared.Size
+	}
+	return e
+}
+
+func (e *queuedMessage) cost() int { return queuedOverhead + e.size }
+
+func (e *queuedMessage) isCostly() bool { return e.converts || e.compresses }
+
+func (e *queuedMessage) finish(err error) (replacement *wamp.Message) {
+	if e.Done == nil {
+		return nil
+	}
+	return e.Done(err)
+}
+
+// continues reports whether the message belongs to the call of a refused one, and so must not be sent.
+func (e *queuedMessage) continues(refused *queuedMessage) bool {
+	if e.Request != refused.Request {
+		return false
+	}
+	switch refused.Type {
+	case wamp.Result:
+		return e.Type == wamp.Result || e.Type == wamp.Error && e.Of == wamp.Call
+	case wamp.Invocation: // a callee that has the first piece needs its INTERRUPT
+		return e.Type == wamp.Invocation || e.Type == wamp.Interrupt && refused.OldestInvocation != nil
+	}
+	return false
+}
+
+// queueMessage adds a message to the queue, unless the connection is closed.
+func (s *Session) queueMessage(via *backlog.Via, e *queuedMessage) error {
+	if s.output().Closed {
+		return transport.ErrClosed
+	}
+	e.compresses = s.compresses(e.size)
+	e.fromLink = via.MayBeLinkReader()
+	s.push(e)
+	return nil
+}
+
+// push adds an entry to the session's queue, which it creates if necessary.
+func (s *Session) push(e *queuedMessage) {
+	for {
+		q := s.queue.Load()
+		if q == nil {
+			s.queue.CompareAndSwap(nil, &sendQueue{session: s})
+		} else if q.add(e) {
+			return
+		}
+	}
+}
+
+// add appends an entry. It reports false if the queue is detached.
+func (q *sendQueue) add(e *queuedMessage) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.detached {
+		return false
+	}
+	q.messages = append(q.messages, e)
+	q.bytes += e.cost()
+	q.session.cfg.Memory.Force(e.cost())
+	if e.Type == wamp.Event && e.isCostly() {
+		q.events++
+	}
+	if !q.running.Swap(true) {
+		go q.run(e)
+	}
+	return true
+}
+
+// release reverts the counts of add. Called with mu held.
+func (q *sendQueue) release(e *queuedMessage) {
+	q.bytes -= e.cost()
+	q.session.cfg.Memory.Give(e.cost())
+	if e.Type == wamp.Event && e.isCostly() {
+		q.events--
+	}
+}
+
+// run sends the messages until the queue is empty.
+func (q *sendQueue) run(first *queuedMessage) {
+	var via backlog.Via
+	for e := first; e != nil; e = q.next() {
+		if e.action != nil {
+			e.action()
+			continue
+		}
+		if err := q.write(&via, e); err != nil {
+			q.refuse(e, err)
+		} else {
+			e.finish(nil)
+		}
+		via.Flush()
+	}
+}
+
+// next removes the first message, and returns the next one. If there is none, the queue stops running.
+func (q *sendQueue) next() *queuedMessage {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.release(q.messages[0])
+	q.messages[0] = nil
+	q.messages = q.messages[1:]
+	q.refusing = false
+	q.wakeWaiters()
+	if len(q.messages) > 0 {
+		return q.messages[0]
+	}
+	q.messages = nil
+	q.running.Store(false)
+	if q.skipped.empty() {
+		q.detached = true
+		q.session.queue.Store(nil)
+	}
+	return nil
+}
+
+// write converts a message and passes it to the connection, which compresses it.
+func (q *sendQueue) write(via *backlog.Via, e *queuedMessage) (err error) {
+	s := q.session
+	if s.output().Closed {
+		return transport.ErrClosed
+	}
+	if e.isCostly() {
+		if hold := beforeEncoding.Load(); hold != nil {
+			(*hold)()
+		}
+		defer semaphore.AcquireEncoder(e.size, e.fromLink).Unlock()
+	}
+	if e.encoded != nil {
+		return s.writeEncoded(via, e.encoded)
+	}
+	if e.Shared != nil {
+		e.Payload, err = e.Shared.Convert()
+		if err != nil {
+			return err
+		}
+	}
+	m, err := s.prepare(&e.Message)
+	if err != nil {
+		return err
+	}
+	return s.conn.SendVia(via, q.withClientID(m))
+}
+
+// refuse handles the failure of the first message; see contract.Deferred.Done.
+func (q *sendQueue) refuse(e *queuedMessage, err error) {
+	q.mu.Lock()
+	q.refusing = true
+	q.wakeWaiters()
+	q.mu.Unlock()
+
+	replacement := e.finish(err)
+	conn := q.session.conn
+	if q.session.output().Closed {
+		return // all later messages fail too
+	}
+	for _, dropped := range q.dropContinuations(e) {
+		dropped.finish(err)
+	}
+	if e.OldestInvocation != nil {
+		q.skipInvocation(e.Request, e.OldestInvocation())
+	}
+	if replacement != nil && errors.Is(conn.Send(replacement), transport.ErrTooLarge) {
+		replacement.Payload = wamp.Payload{} // as in Session.Refuse
+		_ = conn.Send(replacement)
+	}
+}
+
+// dropContinuations removes and returns the later messages of a refused message's call.
+func (q *sendQueue) dropContinuations(refused *queuedMessage) (dropped []*queuedMessage) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.messages = slices.DeleteFunc(q.messages, func(e *queuedMessage) bool {
+		if e == refused || !e.continues(refused) {
+			return false
+		}
+		q.release(e)
+		dropped = append(dropped, e)
+		return true
+	})
+	return dropped
+}
+
+// isRunning reports whether a new message has to queue behind others. q may be nil.
+func (q *sendQueue) isRunning() bool { return q != nil && q.running.Load() }
+
+// full reports whether the queued messages, with the connection's unread ones, fill the session. q may be nil.
+func (q *sendQueue) full() bool { return q != nil && q.holds((*sendQueue).fullLocked) }
+
+// farBehind reports whether the queued messages alone fill the session. They may grow severalfold, so streams are slowed
+// down earlier for them than for unread ones. q may be nil.
+func (q *sendQueue) farBehind() bool {
+	return q != nil && q.holds(func(q *sendQueue) bool { return q.bytes > q.session.output().SoftLimit })
+}
+
+// holds evaluates a condition with mu held.
+func (q *sendQueue) holds(condition func(*sendQueue) bool) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return condition(q)
+}
+
+// fullLocked is full with mu held.
+func (q *sendQueue) fullLocked() bool {
+	out := q.session.output()
+	return q.bytes > 0 && q.bytes+out.Unread > out.SoftLimit || q.events > softEvents
+}
+
+// atLimit reports whether senders have to wait. The messages behind a slow one reach the connection together, and copies
+// compete with the buffers of all clients. So the limits are well below those at which clients are dropped. Called with mu held.
+func (q *sendQueue) atLimit() bool {
+	if q.refusing || q.bytes <= budget.Small {
+		return false
+	}
+	out := q.session.output()
+	memory := q.session.cfg.Memory
+	scarce := memory.Limit() > 0 && memory.Used() > memory.Limit()/2
+	behindFirst := q.bytes - q.messages[0].cost()
+	return scarce || q.events > maxEvents || behindFirst > out.HardLimit/4 || q.bytes+out.Unread > out.HardLimit
+}
+
+// waitWhile waits until a condition is false or ctx ends. The condition is called with mu held, and must be false for an
+// empty queue.
+func (q *sendQueue) waitWhile(ctx context.Context, via *backlog.Via, condition func() bool) error {
+	for {
+		q.mu.Lock()
+		if !condition() {
+			q.mu.Unlock()
+			return nil
+		}
+		if q.advanced == nil {
+			q.advanced = make(chan struct{})
+		}
+		advanced := q.advanced
+		q.mu.Unlock()
+		via.BeforeWait()
+		select {
+		case <-advanced:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// wakeWaiters makes waitWhile check its condition again. Called with mu held.
+func (q *sendQueue) wakeWaiters() {
+	if q.advanced != nil {
+		close(q.advanced)
+		q.advanced = nil
+	}
+}

@@ -63,7 +63,7 @@ func (s *Session) Defer(via *backlog.Via, d contract.Deferred) error {
 
 // sendsDirectly reports whether messages go to the connection without any check.
 func (s *Session) sendsDirectly() bool {
-	return s.queue.Load() == nil && !s.compressed
+	return s.queue.Load() == nil && !s.compressed && !s.plainAutobahn.Load()
 }
 
 // sendChecked is SendVia if sendsDirectly is false.
@@ -103,6 +103,11 @@ func (s *Session) sendInOrder(via *backlog.Via, m *wamp.Message) error {
 func (s *Session) sendEncodedChecked(via *backlog.Via, message []byte) error {
 	defer s.awaitQueueLimit(via, len(message)) // outside of the outlet
 	defer s.outlet.leave()
+	if s.plainAutobahn.Load() {
+		if err := checkEncodedForAutobahn(s.format, message); err != nil {
+			return err
+		}
+	}
 	if !s.mustQueue(via, wamp.Event, len(message)) {
 		return s.writeEncoded(via, message)
 	}
@@ -151,6 +156,9 @@ func (s *Session) prepare(m *wamp.Message) (*wamp.Message, error) {
 		m = new(*m)
 		m.Payload = payload
 		m.Dict = details
+	}
+	if s.plainAutobahn.Load() {
+		return m, checkForAutobahn(m)
 	}
 	return m, nil
 }

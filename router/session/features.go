@@ -48,6 +48,9 @@ const (
 	CalleeOverlappingMoves
 	// CallerOrderedRepeats states that the client repeats the calls that a move hands back, in order and before new ones.
 	CallerOrderedRepeats
+
+	// cryptobox is cryptoboxFeature, in any role.
+	cryptobox
 )
 
 // Has reports whether the set contains all of f.
@@ -163,6 +166,9 @@ func parseFeatures(role string, details wamp.Value) (found Features) {
 	for name, value := range features.All() {
 		if on, _ := value.Bool(); on {
 			found |= clientFeatures[role][name]
+			if name == cryptoboxFeature {
+				found |= cryptobox
+			}
 		}
 	}
 	return found

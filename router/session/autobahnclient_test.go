@@ -1,0 +1,36 @@
+package session_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+func autobahnClient(authextra map[string]any) clientKind {
+	roles := wamptest.Roles()
+	roles["publisher"] = map[string]any{"features": map[string]any{"payload_encryption_cryptobox": true}}
+	return clientKind{format: wamp.JSON, scheme: "ws", hello: map[string]any{"roles": roles, "authextra": authextra}}
+}
+
+func TestAutobahnGetsNoMessageThatEndsIt(t *testing.T) {
+	for name, load := range linkLoads {
+		refused := load.refused
+		if slices.Contains(refused, wamp.ErrPayloadSizeExceeded) {
+			refused = []string{wamp.ErrInvalidArgument}
+		}
+		t.Run(name, func(t *testing.T) {
+			for _, text := range []string{"\x00abc", "\x00" + beyondBound} {
+				runLinked(t, autobahnClient(map[string]any{}), func(_ *testing.T, l *linked) {
+					load.send(l, text)
+					l.expect(refused...)
+				})
+			}
+			runLinked(t, autobahnClient(map[string]any{"repeats_calls": true}), func(_ *testing.T, l *linked) {
+				load.send(l, "\x00abc")
+				l.expect(load.delivered...)
+			})
+		})
+	}
+}

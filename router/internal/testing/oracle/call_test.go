@@ -166,6 +166,9 @@ func (c *call) receive(m *wamp.Message, args []any) {
 		if number(args[0]) != c.id {
 			r.failf("result", "a result of call %v arrived: %v", args[0], c)
 		}
+		if !progress && len(args[2].(string)) != c.answerSize {
+			r.failf("result", "the result has the wrong content: %v", c)
+		}
 		r.rules.Result(c.record, number(args[1]), progress)
 	}
 	if progress {
@@ -173,7 +176,7 @@ func (c *call) receive(m *wamp.Message, args []any) {
 	}
 	c.life.to, c.outcome, r.lastEvent = r.now(), succeeded, r.now()
 	if m.Type == wamp.Error {
-		c.outcome, c.message = strings.Clone(m.URI), fmt.Sprint(args)
+		c.outcome, c.message = strings.Clone(m.URI), fmt.Sprintf("%.1000s", fmt.Sprint(args))
 		c.outcome = c.standardOutcome()
 	}
 	if c.outcome == wamp.ErrTimeout && refusals.IsMarked(m.Payload) {
@@ -190,6 +193,9 @@ func (s *session) invoked(m *wamp.Message, args []any) {
 		if reg == nil || reg.procedure != c.procedure {
 			r.failf("protocol", "%v is not registered for %v", s, c)
 			return
+		}
+		if int(m.Request) != len(s.invocations)+1 {
+			r.failf("protocol", "%v got the id %d after %d invocations", s, m.Request, len(s.invocations))
 		}
 		inv = &invocation{registration: reg, call: c, request: m.Request, life: span{r.now(), forever}}
 		inv.checkDetails(m.Dict)
@@ -274,10 +280,11 @@ func (inv *invocation) complete() {
 	case inv.life.to != forever:
 	case inv.call.fails:
 		inv.end(failed)
-		s.send(&wamp.Message{Type: wamp.Error, Of: wamp.Invocation, Request: inv.request, URI: failed})
+		payload := s.payload(uint64(inv.call.id), inv.results, inv.call.answerSize)
+		s.send(&wamp.Message{Type: wamp.Error, Of: wamp.Invocation, Request: inv.request, URI: failed, Payload: payload})
 	default:
 		inv.end(succeeded)
-		s.send(&wamp.Message{Type: wamp.Yield, Request: inv.request, Payload: s.payload(uint64(inv.call.id), inv.results, 0)})
+		s.send(&wamp.Message{Type: wamp.Yield, Request: inv.request, Payload: s.payload(uint64(inv.call.id), inv.results, inv.call.answerSize)})
 	}
 }
 

@@ -8,7 +8,8 @@
 // TestNoSettingBreaksAGuarantee runs a smaller application once, with readers of an event history. Its seed also draws
 // settings that must not matter to the judge, such as the dialect. Each eight seeds cover all pairs of them.
 //
-// In both tests, no counter may fall, and the gauges of calls and sessions have to return to 0.
+// In both tests, programs mix serializations and compression, and some messages are too large for a link's reader to encode.
+// No counter may fall, and the gauges of calls and sessions have to return to 0.
 //
 // TestPoolUnderOverload generates pools with spec.queue instead, and offers them calls at a given rate whatever the
 // answers do. It judges how much of the capacity goes to successful calls, and whether modest callers are served.

@@ -66,8 +66,12 @@ func (s *session) publish() {
 	r := s.run
 	p := &publication{from: s}
 	options := s.dict(map[string]any{"acknowledge": true})
+	size := 0
+	if len(r.publications)%8 == 0 {
+		size = r.eventSize
+	}
 	for _, topic := range []string{otherTopic, storedTopic} {
-		m := &wamp.Message{Type: wamp.Publish, URI: topic, Dict: options, Payload: s.payload(uint64(len(r.publications)), 0, 0)}
+		m := &wamp.Message{Type: wamp.Publish, URI: topic, Dict: options, Payload: s.payload(uint64(len(r.publications)), 0, size)}
 		s.ask(m, func(m *wamp.Message, args []any) {
 			if m.Type == wamp.Error {
 				r.failf("protocol", "%v cannot publish: %s %v", s, m.URI, args)

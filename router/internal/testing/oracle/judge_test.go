@@ -126,7 +126,7 @@ func (r *run) checkRotation(p *procedure) {
 	for _, c := range r.calls {
 		switch {
 		case c.procedure != p, c.named != nil: // an addressed call takes no turn
-		case len(c.invocations) == 0 || c.size > 10_000 || c.declines > 0:
+		case len(c.invocations) == 0 || c.size > 20_000 || c.declines > 0:
 			return // it may have used a turn, or passed over a full connection
 		case c.key == "":
 			inv := c.invocations[0]

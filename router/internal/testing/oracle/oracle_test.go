@@ -23,6 +23,7 @@ func TestOneReplicaIsTheOracle(t *testing.T) {
 			p := generate(seed)
 			p.addQueues()
 			p.addAddressed()
+			p.addEncodingWork()
 			one, three := execute(t, p, 1, nil), execute(t, p, 3, nil)
 			three.compare(one)
 			if found := one.report("one") + three.report("three") + execute(t, p, 3, p.faults).report("faults"); found != "" {

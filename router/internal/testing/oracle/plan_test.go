@@ -31,6 +31,7 @@ type plan struct {
 	jobs       []*job
 	faults     []fault
 	memory     int64 // limits.memory; 0 is the default
+	eventSize  int   // the padding of every eighth publication
 	roster     bool  // programs subscribe to on_join, on_leave and lastWords
 
 	// Only generateWithSettings sets the following fields.
@@ -47,6 +48,7 @@ type plan struct {
 type program struct {
 	number, replica int
 	format          wamp.Format
+	compresses      bool          // it uses WebSocket with compression instead of RawSocket
 	joins, leaves   time.Duration // 0: before the start, never
 	crashes         bool          // it leaves without GOODBYE
 	floods          bool          // it goes on calling when memory is used up, so it may not be read
@@ -98,6 +100,8 @@ type job struct {
 	stream int  // size of the progressive results during the work; 0 is none
 	nested *job // called after the work, and awaited
 	fails  bool
+	// answerSize is the padding of the final result or error.
+	answerSize int
 	// declines is how many callees answer wamp.error.unavailable before one accepts it.
 	declines int
 }

@@ -107,6 +107,7 @@ func execute(t *testing.T, p *plan, replicas int, faults []fault) *run {
 
 // configure applies the limits of the plan to the configuration of a replica.
 func (p *plan) configure(_ int, c *v1alpha1.RouterConfiguration) {
+	c.WebSocket.Compression = &v1alpha1.CompressionOptions{}
 	if p.has(distantLimits) {
 		setDistantLimits(c)
 	}

@@ -61,7 +61,7 @@ func (s *session) open() bool { return s.life.to == forever }
 func (r *run) connect(p *program) {
 	for replica := p.replica % r.cluster.Size(); !r.over.Load() && r.now() < orForever(p.leaves); {
 		if conn, err := r.cluster.NetDial(r.t.Context(), "tcp", r.cluster.Address(replica)); err == nil {
-			if socket, err := openSocket(conn, p.format); err == nil {
+			if socket, err := p.openSocket(conn); err == nil {
 				(&session{
 					program: p, run: r, socket: socket, at: replica, life: span{r.now(), forever}, rosterSince: forever,
 					replies: map[wamp.ID]func(*wamp.Message, []any){}, registrations: map[wamp.ID]*registration{},

@@ -41,6 +41,7 @@ func TestNoSettingBreaksAGuarantee(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			p := generateWithSettings(seed)
+			p.addEncodingWork()
 			r := newVirtualRun(p)
 			cfg := routertest.Config{Replicas: 3, Documents: p.documents(), Seed: seed, Configure: p.configure}
 			routertest.Run(t, cfg, func(t *testing.T, c *routertest.Cluster) {

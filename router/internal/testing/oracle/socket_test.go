@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/gobwas/ws"
+
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -18,12 +20,13 @@ const (
 	framePong
 )
 
-// socket is the client's side of RawSocket. Unlike transport.Conn it exposes pings, and it buffers
+// socket is the client's side of RawSocket or WebSocket. Unlike transport.Conn it exposes pings, and it buffers
 // without a limit, as clients in JavaScript and Python do.
 type socket struct {
-	conn  net.Conn
-	in    *bufio.Reader
-	frame []byte
+	conn   net.Conn
+	in     *bufio.Reader
+	frame  []byte
+	opcode ws.OpCode // of messages; 0 on RawSocket
 
 	mu      sync.Mutex
 	out     [][]byte
@@ -39,6 +42,10 @@ func openSocket(conn net.Conn, f wamp.Format) (*socket, error) {
 
 // send sends a frame whose first four bytes are left for the header.
 func (s *socket) send(kind uint32, frame []byte) {
+	if s.opcode != 0 {
+		s.sendWebSocket(kind, frame[4:])
+		return
+	}
 	binary.BigEndian.PutUint32(frame, kind<<24|uint32(len(frame)-4))
 	s.write(frame)
 }
@@ -71,6 +78,9 @@ func (s *socket) flush() {
 
 // read returns a frame that is valid until the next one is read.
 func (s *socket) read() (kind uint32, frame []byte, err error) {
+	if s.opcode != 0 {
+		return s.readWebSocket()
+	}
 	var header [4]byte
 	if _, err := io.ReadFull(s.in, header[:]); err != nil {
 		return 0, nil, err

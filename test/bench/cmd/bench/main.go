@@ -43,6 +43,8 @@ func run(args []string, out io.Writer) error {
 			return report(args[1], out, load.Idle)
 		case "fleet":
 			return report(args[1], out, load.Fleet)
+		case "neighbor":
+			return report(args[1], out, load.Neighbor)
 		}
 	}
 	return compete(args, out)
@@ -80,7 +82,7 @@ func compete(args []string, out io.Writer) error {
 	f.IntVar(&cfg.Idle, "idle", 10000, "idle WebSocket sessions in the work idle")
 	f.IntVar(&cfg.Devices, "devices", 10000, "devices in the work fleet")
 	f.DurationVar(&cfg.LinkTimeout, "link-timeout", v1alpha1.DefaultLinkTimeout, "linkTimeout of wamp-router")
-	only := f.String("only", "", "regular expression: works to do, for example '8x16 16 B|steady|idle|fleet|million|clients|overload'")
+	only := f.String("only", "", "regular expression: works to do, for example '8x16 16 B|steady|idle|fleet|million|clients|overload|neighbors'")
 	entries := f.String("entries", "", "regular expression: who takes part, for example 'wamp-router|nats'")
 	if err := f.Parse(args); err != nil {
 		return err

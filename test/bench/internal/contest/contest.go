@@ -34,7 +34,8 @@ type Config struct {
 	LinkTimeout      time.Duration // of wamp-router
 	Out              io.Writer
 
-	current Work // the work that runs
+	current  Work   // the work that runs
+	busyLoad string // the load of the table neighbors that runs, or ""
 }
 
 // Results are the reports of all rounds; Idle, Fleet and Clients are nil when they were not
@@ -97,6 +98,11 @@ func Run(ctx context.Context, cfg Config) error {
 	if cfg.Only.MatchString("overload") {
 		if err := cfg.overload(ctx); err != nil {
 			return fmt.Errorf("overload: %w", err)
+		}
+	}
+	if cfg.Only.MatchString("neighbors") {
+		if err := cfg.neighbors(ctx); err != nil {
+			return fmt.Errorf("neighbors: %w", err)
 		}
 	}
 	if cfg.Only.MatchString("streams") {

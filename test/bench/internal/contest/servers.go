@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/test/bench/internal/load"
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/process"
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/wire"
 )
@@ -37,7 +38,8 @@ type set struct {
 	pids        []int
 	policy      string // of the procedure that is called
 	work        Work
-	unencrypted bool // the routers have no cluster key
+	busyLoad    string // see Config
+	unencrypted bool   // the routers have no cluster key
 	linkTimeout time.Duration
 	// address of each replica, by protocol
 	address map[wire.Protocol][]string
@@ -67,6 +69,7 @@ var starters = map[string]starter{
 func (cfg Config) start(ctx context.Context, name, dir string, replicas int) (*set, error) {
 	s := &set{policy: cfg.Policy, work: cfg.current, unencrypted: name == Unencrypted, address: map[wire.Protocol][]string{}}
 	s.linkTimeout = cfg.LinkTimeout
+	s.busyLoad = cfg.busyLoad
 	if name == Baseline {
 		cfg.Bin = cfg.Baseline
 	}
@@ -129,7 +132,12 @@ func startRouters(ctx context.Context, bin, dir string, replicas int, more strin
 		return err
 	}
 	realm := filepath.Join(dir, "realm.yaml")
-	if err := os.WriteFile(realm, []byte(realmDocument(s.policy, s.work)), 0o600); err != nil {
+	documents := realmDocument(s.policy, s.work)
+	if s.busyLoad != "" {
+		documents = neighborRealms(s.busyLoad)
+		more += "webSocket: {compression: {}}\n"
+	}
+	if err := os.WriteFile(realm, []byte(documents), 0o600); err != nil {
 		return err
 	}
 	keyFile := ""
@@ -171,7 +179,7 @@ drainTimeout: 1s
 			return err
 		}
 		s.admin = append(s.admin, admin)
-		for _, p := range []wire.Protocol{wire.Raw, wire.RawJSON, wire.Converted, wire.Web, wire.SecureWeb} {
+		for _, p := range []wire.Protocol{wire.Raw, wire.RawJSON, wire.Converted, wire.Web, wire.SecureWeb, wire.DeflatedWeb} {
 			s.address[p] = append(s.address[p], client)
 		}
 	}
@@ -239,6 +247,18 @@ func startNATS(ctx context.Context, bin, dir string, replicas int, s *set) error
 			config += fmt.Sprintf("websocket {listen: %q, %s}\n", web, tls)
 		}
 		name := fmt.Sprintf("nats-%d-of-%d", i, replicas)
+		switch s.busyLoad {
+		case load.CompressedEvents:
+			web := loopback(port[2])
+			listens = append(listens, web)
+			s.address[wire.DeflatedNATS] = append(s.address[wire.DeflatedNATS], web)
+			config += fmt.Sprintf("websocket {listen: %q, no_tls: true, compression: true}\n", web)
+		case load.Replays:
+			config += fmt.Sprintf("server_name: %q\njetstream {store_dir: %q}\n", name, filepath.Join(dir, name))
+			if i > 0 {
+				config += fmt.Sprintf("server_tags: [%q]\n", load.ReceiversTag)
+			}
+		}
 		file := filepath.Join(dir, name+".conf")
 		if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 			return err

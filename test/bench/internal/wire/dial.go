@@ -59,8 +59,12 @@ func (c *Conn) greet(address string, p Protocol) error {
 		if answer[0] != 0x7f || answer[1]&0x0f != serializer {
 			return fmt.Errorf("RawSocket handshake answered with %x", answer)
 		}
-	case Web, SecureWeb, SecureNATS:
-		_, err := c.stream.Write([]byte("GET /ws HTTP/1.1\r\nHost: " + address + "\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n" +
+	case Web, SecureWeb, SecureNATS, DeflatedWeb, DeflatedNATS:
+		offer := ""
+		if p == DeflatedWeb || p == DeflatedNATS {
+			offer = "Sec-WebSocket-Extensions: permessage-deflate; server_no_context_takeover; client_no_context_takeover\r\n"
+		}
+		_, err := c.stream.Write([]byte("GET /ws HTTP/1.1\r\nHost: " + address + "\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n" + offer +
 			"Sec-WebSocket-Key: c2l4dGVlbiBsZXR0ZXJzLg==\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Protocol: wamp.2.json\r\n\r\n"))
 		if err != nil {
 			return err
@@ -73,11 +77,11 @@ func (c *Conn) greet(address string, p Protocol) error {
 			}
 			answer = append(answer, one[0])
 		}
-		if !strings.HasPrefix(string(answer), "HTTP/1.1 101 ") {
+		if !strings.HasPrefix(string(answer), "HTTP/1.1 101 ") || offer != "" && !strings.Contains(string(answer), "permessage-deflate") {
 			return fmt.Errorf("WebSocket handshake answered with %q", answer)
 		}
 	}
-	if p == SecureNATS {
+	if p == SecureNATS || p == DeflatedNATS {
 		c.stream = &frameStream{conn: c.stream, framing: newWebSocket(0)}
 	}
 	return nil
@@ -103,20 +107,32 @@ func (c *Conn) Ask(request []byte) error {
 
 // Exchange sends a request and waits for its answer.
 func (c *Conn) Exchange(request []byte) (m Message, err error) {
-	_ = c.nc.SetDeadline(time.Now().Add(patience))
-	if _, err := c.stream.Write(request); err != nil {
-		return m, err
+	err = c.Send(request)
+	for err == nil && m.Kind != Done && m.Kind != Result && m.Kind != Failure {
+		m, err = c.Next()
 	}
+	return m, err
+}
+
+// Send writes messages, and renews the deadline of the connection.
+func (c *Conn) Send(messages []byte) error {
+	_ = c.nc.SetDeadline(time.Now().Add(patience))
+	_, err := c.stream.Write(messages)
+	return err
+}
+
+// Next waits for the next message that is neither Other nor Ping.
+func (c *Conn) Next() (Message, error) {
 	for {
 		m, used, err := c.Parse(c.early)
 		if err != nil {
 			return m, err
 		}
 		c.early = c.early[used:]
-		switch {
-		case m.Kind == Done, m.Kind == Result, m.Kind == Failure:
+		if used > 0 && m.Kind != Other && m.Kind != Ping {
 			return m, nil
-		case used > 0:
+		}
+		if used > 0 {
 			continue
 		}
 		var more [4096]byte
@@ -139,3 +155,6 @@ func (c *Conn) Detach() (fd int, early []byte, err error) {
 	fail := raw.Control(func(original uintptr) { fd, err = syscall.Dup(int(original)) })
 	return fd, c.early, errors.Join(fail, err)
 }
+
+// Close ends a connection that was not detached.
+func (c *Conn) Close() { _ = c.nc.Close() }

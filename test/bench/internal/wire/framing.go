@@ -1,8 +1,13 @@
 package wire
 
 import (
+	"bytes"
+	"compress/flate"
 	"encoding/binary"
 	"errors"
+	"io"
+	"slices"
+	"sync"
 )
 
 // framing is RawSocket (WAMP advanced profile, "RawSocket Transport") or, with ws, the client's
@@ -112,6 +117,9 @@ func (f *framing) parseWebSocket(b []byte) (kind Kind, body []byte, used int, er
 	}
 	switch b[0] {
 	case 0x81, 0x82:
+	case 0xc1, 0xc2:
+		body, err = inflate(b[head : head+n])
+		return kind, body, head + n, err
 	case 0x88:
 		err = errClosed
 	case 0x89:
@@ -131,4 +139,17 @@ func (f *framing) pong(dst, body []byte) []byte {
 	}
 	n := len(body)
 	return append(append(dst, 2, byte(n>>16), byte(n>>8), byte(n)), body...)
+}
+
+var inflaters = sync.Pool{New: func() any { return flate.NewReader(nil) }}
+
+// inflate decompresses a message (RFC 7692, section 7.2.2).
+func inflate(message []byte) ([]byte, error) {
+	const tailAndFinalBlock = "\x00\x00\xff\xff\x01\x00\x00\xff\xff"
+	r := inflaters.Get().(io.Reader)
+	defer inflaters.Put(r)
+	if err := r.(flate.Resetter).Reset(bytes.NewReader(slices.Concat(message, []byte(tailAndFinalBlock))), nil); err != nil {
+		return nil, err
+	}
+	return io.ReadAll(r)
 }

@@ -2,16 +2,19 @@ package wire
 
 import (
 	"fmt"
+	"math"
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Payload is what calls and events carry: a number of records, or else one string of Size bytes.
-type Payload struct{ Size, Records int }
+// Payload is what calls and events carry: a number of records or of doubles, or else one string of Size bytes.
+type Payload struct{ Size, Records, Doubles int }
 
 func (p Payload) String() string {
 	switch {
+	case p.Doubles > 0:
+		return fmt.Sprintf("%d doubles", p.Doubles)
 	case p.Records == 1:
 		return "1 record"
 	case p.Records > 1:
@@ -22,8 +25,11 @@ func (p Payload) String() string {
 	return fmt.Sprintf("%d B", p.Size)
 }
 
-// text returns the string, or the list of records in JSON.
+// text returns the string, the list of records in JSON, or the doubles in MessagePack.
 func (p Payload) text() string {
+	if p.Doubles > 0 {
+		return string(p.MessagePack())
+	}
 	if p.Records == 0 {
 		return strings.Repeat("sixteen letters.", (p.Size+15)/16)[:p.Size]
 	}
@@ -35,7 +41,17 @@ func (p Payload) text() string {
 	return "[" + strings.Join(records, ",") + "]"
 }
 
+// MessagePack returns the list of arguments in MessagePack.
+func (p Payload) MessagePack() []byte { return p.arguments(wamp.MessagePack) }
+
 func (p Payload) arguments(f wamp.Format) []byte {
+	if p.Doubles > 0 {
+		doubles := make([]any, p.Doubles)
+		for i := range doubles {
+			doubles[i] = math.Sin(float64(i + 1))
+		}
+		return wamp.MustPayload(f, doubles, nil).Args
+	}
 	list := p.text()
 	if p.Records == 0 {
 		list = `["` + list + `"]`

@@ -65,6 +65,7 @@ func (c *wampCodec) Parse(b []byte) (m Message, used int, err error) {
 	}
 	if (m.Kind == Result || m.Kind == Event) && !bytes.HasSuffix(body, c.call.ending) {
 		m.Kind, m.Reason = Failure, "another result than was asked for"
+		m.Rest = body
 	}
 	return m, used, nil
 }
@@ -80,6 +81,12 @@ func (c *wampCodec) Serve(dst []byte) []byte {
 }
 
 func (c *wampCodec) Subscribe(dst []byte) []byte { return c.frame(dst, c.s.subscribe(Topic)) }
+
+// Resume returns a SUBSCRIBE in RawJSON that reads the history of Topic from a position.
+func Resume(position string) []byte {
+	var c wampCodec
+	return c.frame(nil, fmt.Appendf(nil, `[32,1,{"_position":%q},%q]`, position, Topic))
+}
 
 func (c *wampCodec) Call(dst []byte, id uint64) []byte { return c.send(dst, &c.call, id) }
 

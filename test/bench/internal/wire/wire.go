@@ -24,6 +24,10 @@ const (
 	SecureWeb  Protocol = "wss/json"
 	SecureNATS Protocol = "nats over wss"
 
+	// DeflatedWeb is Web with permessage-deflate, and DeflatedNATS is NATS over such a WebSocket. Only the server compresses.
+	DeflatedWeb  Protocol = "websocket/json, compressed"
+	DeflatedNATS Protocol = "nats over websocket, compressed"
+
 	RawJSON Protocol = "rawsocket/json"
 	// Converted is RawJSON for publishers and Raw for subscribers.
 	Converted Protocol = "rawsocket/json to msgpack"
@@ -60,7 +64,7 @@ type Message struct {
 	ID     uint64
 	Reply  []byte // NATS: the subject that the answer goes to
 	Count  int    // WAMP, MessagePack: how many elements are in Rest
-	Rest   []byte // the arguments as they arrived
+	Rest   []byte // the arguments as they arrived, or the whole WAMP message if they are not the expected ones
 	Reason string // of a Failure
 }
 
@@ -96,9 +100,9 @@ func NewCodec(p Protocol, n int, payload Payload, policy string) (Codec, error) 
 		return newWAMP(framing{}, msgpack{}, payload.arguments(wamp.MessagePack), policy), nil
 	case RawJSON:
 		return newWAMP(framing{}, jsonText{}, payload.arguments(wamp.JSON), policy), nil
-	case Web, SecureWeb:
+	case Web, SecureWeb, DeflatedWeb:
 		return newWAMP(newWebSocket(n), jsonText{}, payload.arguments(wamp.JSON), policy), nil
-	case NATS, SecureNATS:
+	case NATS, SecureNATS, DeflatedNATS:
 		return newNATS(n, payload.text()), nil
 	case JetStream:
 		return jetStreamCodec{newNATS(n, payload.text())}, nil

@@ -101,6 +101,10 @@ func (q *request) serve() {
 // open creates the session of the request.
 func (q *request) open(streamed bool) {
 	q.ctx, q.cancel = context.WithCancelCause(q.r.Context())
+	sessionCtx := q.ctx
+	if q.operation.action == auth.Publish {
+		sessionCtx = q.detachFromClient()
+	}
 	q.unread = account{of: &q.server.unread, stalled: q.output.stalled, drop: q.end}
 	q.exchange = &exchange{info: q.r.Info(), unread: &q.unread, answers: make(chan *answer, 1)}
 	q.lasting = streamed || q.operation.stream || q.operation.action == auth.Publish && q.eventMode() == batchMode
@@ -113,8 +117,20 @@ func (q *request) open(streamed bool) {
 		q.results = newResultStream(q.exchange, &q.server.cfg, q.end)
 		conn = q.results
 	}
-	q.session = session.NewRequest(q.ctx, q.server.cfg.Sessions, conn)
+	q.session = session.NewRequest(sessionCtx, q.server.cfg.Sessions, conn)
 	q.session.Announce(session.SubscriberRevocation)
+}
+
+// detachFromClient returns a context that ends with q.cancel, but not when the client closes its connection. A publication
+// takes effect in that case too, so the wait for its authorizer must go on.
+func (q *request) detachFromClient() context.Context {
+	detached, cancelDetached := context.WithCancelCause(context.WithoutCancel(q.ctx))
+	cancelRequest := q.cancel
+	q.cancel = func(cause error) {
+		cancelRequest(cause)
+		cancelDetached(cause)
+	}
+	return detached
 }
 
 func (q *request) close() {

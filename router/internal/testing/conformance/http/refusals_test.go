@@ -208,3 +208,28 @@ func TestOnlyAMinorityClosesTheConnectionWithoutAnAuthorizer(t *testing.T) {
 		expect(true)
 	})
 }
+
+func TestPublicationIsAuthorizedAfterItsClientHasClosed(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, routertest.Config{Documents: guardedRealm}, func(t *testing.T, c *routertest.Cluster) {
+		suite.Provide(t, c.Join(0), "com.authorize", func(*wamptest.Message) any {
+			time.Sleep(100 * time.Millisecond)
+			return true
+		})
+		subscriber, err := wamptest.Enter(t, c.Dial(0, wamp.JSON), wamptest.Hello("shop", wamp.JSON), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		events := subscriber.Listen("news", nil)
+		conn, err := c.NetDial(t.Context(), "tcp", c.Address(0))
+		if err != nil {
+			t.Fatal(err)
+		}
+		fmt.Fprint(conn, "POST /shop/publish/news HTTP/1.1\r\nHost: router\r\nContent-Length: 3\r\n\r\n[7]")
+		time.Sleep(50 * time.Millisecond)
+		_ = conn.Close() // the router reads the same EOF as after a half-close
+		if event := wamptest.Receive(t, events); fmt.Sprint(event.Args) != "[7]" {
+			t.Errorf("got the event %v", event.Args)
+		}
+	})
+}

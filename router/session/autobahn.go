@@ -124,6 +124,17 @@ var isBase64Digit = func() (table [256]bool) {
 	return table
 }()
 
+// skipBase64Groups returns text without its leading groups of eight base64 digits, which are always valid. Binary data is
+// checked for each subscriber, and this loop is several times as fast as that of pythonDecodes.
+func skipBase64Groups(text []byte) []byte {
+	is := &isBase64Digit
+	for len(text) >= 8 && is[text[0]] && is[text[1]] && is[text[2]] && is[text[3]] &&
+		is[text[4]] && is[text[5]] && is[text[6]] && is[text[7]] {
+		text = text[8:]
+	}
+	return text
+}
+
 // pythonDecodes reports whether base64.b64decode accepts a quoted JSON string that begins with NUL. That function skips other
 // ASCII characters, and ignores digits behind a complete padding.
 func pythonDecodes(quoted []byte) bool {
@@ -134,7 +145,7 @@ func pythonDecodes(quoted []byte) bool {
 	}
 	var digits, pads int
 	padded := false
-	for _, c := range text {
+	for _, c := range skipBase64Groups(text) {
 		switch {
 		case isBase64Digit[c]:
 			digits++

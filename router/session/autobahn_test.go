@@ -66,6 +66,18 @@ func TestAutobahnCheckRefusesOnlyUnreadableMessages(t *testing.T) {
 	}
 }
 
+func TestAutobahnCheckFindsAnOddCharacterAtEachPosition(t *testing.T) {
+	const digits = 40
+	for at := range digits + 1 {
+		for inserted, want := range map[string]bool{"": true, " ": true, "A": false, "A   ": false, "éé": false} {
+			quoted := `"` + escapedNUL + strings.Repeat("A", at) + inserted + strings.Repeat("A", digits-at) + `"`
+			if got := pythonDecodes([]byte(quoted)); got != want {
+				t.Errorf("%s: %v, want %v", quoted, got, want)
+			}
+		}
+	}
+}
+
 func BenchmarkAutobahnCheck(b *testing.B) {
 	arguments := map[string]any{"small": "hello", "text": strings.Repeat("some text\n", 6000), "binary": make([]byte, 48<<10)}
 	for name, argument := range arguments {

@@ -23,7 +23,7 @@ func (b backpressure) OthersKeepUp() bool { return b.keptUp }
 // publisher on this replica, but can take several rounds, for the events that were already under way.
 func (b backpressure) WaitRoom(ctx context.Context) error {
 	s := b.slow
-	for s.client.session.Open() && s.client.session.Full() && !s.throttle.Exhausted() && ctx.Err() == nil {
+	for s.client.session.Open() && s.client.session.Congested() && !s.throttle.Exhausted() && ctx.Err() == nil {
 		s.throttle.Pace(ctx, nil, s.client.session, fanout.SubscriberWait)
 	}
 	return nil

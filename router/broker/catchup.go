@@ -63,7 +63,7 @@ func (b *Broker) sendPage(ctx context.Context, s *subscription, pinned *pin) rep
 	b.beginPage(s, p)
 	for _, e := range p.events {
 		sentBytes += eventSize(e)
-		if !b.sendStored(ctx, s, e) || to.Full() {
+		if !b.sendStored(ctx, s, e) || to.Congested() {
 			b.movePin(pinned, f.at, sentBytes)
 			return replayBehind
 		}

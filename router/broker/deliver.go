@@ -204,7 +204,7 @@ func (d *delivery) write(s *subscription, pattern, several bool) {
 
 // checkRoom records whether the publisher has to wait for a subscriber.
 func (d *delivery) checkRoom(s *subscription) {
-	if s.client.session.Full() {
+	if s.client.session.Congested() {
 		d.backpressure.slow = s
 	} else {
 		d.backpressure.keptUp = true

@@ -39,6 +39,7 @@ func (b *Broker) answerWithRetained(s *subscription) {
 	}
 	b.turns.take()
 	defer b.turns.release()
+	defer s.client.session.AwaitDeferred() // the turn also covers the compression
 	prepared := b.prepareAnswer(s)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -113,12 +114,22 @@ func (b *Broker) replay(s *subscription, events []*cluster.Event, prepared prepa
 			}
 			return
 		}
-		if err := s.write(prepared.convertedOr(e), markRetained); err != nil {
+		if err := s.writeRetained(e, prepared); err != nil {
 			b.lostAtStart(s, e, err)
 			continue
 		}
 		b.counts.delivered.Add(1)
 	}
+}
+
+// writeRetained sends a retained event. That of a prepared answer is compressed later, without s.mu. Called with s.mu held.
+func (s *subscription) writeRetained(e *cluster.Event, prepared preparedAnswer) error {
+	if prepared.latest == nil {
+		return s.write(e, markRetained)
+	}
+	return s.client.session.SendRetained(&wamp.Message{
+		Type: wamp.Event, ID: s.id, Publication: e.Publication, Dict: s.details(e, markRetained), Payload: prepared.convertedOr(e).Payload,
+	})
 }
 
 func markRetained(details *wamp.DictWriter) { details.Bool("retained", true) }

@@ -61,6 +61,25 @@ func (s *Session) Defer(via *backlog.Via, d contract.Deferred) error {
 	return s.queueMessage(via, e)
 }
 
+// SendRetained is Send for one of many events that are sent under a lock. It defers all compression, and does not count against
+// the limits for deferred events. The sender bounds that work instead, by calling AwaitDeferred after it has released the lock.
+func (s *Session) SendRetained(m *wamp.Message) error {
+	m, err := s.prepare(m)
+	if err != nil {
+		return err
+	}
+	if !s.compresses(wamp.SizeHint(m)) {
+		return s.Send(m)
+	}
+	if !s.beginSend(m.Type) {
+		return nil
+	}
+	defer s.outlet.leave()
+	e := copyForQueue(contract.Deferred{Message: *m})
+	e.retained = true
+	return s.queueMessage(nil, e)
+}
+
 // sendsDirectly reports whether messages go to the connection without any check.
 func (s *Session) sendsDirectly() bool {
 	return s.queue.Load() == nil && !s.compressed && !s.plainAutobahn.Load()
@@ -185,22 +204,26 @@ func (s *Session) AwaitDeferred() {
 // ClientIsSlow is Full for a sender that would drop messages, which the router's own work must not cause. If only deferred
 // messages fill the session, it awaits them first.
 func (s *Session) ClientIsSlow() bool {
-	if s.fullOfDeferred() {
+	if s.congestedByDeferred() {
 		s.AwaitDeferred()
 	}
 	return s.conn.Full()
 }
 
-// fullOfDeferred reports whether the session is full only because of deferred messages.
-func (s *Session) fullOfDeferred() bool { return s.queue.Load().full() && !s.conn.Full() }
+// Congested is Full for senders of events, which also wait while many small events are deferred. Calls must not wait for
+// those: later events would overtake them, although the client has little to read.
+func (s *Session) Congested() bool { return s.queue.Load().congested() || s.conn.Full() }
 
-// awaitQueueRoom waits until deferred messages no longer fill the session, or ctx ends.
-func (s *Session) awaitQueueRoom(ctx context.Context) error {
+// congestedByDeferred reports whether the session is congested only because of deferred messages.
+func (s *Session) congestedByDeferred() bool { return s.queue.Load().congested() && !s.conn.Full() }
+
+// awaitQueueRoom waits until lacksRoom is false for the session's queue, or ctx ends.
+func (s *Session) awaitQueueRoom(ctx context.Context, lacksRoom func(*sendQueue) bool) error {
 	q := s.queue.Load()
 	if q == nil {
 		return nil
 	}
-	return q.waitWhile(ctx, nil, q.fullLocked)
+	return q.waitWhile(ctx, nil, func() bool { return lacksRoom(q) })
 }
 
 // awaitQueueLimit makes a sender wait while the queue is at its limit. A small message without a Via does not, since

@@ -14,6 +14,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/fanout"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/session"
@@ -475,6 +476,68 @@ func TestDeferredCompressionCutsNoRetainedEvents(t *testing.T) {
 		l.subscribe(l.receiver, "state.", map[string]any{"match": "prefix", "get_retained": true})
 		if got := l.take(); len(got) != topics {
 			t.Errorf("got %d of %d retained events", len(got), topics)
+		}
+	})
+}
+
+func TestLinkReaderWaitsForNoCompressionOfRetainedEvents(t *testing.T) {
+	runLinked(t, compressing, func(t *testing.T, l *linked) {
+		var want []string
+		for i := range 300 { // more than the limit for live events
+			_, err := l.sender.Publish(fmt.Sprint("state.", i), map[string]any{"retain": true, "acknowledge": true}, i, beyondBound[:300])
+			l.must(err)
+			want = append(want, fmt.Sprint(i))
+		}
+		l.expect()
+		release := session.HoldEncoders(t)
+		l.subscribe(l.receiver, "state.", map[string]any{"match": "prefix", "get_retained": true})
+		if got := l.take(); len(got) > 0 {
+			t.Fatalf("%d events were compressed under the subscription's lock", len(got))
+		}
+		l.must(l.sender.Tell("state.0", "live"))
+		l.expect()
+		l.expectFreeLink()
+		release()
+		l.expect(append(want, "live")...)
+	})
+}
+
+// A burst of small events is far below outboundSoft, so a call behind it keeps its place.
+func TestDeferredEventsDoNotFillACallee(t *testing.T) {
+	runLinked(t, compressing, func(t *testing.T, l *linked) {
+		l.register(l.receiver, "echo", nil, l.echo)
+		l.subscribe(l.receiver, "news", nil)
+		l.subscribe(l.receiver, "end", nil)
+		release := session.HoldEncoders(t)
+		l.must(l.sender.Tell("news", "event", beyondBound))
+		for range session.SoftEvents {
+			l.must(l.sender.Tell("news", "event", beyondBound[:300]))
+		}
+		l.sender.StartCall("echo", "call")
+		l.must(l.sender.Tell("end", "end"))
+		time.Sleep(3 * time.Second)
+		release()
+		l.expect(append(slices.Repeat([]string{"event"}, 1+session.SoftEvents), "1:call", "end")...)
+	})
+}
+
+func TestDeferredEventsSlowTheirPublisher(t *testing.T) {
+	runLinked(t, compressing, func(t *testing.T, l *linked) {
+		l.subscribe(l.receiver, "news", nil)
+		defer session.HoldEncoders(t)()
+		l.must(l.sender.Tell("news", "event", beyondBound))
+		for range session.SoftEvents {
+			l.must(l.sender.Tell("news", "event", beyondBound[:300]))
+		}
+		l.expect()
+		began := time.Now()
+		for range 2 {
+			l.must(l.sender.Tell("news", "event"))
+		}
+		_, err := l.sender.Call("neighbor")
+		l.must(err)
+		if waited := time.Since(began); waited < fanout.SubscriberWait {
+			t.Errorf("the publisher waited for %v of virtual time", waited)
 		}
 	})
 }

@@ -5,6 +5,9 @@ import (
 	"testing"
 )
 
+// SoftEvents is how many deferred events a session takes before it slows publishers down.
+const SoftEvents = softEvents
+
 // HoldEncoders stops all deferred conversion and compression until release is called. The test must not be parallel.
 func HoldEncoders(t *testing.T) (release func()) {
 	released := make(chan struct{})

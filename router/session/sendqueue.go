@@ -19,7 +19,7 @@ import (
 const (
 	// queuedOverhead is about what a queued message takes beside its content, in bytes.
 	queuedOverhead = 256
-	// A session is full when more than softEvents wait for conversion or compression, and above maxEvents its senders wait.
+	// A session is congested when more than softEvents wait for conversion or compression, and above maxEvents its senders wait.
 	// With limits in bytes alone, small events for many sessions could pile up minutes of work.
 	softEvents = 64
 	maxEvents  = 256
@@ -58,6 +58,7 @@ type queuedMessage struct {
 	converts   bool
 	compresses bool
 	fromLink   bool
+	retained   bool // see SendRetained
 }
 
 // copyForQueue returns an entry that shares no memory with the sender's frame.
@@ -75,6 +76,11 @@ func copyForQueue(d contract.Deferred) *queuedMessage {
 func (e *queuedMessage) cost() int { return queuedOverhead + e.size }
 
 func (e *queuedMessage) isCostly() bool { return e.converts || e.compresses }
+
+// countsAsEvent reports whether the message counts against softEvents and maxEvents.
+func (e *queuedMessage) countsAsEvent() bool {
+	return e.Type == wamp.Event && e.isCostly() && !e.retained
+}
 
 func (e *queuedMessage) finish(err error) (replacement *wamp.Message) {
 	if e.Done == nil {
@@ -130,7 +136,7 @@ func (q *sendQueue) add(e *queuedMessage) bool {
 	q.messages = append(q.messages, e)
 	q.bytes += e.cost()
 	q.session.cfg.Memory.Force(e.cost())
-	if e.Type == wamp.Event && e.isCostly() {
+	if e.countsAsEvent() {
 		q.events++
 	}
 	if !q.running.Swap(true) {
@@ -143,7 +149,7 @@ func (q *sendQueue) add(e *queuedMessage) bool {
 func (q *sendQueue) release(e *queuedMessage) {
 	q.bytes -= e.cost()
 	q.session.cfg.Memory.Give(e.cost())
-	if e.Type == wamp.Event && e.isCostly() {
+	if e.countsAsEvent() {
 		q.events--
 	}
 }
@@ -275,8 +281,14 @@ func (q *sendQueue) holds(condition func(*sendQueue) bool) bool {
 // fullLocked is full with mu held.
 func (q *sendQueue) fullLocked() bool {
 	out := q.session.output()
-	return q.bytes > 0 && q.bytes+out.Unread > out.SoftLimit || q.events > softEvents
+	return q.bytes > 0 && q.bytes+out.Unread > out.SoftLimit
 }
+
+// congested reports whether the queue is full, or has so many costly events that publishers should wait. q may be nil.
+func (q *sendQueue) congested() bool { return q != nil && q.holds((*sendQueue).congestedLocked) }
+
+// congestedLocked is congested with mu held.
+func (q *sendQueue) congestedLocked() bool { return q.events > softEvents || q.fullLocked() }
 
 // atLimit reports whether senders have to wait. The messages behind a slow one reach the connection together, and copies
 // compete with the buffers of all clients. So the limits are well below those at which clients are dropped. Called with mu held.

@@ -44,6 +44,8 @@ type callee struct {
 	// reader is held for the methods of dealer that belong to the reader of a connection.
 	reader sync.Mutex
 	conn   conn
+	// awaitDeferred waits for the messages that the session still converts for receive.
+	awaitDeferred func()
 }
 
 func newCallee(ctx context.Context, cfg *ServicesConfig, key cluster.ProcedureKey, spec *serviceSpec) *callee {
@@ -53,6 +55,7 @@ func newCallee(ctx context.Context, cfg *ServicesConfig, key cluster.ProcedureKe
 	c.conn.receive = c.receive
 	realm := cfg.Realm(key.Realm)
 	s := session.NewRequest(ctx, cfg.Sessions, &c.conn)
+	c.awaitDeferred = s.AwaitDeferred
 	s.Announce(session.CalleeCanceling | session.CalleeRevocation)
 	s.Admitted(key.Realm, auth.Identity{Role: &auth.Role{}}, realm.Access)
 	c.node, c.session, c.dealer = realm.Node, s.ID, realm.Dealer.Join(s)
@@ -81,6 +84,7 @@ func (c *callee) run() {
 	c.reader.Lock()
 	c.dealer.Leave()
 	c.reader.Unlock()
+	c.awaitDeferred() // no call may begin during or after Wait
 	c.calls.Wait()
 }
 

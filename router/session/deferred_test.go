@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync"
@@ -539,5 +540,37 @@ func TestDeferredEventsSlowTheirPublisher(t *testing.T) {
 		if waited := time.Since(began); waited < fanout.SubscriberWait {
 			t.Errorf("the publisher waited for %v of virtual time", waited)
 		}
+	})
+}
+
+// A call that began after Close would outlive its router.
+func TestDeferredCallOfAnHTTPProcedureEndsBeforeItsRouter(t *testing.T) {
+	service := httptest.NewServer(http.NotFoundHandler())
+	defer service.Close()
+	documents := routertest.OpenRealm + `---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampCluster
+metadata: {name: test}
+spec: {egress: {allow: [{host: 127.0.0.1}]}}
+---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: p}
+spec: {clusterRef: {name: test}, realm: realm1, uri: p, invoke: random, hold: 1m, http: {url: "` + service.URL + `"}}
+`
+	routertest.Run(t, routertest.Config{Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+		l := &linked{Cluster: c, t: t}
+		release := session.HoldEncoders(t)
+		c.Join(0).StartCall("p", strings.Repeat("x", 300<<10))
+		time.Sleep(time.Second)
+		go func() {
+			c.Router(0).Close()
+			l.record("closed")
+		}()
+		time.Sleep(time.Minute)
+		l.expect()
+		release()
+		time.Sleep(time.Minute)
+		l.expect("closed")
 	})
 }

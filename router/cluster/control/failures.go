@@ -16,8 +16,16 @@ const (
 	maxFailing = 64
 )
 
+// failureCount counts how often in a row a preferred instance has ended soon after it became active.
+type failureCount struct {
+	// all lengthens the wait for a failback.
+	all int
+	// unplanned counts only the ends since the instance last handed over before it stopped, as it does in a rolling release.
+	unplanned int
+}
+
 // noteFailure counts that the last active callee, if it is a preferred instance, has been replaced for a cause.
-func (o *observed) noteFailure(cause standing.Cause, now time.Time) {
+func (o *observed) noteFailure(v *registry.CalleeList, cause standing.Cause, now time.Time) {
 	if o.lastPreferred == 0 {
 		return
 	}
@@ -27,10 +35,17 @@ func (o *observed) noteFailure(cause standing.Cause, now time.Time) {
 	if cause != standing.CalleeLeft && cause != standing.Unreachable && cause != standing.Ejected {
 		return
 	}
-	if o.failures == nil || len(o.failures) >= maxFailing && o.failures[o.lastPreferred] == 0 {
-		o.failures = map[uint64]int{}
+	if o.failures == nil || len(o.failures) >= maxFailing && o.failures[o.lastPreferred].all == 0 {
+		o.failures = map[uint64]failureCount{}
 	}
-	o.failures[o.lastPreferred]++
+	count := o.failures[o.lastPreferred]
+	count.all++
+	count.unplanned++
+	stillRegistered := func(e *registry.Entry) bool { return e.Stamp == o.last.Stamp && !e.Left() }
+	if cause == standing.CalleeLeft && v.Find(stillRegistered) != nil {
+		count.unplanned = 0
+	}
+	o.failures[o.lastPreferred] = count
 }
 
 // noteVacancy counts a failure as soon as the last active callee has named its successor. That one may wait minutes for the
@@ -38,7 +53,7 @@ func (o *observed) noteFailure(cause standing.Cause, now time.Time) {
 func (o *observed) noteVacancy(v *registry.CalleeList, now time.Time) {
 	old := v.LastReleased()
 	if old != nil && old.Stamp == o.last.Stamp {
-		o.noteFailure(old.Standing().Handover, now)
+		o.noteFailure(v, old.Standing().Handover, now)
 		o.lastPreferred = 0
 	}
 }
@@ -47,7 +62,7 @@ func (o *observed) noteVacancy(v *registry.CalleeList, now time.Time) {
 // failure in a row.
 func (o *observed) failbackWait(identity uint64, declared time.Duration) time.Duration {
 	wait := declared
-	for range min(o.failures[identity]-1, 16) {
+	for range min(o.failures[identity].all-1, 16) {
 		wait = min(max(2*wait, time.Second), max(declared, maxFailbackWait))
 	}
 	return wait

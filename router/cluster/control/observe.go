@@ -43,7 +43,7 @@ type observed struct {
 	// lastPreferred is the identity of last if failover.prefer names it, else 0. lastSince is when it became active.
 	lastPreferred uint64
 	lastSince     time.Time
-	failures      map[uint64]int // in a row, by identity; see failbackWait
+	failures      map[uint64]failureCount // in a row, by identity; see failbackWait
 }
 
 func (o *observed) start(t *registry.Table, v *registry.CalleeList) {
@@ -107,12 +107,12 @@ func (m *Machine) observe(w *watch, v *registry.CalleeList) bool {
 		switch {
 		case e != nil:
 			now.CalleeName = m.Table.NameOf(e)
-			m.recordChange(w, now, e.Place())
+			m.recordChange(w, v, now, e.Place())
 			w.lastSince = m.Now
 		case w.lastLeft == standing.RouterLost && (m.failover.members.CutOff || w.lastCutOff):
 			w.lastCutOff = true
 		case len(v.Entries) == 0:
-			m.recordChange(w, now, 0)
+			m.recordChange(w, v, now, 0)
 		default:
 			w.noteVacancy(v, m.Now)
 		}
@@ -192,7 +192,7 @@ func (m *Machine) awaitsAnnouncement(e *registry.Entry, announced uint64) bool {
 }
 
 // recordChange counts a change, unless the same instance is active again.
-func (m *Machine) recordChange(w *watch, now Activation, place uint64) {
+func (m *Machine) recordChange(w *watch, v *registry.CalleeList, now Activation, place uint64) {
 	if place != w.lastPlace && now.Stamp != w.last.Stamp && m.State != Joining && m.declaresActive(w.key) {
 		change := ActiveChange{At: m.Now.UnixMicro(), From: w.last, To: now}
 		if change.To.Cause == string(standing.Returned) { // this replica missed the activation before
@@ -205,7 +205,7 @@ func (m *Machine) recordChange(w *watch, now Activation, place uint64) {
 		}
 		w.changes = append(w.changes[max(0, len(w.changes)+1-maxActiveChanges):], change)
 		w.counts[change.To.Cause]++
-		w.noteFailure(standing.Cause(change.To.Cause), m.Now)
+		w.noteFailure(v, standing.Cause(change.To.Cause), m.Now)
 	}
 	w.lastPreferred = 0
 	w.last, w.lastPlace, w.lastLeft, w.lastCutOff = now, place, "", false

@@ -3,6 +3,7 @@ package election
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -87,7 +88,7 @@ func (m *Machine) compare(el *election, list *registry.CalleeList) {
 // leastRank returns the rank that a candidate needs for its procedures to count against others.
 func (m *Machine) leastRank(el *election, list *registry.CalleeList) (rank int) {
 	if !m.isPool(el.key) {
-		return 0
+		return math.MinInt // a rank can be negative; see demoteIfFailing
 	}
 	for i := range list.Entries {
 		e := &list.Entries[i]

@@ -106,7 +106,7 @@ func (m *Machine) deriveName(c *candidate) {
 			continue
 		}
 		twin = twin || (other.SameInstance(&own) && !other.Left && e.Member.Up.Load())
-		c.nameTaken = c.nameTaken || (!other.SameInstance(&own) && other.Rank > 0)
+		c.nameTaken = c.nameTaken || (!other.SameInstance(&own) && other.Rank != 0)
 	}
 	if m.sharesKeys(c) {
 		twin = m.hasOlderNamesake(c)

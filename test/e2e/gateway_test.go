@@ -59,7 +59,7 @@ spec:
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
 metadata: {name: ping}
-spec: {clusterRef: {name: demo}, realm: com.example.shop, uri: com.example.ping, invoke: roundrobin, hold: 5s}
+spec: {clusterRef: {name: demo}, realm: com.example.shop, uri: com.example.ping, invoke: roundrobin, enforcement: Override, hold: 5s}
 ---
 `
 

@@ -81,6 +81,16 @@ class LifespanTest(RouterTest):
         self.assertEqual((program.returncode, program.stdout), (3, "handler ended\npool closed\n"))
         self.assertNotIn("Traceback", program.stderr)
 
+    async def test_exit_of_main_cancels_a_handler_that_hangs(self) -> None:
+        impatient = "from wamp_service import _main\n_main._EXIT_WAIT = 0.1\n"
+        running = start_python(impatient + EXITS_DURING_A_CALL % self.address)
+        peer = await self.welcome()
+        await peer.accept_registration()
+        peer.send(INVOCATION, 1, 1, {})
+        program = await running
+        self.assertEqual((program.returncode, program.stdout), (3, "pool closed\n"))
+        self.assertIn("sys.exit cancels the handlers", program.stderr)
+
     async def test_lifespan_surrounds_the_connection_the_handlers_and_main(self) -> None:
         steps: list[str] = []
         pool: ContextVar[str] = ContextVar("pool")

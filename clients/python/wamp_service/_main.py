@@ -25,6 +25,8 @@ Stopping = Callable[[], list[asyncio.Event]]
 _EXIT_PATIENCE = 2.0
 # A KeyboardInterrupt that no signal has followed for this long is the program's own.
 _SIGNAL_PATIENCE = 0.1
+# How many seconds sys.exit waits for handlers and jobs. A program may exit because one of them hangs.
+_EXIT_WAIT = 5.0
 
 
 class Startable(Protocol):
@@ -181,7 +183,9 @@ async def _serve(
             if has_lifespan:  # SystemExit cancels all tasks at once, so the lifespan would end before the handlers
                 stop.set()
                 with suppress(asyncio.CancelledError):
-                    await stopped.wait()
+                    await wait_any(stopped, timeout=_EXIT_WAIT)
+                if not stopped.is_set():
+                    log.warning("sys.exit cancels the handlers and jobs that are still running")
             raise
 
     def on_main_done(task: "asyncio.Task[None]") -> None:

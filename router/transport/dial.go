@@ -120,7 +120,7 @@ func (d *Dialer) dialWebSocket(ctx context.Context, u *url.URL, f wamp.Format) (
 	}
 	nc, br, hs, err := dialer.Dial(ctx, address)
 	if err != nil && explanation != "" {
-		return nil, fmt.Errorf("WebSocket handshake: %w: %s", err, explanation)
+		return nil, fmt.Errorf("WebSocket handshake: %w: %s", err, withoutHeaderValues(explanation, d.Header))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("WebSocket handshake: %w", err)

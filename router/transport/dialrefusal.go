@@ -11,6 +11,9 @@ import (
 // maxRefusalText bounds the explanation of a refused handshake, in bytes.
 const maxRefusalText = 512
 
+// quotedPrefix is how many bytes of a word in a header count as a quotation. An explanation may have only the beginning of a token.
+const quotedPrefix = 8
+
 // refusalText returns, as one line, the explanation in an HTTP response that refuses a WebSocket handshake.
 // It returns "" if the response is not plain text, such as the HTML page of a proxy.
 func refusalText(response io.Reader) string {
@@ -25,4 +28,21 @@ func refusalText(response io.Reader) string {
 	body, _ := io.ReadAll(io.LimitReader(parsed.Body, maxRefusalText)) // a part of the text still helps
 	words := strings.FieldsFunc(strings.ToValidUTF8(string(body), ""), func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) })
 	return strings.Join(words, " ")
+}
+
+// withoutHeaderValues returns an explanation, or a placeholder if it quotes a word from a header of the request. A gateway may
+// repeat the token that it refuses, and programs log the error.
+func withoutHeaderValues(explanation string, sent http.Header) string {
+	isSeparator := func(r rune) bool { return strings.ContainsRune(` ,;="`, r) }
+	for name, values := range sent {
+		if name == "Origin" { // it is no secret, and a router's refusal names it
+			continue
+		}
+		for word := range strings.FieldsFuncSeq(strings.Join(values, " "), isSeparator) {
+			if strings.Contains(explanation, word[:min(len(word), quotedPrefix)]) {
+				return "the explanation is omitted, because it may quote a header of the request"
+			}
+		}
+	}
+	return explanation
 }

@@ -180,7 +180,8 @@ func (d *Dialer) dialRaw(ctx context.Context, u *url.URL, f wamp.Format, secure 
 		return nil, err
 	}
 	// The handshake ends when ctx does.
-	stop := context.AfterFunc(ctx, func() { _ = nc.SetDeadline(time.Unix(1, 0)) })
+	socket := nc // nc is assigned again while the callback may run
+	stop := context.AfterFunc(ctx, func() { _ = socket.SetDeadline(time.Unix(1, 0)) })
 	framing, nc, err := d.shakeRaw(ctx, nc, u.Hostname(), f, secure)
 	if !stop() && err == nil {
 		err = ctx.Err()

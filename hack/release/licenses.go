@@ -48,6 +48,8 @@ func (r *release) licenses() error {
 	goLicense := filepath.Join(strings.TrimSpace(string(root)), "LICENSE")
 	if data, err := os.ReadFile(goLicense); err == nil {
 		fmt.Fprintf(&text, "\n==== Go, LICENSE\n\n%s", data)
+	} else { // some distributions move the file
+		fmt.Fprintf(os.Stderr, "release: warning: %s lacks the license of Go: %v\n", licensesFile, err)
 	}
 	for _, module := range slices.Sorted(maps.Keys(used)) {
 		folder, ok := folders[module]

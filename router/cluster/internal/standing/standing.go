@@ -102,6 +102,8 @@ type Standing struct {
 	// Paused reports that a handover lets the open calls of this procedure end, while the holder still serves others. Its
 	// calls wait as in phase Finishing. Routers before 0.7.0 ignore it, and their calls are refused until it is cleared.
 	Paused bool `cbor:"34,keyasint,omitempty"`
+	// SupportsDemotion reports that the candidate's router understands a negative Rank. Routers before 0.13.0 do not set it.
+	SupportsDemotion bool `cbor:"41,keyasint,omitempty"`
 
 	Tenure
 }

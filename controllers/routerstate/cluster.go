@@ -26,7 +26,7 @@ type cluster struct {
 	token        string
 	routers      map[string]*router
 	reachability Reachability
-	// deadline ends Options.Grace. It runs while there are routers and none is connected.
+	// deadline fires after Options.Grace. It runs while the cluster has routers and none of them is connected.
 	deadline *time.Timer
 	expired  bool
 	closed   bool
@@ -52,7 +52,7 @@ func (c *cluster) watch(targets []Target, token string) {
 		for _, t := range targets {
 			wanted[t.Replica] = t
 		}
-		// After a new token, the last report of a pod counts as after a broken stream.
+		// A new token reopens all streams. Keep each pod's last report meanwhile, as for a broken stream.
 		last := map[Target]*report{}
 		for name, r := range c.routers {
 			last[r.target] = r.report
@@ -112,7 +112,8 @@ func (c *cluster) run(ctx context.Context, r *router, token string) {
 	}
 }
 
-// take adds a line. It reports whether the router is connected.
+// applyLine merges a line of the state stream into the router's report. It reports whether the router counts as connected,
+// which it does from the stream's first complete line on.
 func (c *cluster) take(r *router, line *v1alpha1.RouterState) (heard bool) {
 	c.update(func(change *Change) {
 		if c.routers[r.target.Replica] != r {
@@ -122,7 +123,7 @@ func (c *cluster) take(r *router, line *v1alpha1.RouterState) (heard bool) {
 		if next == nil || !r.connected {
 			next = &report{}
 			if r.report != nil && line.Complete {
-				// The report of the broken stream is still there to compare with.
+				// Start from the previous stream's report, so that Fold returns only real changes.
 				next.Procedures = r.report.Procedures
 				next.Services = r.report.Services
 			}
@@ -136,7 +137,8 @@ func (c *cluster) take(r *router, line *v1alpha1.RouterState) (heard bool) {
 		changed := folded.Procedures
 		change.Services = folded.Services
 		if !r.connected || before.Ready != next.Router.Ready || before.Minority != next.Router.Minority || len(before.Members) != len(next.Router.Members) {
-			// Its report has another weight in the merge now, or the number of serving routers has changed: any procedure may differ.
+			// The router's readiness or membership affects how reports are merged, so any of its procedures may have
+			// changed.
 			changed = append(changed, slices.Collect(maps.Keys(next.Procedures))...)
 			change.Services = slices.AppendSeq(change.Services, maps.Keys(next.Services))
 		}
@@ -148,7 +150,7 @@ func (c *cluster) take(r *router, line *v1alpha1.RouterState) (heard bool) {
 	return heard
 }
 
-// lost records the end of a stream. It reports whether the router was connected.
+// markDisconnected records the end of a router's stream. It reports whether the router was connected.
 func (c *cluster) lost(r *router, reason error) (was bool) {
 	c.update(func(change *Change) {
 		if c.routers[r.target.Replica] != r {
@@ -165,7 +167,7 @@ func (c *cluster) lost(r *router, reason error) (was bool) {
 	return was
 }
 
-// update runs f under the lock and passes what it changed to the subscribers.
+// update runs f under the lock, and then notifies the subscribers of the changes.
 func (c *cluster) update(f func(*Change)) {
 	change := Change{Cluster: c.name}
 	c.mu.Lock()
@@ -221,7 +223,7 @@ func (c *cluster) startDeadline() {
 	var deadline *time.Timer
 	deadline = time.AfterFunc(c.watcher.options.Grace, func() {
 		c.update(func(*Change) {
-			if c.deadline == deadline { // not stopped while this waited for the lock
+			if c.deadline == deadline { // the timer may have been stopped while this callback waited for the lock
 				c.deadline, c.expired = nil, true
 			}
 		})
@@ -256,8 +258,8 @@ func (c *cluster) procedure(key snapshot.ProcedureKey) (Procedure, bool) {
 	return merge(key, c.heard())
 }
 
-// heard returns the reports that count: those of connected routers, or the last ones of all routers if
-// none is connected.
+// usableReports returns the reports of the connected routers. If none is connected, it returns the last report of each
+// router.
 func (c *cluster) heard() map[string]*report {
 	connected, all := map[string]*report{}, map[string]*report{}
 	for name, r := range c.routers {
@@ -287,14 +289,13 @@ func (c *cluster) close() {
 	}
 }
 
-// sameButSessions reports whether two states are equal except for the number of sessions, which is in
-// no status.
+// equalIgnoringSessions reports whether two states are equal except for the number of sessions, which no status shows.
 func sameButSessions(a, b v1alpha1.RouterReplicaState) bool {
 	a.Sessions, b.Sessions = 0, 0
 	return reflect.DeepEqual(a, b)
 }
 
-// differing returns the values that are in one of two maps under a key and not in the other.
+// changedValues returns the old and the new value of each key that was added, removed or changed.
 func differing(before, after map[string]string) []string {
 	out := map[string]struct{}{}
 	for key, value := range before {

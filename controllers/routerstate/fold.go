@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// report is what one router has reported on its current stream.
+// report is the state that one router has sent on its current stream.
 type report = view.Report
 
 // merge returns a procedure of the cluster from the reports of its routers.

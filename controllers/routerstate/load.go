@@ -21,16 +21,17 @@ import (
 const (
 	// loadIdle is how long the load of a cluster is read after it was last requested.
 	loadIdle = 5 * time.Minute
-	// loadSync is how often the load streams follow the routers that the Watcher has.
+	// loadSync is the interval at which load streams are opened and closed to match the Watcher's routers.
 	loadSync = time.Second
-	// answeredFor is how long an answer sets Load.Answered.
+	// answeredFor is how long Load.Answered stays true after a call was answered.
 	answeredFor = 5 * time.Second
 )
 
 // Load is the load of a procedure, summed over all routers of a cluster.
 type Load struct {
-	// Running is the number of calls that callees work on, Waiting that of calls without a callee. Waiting includes
-	// the refused calls that would still be running, or a short queue would hide the demand.
+	// Running is the number of calls that callees are working on, and Waiting the number of calls that wait for a callee. A
+	// call that a full queue refused counts as waiting for as long as it would have run; otherwise a short queue would hide
+	// the demand.
 	Running, Waiting int
 	// Answered reports that a callee has answered a call in the last seconds. Short calls are rarely seen running.
 	Answered bool
@@ -48,7 +49,7 @@ func (l *Load) add(other Load) {
 // reportedLoad is one router's part of the load of a procedure.
 type reportedLoad struct {
 	open Load
-	// answered is the router's total of answered calls, and grew is when it was last seen to grow.
+	// answered is the router's total of answered calls, and lastAnswered is the time at which that total last grew.
 	answered uint64
 	grew     time.Time
 }
@@ -62,7 +63,7 @@ func (r reportedLoad) current() Load {
 // OldRouterError reports a router of a release that does not count the calls of procedures.
 type OldRouterError struct {
 	Replica string
-	// services reports that the router only lacks the calls of services.
+	// services is true if the router counts the calls of procedures, but not those of WampServices.
 	services bool
 }
 
@@ -82,7 +83,7 @@ type Loads struct {
 	clusters map[types.NamespacedName]*clusterLoad
 }
 
-// NewLoads returns Loads that end with the Watcher.
+// NewLoads returns a Loads whose streams are closed when w stops.
 func NewLoads(w *Watcher) *Loads {
 	return &Loads{watcher: w, clusters: map[types.NamespacedName]*clusterLoad{}}
 }
@@ -100,11 +101,11 @@ type clusterLoad struct {
 type loadStream struct {
 	target Target
 	cancel context.CancelFunc
-	// procedures is nil before the first line. After the stream has broken it counts for Options.Grace.
+	// procedures is nil until the first line arrives. After the stream breaks, its values stay valid for Options.Grace.
 	procedures map[snapshot.ProcedureKey]reportedLoad
 	// services has the ID of the service of each procedure that belongs to one and has had calls.
 	services map[snapshot.ProcedureKey]string
-	// trouble is why the stream is broken, and broken since when. A line ends it.
+	// err is the reason why the stream is broken, and brokenSince the time of the break. The next line clears err.
 	trouble error
 	broken  time.Time
 }
@@ -135,7 +136,7 @@ func (l *Loads) ServiceLoad(cluster types.NamespacedName, id string) (Load, <-ch
 	return sum, changed, err
 }
 
-// sum adds up the parts of a load that the connected routers have.
+// sum adds up the load that part returns for each connected router.
 func (l *Loads) sum(cluster types.NamespacedName, part func(*loadStream) Load) (Load, <-chan struct{}, error) {
 	c := l.cluster(cluster)
 	view := l.watcher.View(cluster)
@@ -153,7 +154,7 @@ func (l *Loads) sum(cluster types.NamespacedName, part func(*loadStream) Load) (
 	onlyMinority := true
 	for _, name := range slices.Sorted(maps.Keys(view.Replicas)) {
 		if !view.Replicas[name].Connected {
-			continue // the calls of a router that is gone are gone with it
+			continue // a lost router's calls have ended
 		}
 		connected = true
 		onlyMinority = onlyMinority && view.Replicas[name].State.Minority
@@ -178,7 +179,7 @@ func (l *Loads) sum(cluster types.NamespacedName, part func(*loadStream) Load) (
 	return sum, c.changed, nil
 }
 
-// cluster returns the load of a cluster, and starts to read it if it is not read.
+// cluster returns the load of a cluster. The first request opens the cluster's load streams.
 func (l *Loads) cluster(name types.NamespacedName) *clusterLoad {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -192,7 +193,7 @@ func (l *Loads) cluster(name types.NamespacedName) *clusterLoad {
 	return c
 }
 
-// run follows the routers of a cluster until its load is no longer requested.
+// run keeps a cluster's load streams in step with its routers, until the load has not been requested for loadIdle.
 func (l *Loads) run(c *clusterLoad, name types.NamespacedName) {
 	look := time.NewTicker(loadSync)
 	defer look.Stop()
@@ -220,7 +221,7 @@ func (l *Loads) run(c *clusterLoad, name types.NamespacedName) {
 	}
 }
 
-// follow opens a stream to each router that the Watcher has, and closes the others.
+// syncStreams opens a load stream to each of the Watcher's routers, and closes the streams of all other routers.
 func (c *clusterLoad) follow(w *Watcher, name types.NamespacedName) {
 	targets, token := w.targets(name)
 	c.mu.Lock()
@@ -277,7 +278,7 @@ func (c *clusterLoad) read(ctx context.Context, w *Watcher, s *loadStream, token
 	}
 }
 
-// take adds a line to what is known of a router.
+// applyLine merges a line of a router's load stream into s.
 func (c *clusterLoad) take(s *loadStream, line *v1alpha1.RouterLoad) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -297,7 +298,7 @@ func (c *clusterLoad) take(s *loadStream, line *v1alpha1.RouterLoad) {
 		load.open = Load{Running: p.Running, Waiting: p.Waiting + p.Unmet}
 		delete(s.services, key)
 		if load.open.Calls() == 0 && load.answered == 0 {
-			delete(s.procedures, key) // the procedures below a prefix come and go
+			delete(s.procedures, key) // procedures below a prefix are unbounded, so idle entries must not pile up
 			continue
 		}
 		s.procedures[key] = load
@@ -314,7 +315,7 @@ func loadURL(state string) string {
 	return address + "/v1/load?watch=true"
 }
 
-// begin runs f in a goroutine that Start waits for, unless the Watcher has stopped.
+// spawn runs f in a goroutine that Start waits for. It does nothing if the Watcher has stopped.
 func (w *Watcher) begin(f func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

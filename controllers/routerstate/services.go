@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// Service is one WampService as the whole cluster has it.
+// Service is the state of one WampService, merged from the reports of all routers.
 type Service = view.Service
 
 // Service returns a service of a cluster by its v1alpha1.WampService.ID. It reports false if the service has no
@@ -24,7 +24,7 @@ func (w *Watcher) Service(name types.NamespacedName, id string) (Service, bool) 
 	return view.OneService(id, sortedReports(c.heard()))
 }
 
-// features are those that the status of a declaration can depend on.
+// features lists the router features that the status of a WampProcedure or WampService can depend on.
 var features = []v1alpha1.RouterFeature{
 	v1alpha1.FeatureServices, v1alpha1.FeatureLeases, v1alpha1.FeaturePreferPatterns, v1alpha1.FeatureTraffic,
 	v1alpha1.FeatureOptionalProcedures, v1alpha1.FeatureDuringHandover, v1alpha1.FeaturePools,

@@ -8,8 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// read passes every line of the stream at an address to take, until the stream ends, the context is done, or the router
-// is silent for too long. It always returns an error.
+// read passes every line of the stream at an address to handle, until the stream ends, the context is done, or the router is
+// silent for too long. It always returns an error.
 func read[Line any](ctx context.Context, client *http.Client, address, token string, take func(*Line)) error {
 	parsed, err := url.Parse(address)
 	if err != nil {

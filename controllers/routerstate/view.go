@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// Reachability is the share of a cluster's routers that the operator receives state from.
+// Reachability says whether the operator receives state from any router of a cluster.
 type Reachability int
 
 const (
@@ -31,20 +31,20 @@ type Target struct {
 	IP string
 }
 
-// Replica is what is known of one router.
+// Replica is the operator's view of one router.
 type Replica struct {
-	// Connected reports that its stream is open and complete.
+	// Connected is true if the router's stream is open and has delivered a complete state.
 	Connected bool
-	// Believed reports that State counts: the router is connected, or none has been for less than
-	// Options.Grace.
+	// Believed is true if State can be relied on: the router is connected, or the cluster's last stream broke less than
+	// Options.Grace ago.
 	Believed bool
-	// State is the last one that it reported, or nil.
+	// State is the router's last reported state, or nil.
 	State *v1alpha1.RouterReplicaState
-	// Trouble is why it is not connected. It is empty before the first attempt.
+	// Trouble is the reason why the router is not connected. It is empty before the first attempt.
 	Trouble string
 }
 
-// Serving reports whether clients may be connected to it.
+// Serving reports whether the router is ready, so that clients may be connected to it.
 func (r Replica) Serving() bool { return r.Believed && r.State != nil && r.State.Ready }
 
 // View is a cluster as its routers report it.
@@ -57,8 +57,7 @@ type View struct {
 	Hearing Reachability
 }
 
-// ServingHashes gives, for every router that clients may be connected to, the hash of the
-// documents that it serves.
+// ServingHashes returns the hash of the snapshot that each serving router has loaded, by pod name.
 func (v View) ServingHashes() map[string]string {
 	out := make(map[string]string, len(v.Replicas))
 	for name, r := range v.Replicas {
@@ -69,7 +68,7 @@ func (v View) ServingHashes() map[string]string {
 	return out
 }
 
-// Procedure is one procedure as the whole cluster has it.
+// Procedure is the state of one procedure, merged from the reports of all routers.
 type Procedure = view.Procedure
 
 // Change describes what has changed in a cluster.
@@ -77,10 +76,10 @@ type Change struct {
 	Cluster types.NamespacedName
 	// Replicas reports that the state of a router has changed.
 	Replicas bool
-	// All reports that the Reachability has changed, or whether any router serves, ignores failover or lacks a
-	// feature. Every status of the cluster may be affected.
+	// All is true if every status of the cluster may be affected. That is the case after a change of Reachability, of
+	// View.IgnoresFailover or of View.MissingFeatures, and when the first router begins to serve or the last one stops.
 	All bool
-	// Hashes are hashes of documents that routers serve, or served until now.
+	// Hashes identifies the snapshots that a router has begun or ceased to serve.
 	Hashes []string
 	// Procedures whose callees may be different.
 	Procedures []snapshot.ProcedureKey

@@ -15,15 +15,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
-// Options of a Watcher. The zero value is right for a cluster; tests set their own.
+// Options configures a Watcher. The zero value suits production; tests override the fields.
 type Options struct {
 	// URL returns the address of a router's state stream. Default: the admin port of the pod's
 	// IP address.
 	URL func(Target) string
 	// Client opens the streams. Default: one that gives up dialing after 2 s.
 	Client *http.Client
-	// Grace is how long the last reports count when no router of a cluster is connected any more, and
-	// how long a cluster is Unknown before the first report. Default 5 s.
+	// Grace is how long the last reports stay valid after all routers of a cluster have disconnected, and how long a cluster
+	// stays Unknown without a first report. Default 5 s.
 	Grace time.Duration
 	// Retry is the first pause before a broken stream is opened again; it doubles up to
 	// twenty times that. Default 100 ms.

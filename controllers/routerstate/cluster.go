@@ -112,8 +112,8 @@ func (c *cluster) run(ctx context.Context, r *router, token string) {
 	}
 }
 
-// applyLine merges a line of the state stream into the router's report. It reports whether the router counts as connected,
-// which it does from the stream's first complete line on.
+// applyLine merges a line of the state stream into the router's report. It reports whether the router is now connected,
+// which requires that the stream has delivered the full state (RouterState.Complete).
 func (c *cluster) take(r *router, line *v1alpha1.RouterState) (heard bool) {
 	c.update(func(change *Change) {
 		if c.routers[r.target.Replica] != r {
@@ -191,7 +191,7 @@ func (c *cluster) update(f func(*Change)) {
 	}
 }
 
-// updateReachability sets the Reachability, and starts or stops the deadline.
+// updateReachability recomputes c.reachability, and starts or stops the timer after which the cluster becomes Unreachable.
 func (c *cluster) updateReachability() {
 	connected := false
 	for _, r := range c.routers {

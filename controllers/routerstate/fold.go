@@ -11,7 +11,7 @@ import (
 // report is the state that one router has sent on its current stream.
 type report = view.Report
 
-// merge returns a procedure of the cluster from the reports of its routers.
+// merge combines the routers' reports of one procedure. It reports false if the procedure has no registration.
 func merge(key snapshot.ProcedureKey, reports map[string]*report) (Procedure, bool) {
 	return view.OneProcedure(key, sortedReports(reports))
 }
@@ -35,7 +35,8 @@ func sortedNames(reports map[string]*report) []string {
 	return names
 }
 
-// addRefusals adds the procedures and services whose refused registration is in only one of two lists.
+// addRefusals marks a procedure and its service as changed if a refused registration for it has appeared or disappeared
+// between before and after.
 func (c *Change) addRefusals(before, after []v1alpha1.RouterRefusedRegistration) {
 	for _, refused := range slices.Concat(before, after) {
 		if slices.Contains(before, refused) && slices.Contains(after, refused) {

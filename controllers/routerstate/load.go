@@ -33,11 +33,12 @@ type Load struct {
 	// call that a full queue refused counts as waiting for as long as it would have run; otherwise a short queue would hide
 	// the demand.
 	Running, Waiting int
-	// Answered reports that a callee has answered a call in the last seconds. Short calls are rarely seen running.
+	// Answered is true if a callee has answered a call in the last 5 seconds. It reveals calls that are too short to appear
+	// in Running.
 	Answered bool
 }
 
-// Calls returns the number of calls that have no answer.
+// Calls returns the number of running and waiting calls.
 func (l Load) Calls() int { return l.Running + l.Waiting }
 
 func (l *Load) add(other Load) {
@@ -74,8 +75,8 @@ func (e *OldRouterError) Error() string {
 	return fmt.Sprintf("the router %s is of a release that does not report the calls of each procedure: upgrade it", e.Replica)
 }
 
-// Loads reads the load of procedures from the routers that a Watcher has. It reads only clusters whose
-// load is requested. It is safe for concurrent use.
+// Loads reads the number of open calls of each procedure from the routers that a Watcher watches. It opens streams only to
+// clusters whose load is requested. It is safe for concurrent use.
 type Loads struct {
 	watcher *Watcher
 
@@ -88,7 +89,7 @@ func NewLoads(w *Watcher) *Loads {
 	return &Loads{watcher: w, clusters: map[types.NamespacedName]*clusterLoad{}}
 }
 
-// clusterLoad is the load of one cluster.
+// clusterLoad holds the load streams of one cluster's routers.
 type clusterLoad struct {
 	mu       sync.Mutex
 	used     time.Time
@@ -97,13 +98,14 @@ type clusterLoad struct {
 	replicas map[string]*loadStream
 }
 
-// loadStream is the load stream of one router.
+// loadStream holds the call counts received from one router's /v1/load stream.
 type loadStream struct {
 	target Target
 	cancel context.CancelFunc
 	// procedures is nil until the first line arrives. After the stream breaks, its values stay valid for Options.Grace.
 	procedures map[snapshot.ProcedureKey]reportedLoad
-	// services has the ID of the service of each procedure that belongs to one and has had calls.
+	// services maps a procedure to the ID of its WampService. It omits procedures without a service or without any calls so
+	// far.
 	services map[snapshot.ProcedureKey]string
 	// err is the reason why the stream is broken, and brokenSince the time of the break. The next line clears err.
 	trouble error
@@ -248,7 +250,7 @@ func (c *clusterLoad) follow(w *Watcher, name types.NamespacedName) {
 	}
 }
 
-// notify reports a change. mu must be held.
+// notify wakes the goroutines that wait on c.changed. c.mu must be held.
 func (c *clusterLoad) notify() {
 	close(c.changed)
 	c.changed = make(chan struct{})
@@ -291,14 +293,16 @@ func (c *clusterLoad) take(s *loadStream, line *v1alpha1.RouterLoad) {
 	for _, p := range line.Procedures {
 		key := snapshot.ProcedureKey{Realm: p.Realm, URI: p.URI, Match: p.Match}
 		load := before[key]
-		if before != nil && p.Answered > load.answered { // the calls in a router's first line may be of any age
+		// The total in a router's first line may stem from old calls, so it is only a baseline.
+		if before != nil && p.Answered > load.answered {
 			load.grew = time.Now()
 		}
 		load.answered = p.Answered
 		load.open = Load{Running: p.Running, Waiting: p.Waiting + p.Unmet}
 		delete(s.services, key)
 		if load.open.Calls() == 0 && load.answered == 0 {
-			delete(s.procedures, key) // procedures below a prefix are unbounded, so idle entries must not pile up
+			// A prefix registration matches any number of URIs, so idle entries must not pile up.
+			delete(s.procedures, key)
 			continue
 		}
 		s.procedures[key] = load
@@ -309,7 +313,7 @@ func (c *clusterLoad) take(s *loadStream, line *v1alpha1.RouterLoad) {
 	c.notify()
 }
 
-// loadURL returns the address of the load stream of the router that has this state stream.
+// loadURL derives the URL of a router's load stream from the URL of its state stream.
 func loadURL(state string) string {
 	address, _, _ := strings.Cut(state, "/v1/state")
 	return address + "/v1/load?watch=true"

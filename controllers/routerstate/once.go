@@ -6,8 +6,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// Merge returns the procedures of a cluster, from one complete line of each router by the name of its
-// pod. It is for clients that read the state once, without a Watcher.
+// Merge combines the routers' states into the procedures of the cluster. lines maps each pod's name to its router's full
+// state. Merge is for clients that read the state once, without a Watcher.
 func Merge(lines map[string]*v1alpha1.RouterState) map[snapshot.ProcedureKey]Procedure {
 	return view.AllProcedures(lines)
 }

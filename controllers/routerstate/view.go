@@ -12,7 +12,8 @@ import (
 type Reachability int
 
 const (
-	// Unknown means that the operator has just begun to read the streams. The status stays as it is.
+	// Unknown means that no router has reported yet, because the streams have just been opened. Controllers leave statuses
+	// unchanged meanwhile.
 	Unknown Reachability = iota
 	// Reachable means that at least one router is connected, or was less than Options.Grace ago.
 	Reachable
@@ -74,7 +75,7 @@ type Procedure = view.Procedure
 // Change describes what has changed in a cluster.
 type Change struct {
 	Cluster types.NamespacedName
-	// Replicas reports that the state of a router has changed.
+	// Replicas is true if an entry of View.Replicas was added, removed or changed.
 	Replicas bool
 	// All is true if every status of the cluster may be affected. That is the case after a change of Reachability, of
 	// View.IgnoresFailover or of View.MissingFeatures, and when the first router begins to serve or the last one stops.

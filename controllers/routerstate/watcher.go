@@ -98,7 +98,8 @@ func (w *Watcher) Subscribe(f func(Change)) {
 	w.subscribers = append(w.subscribers, f)
 }
 
-// Watch reads the state of exactly these routers of a cluster, with this token.
+// Watch sets the routers of a cluster whose state is read, and closes the streams to all others. token is the bearer token
+// for their admin ports.
 func (w *Watcher) Watch(name types.NamespacedName, targets []Target, token string) {
 	w.mu.Lock()
 	if w.ctx.Err() != nil {

@@ -29,14 +29,15 @@ import (
 // ReasonAdopted is the reason of the event about an adopted object.
 const ReasonAdopted = "Adopted"
 
-// errAdopting ends a pass without a new status. The next pass finds the adopted objects in the cache.
+// errAdopting ends a reconcile without a status update. The next reconcile finds the adopted objects in the cache.
 var errAdopting = errors.New("adopting objects")
 
-// errAdoptionForbidden is about the admission plugin OwnerReferencesPermissionEnforcement. By default the operator may
-// not delete Secrets or StatefulSets, which that plugin demands of whoever changes their owner.
+// errAdoptionForbidden is returned if the API server forbids setting an owner reference. The admission plugin
+// OwnerReferencesPermissionEnforcement requires the delete permission for that change, and by default the operator may not
+// delete Secrets or StatefulSets.
 var errAdoptionForbidden = errors.New("if the API server enforces permissions on owner references, set the chart value rbac.ownerReferencesEnforced")
 
-// ownedKinds are the kinds of the objects that a WampCluster controls, by name.
+// ownedKinds maps the name of each kind that a WampCluster controls to its GroupVersionKind.
 var ownedKinds = map[string]schema.GroupVersionKind{
 	"Secret":              corev1.SchemeGroupVersion.WithKind("Secret"),
 	"ConfigMap":           corev1.SchemeGroupVersion.WithKind("ConfigMap"),
@@ -59,8 +60,9 @@ func hasLabelsOf(object metav1.Object, cluster string) bool {
 	return labels.SelectorFromSet(resource.Labels(cluster)).Matches(labels.Set(object.GetLabels()))
 }
 
-// adoptOrphans adopts the orphans among the objects of a WampCluster, before the first pass reads any of them: keys,
-// salt and addresses then stay as the running routers know them. adoptTaken handles those that appear later.
+// adoptOrphans adopts the WampCluster's objects that have lost their owner reference. It runs before the first reconcile
+// reads them, so that keys, salt and Service addresses keep the values that the running routers use. adoptIfNameTaken
+// handles orphans that appear later.
 func (r *Reconciler) adoptOrphans(ctx context.Context, s *scope) error {
 	if s.memory.adopted {
 		return nil
@@ -107,7 +109,8 @@ func (r *Reconciler) adoptOrphans(ctx context.Context, s *scope) error {
 	return result
 }
 
-// adoptTaken returns errAdopting if err is about an orphan that is adopted now, and otherwise err.
+// adoptIfNameTaken adopts the object that err names, if err is a NameTakenError and the object is an orphan. It then returns
+// errAdopting. Other errors are returned unchanged.
 func (r *Reconciler) adoptTaken(ctx context.Context, s *scope, err error) error {
 	var taken *ssa.NameTakenError
 	if !errors.As(err, &taken) || taken.Owner != "" {
@@ -120,12 +123,12 @@ func (r *Reconciler) adoptTaken(ctx context.Context, s *scope, err error) error 
 	if !owned {
 		return err
 	}
-	s.memory.adopted = false // a restore brings more than one
+	s.memory.adopted = false // search again, because a restore creates several orphans
 	return errAdopting
 }
 
-// adopt makes the WampCluster the controller of an object if that is an orphan. It reports whether the WampCluster
-// controls the object afterwards.
+// adopt makes the WampCluster the controller of the named object, if the object is an orphan. It reports whether the
+// WampCluster controls the object afterwards.
 func (r *Reconciler) adopt(ctx context.Context, s *scope, kind string, name types.NamespacedName) (bool, error) {
 	object := &metav1.PartialObjectMetadata{}
 	object.SetGroupVersionKind(ownedKinds[kind])
@@ -136,8 +139,8 @@ func (r *Reconciler) adopt(ctx context.Context, s *scope, kind string, name type
 	if !isOrphan(object, s.cluster) {
 		return metav1.IsControlledBy(object, s.cluster), nil
 	}
-	// The cache may not show yet that the WampCluster is being deleted with --cascade=orphan. An object that is given
-	// back to it would be garbage collected.
+	// The cache may not show yet that the WampCluster is being deleted with --cascade=orphan. An object adopted now would be
+	// garbage collected with it.
 	live := &v1alpha1.WampCluster{}
 	err = r.Live.Get(ctx, s.name, live)
 	if client.IgnoreNotFound(err) != nil {
@@ -165,9 +168,10 @@ func (r *Reconciler) adopt(ctx context.Context, s *scope, kind string, name type
 	return true, nil
 }
 
-// takeOverFields makes the operator the manager of the fields of a restored object. They belong to the tool that
-// created it, and server-side apply would never remove one: a node selector that leaves the spec would stay in the
-// StatefulSet. Labels and annotations of others, such as those of the backup tool, are left without a manager, and stay.
+// takeOverFields rewrites the managedFields of a restored object so that the operator manages its fields. After a restore,
+// the restore tool is their manager, so server-side apply would never remove a field. For example, a node selector that is
+// removed from the spec would stay in the StatefulSet. Third-party labels and annotations, such as the backup tool's, are
+// left without a manager and remain on the object.
 func takeOverFields(entries []metav1.ManagedFieldsEntry) []metav1.ManagedFieldsEntry {
 	applied := func(e metav1.ManagedFieldsEntry) bool {
 		return e.Manager == ssa.FieldOwner && e.Operation == metav1.ManagedFieldsOperationApply
@@ -183,7 +187,7 @@ func takeOverFields(entries []metav1.ManagedFieldsEntry) []metav1.ManagedFieldsE
 		metadata, _ := fields["f:metadata"].(map[string]any)
 		labelFields, _ := metadata["f:labels"].(map[string]any)
 		if labelFields["f:"+resource.LabelCluster] == nil {
-			continue // not the creator
+			continue // this field manager did not create the object
 		}
 		annotationFields, _ := metadata["f:annotations"].(map[string]any)
 		maps.DeleteFunc(annotationFields, func(key string, _ any) bool { return !strings.HasPrefix(key, "f:wamp-operator.io/") })

@@ -12,22 +12,23 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
-// annotationApplied on a StatefulSet has the traits of its template as the operator sent it. Admission may store another
-// template, for example with the image of a mirror. The annotation is applied together with the template, so an older
-// operator removes it.
+// annotationApplied is the StatefulSet annotation that records the templateTraits of the pod template as the operator sent
+// it. Admission webhooks may store a different template, for example with an image from a mirror. The annotation is applied
+// together with the template, so an older operator's apply removes it.
 const annotationApplied = "wamp-operator.io/applied"
 
-// traits are the properties of a pod template on which later decisions depend.
+// templateTraits are the properties of an applied pod template that the operator reads back later: to detect a new image,
+// and to keep the defaults of existing pods so that they need no restart.
 type traits struct {
 	Image string `json:"image"`
-	// Parts is how many parts of a snapshot the pods mount.
+	// Parts is the number of snapshot ConfigMaps that the pods mount.
 	Parts                int  `json:"parts"`
 	BypassesMesh         bool `json:"bypassesMesh"`
 	SpreadsOverNodesOnly bool `json:"spreadsOverNodesOnly"`
 	HasUser              bool `json:"hasUser"`
 }
 
-// traitsOf returns the traits of the template that a StatefulSet has.
+// traitsOf extracts the image and the other templateTraits from the StatefulSet's pod template.
 func traitsOf(set *appsv1.StatefulSet) traits {
 	result := traits{
 		Parts:                v1alpha1.MaxSnapshotParts,
@@ -42,15 +43,15 @@ func traitsOf(set *appsv1.StatefulSet) traits {
 	}
 	for _, volume := range set.Spec.Template.Spec.Volumes {
 		if volume.Name == resource.DocumentsVolume && volume.Projected != nil {
-			parts := len(volume.Projected.Sources) - 1 // the credentials are one of them
+			parts := len(volume.Projected.Sources) - 1 // one source is the credentials Secret
 			result.Parts = min(max(1, parts), v1alpha1.MaxSnapshotParts)
 		}
 	}
 	return result
 }
 
-// appliedTo returns the traits that were last applied to a StatefulSet. For one of an older operator, only the stored
-// template is known.
+// appliedTraits returns the templateTraits that the operator recorded when it last applied the StatefulSet. Older operators
+// recorded none, so it falls back to the stored pod template.
 func appliedTo(set *appsv1.StatefulSet) traits {
 	var applied traits
 	err := json.Unmarshal([]byte(set.Annotations[annotationApplied]), &applied)
@@ -60,10 +61,12 @@ func appliedTo(set *appsv1.StatefulSet) traits {
 	return applied
 }
 
-// annotateApplied adds annotationApplied to a StatefulSet whose template is complete.
+// annotateApplied records the templateTraits of desired in annotationApplied. Call it after the last change to the pod
+// template.
 func annotateApplied(desired *appsv1ac.StatefulSetApplyConfiguration, shape v1alpha1.PodShape) error {
 	applied := traitsOf(ssa.Convert[appsv1.StatefulSet](desired))
-	// These traits preserve the defaults of earlier releases. A value from the spec has to go when it leaves the spec.
+	// These two traits preserve the defaults of earlier releases. They are not recorded for a value from spec.pod, which
+	// must leave the template when the user removes it from the spec.
 	applied.HasUser = applied.HasUser && shape.SecurityContext == nil
 	applied.SpreadsOverNodesOnly = applied.SpreadsOverNodesOnly && shape.TopologySpreadConstraints == nil
 	text, err := json.Marshal(applied)

@@ -24,16 +24,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
-// certificateWait is how often a certificate is looked at that is waited for: neither it nor its
-// Secret is watched.
+// certificateWait is the polling interval while cert-manager has not issued the listener's certificate. Certificate objects
+// are not watched.
 const certificateWait = time.Second
 
-// certificateName is the annotation by which cert-manager says for which Certificate it has written a Secret.
+// annotationCertificateName is the annotation in which cert-manager records the Certificate that a Secret belongs to.
 const certificateName = "cert-manager.io/certificate-name"
 
-// certificate asks cert-manager for the certificate of the port for clients, if the spec does, or takes
-// back what it asked for. It sets s.lacksIssuedCertificate. Routers need only the Secret, so a Certificate that cannot
-// be written or deleted is added to s.failures, and does not fail the phase.
+// applyCertificate applies the cert-manager Certificate for the listener, or deletes it if the spec no longer requests one.
+// It sets s.lacksIssuedCertificate. Routers need only the Secret, so an error in writing or deleting the Certificate is
+// added to s.failures and does not fail the phase.
 func (r *Reconciler) certificate(ctx context.Context, s *scope) error {
 	name := types.NamespacedName{Namespace: s.name.Namespace, Name: resource.CertificateName(s.name.Name)}
 	var missing *ssa.KindMissingError
@@ -57,7 +57,7 @@ func (r *Reconciler) certificate(ctx context.Context, s *scope) error {
 			"spec.listener.tls.certificate requires cert-manager, but %v: install cert-manager (https://cert-manager.io/docs/installation/), or set spec.listener.tls.secretName to a Secret with a certificate.", missing))
 		s.certificate = &state
 	case errors.As(err, &taken):
-		return err // the Secret belongs to that other Certificate
+		return err // another owner's Certificate has this name, so its Secret must not be used
 	case err != nil:
 		s.failures = append(s.failures, err)
 	default:
@@ -84,7 +84,8 @@ func (r *Reconciler) certificate(ctx context.Context, s *scope) error {
 	return nil
 }
 
-// issued is what cert-manager says of a Certificate, as long as it is not ready; nil when it is.
+// issuanceProblem returns a False condition state that explains why cert-manager has not issued the Certificate. It returns
+// nil if the Certificate is ready.
 func issued(certificate *unstructured.Unstructured) *conditions.State {
 	var seen struct {
 		Spec struct {
@@ -95,7 +96,7 @@ func issued(certificate *unstructured.Unstructured) *conditions.State {
 		} `json:"status"`
 	}
 	name := client.ObjectKeyFromObject(certificate)
-	// What cannot be read is as good as what is not there.
+	// Fields that cannot be converted are treated as absent.
 	_ = runtime.DefaultUnstructuredConverter.FromUnstructured(certificate.Object, &seen)
 	said := ""
 	for _, c := range seen.Status.Conditions {
@@ -103,15 +104,16 @@ func issued(certificate *unstructured.Unstructured) *conditions.State {
 		case c.Type == "Ready" && c.Status == metav1.ConditionTrue && (c.ObservedGeneration == 0 || c.ObservedGeneration >= certificate.GetGeneration()):
 			return nil
 		case c.Type == "Ready" && c.Status == metav1.ConditionTrue:
-			said = "" // of an earlier Certificate
+			said = "" // the Ready condition refers to an earlier generation
 		case c.Type == "Ready" && said == "", c.Type == "Issuing" && c.Status == metav1.ConditionFalse && c.Message != "":
-			said = c.Message // why it failed is told by the latter
+			said = c.Message // Issuing=False gives the cause of a failure, so it overrides Ready
 		}
 	}
 	message := fmt.Sprintf("cert-manager has not processed Certificate %s yet: if this persists, check that cert-manager is running.", name)
 	switch {
 	case meta.IsStatusConditionTrue(seen.Status.Conditions, "Issuing"):
-		// Ready then describes the Secret. A missing issuer or a pending challenge shows only on other objects.
+		// While Issuing is True, the message of Ready only describes the Secret. A missing issuer or a pending challenge
+		// shows only on CertificateRequests and Challenges.
 		issuer := seen.Spec.IssuerRef
 		message = fmt.Sprintf("cert-manager has not issued Certificate %s yet: it waits for %s %s. If this persists, see kubectl get --namespace %s certificaterequests,challenges -o wide.",
 			name, cmp.Or(issuer.Kind, "Issuer"), issuer.Name, name.Namespace)
@@ -122,16 +124,16 @@ func issued(certificate *unstructured.Unstructured) *conditions.State {
 	return &state
 }
 
-// issuance is what is remembered of the certificate between passes.
+// issuance tracks, across reconciles, whether cert-manager has issued the listener's certificate.
 type issuance struct {
-	// waiting: it was not there or not ready at the last pass.
+	// waiting is true if the certificate was missing or not ready in the last reconcile.
 	waiting bool
-	// there is when the Secret was seen complete, zero when it was not.
+	// completeAt is when the Secret was last read and contained both certificate and key. It is zero if they were missing.
 	there time.Time
 }
 
-// certificateSecret reports whether the Secret has a certificate and its key. One that is there is looked
-// at again once a resync. With requested, a missing Secret is created for cert-manager to fill.
+// certificateSecret reports whether the named Secret contains a certificate and its key. A positive result is cached for
+// r.Resync. If requested is true, a missing Secret is created for cert-manager to fill.
 func (r *Reconciler) certificateSecret(ctx context.Context, s *scope, name types.NamespacedName, requested bool) (bool, error) {
 	m := &s.memory.certificate
 	if !m.there.IsZero() && s.now.Sub(m.there) < r.Resync {
@@ -155,7 +157,8 @@ func (r *Reconciler) certificateSecret(ctx context.Context, s *scope, name types
 		return false, nil
 	}
 	if secret.Annotations[certificateName] == name.Name && !ownedBy(secret, s.cluster) {
-		// One of an earlier operator. Some API servers take an owner only from those who may delete the Secret: it stays.
+		// A Secret from an earlier operator release lacks the owner reference. Some API servers let a client add one only if
+		// it may delete the Secret. The Secret then stays without an owner.
 		err := r.Client.Apply(ctx, resource.CertificateSecretOwner(s.cluster, secret), client.FieldOwner(ssa.FieldOwner), client.ForceOwnership)
 		if err != nil && apierror.Classify(err) != apierror.Forbidden {
 			return false, fmt.Errorf("making the WampCluster an owner of Secret %s: %w", name, err)
@@ -165,7 +168,7 @@ func (r *Reconciler) certificateSecret(ctx context.Context, s *scope, name types
 	return true, nil
 }
 
-// ownedBy reports whether an object is deleted with the cluster.
+// ownedBy reports whether object has an owner reference to cluster, and so is garbage collected with it.
 func ownedBy(object metav1.Object, cluster *v1alpha1.WampCluster) bool {
 	return slices.ContainsFunc(object.GetOwnerReferences(), func(o metav1.OwnerReference) bool { return o.UID == cluster.UID })
 }

@@ -7,20 +7,20 @@ import (
 )
 
 const (
-	// restAfter is how long the hash of a router's lists stays the same before they count as being at rest. A router
-	// whose lists change reports at least twice as often.
+	// stableAfter is how long the hash of a router's callee lists must stay unchanged for the lists to be considered stable.
+	// While its lists change, a router reports at least twice in that time.
 	restAfter = time.Second
-	// churnAfter is how long the lists of all routers have to keep changing before their hashes are ignored, so that a
-	// few registrations hide no difference. It is shorter than gracePeriod.
+	// churnAfter is how long the callee lists of all routers must keep changing before differences between their hashes are
+	// ignored. The delay keeps a few registrations from hiding a real difference. It is shorter than gracePeriod.
 	churnAfter = 3 * time.Second
 )
 
-// churn follows the hashes of the callee lists while they differ. Routers report at different moments, so under steady
-// registrations their hashes differ although their lists agree.
+// churn tracks the hashes of the routers' callee lists while they differ. Routers report at different moments, so during a
+// steady stream of registrations their hashes differ although their lists agree.
 type churn struct {
-	// hashes has the latest hash of each run of a serving router.
+	// hashes maps the member name of each serving router to the latest hash of its callee lists.
 	hashes map[string]seenHash
-	// restless lasts while no router is new or at rest.
+	// changing measures how long the callee lists of all routers have kept changing. A new router restarts it.
 	restless spell
 }
 
@@ -29,7 +29,8 @@ type seenHash struct {
 	since time.Time
 }
 
-// disagreement returns what the serving routers see differently, or "". It ignores lists that keep changing.
+// disagreement returns a status message if the serving routers are not all connected or have different callee lists, and
+// otherwise "". It ignores differences while the lists keep changing.
 func (s *scope) disagreement() string {
 	text := disagreement(s.view)
 	if text == "" || disconnection(s.view) != "" {
@@ -42,7 +43,8 @@ func (s *scope) disagreement() string {
 	return text
 }
 
-// listsKeepChanging records the hashes of this pass, and reports whether all have kept changing for churnAfter.
+// listsKeepChanging records the current hash of each serving router's callee lists, and reports whether all hashes have kept
+// changing for churnAfter.
 func (s *scope) listsKeepChanging() bool {
 	m := &s.memory.churn
 	hashes := map[string]seenHash{}
@@ -61,7 +63,7 @@ func (s *scope) listsKeepChanging() bool {
 	}
 	m.hashes = hashes
 	if restless {
-		s.requeueAfter(restAfter) // lists that come to rest cause no pass
+		s.requeueAfter(restAfter) // no event triggers a reconcile when the lists stop changing
 	}
 	return s.hasLasted(&m.restless, restless, churnAfter)
 }

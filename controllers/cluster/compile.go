@@ -15,8 +15,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
-// compileSnapshot decides about realms and procedures when one of them, or a Secret that they refer to,
-// changed.
+// compileSnapshot recompiles the snapshot if the WampCluster, one of its realms, procedures or services, or a referenced
+// Secret has changed. It records in the snapshot store which objects are accepted.
 func (r *Reconciler) compileSnapshot(ctx context.Context, s *scope) error {
 	m := s.memory
 	routers := int32(s.step.Count)
@@ -27,12 +27,12 @@ func (r *Reconciler) compileSnapshot(ctx context.Context, s *scope) error {
 	if m.compiled != nil && !m.dirty.Load() {
 		return nil
 	}
-	// A new generation is not paced, because this pass reports it as observed.
+	// A new generation of the WampCluster is not throttled, because this reconcile writes it to status.observedGeneration.
 	if wait := m.pace.wait(s.now); wait > 0 && m.generation == s.cluster.Generation {
 		s.requeueAfter(wait)
 		return nil
 	}
-	// Cleared before reading: what changes from here on marks it again.
+	// Clear dirty before reading the objects, so that a concurrent change sets it again.
 	m.dirty.Store(false)
 	failures := len(s.failures)
 	compiled, err := r.read(ctx, s, routers)
@@ -41,11 +41,12 @@ func (r *Reconciler) compileSnapshot(ctx context.Context, s *scope) error {
 		return err
 	}
 	if m.compiled == nil {
-		// Routers that were watched during failed passes report again, so that their hashes meet a recorded snapshot.
+		// Routers may have been watched while earlier reconciles failed. Reopen their streams, so that they report their
+		// snapshot hashes again once the store has a snapshot to compare them with.
 		r.Watcher.Forget(s.name)
 	}
 	m.compiled, m.generation, m.routers = compiled, s.cluster.Generation, routers
-	// After a failed read the next pass has to read again, or it would look like a success.
+	// Do not throttle after a failed read of a Secret. The next reconcile would skip the read and appear to succeed.
 	if len(s.failures) == failures {
 		m.pace.done(s.now)
 	}
@@ -53,7 +54,7 @@ func (r *Reconciler) compileSnapshot(ctx context.Context, s *scope) error {
 	return nil
 }
 
-// routersThere counts the pods that have, or may get, a router that runs.
+// countLivePods returns the number of router pods whose phase is neither Failed nor Succeeded.
 func routersThere(s *scope) (there int32) {
 	for i := range s.pods {
 		if phase := s.pods[i].Status.Phase; phase != corev1.PodFailed && phase != corev1.PodSucceeded {
@@ -67,7 +68,7 @@ func (r *Reconciler) read(ctx context.Context, s *scope, routers int32) (*snapsh
 	if err := r.restoreSnapshot(ctx, s); err != nil {
 		return nil, err
 	}
-	// They are only read: thousands of them are not copied each time that one changed.
+	// The objects are listed without deep copies, because there may be thousands and the cached objects are only read.
 	selector := client.MatchingFields{index.Cluster: index.ByCluster(s.name)}
 	var realms v1alpha1.WampRealmList
 	if err := r.Client.List(ctx, &realms, selector, client.UnsafeDisableDeepCopy); err != nil {
@@ -99,8 +100,8 @@ func (r *Reconciler) read(ctx context.Context, s *scope, routers int32) (*snapsh
 	return compiled, nil
 }
 
-// ownedElsewhere reports whether a namespace is known to belong to another operator, which writes the status of the
-// objects in it. A request that fails does not count: no realm is taken from the routers because of it.
+// ownedElsewhere returns a function that reports whether another operator manages a namespace, and so writes the statuses of
+// its objects. The function reports false if the lookup fails, so that an API error removes no realm from the routers.
 func (r *Reconciler) ownedElsewhere(ctx context.Context, own string) func(namespace string) bool {
 	known := map[string]bool{own: false}
 	return func(namespace string) bool {

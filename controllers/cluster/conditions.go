@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 )
 
-// Reasons of conditions.
+// Reasons of a WampCluster's conditions and events.
 const (
 	ReasonRoutersReady         = "RoutersReady"
 	ReasonNoRouterReady        = "NoRouterReady"
@@ -45,7 +45,7 @@ const (
 	ReasonReady                = "Ready"
 )
 
-// available: a client finds a router.
+// available returns the Available condition, which is True if at least one router is ready for clients.
 func available(o observation) conditions.State {
 	switch {
 	case o.ready() > 0:
@@ -58,7 +58,8 @@ func available(o observation) conditions.State {
 	return conditions.False(ReasonNoRouterReady, "No router is ready. "+o.waiting())
 }
 
-// progressing: pods are on their way to what the spec says, or the gossip key to another one.
+// progressing returns the Progressing condition, which is True while the pods converge on the spec or the gossip key is
+// being rotated.
 func progressing(o observation) conditions.State {
 	rollingOut := func(message string) conditions.State {
 		reason := ReasonRollingOut
@@ -97,7 +98,8 @@ func progressing(o observation) conditions.State {
 	return conditions.False(ReasonSettled, "All routers match the spec.")
 }
 
-// complete: every router that the spec asks for is ready, and is as the spec says.
+// rolloutComplete returns a state that is True if all desired routers are ready and run the current pod template. It is a
+// part of the Ready condition.
 func complete(o observation) conditions.State {
 	if o.lost != nil && o.ready() < o.desired {
 		return conditions.False(o.lost.Reason, o.readiness()+" "+o.waiting())
@@ -117,7 +119,7 @@ func complete(o observation) conditions.State {
 	return conditions.True(ReasonRoutersReady, "")
 }
 
-// programmed: every router that is ready serves the latest snapshot.
+// programmed returns the Programmed condition, which is True if every ready router serves the latest snapshot.
 func programmed(o observation) conditions.State {
 	if o.problem != nil && o.problem.Reason == ReasonSnapshotTooLarge {
 		return *o.problem
@@ -168,13 +170,13 @@ func programmed(o observation) conditions.State {
 	return conditions.True(ReasonProgrammed, strings.TrimSpace("All ready routers serve the latest snapshot. "+o.warnings()))
 }
 
-// lacksToken is the message about a router for which rejectsToken is true.
+// staleTokenMessage is the format of the status message about a router that rejects the operator's admin token.
 const lacksToken = "Router %s does not have the current administration token yet: if this persists, delete its pod."
 
-// rejectsToken reports whether the reason why a router is not heard is that it has answered with 401.
+// rejectsToken reports whether the error of a router's state stream is an HTTP 401 response.
 func rejectsToken(trouble string) bool { return strings.Contains(trouble, "401 Unauthorized") }
 
-// consistent: routers hold the same callee lists.
+// consistent returns the Consistent condition, which is True if the routers are connected and have the same callee lists.
 func consistent(o observation) conditions.State {
 	if last, kept := o.last[v1alpha1.ConditionConsistent]; kept {
 		return last
@@ -197,7 +199,8 @@ func consistent(o observation) conditions.State {
 	return conditions.True(ReasonAgreed, "All routers have the same callee lists.")
 }
 
-// certified: what the port for clients is made of can be used.
+// listenerUsable returns a state that is True unless the listener's certificate or client CA is missing, invalid or expired.
+// It is a part of the Ready condition.
 func certified(o observation) conditions.State {
 	if o.files != nil {
 		return *o.files
@@ -205,8 +208,8 @@ func certified(o observation) conditions.State {
 	return conditions.True(ReasonReady, "")
 }
 
-// stalled: nothing goes on until somebody changes something. What may pass by itself, such as a node that is to come
-// or a network that is to heal, counts only when it has held the routers for stallTimeout.
+// stalled returns the Stalled condition, which is True if progress requires a user's action. A cause that may end by itself,
+// such as a missing node or a network partition, makes it True only after stallTimeout.
 func stalled(o observation) conditions.State {
 	state := conditions.Stalled(stuckSpec(o), stuckPod(o), stuckKeys(o))
 	switch {
@@ -218,7 +221,7 @@ func stalled(o observation) conditions.State {
 	return conditions.False(conditions.ReasonNotStalled, "The operator waits, and the cause may end by itself: see the condition Progressing.")
 }
 
-// stuckSpec: what the spec asks for cannot be done.
+// stuckSpec returns the reason why the spec cannot be applied without a user's action, or nil.
 func stuckSpec(o observation) *conditions.State {
 	if o.problem != nil {
 		switch o.problem.Reason {
@@ -232,7 +235,7 @@ func stuckSpec(o observation) *conditions.State {
 	return nil
 }
 
-// stuckPod: a pod of the latest template does not get ready, whatever the kubelet tries, or would not.
+// stuckPod returns the reason why a router pod cannot be created or become ready without a user's action, or nil.
 func stuckPod(o observation) *conditions.State {
 	if o.files != nil {
 		return o.files
@@ -251,7 +254,8 @@ func stuckPod(o observation) *conditions.State {
 	return nil
 }
 
-// stuckKeys: routers that cannot find one another.
+// stuckKeys returns a cause for the Stalled condition if some routers use a different gossip key than the Secret, so that
+// new routers cannot connect to them. Otherwise it returns nil.
 func stuckKeys(o observation) *conditions.State {
 	if o.keyMismatch != "" {
 		return &conditions.State{Reason: ReasonOtherKeys, Message: o.keyMismatch}
@@ -259,7 +263,8 @@ func stuckKeys(o observation) *conditions.State {
 	return nil
 }
 
-// ready sums up; the first thing that is not as it should be gives the reason.
+// ready returns the Ready condition, which summarizes the other conditions. The first failed check supplies its reason and
+// message.
 func ready(o observation) conditions.State {
 	if o.problem != nil {
 		return *o.problem

@@ -18,26 +18,27 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
-// The pods of all templates mount one ConfigMap, and a container reads its configuration at each start. An update can
-// be held for days, so a configuration that the existing pods could not start with gets a file of its own,
-// router-HASH.yaml. The earlier file stays while a pod or the stored template names it.
+// The pods of all templates mount the same ConfigMap, and a container reads its configuration at each start. A rollout can
+// be blocked for days. So if the existing pods could not start with a new configuration, it is written to a separate file,
+// router-HASH.yaml. The earlier file is kept while a pod or the StatefulSet's template refers to it.
 
-// configArgument matches the argument that names a router's configuration.
+// configArgument matches the container argument with the path of a router's configuration file.
 var configArgument = regexp.MustCompile(`/router(-[0-9a-f]+)?\.yaml$`)
 
-// configUser is a pod or a pod template, as far as it matters for its configuration.
+// configUser describes which router configuration file a pod or pod template reads, and which settings it can start with.
 type configUser struct {
-	// file is the key in the ConfigMap. hash is that of the configuration for which the pod was made.
+	// file is the configuration's key in the ConfigMap. hash is the hash of the configuration for which the pod was created.
 	file, hash string
 	shape      podShape
-	// needsThisRelease reports that routers of an earlier release refuse the configuration. It is set only for the
-	// spec's template.
+	// needsThisRelease is true if routers of an earlier release would refuse the configuration. It is set only for the
+	// desired pod template.
 	needsThisRelease bool
 }
 
-// podShape has the properties of a pod that a configuration has to fit.
+// podShape holds the properties of a pod with which a router configuration must be compatible: its image, its client port
+// and its TLS volumes.
 type podShape struct {
-	// image matters because a router refuses the settings of later releases.
+	// image is the router image. It is part of the shape because a router refuses settings that later releases have added.
 	image         string
 	port          int32
 	tls, clientCA bool
@@ -64,8 +65,8 @@ func configUserOf(annotations map[string]string, pod *corev1.PodSpec) configUser
 	return user
 }
 
-// configUsers returns the stored template, followed by the pods. It omits those in which admission has hidden the
-// file or the hash.
+// configUsers returns a configUser for the StatefulSet's template, followed by one for each pod. It skips a template or pod
+// from which an admission webhook has removed the configuration's file name or hash.
 func (r *Reconciler) configUsers(ctx context.Context, s *scope) ([]configUser, error) {
 	set, err := r.latestStatefulSet(ctx, s)
 	if err != nil {
@@ -81,8 +82,8 @@ func (r *Reconciler) configUsers(ctx context.Context, s *scope) ([]configUser, e
 	return slices.DeleteFunc(users, func(user configUser) bool { return user.file == "" || user.hash == "" }), nil
 }
 
-// chooseConfigFile returns the file for the spec's configuration. A configuration that is in use keeps its file, so
-// that neither the end of an update nor a reverted spec restarts a router.
+// chooseConfigFile returns the file name for the desired router configuration. A configuration that is already in use keeps
+// its file name, so that neither the end of a rollout nor a reverted spec restarts a router.
 func chooseConfigFile(desired configUser, users []configUser) string {
 	file := resource.ConfigFile
 	for _, user := range users {
@@ -96,12 +97,13 @@ func chooseConfigFile(desired configUser, users []configUser) string {
 	return file
 }
 
-// desiredTemplate returns the spec's pod template, before it is adapted to the Kubernetes cluster.
+// desiredTemplate returns the pod template for the WampCluster's spec, without the changes of adaptPodTemplate.
 func (r *Reconciler) desiredTemplate(s *scope) *corev1.PodTemplateSpec {
 	return ssa.Convert[corev1.PodTemplateSpec](resource.StatefulSet(s.cluster, r.imageOf(s.cluster), 1).Spec.Template)
 }
 
-// routerConfigMap returns the routers' ConfigMap, and the name of the file in it that has the spec's configuration.
+// routerConfigMap returns the routers' ConfigMap, and the key under which it contains the configuration for the current
+// spec.
 func (r *Reconciler) routerConfigMap(ctx context.Context, s *scope, peers *v1alpha1.RouterPeers) (*corev1ac.ConfigMapApplyConfiguration, string, error) {
 	if err := checkSettings(&s.cluster.Spec); err != nil {
 		return nil, "", err
@@ -134,8 +136,9 @@ func (r *Reconciler) routerConfigMap(ctx context.Context, s *scope, peers *v1alp
 	return config, file, nil
 }
 
-// accepts reports whether a stored configuration may be kept for a pod. It may be missing, have been restored from
-// another namespace, or have been written by an older operator for a template that it held back.
+// accepts reports whether a pod of this shape can keep using content, a router configuration from the ConfigMap. The content
+// may be missing, may have been restored from another namespace, or may have been written by an older operator for a pod
+// template that was never rolled out.
 func (p podShape) accepts(content string, cluster *v1alpha1.WampCluster) bool {
 	var config v1alpha1.RouterConfiguration
 	err := yaml.Unmarshal([]byte(content), &config)
@@ -160,7 +163,7 @@ func (p podShape) restrict(cluster *v1alpha1.WampCluster) *v1alpha1.WampCluster 
 	return restricted
 }
 
-// useConfigFile makes the routers of a StatefulSet read a file of their ConfigMap.
+// useConfigFile changes the router's arguments in set so that it reads its configuration from the ConfigMap key file.
 func useConfigFile(set *appsv1ac.StatefulSetApplyConfiguration, file string) {
 	args := set.Spec.Template.Spec.Containers[0].Args
 	at := slices.IndexFunc(args, configArgument.MatchString)

@@ -48,30 +48,30 @@ import (
 
 // Reconciler reconciles WampClusters.
 type Reconciler struct {
-	// Client reads from the cache; Live reads from the API server what is not cached.
+	// Client reads from the cache. Live reads directly from the API server.
 	Client client.Client
 	Live   client.Reader
-	// Snapshots is where decisions and snapshots are recorded for the other reconcilers.
+	// Snapshots shares the compiled snapshots, and which objects they accept, with the other reconcilers.
 	Snapshots *snapshot.Store
 	Watcher   *routerstate.Watcher
 	Secrets   *secrets.Watcher
 	// Issuers reads the keys of token issuers.
 	Issuers *issuers.Watcher
 	Events  events.EventRecorder
-	// Namespaces knows which namespaces belong to other operators.
+	// Namespaces tracks which namespaces are managed by other operator installations.
 	Namespaces *ownership.Namespaces
-	// Services reads WampServices. Without it there are none.
+	// Services reads WampServices. If it is nil, WampServices are ignored.
 	Services *servicekind.Gate
-	// Image is the router image of clusters that name none.
+	// Image is the router image for WampClusters without spec.image.
 	Image string
-	// ImagePullSecrets are the pull Secrets of clusters that name none.
+	// ImagePullSecrets are the pull Secrets for WampClusters without spec.imagePullSecrets.
 	ImagePullSecrets []string
 	// Node is the node of this operator pod, if that is known.
 	Node string
-	// Resync is how often a cluster is looked at when nothing happens: the Secrets that it owns
-	// are not watched, and a deleted one is found by it. Default one minute.
+	// Resync is the interval at which a WampCluster is reconciled if nothing changes. Uncached objects, such as its Secrets,
+	// are read again at least that often. Default one minute.
 	Resync time.Duration
-	// Now is the clock.
+	// Now returns the current time.
 	Now func() time.Time
 
 	applier  *ssa.Applier
@@ -79,77 +79,85 @@ type Reconciler struct {
 	memories memories
 	nodes    *placement.Nodes
 	trials   trials
-	// constraints on pods that OpenShift has.
+	// scc detects whether the Kubernetes cluster has OpenShift's security context constraints.
 	constraints constraints
-	// elsewhere has the clusters of other operators for which there is an event, with the operators' names.
+	// reportedOwners maps each WampCluster that another operator manages to that operator's name. An entry means that the
+	// OtherOperator event has been emitted.
 	elsewhere sync.Map
 
 	// Deprecated: Use Snapshots.
 	Book *snapshot.Store
 }
 
-// scope is one pass.
+// scope holds the state that the phases of one reconcile share.
 type scope struct {
 	name    types.NamespacedName
 	cluster *v1alpha1.WampCluster
 	memory  *memory
 	now     time.Time
-	// ownNode is Reconciler.Node.
+	// ownNode is the node on which this operator pod runs, or "" if unknown.
 	ownNode string
 
 	pods []corev1.Pod
 	view routerstate.View
-	// longOutage reports that rollout.outage has lasted for stallTimeout.
+	// longOutage is true if no router has been ready, and no pod has been replaced, for stallTimeout.
 	longOutage bool
-	// failures are the errors of this pass, in the order of the phases.
+	// failures are the errors of this reconcile, in the order of the phases.
 	failures []error
-	// problem is what stands in the way and does not go away by trying again at once.
+	// problem is the failure that the conditions Ready and Progressing report, such as a refused object. It is nil if there
+	// is none.
 	problem *conditions.State
-	// certificate is what is still to be done about a certificate that cert-manager issues, or that a new template needs.
+	// pendingCertificate says why the pods wait for a certificate: cert-manager has not issued it, or a new pod template
+	// refers to unusable TLS files. It is nil if they do not wait.
 	certificate *conditions.State
-	// lacksIssuedCertificate reports that the spec asks cert-manager for a certificate, and its Secret has none.
-	// certificate is then not nil.
+	// lacksIssuedCertificate is true if the spec requests a certificate from cert-manager and the Secret contains none yet.
+	// In that case pendingCertificate is not nil.
 	lacksIssuedCertificate bool
-	// files is what is wrong with what the port for clients is made of.
+	// listenerProblem says why the listener's certificate or client CA is missing, invalid or expired. It is nil if both are
+	// usable.
 	files *conditions.State
-	// refusal is why Kubernetes makes no pod of the StatefulSet, in its words.
+	// createError is the message of the event in which the StatefulSet controller explains why it cannot create a pod, or
+	// "".
 	refusal string
 	requeue time.Duration
-	// rotation is the progress of the replacement of the gossip key. It is empty when none is under way.
-	// keyMismatch lists the routers whose keys differ from those of the Secret.
+	// rotation is the status message about a rotation of the gossip key, or "" if none is in progress. keyMismatch is the
+	// status message about routers whose gossip keys differ from the Secret's, or "".
 	rotation, keyMismatch string
-	// configFile is the file in the routers' ConfigMap that has the spec's configuration.
+	// configFile is the key in the routers' ConfigMap that holds the configuration for the current spec.
 	configFile string
-	// step is the size and the count of routers for this pass.
+	// step is the scaling step of this reconcile: the StatefulSet's replicas, and the number of routers among which a
+	// majority is counted.
 	step scaling.Step
-	// decision is what becomes of the pods of an older template, and events what was done in this pass, of
-	// which an event tells.
+	// decision is the next step of the rolling update. events are the Kubernetes events to emit at the end of this
+	// reconcile.
 	decision decision
 	events   []podEvent
-	// redundant is the condition of that name, and nil until the placement has been assessed. risk is its cause, if any.
+	// redundant is the Redundant condition, or nil until assessPlacement has computed it. risk is the node or zone whose
+	// loss would take the majority of the routers, or nil.
 	redundant *conditions.State
 	risk      *placement.Risk
 }
 
-// podEvent is something that the operator did to a pod, or to an object that it owns.
+// pendingEvent is a Kubernetes event for the WampCluster that has not been emitted yet. related is the pod or other object
+// that the operator acted on, or nil.
 type podEvent struct {
 	about client.Object
 	conditions.Event
 }
 
-// recordEvent records an event, which is emitted at the end of the pass.
+// recordEvent queues a Normal event, which is emitted at the end of the reconcile.
 func (s *scope) recordEvent(about client.Object, reason, action, note string) {
 	s.events = append(s.events, podEvent{about, conditions.Event{Type: corev1.EventTypeNormal, Reason: reason, Action: action, Note: note}})
 }
 
-// requeueAfter asks for another pass after d at the latest.
+// requeueAfter requests another reconcile after d at the latest.
 func (s *scope) requeueAfter(d time.Duration) {
 	if s.requeue == 0 || d < s.requeue {
 		s.requeue = d
 	}
 }
 
-// Reconcile brings one cluster nearer to its spec.
+// Reconcile applies the objects of one WampCluster, advances its rollout, and updates its status.
 func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
 	cluster := &v1alpha1.WampCluster{}
 	if err := r.Client.Get(ctx, request.NamespacedName, cluster); err != nil {
@@ -165,7 +173,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		if !slices.Contains(cluster.Finalizers, metav1.FinalizerOrphanDependents) {
 			r.releaseWinners(ctx, request.NamespacedName)
 		}
-		// The garbage collector is at work; making things anew would only be in its way.
+		// The garbage collector is deleting the owned objects, so they must not be recreated.
 		r.forget(request.NamespacedName)
 		return ctrl.Result{}, nil
 	}
@@ -196,7 +204,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	}
 	err := s.reportFailures()
 	if failing := s.failing(err); err != nil && failing < gracePeriod {
-		// One request that fails says nothing of the cluster; the status stays as it is.
+		// A brief API failure says nothing about the routers' health, so leave the status unchanged.
 		r.emitEvents(s)
 		return ctrl.Result{}, err
 	}
@@ -209,7 +217,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	return ctrl.Result{RequeueAfter: s.requeue}, nil
 }
 
-// failing takes note of how a pass ended, and says for how long passes have failed.
+// recordResult records whether this reconcile has failed with err. It returns how long reconciles have been failing without
+// interruption.
 func (s *scope) failing(err error) time.Duration {
 	since := &s.memory.failingSince
 	if err == nil {
@@ -223,7 +232,8 @@ func (s *scope) failing(err error) time.Duration {
 	return s.now.Sub(*since)
 }
 
-// leave drops a cluster in a namespace of another operator, with one event that names this operator.
+// leaveToOwner stops managing a WampCluster whose namespace belongs to the operator named owner. It emits one Warning event
+// that names both operators.
 func (r *Reconciler) leave(cluster *v1alpha1.WampCluster, owner string) {
 	name := client.ObjectKeyFromObject(cluster)
 	r.forget(name)

@@ -19,14 +19,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
-// credential is a secret value as it was read or made last. The operator's own Secrets are not cached: it reads
-// them, by name, once a resync and after a change.
+// credential is the value that the operator last read from or wrote to one of its own Secrets. These Secrets are not in the
+// informer cache. They are read from the API server once per resync interval, and after a change.
 type credential struct {
 	value   []byte
 	checked time.Time
 }
 
-// expireOwnSecrets makes this pass read the operator's own Secrets again if one of them, or the spec, has changed.
+// expireOwnSecrets makes this reconcile read the operator's own Secrets again if one of them, or the spec, has changed.
 func (s *scope) expireOwnSecrets() {
 	if s.memory.ownSecrets.Swap(false) {
 		s.memory.gossip.checked, s.memory.admin.checked, s.memory.credentials.checked = time.Time{}, time.Time{}, time.Time{}
@@ -40,8 +40,8 @@ func (s *scope) expireOwnSecrets() {
 	}
 }
 
-// adminSecret sees to it that the Secret with the token of the administration port is there. A deleted Secret
-// comes back with its value, so that running routers and new ones still agree.
+// ensureAdminSecret ensures that the Secret with the token for the routers' admin port exists. A deleted Secret is recreated
+// with the same token, so that running routers and new routers accept the same token.
 func (r *Reconciler) adminSecret(ctx context.Context, s *scope) error {
 	token := &s.memory.admin
 	if token.value != nil && s.now.Sub(token.checked) < r.Resync {
@@ -83,7 +83,8 @@ func (r *Reconciler) adminSecret(ctx context.Context, s *scope) error {
 	return nil
 }
 
-// restoreCredentials reads, once, the credentials that an earlier operator published: their salt stays.
+// restoreCredentials reads the credentials Secret once after the operator starts, to reuse its salt and its values. If there
+// is no salt, it generates one.
 func (r *Reconciler) restoreCredentials(ctx context.Context, s *scope) error {
 	m := s.memory
 	if m.salt != "" {
@@ -106,7 +107,7 @@ func (r *Reconciler) restoreCredentials(ctx context.Context, s *scope) error {
 	return nil
 }
 
-// publishCredentials puts the credentials of the compiled snapshot where the routers read them.
+// publishCredentials writes the credentials of the compiled snapshot to the Secret that the router pods mount.
 func (r *Reconciler) publishCredentials(ctx context.Context, s *scope) error {
 	published, want := &s.memory.credentials, s.memory.compiled.Credentials
 	if bytes.Equal(published.value, want) && s.now.Sub(published.checked) < r.Resync {
@@ -123,7 +124,7 @@ func (r *Reconciler) publishCredentials(ctx context.Context, s *scope) error {
 	case err != nil && !apierrors.IsNotFound(err):
 		return fmt.Errorf("reading Secret %s: %w", name, err)
 	}
-	published.checked = time.Time{} // a write that fails may have been done all the same
+	published.checked = time.Time{} // a write that returns an error may still have been stored
 	desired := resource.CredentialsSecret(s.cluster, want)
 	if err := r.Client.Apply(ctx, desired, client.FieldOwner(ssa.FieldOwner), client.ForceOwnership); err != nil {
 		return fmt.Errorf("applying Secret %s: %w", name, err)

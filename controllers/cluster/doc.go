@@ -3,51 +3,57 @@
 //
 // This package is not a public API. Its released names keep working.
 //
-// One pass is a list of phases over a scope. Status is computed at the end, whatever happened
-// before, by one pure function a condition, and written once if it is different.
+// A reconcile runs a list of phases, which share their state in a scope. At the end the status is computed, also if phases
+// have failed. Each condition has its own pure function. The status is written once, and only if it has changed.
 //
-// What must hold: nothing here stands in a call's way; with the operator gone routers go on with
-// what they have; and nothing but a change of image, listener or pod shape restarts a router.
+// Three invariants hold. The operator is never on the path of a call. Without the operator, routers keep serving their last
+// configuration. Only a change of the image, the listener or the pod settings restarts a router.
 //
-// # Three rules
+// # Safety rules
 //
-// The operator never makes a cluster worse:
+// These rules keep the operator from harming a working cluster:
 //
-//  1. One pure function, decide (rollout.go), says from all facts whether a pod may be stopped for an update. An unready
-//     pod whose router has run stays while there is a failed trial, an unusable listener file, a refused dry run, or a
-//     broken pod of the new template.
-//  2. One function, apierror.Classify, says what an error of the API server means. A call site says only what it does
-//     about each kind.
-//  3. A failed phase stops only the phases that depend on it (phases.go). Routers are read whatever cannot be written,
-//     and statuses follow them.
+//  1. One pure function, decide (rollout.go), determines whether a pod may be stopped for an update. Even an unready pod is
+//     kept, if its router has run before and the replacement is known not to start. The evidence for that is a failed trial
+//     of the image, an unusable certificate or client CA, a refused dry run, or a broken pod of the new template.
+//  2. One function, apierror.Classify, interprets the errors of the API server. Call sites only choose how to react to each
+//     kind of error.
+//  3. A failed phase stops only the phases that depend on it (phases.go). Even if no object can be written, the operator
+//     reads the routers' state and computes statuses from it.
 //
 // # Replacing pods
 //
-// The StatefulSet has the strategy OnDelete, and the operator replaces pods. rollout.go decides from the pods and from
-// what their routers report whether to wait, drain or remove, and replace.go does it. Nothing of that is stored, so any
-// operator continues where another one stopped. One router that serves is evicted at a time: when those replaced before
-// are ready and serve the snapshot, all lists agree, no key is being replaced and no majority would be lost. A pod that
-// has never run is deleted at once. Golden files in resource/testdata check that an upgrade of the operator leaves
-// the pod template as it is. Admission may change a template, so decisions read what was applied (applied.go).
+// The StatefulSet has the update strategy OnDelete, and the operator replaces the pods itself. From the pods and their
+// routers' reports, rollout.go decides whether to wait, evict a pod or delete a pod, and replace.go carries that out. The
+// progress is not stored, so any operator can continue a rollout.
 //
-// A ready router is kept while its successor would have no place (package placement), and while another WampCluster
-// tries a new default image (package trial). stall.go decides when such a wait needs a person. During any wait,
-// the pods of each template keep a configuration with which they can start (configfiles.go).
+// Serving routers are evicted one at a time. An eviction requires that the replaced routers are ready and serve the
+// snapshot, that all callee lists agree, that the gossip key is not being rotated, and that a majority remains. A pod that
+// has never run is deleted at once.
 //
-// With partitionPolicy Majority, the number of pods changes in the steps of package scaling (scale.go).
+// Golden files in resource/testdata check that an upgrade of the operator leaves the pod template unchanged. Admission
+// webhooks may change the stored template, so decisions use a record of the template that the operator sent (applied.go).
+//
+// A ready router is kept while its replacement pod could not be created or scheduled (package placement), and while another
+// WampCluster tries out a new default image (package trial). stall.go decides when such a wait sets the Stalled condition.
+// During any wait, the pods of each template keep a configuration file with which they can start (configfiles.go).
+//
+// With partitionPolicy Majority, routers are added and removed one at a time. Package scaling computes the steps, and
+// scale.go applies them.
 //
 // # Snapshots, keys and peers
 //
-// Changes close together make one snapshot, at most every two seconds while they go on (publish.go). Its Secret has the
-// keys that realms refer to, and no others. The gossip key is replaced in steps, and rotation.go decides on the next
-// one from the Secret and the state of the routers.
+// Changes in quick succession are batched, so that a stream of changes yields one snapshot every two seconds (publish.go).
+// The snapshot's credentials Secret contains only the Secret keys that realms refer to. The gossip key is rotated in steps.
+// rotation.go derives the next step from the key's Secret and the routers' reports.
 //
-// peers.yaml has the number of replicas. It is raised before the StatefulSet grows, and lowered when pods are gone
-// (peers.go). When no router serves for 30 s because too few can start, the operator names one that begins alone.
+// The file peers.yaml tells starting routers how many routers to expect. That number is raised before the StatefulSet grows,
+// and lowered after pods are gone (peers.go). If no router serves for 30 s because too few can start, the operator selects
+// one router to start without the others.
 //
 // # Restores and pauses
 //
-// adopt.go gives objects that have the operator's labels and no owner back to their WampCluster, before anything else
-// reads them. It also takes over their fields from the tool that restored them. With spec.paused, a pass runs only the
-// phases that write nothing.
+// After a restore from a backup, objects have the operator's labels but no owner reference. adopt.go makes the WampCluster
+// their owner again before other phases use them, and takes over field management from the restore tool. With spec.paused, a
+// reconcile changes no owned object. It only creates the routers' ConfigMap if a restore has omitted it (pause.go).
 package cluster

@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// evictionTimeout bounds one eviction: the client waits by itself, and for long, when it is told to
-	// come again.
+	// evictionTimeout limits one eviction request. Without it, client-go would keep retrying for a long time after a
+	// response with Retry-After.
 	evictionTimeout = 5 * time.Second
 	// budgetWait is the pause before an eviction that the PodDisruptionBudget refused is tried again.
 	budgetWait = 2 * time.Second
@@ -33,7 +33,7 @@ func (r *Reconciler) evict(ctx context.Context, s *scope, pod *corev1.Pod) (*dec
 		DeleteOptions: &metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &pod.UID}},
 	})
 	if apierrors.IsInternalError(err) {
-		// Kubernetes answers so for a pod with several budgets, and names none of them.
+		// The API server returns status 500 for a pod with several PodDisruptionBudgets, without naming them.
 		if budgets := r.budgetsOf(ctx, pod); len(budgets) > 1 {
 			return &decision{action: actionWait, pod: pod.Name, reason: ReasonDisruptionBudget, lasting: true, message: fmt.Sprintf(
 				"Kubernetes does not evict %s, because it has several PodDisruptionBudgets (%s): keep only one. "+

@@ -21,14 +21,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
-// gossipKey is the Secret of the gossip key as it was read or written last.
+// gossipKey caches the content and resourceVersion of the gossip key's Secret, as last read or written.
 type gossipKey struct {
 	state   keyState
 	version string
 	checked time.Time
 }
 
-// readGossipKey reads what resource.GossipSecret wrote.
+// readGossipKey parses the gossip keys and the rotation annotations of a Secret that resource.GossipSecret has built.
 func readGossipKey(secret *corev1.Secret) (keyState, error) {
 	keys, err := v1alpha1.ParseKeys(secret.Data[resource.GossipKey])
 	if err != nil {
@@ -46,10 +46,10 @@ func (k keyState) annotations() map[string]string {
 	return map[string]string{resource.AnnotationKeyRequest: k.request, resource.AnnotationKeyNext: k.next, resource.AnnotationKeyDone: k.done}
 }
 
-// gossipSecret sees to it that the Secret with the gossip key is there and holds what this operator
-// read or wrote last: one that was deleted or changed comes back, so that running routers and new ones
-// still agree. What an earlier operator wrote is taken as it is; what others wrote while no operator ran is
-// replaced by the copy.
+// ensureGossipSecret ensures that the gossip key's Secret exists and contains the keys that this process last read or wrote.
+// A deleted or edited Secret is restored, so that new routers can still talk to running routers. After the operator starts,
+// it accepts keys that an operator wrote. Keys that someone else wrote meanwhile are replaced from the backup Secret (see
+// copyKeys).
 func (r *Reconciler) gossipSecret(ctx context.Context, s *scope) error {
 	m := &s.memory.gossip
 	known := len(m.state.keys) > 0
@@ -96,7 +96,8 @@ func (r *Reconciler) gossipSecret(ctx context.Context, s *scope) error {
 	return nil
 }
 
-// writtenByOthers reports whether the key in the Secret was last written by somebody else than an operator.
+// writtenByOthers reports whether the Secret's managedFields show that the gossip key was last written by a client other
+// than the operator.
 func writtenByOthers(secret *corev1.Secret) bool {
 	for _, entry := range secret.ManagedFields {
 		var fields struct {
@@ -112,8 +113,9 @@ func writtenByOthers(secret *corev1.Secret) bool {
 	return len(secret.ManagedFields) > 0
 }
 
-// recoverGossipKey writes the key of the copy, which running routers have. Without a copy it writes a new key if it may
-// make one, which fulfils a request for a new key too. It reports whether it wrote a key.
+// recoverGossipKey restores the gossip key from the backup Secret, which holds the key of the running routers. If there is
+// no backup and create is true, it generates a new key, which also fulfills a pending rotation request. It reports whether
+// it tried to write a key.
 func (r *Reconciler) recoverGossipKey(ctx context.Context, s *scope, version string, create bool) (bool, error) {
 	copied, _, err := r.readKeysCopy(ctx, s)
 	if err != nil {
@@ -135,15 +137,16 @@ func requestedKey(cluster *v1alpha1.WampCluster) string {
 	return cluster.Annotations[v1alpha1.AnnotationRotateGossipKey]
 }
 
-// writeGossipKey writes the Secret, if it still is as it was read: version is empty where there is none.
+// writeGossipKey writes state to the gossip key's Secret, and logs why. version is the resourceVersion that the Secret must
+// still have, or "" if it does not exist.
 func (r *Reconciler) writeGossipKey(ctx context.Context, s *scope, state keyState, version, why string) error {
 	desired := resource.GossipSecret(s.cluster, v1alpha1.FormatKeys(state.keys), state.annotations())
 	if version != "" {
 		desired.WithResourceVersion(version)
 	}
 	if err := r.Client.Apply(ctx, desired, client.FieldOwner(ssa.FieldOwner), client.ForceOwnership); err != nil {
-		// It may be written all the same, or by somebody else: see what is there first. What it held
-		// last is still known.
+		// The write may have been stored despite the error, or someone else may have changed the Secret. Read it again in
+		// the next reconcile, and keep the last known keys until then.
 		s.memory.gossip.checked = time.Time{}
 		return fmt.Errorf("applying Secret %s/%s: %w", s.name.Namespace, *desired.Name, err)
 	}
@@ -155,10 +158,11 @@ func (r *Reconciler) writeGossipKey(ctx context.Context, s *scope, state keyStat
 	return nil
 }
 
-// maxKeySteps bounds the steps of one pass: where no router runs nothing has to be waited for.
+// maxKeySteps is the most steps of a gossip key rotation in one reconcile. If no router runs, no step has to wait, so the
+// whole rotation fits into one reconcile.
 const maxKeySteps = 4
 
-// rotateGossipKey goes on with the replacement of the gossip key, or begins one that is asked for.
+// rotateGossipKey advances a rotation of the gossip key, or starts one if the WampCluster's annotation requests it.
 func (r *Reconciler) rotateGossipKey(ctx context.Context, s *scope) error {
 	m := &s.memory.gossip
 	if len(m.state.keys) == 0 {
@@ -202,9 +206,9 @@ func (r *Reconciler) rotateGossipKey(ctx context.Context, s *scope) error {
 	return nil
 }
 
-// keyReports returns what the routers that run say of their keys. A pod whose container does not run, or
-// that is being deleted and not heard any more, is nobody to wait for: what starts reads the Secret
-// of its moment.
+// keyReports returns the gossip keys that each running router reports. It skips pods whose container is not running, and
+// terminating pods that no longer report. A rotation need not wait for them, because a router reads the current Secret when
+// it starts.
 func keyReports(s *scope) (out []keyReport) {
 	for i := range s.pods {
 		pod := &s.pods[i]

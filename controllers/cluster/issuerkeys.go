@@ -15,8 +15,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
-// issuerKeys returns the documents with the keys of the issuers that the realms of a cluster accept. Keys
-// that have not been read since this operator started are those that the routers have already.
+// issuerKeys returns the public keys of the token issuers that the cluster's realms accept, in the same form as the values
+// of Secrets. If an issuer's keys have not been fetched since the operator started, it returns the keys that were last
+// published.
 func (r *Reconciler) issuerKeys(s *scope, compiled *snapshot.Snapshot) snapshot.Secrets {
 	needed := compiled.Issuers()
 	watched := map[issuers.Source]bool{}
@@ -50,13 +51,13 @@ func (r *Reconciler) issuerKeys(s *scope, compiled *snapshot.Snapshot) snapshot.
 	return out
 }
 
-// unknownKey is a router's report of a token whose key it does not have.
+// unknownKey identifies a router's report that it received a token signed with an unknown key of an issuer.
 type unknownKey struct {
 	replica, issuer string
 	at              int64
 }
 
-// refreshIssuers reads the keys of an issuer again for each new report of an unknown key.
+// refreshIssuers fetches a token issuer's keys again whenever a router newly reports a token signed with an unknown key.
 func (r *Reconciler) refreshIssuers(s *scope) {
 	reported := map[unknownKey]bool{}
 	for name, replica := range s.view.Replicas {
@@ -74,7 +75,8 @@ func (r *Reconciler) refreshIssuers(s *scope) {
 	s.memory.unknownKeys = reported
 }
 
-// keySet returns keys as the routers read them.
+// keySet encodes an issuer's keys as the JSON that routers read: a JSON Web Key Set, or a ServiceAccountIssuer for the API
+// server.
 func keySet(cluster types.NamespacedName, from snapshot.IssuerSource, keys *issuers.Keys) []byte {
 	var content any = map[string][]json.RawMessage{"keys": keys.Set}
 	if from.Issuer == "" {
@@ -90,7 +92,7 @@ func keySet(cluster types.NamespacedName, from snapshot.IssuerSource, keys *issu
 	return out
 }
 
-// issuers wakes the reconciler when an issuer has other keys.
+// issuerSource returns an event source that enqueues a WampCluster when the keys of one of its token issuers change.
 func (r *Reconciler) issuers() source.Source {
 	return source.Func(func(_ context.Context, queue workqueue.TypedRateLimitingInterface[ctrl.Request]) error {
 		r.Issuers.Subscribe(func(cluster types.NamespacedName) {

@@ -29,15 +29,15 @@ func ownSecretNames(cluster types.NamespacedName) []types.NamespacedName {
 	return names
 }
 
-// keysCopy is the copy as it was read or written last.
+// keysCopy caches the content of the backup Secret for the gossip key and the admin token, as last read or written.
 type keysCopy struct {
 	gossip  keyState
 	token   []byte
 	checked time.Time
 }
 
-// readKeysCopy returns the copy of the keys, nil when there is none of this cluster; taken when there is a Secret
-// of that name that is not the operator's.
+// readKeysCopy returns the backup Secret for the gossip key and the admin token, or nil if the WampCluster has none. taken
+// is true if a Secret of that name exists but is not controlled by the WampCluster.
 func (r *Reconciler) readKeysCopy(ctx context.Context, s *scope) (copied *corev1.Secret, taken bool, err error) {
 	secret := &corev1.Secret{}
 	name := types.NamespacedName{Namespace: s.name.Namespace, Name: resource.KeysCopyName(s.name.Name)}
@@ -52,12 +52,12 @@ func (r *Reconciler) readKeysCopy(ctx context.Context, s *scope) (copied *corev1
 	return secret, false, nil
 }
 
-// copyKeys keeps a copy of the gossip key and of the token. Running routers have these values, so that a Secret that
-// is deleted while no operator runs has to come back with them.
+// copyKeys writes the gossip key and the admin token to a backup Secret. Running routers use these values. If one of the
+// original Secrets is deleted while no operator runs, it must be recreated with the same value.
 func (r *Reconciler) copyKeys(ctx context.Context, s *scope) error {
 	m := s.memory
 	if len(m.gossip.state.keys) == 0 || m.admin.value == nil {
-		return nil // there is no key that can be used
+		return nil // there are no valid keys to back up
 	}
 	same := func() bool { return m.copy.gossip.equal(m.gossip.state) && bytes.Equal(m.copy.token, m.admin.value) }
 	if same() && s.now.Sub(m.copy.checked) < r.Resync {

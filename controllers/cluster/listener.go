@@ -21,24 +21,23 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
-// listenerWait is how often what the port for clients is made of is looked at while it cannot be used: not
-// all of it is watched.
+// listenerWait is the polling interval while the listener's certificate or client CA is unusable. Polling is needed because
+// not all of their sources are watched.
 const listenerWait = 10 * time.Second
 
-// listenerFiles is what is remembered of the certificate of the port for clients, and the authorities of
-// clients, between passes.
+// listenerCheck caches the result of the last check of the listener's certificate and client CA.
 type listenerFiles struct {
-	// of says what was looked at, and at when.
+	// inputs identifies the WampCluster's generation and the Secret versions that were checked, and checkedAt is the time of
+	// the check.
 	of string
 	at time.Time
-	// trouble is what is wrong with them; nil when nothing is.
+	// problem says why the certificate or the client CA is unusable. It is nil if both are usable.
 	trouble *conditions.State
 }
 
-// checkCertificates looks at what the routers read the certificate of the port for clients from, and the authorities
-// of clients: a router that starts without it does not get ready, and those that run keep the last one that
-// they could read until it is no longer valid. What is not there yet of a certificate that cert-manager
-// issues is told by [Reconciler.certificate].
+// checkCertificates validates the listener's certificate and client CA, and sets s.listenerProblem. A new router does not
+// become ready without them. Running routers keep their last valid certificate until it expires. A certificate that
+// cert-manager has not issued yet is reported by [Reconciler.applyCertificate] instead.
 func (r *Reconciler) checkCertificates(ctx context.Context, s *scope) error {
 	m := &s.memory.files
 	spec := s.cluster.Spec.Listener.TLS
@@ -84,7 +83,8 @@ func (r *Reconciler) listenerTrouble(ctx context.Context, s *scope, spec *v1alph
 	return r.clientCA(ctx, s, spec.ClientCA)
 }
 
-// certificateTrouble says what keeps routers from using the certificate of a Secret, nil when nothing does.
+// certificateProblem returns why the TLS certificate in secret is unusable, or nil if it is valid. secret is nil if it does
+// not exist. issued is true if cert-manager issues the certificate.
 func certificateTrouble(name types.NamespacedName, secret *corev1.Secret, issued bool, now time.Time) *conditions.State {
 	state := func(reason, format string, args ...any) *conditions.State {
 		out := conditions.False(reason, fmt.Sprintf(format, args...))
@@ -117,7 +117,7 @@ func certificateTrouble(name types.NamespacedName, secret *corev1.Secret, issued
 	return nil
 }
 
-// clientCA says what keeps routers from using the authorities of clients, nil when nothing does.
+// clientCAProblem returns why routers cannot load the CA certificates that ca refers to, or nil if they can.
 func (r *Reconciler) clientCA(ctx context.Context, s *scope, ca *v1alpha1.ClientCA) (*conditions.State, error) {
 	kind, name, key := "Secret", ca.SecretName, cmp.Or(ca.Key, resource.ClientCAKey)
 	secret, configMap := &corev1.Secret{}, &corev1.ConfigMap{}
@@ -147,13 +147,14 @@ func (r *Reconciler) clientCA(ctx context.Context, s *scope, ca *v1alpha1.Client
 	return &out, nil
 }
 
-// unusable reports whether a router that starts cannot use what the port for clients is made of.
+// preventsStart reports whether a problem with the listener's certificate or client CA is a reason not to start new routers.
+// That is true of every problem except an expired certificate. problem may be nil.
 func unusable(files *conditions.State) bool {
 	return files != nil && files.Reason != ReasonCertificateExpired
 }
 
-// listenerSources identifies the objects from which a pod mounts the listener's files. A field is empty without that
-// volume.
+// listenerSources identifies the Secrets or ConfigMaps from which a pod mounts the listener's certificate and client CA. A
+// field is empty if the pod has no such volume.
 type listenerSources struct{ certificate, clientCA string }
 
 func listenerSourcesOf(pod *corev1.PodSpec) listenerSources {
@@ -177,8 +178,8 @@ func listenerSourcesOf(pod *corev1.PodSpec) listenerSources {
 	return listenerSources{certificate: byVolume["tls"], clientCA: byVolume["client-ca"]}
 }
 
-// awaitListenerFiles returns the StatefulSet if it has to keep its template, because the spec names other files for the
-// listener and a replaced pod could not start with them. Otherwise it returns nil.
+// awaitListenerFiles returns the existing StatefulSet if its pod template must not be updated yet, and otherwise nil. The
+// update waits if the spec refers to a different certificate or client CA, with which a new pod could not start.
 func (r *Reconciler) awaitListenerFiles(ctx context.Context, s *scope) (*appsv1.StatefulSet, error) {
 	if s.cluster.Spec.Listener.TLS == nil || resource.Replicas(s.cluster) == 0 {
 		return nil, nil

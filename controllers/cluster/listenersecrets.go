@@ -22,10 +22,10 @@ type listenerSecrets struct {
 	changed  time.Time
 }
 
-// secretVersion is the resource version at which a Secret was seen first, and the one that it has now.
+// secretVersion holds the first and the latest resourceVersion that the operator has seen of a Secret.
 type secretVersion struct{ first, now string }
 
-// listenerSecretNames returns the Secrets that the port for clients of a cluster is made of.
+// listenerSecretNames returns the names of the Secrets with the listener's certificate and client CA.
 func listenerSecretNames(cluster *v1alpha1.WampCluster) (names []types.NamespacedName) {
 	add := func(name string) {
 		if name != "" {
@@ -39,7 +39,7 @@ func listenerSecretNames(cluster *v1alpha1.WampCluster) (names []types.Namespace
 	return names
 }
 
-// follow follows these Secrets and no others.
+// track sets the Secrets whose versions are tracked, and forgets all others.
 func (l *listenerSecrets) follow(names []types.NamespacedName) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -50,8 +50,8 @@ func (l *listenerSecrets) follow(names []types.NamespacedName) {
 	l.versions = next
 }
 
-// note records a change that the watch reported, and reports whether the cluster has to be reconciled: a Secret
-// appeared or changed.
+// recordChange records the new version of a Secret. It reports whether a tracked Secret has appeared or changed, so that the
+// WampCluster must be reconciled.
 func (l *listenerSecrets) note(change secrets.Change, now time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -69,7 +69,7 @@ func (l *listenerSecrets) note(change secrets.Change, now time.Time) bool {
 	return true
 }
 
-// seen returns the versions of the Secrets that the watch reported last, as one text.
+// latestVersions returns the latest resourceVersions of the tracked Secrets, joined into one string.
 func (l *listenerSecrets) seen() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -81,8 +81,8 @@ func (l *listenerSecrets) seen() string {
 	return strings.Join(all, ".")
 }
 
-// state stands for the versions of the Secrets, with the time at which one of them changed last; it is
-// empty when none has changed since this operator follows them.
+// lastChange returns the resourceVersions of the tracked Secrets as one string, and the time of their last change. Both are
+// zero if no Secret has changed since this process began to track it.
 func (l *listenerSecrets) state() (versions string, changed time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -9,8 +9,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// unjoined returns what a router waits for that does not serve with the others yet; empty when that is not
-// known, or it does.
+// joinMessage returns a status message that explains why the router of pod has not joined the other routers yet. It returns
+// "" if the router has joined or its state is unknown.
 func (o observation) unjoined(pod string) string {
 	replica := o.view.Replicas[pod]
 	if !heard(replica) || replica.State.Waiting == "" {
@@ -26,11 +26,11 @@ func (o observation) unjoined(pod string) string {
 	return why
 }
 
-// lookupPatience is how long a router may wait for others before DNS is named as the cause: it learns of new
-// pods after some seconds, or after half a minute where answers are cached.
+// lookupTimeout is how long a router may wait for the other routers before the status blames DNS. New pods appear in DNS
+// after some seconds, or after half a minute if answers are cached.
 const lookupPatience = 15 * time.Second
 
-// waitsLong reports whether some router has been waiting for others for long.
+// joinOverdue reports whether starting routers have been waiting for their peers for at least lookupTimeout.
 func (s *scope) waitsLong() bool {
 	waits := slices.ContainsFunc(s.pods, func(pod corev1.Pod) bool {
 		replica := s.view.Replicas[pod.Name]
@@ -39,8 +39,8 @@ func (s *scope) waitsLong() bool {
 	return s.hasLasted(&s.memory.waiting, waits, lookupPatience)
 }
 
-// lookupFailure returns why DNS has kept routers from meeting for a while; empty when they have met, or DNS is not
-// the cause.
+// lookupFailure returns a status message if failed or stale DNS lookups have kept routers from finding each other for a
+// while. Otherwise it returns "".
 func (o observation) lookupFailure() string {
 	if !o.waitsLong && o.disagreement == "" {
 		return ""
@@ -54,7 +54,7 @@ func (o observation) lookupFailure() string {
 		if wrong == "" {
 			stale := slices.DeleteFunc(slices.Clone(replica.State.Lookup.Unreached), o.hasAddress)
 			if len(stale) == 0 {
-				continue // the addresses are right: something else is in the way
+				continue // DNS returns the right addresses, so it is not the cause
 			}
 			wrong = "DNS returns the address " + stale[0] + ", which belongs to no router"
 		}
@@ -63,7 +63,7 @@ func (o observation) lookupFailure() string {
 	return ""
 }
 
-// misses reports whether a router whose state is known is not among the members that another one sees.
+// lacksAnyMember reports whether members, the member list of one router, lacks any router that reports to the operator.
 func (o observation) misses(members []string) bool {
 	return slices.ContainsFunc(o.pods, func(p podState) bool {
 		return heard(o.view.Replicas[p.name]) && !slices.Contains(members, p.name)

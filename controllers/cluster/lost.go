@@ -17,21 +17,23 @@ import (
 // ReasonRouterLost is the reason of Ready and Progressing while a router or its node does not respond.
 const ReasonRouterLost = "RouterLost"
 
-// deletionOverdue is how long after its grace period a pod may still exist. Only the kubelet ends a deletion, so after
-// this time its node is taken for lost.
+// deletionOverdue is how long a terminating pod may outlive its grace period. Only the kubelet completes a deletion, so
+// after this time the pod's node is assumed to be lost.
 const deletionOverdue = 30 * time.Second
 
 func isOverdue(pod *corev1.Pod, now time.Time) bool {
 	return pod.DeletionTimestamp != nil && len(pod.Finalizers) == 0 && now.Sub(pod.DeletionTimestamp.Time) > deletionOverdue
 }
 
-// isSuspected reports whether Kubernetes calls a pod ready, and only routers in a minority speak against that.
+// isSuspected reports whether a pod is Ready in Kubernetes, although neither the operator nor the reporting routers can
+// reach it. Those routers are all in a minority, so the pod may be healthy on the other side of a partition.
 func isSuspected(pod *corev1.Pod, view routerstate.View) bool {
 	return isReady(pod) && pod.DeletionTimestamp == nil && isCutOff(view, pod.Name)
 }
 
-// mayServeUnheard reports whether the operator may be on the small side of a partition: some routers are suspected, and
-// the silent routers that Kubernetes has not given up are enough for a majority.
+// operatorMayBeCutOff reports whether the operator may be on the minority side of a network partition. That is the case if
+// some unreachable pod is still Ready (see isSuspected), and the unreachable routers that are not marked as lost could form
+// a majority.
 func mayServeUnheard(s *scope) bool {
 	suspected := false
 	silent := 0
@@ -45,8 +47,9 @@ func mayServeUnheard(s *scope) bool {
 	return suspected && 2*silent > int(s.memory.routers)
 }
 
-// isLostToMostNodes reports whether routers report that they have lost a pod's router, and they and the operator are on
-// several nodes, and on more than half of all. An operator that is cut off hears such a report only from its own node.
+// isLostToMostNodes reports whether the pod lost is unreachable from at least two nodes, and from more than half of all. It
+// counts the operator's node, and the nodes of the serving routers whose member lists lack the pod. An operator that is
+// itself cut off receives such reports only from its own node.
 func isLostToMostNodes(s *scope, lost *corev1.Pod) bool {
 	var all, witnesses []*corev1.Pod
 	for i := range s.pods {
@@ -60,12 +63,12 @@ func isLostToMostNodes(s *scope, lost *corev1.Pod) bool {
 	return 2*s.nodesWithOwn(witnesses) > max(s.nodesWithOwn(all), 2)
 }
 
-// lostRouters returns the state that names the lost routers, their nodes and the remedy, or nil. It includes pods that
-// are being deleted: Kubernetes evicts the pods of a lost node, but a StatefulSet replaces them only when the node is
-// back or declared dead.
+// lostRouters returns a condition state whose message names the unreachable routers, their nodes and the remedy. It returns
+// nil if there are none. Terminating pods are included: Kubernetes evicts the pods of a lost node, but a StatefulSet
+// replaces them only when the node is back or declared dead.
 //
-// An operator that is cut off sees the healthy routers as lost. So while it may be on the small side, the message names
-// both sides, and offers to take a node out of service only if that node's kubelet is silent too.
+// An operator that is cut off sees the healthy routers as lost. So while it may be on the minority side of a partition, the
+// message names both sides. It then suggests the out-of-service taint only for a node whose kubelet does not respond either.
 func lostRouters(s *scope) *conditions.State {
 	var lost, reached []*corev1.Pod
 	for i := range s.pods {
@@ -105,7 +108,7 @@ func lostRouters(s *scope) *conditions.State {
 	return new(conditions.False(ReasonRouterLost, message))
 }
 
-// withNodes lists pods with their nodes.
+// describePods formats pods as a comma-separated list of "POD on node NODE".
 func withNodes(pods []*corev1.Pod) string {
 	names := make([]string, len(pods))
 	for i, pod := range pods {
@@ -114,7 +117,8 @@ func withNodes(pods []*corev1.Pod) string {
 	return strings.Join(names, ", ")
 }
 
-// nodesWithOwn counts the nodes of some pods, and that of the operator. Without pods it returns 0.
+// countNodesWithOperator returns the number of distinct nodes that run one of pods or this operator. It returns 0 if pods is
+// empty.
 func (s *scope) nodesWithOwn(pods []*corev1.Pod) int {
 	nodes := nodesOf(pods)
 	if len(nodes) == 0 || s.ownNode == "" || slices.Contains(nodes, s.ownNode) {
@@ -123,7 +127,7 @@ func (s *scope) nodesWithOwn(pods []*corev1.Pod) int {
 	return len(nodes) + 1
 }
 
-// nodesOf returns the nodes of some pods, each once.
+// nodesOf returns the names of the pods' nodes, without duplicates.
 func nodesOf(pods []*corev1.Pod) (nodes []string) {
 	for _, pod := range pods {
 		if !slices.Contains(nodes, pod.Spec.NodeName) {

@@ -12,44 +12,50 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
-// memory is what the reconciler remembers of a cluster between passes. All of it can be lost: a
-// restarted operator finds it again. Only one pass of a cluster runs at a time; dirty, ownSecrets, secrets and
-// listener alone are written from outside.
+// memory is the in-memory state that the reconciler keeps for a WampCluster between reconciles. A restarted operator
+// rebuilds all of it. It needs no mutex, because only one reconcile of a WampCluster runs at a time. Other goroutines write
+// only dirty, ownSecretsChanged, secrets and listener.
 type memory struct {
 	uid types.UID
-	// began is the first pass.
+	// firstReconcile is the time at which this process first reconciled the WampCluster.
 	began time.Time
-	// adopted is set when adoptOrphans has found no orphan.
+	// adopted is true once adoptOrphans has found no more objects to adopt.
 	adopted bool
-	// secretsGeneration is the generation of the WampCluster for which its Secrets were last read. Another one may have
-	// another spec.commonMetadata.
+	// secretsGeneration is the WampCluster's generation when its own Secrets were last read. A new generation may change
+	// spec.commonMetadata, which must then be applied to the Secrets.
 	secretsGeneration int64
 	// appliedGeneration is the generation that the StatefulSet had when this operator last applied it.
 	appliedGeneration int64
-	// appliedUID identifies that StatefulSet. One that is created again counts its generations anew.
+	// appliedUID is the UID of the StatefulSet that appliedGeneration refers to. A recreated StatefulSet starts again at
+	// generation 1.
 	appliedUID types.UID
 
-	// dirty: a realm, a procedure, a namespace or a Secret changed since the last compilation.
+	// dirty is true if the snapshot must be compiled again, because a realm, procedure, service, namespace or Secret has
+	// changed.
 	dirty      atomic.Bool
 	generation int64
-	// routers is the count of routers in the compiled snapshot, or 0 without partitionPolicy Majority.
+	// routers is the number of routers among which the compiled snapshot counts a majority, or 0 without partitionPolicy
+	// Majority.
 	routers  int32
 	compiler snapshot.Compiler
 	compiled *snapshot.Snapshot
 	pace     pace
 	secrets  secretCache
 	listener listenerSecrets
-	// unsupported keeps objects that routers refuse out of the snapshot.
+	// unsupported records the fields and values that routers have refused, so that objects which use them are left out of
+	// the snapshot.
 	unsupported unsupported
-	// salt of the credentials, and left, the credentials that an earlier operator published.
+	// salt is the salt in the credentials Secret. previousCredentials is that Secret's content at the operator's start. It
+	// is kept only until restoreSnapshot has used it.
 	salt string
 	left []byte
-	// issuerKeys are the keys of token issuers as they were published last.
+	// issuerKeys are the public keys of token issuers that were last published to the routers.
 	issuerKeys snapshot.Secrets
-	// unknownKeys are the reports of routers for which keys have been read again.
+	// unknownKeys is the set of router reports about unknown token keys that have already triggered a refresh of the
+	// issuer's keys.
 	unknownKeys map[unknownKey]bool
 
-	// ownSecrets is set when one of the Secrets that the operator writes changed or is gone.
+	// ownSecretsChanged is true if one of the Secrets that the operator writes has been changed or deleted.
 	ownSecrets         atomic.Bool
 	copy               keysCopy
 	gossip             gossipKey
@@ -65,22 +71,24 @@ type memory struct {
 	room               roomSearch
 	conflicts          conflicts
 	churn              churn
-	// refusedObjects has the refused optional objects, by kind and name.
+	// refusedObjects maps "KIND NAME" to the API server's refusal of an optional object, such as the PodMonitor.
 	refusedObjects map[string]refusedObject
-	// disagreeing, split and waiting last while serving routers disagree, while two routers miss each other, and while a
-	// router waits for others. repairable lasts while nothing keeps the operator from repairing the placement.
+	// These timers measure how long the serving routers have disagreed (disagreeing), two routers have been disconnected
+	// from each other (split), a starting router has waited for its peers (waiting), and all pods have been ready and up to
+	// date while a router needs another node (repairable).
 	disagreeing, split, waiting, repairable spell
-	// failingSince is when passes began to fail, zero when the last one did not.
+	// failingSince is when reconciles began to fail. It is zero if the last reconcile succeeded.
 	failingSince time.Time
 }
 
-// memories has the memory of every cluster.
+// memoryStore holds the in-memory state of each WampCluster. It is safe for concurrent use.
 type memories struct {
 	mu       sync.Mutex
 	clusters map[types.NamespacedName]*memory
 }
 
-// of returns the memory of a cluster; one of the same name with another UID starts afresh.
+// getOrCreate returns the in-memory state of a WampCluster. A WampCluster that was recreated with a new UID gets a fresh
+// state.
 func (m *memories) of(name types.NamespacedName, uid types.UID) *memory {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -96,7 +104,7 @@ func (m *memories) of(name types.NamespacedName, uid types.UID) *memory {
 	return fresh
 }
 
-// uidOf returns the UID of a cluster that has had a pass.
+// uidOf returns the UID of the named WampCluster. It reports false if this process has no state for it.
 func (m *memories) uidOf(name types.NamespacedName) (types.UID, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -107,7 +115,7 @@ func (m *memories) uidOf(name types.NamespacedName) (types.UID, bool) {
 	return have.uid, true
 }
 
-// mark notes that what a cluster serves may have changed.
+// markDirty makes the next reconcile of the named WampCluster compile its snapshot again.
 func (m *memories) mark(name types.NamespacedName) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -116,7 +124,7 @@ func (m *memories) mark(name types.NamespacedName) {
 	}
 }
 
-// secretChanged notes what a watch told; it reports whether the cluster has to be looked at.
+// secretChanged records a change of a watched Secret, and reports whether the named WampCluster must be reconciled.
 func (m *memories) secretChanged(name types.NamespacedName, change secrets.Change, now time.Time) bool {
 	m.mu.Lock()
 	have := m.clusters[name]
@@ -136,7 +144,7 @@ func (m *memories) secretChanged(name types.NamespacedName, change secrets.Chang
 	return true
 }
 
-// forget drops a cluster and returns the UID that it had.
+// forget drops the state of the named WampCluster and returns its UID. It reports false if there was no state.
 func (m *memories) forget(name types.NamespacedName) (types.UID, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

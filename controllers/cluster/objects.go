@@ -56,10 +56,12 @@ func (r *Reconciler) imageOf(cluster *v1alpha1.WampCluster) string {
 	return cmp.Or(cluster.Spec.Image, r.Image)
 }
 
-// applyStatefulSet applies the StatefulSet, or only its size while the template waits for the listener's files.
+// applyStatefulSet applies the StatefulSet. While the new pod template refers to an unusable certificate or client CA, it
+// applies only the number of replicas.
 func (r *Reconciler) applyStatefulSet(ctx context.Context, s *scope) error {
 	if s.lacksIssuedCertificate {
-		return nil // new pods would wait for the Secret, for which the kubelet looks ever more rarely
+		// New pods would wait for the certificate's Secret, and the kubelet retries the mount with a growing back-off.
+		return nil
 	}
 	held, err := r.awaitListenerFiles(ctx, s)
 	if err != nil {
@@ -91,7 +93,7 @@ func (r *Reconciler) applyStatefulSet(ctx context.Context, s *scope) error {
 	if err := r.applier.Apply(ctx, s.cluster, set, &appsv1.StatefulSet{}); err != nil {
 		return err
 	}
-	if set.Generation != nil { // nil if there was nothing to apply
+	if set.Generation != nil { // Generation is nil if Apply skipped an unchanged StatefulSet
 		s.memory.appliedGeneration = *set.Generation
 		s.memory.appliedUID = *set.UID
 	}
@@ -99,7 +101,7 @@ func (r *Reconciler) applyStatefulSet(ctx context.Context, s *scope) error {
 	return nil
 }
 
-// resize sets the size of a StatefulSet, and leaves its template as it is.
+// resize sets spec.replicas of the StatefulSet to s.size(), and leaves its pod template unchanged.
 func (r *Reconciler) resize(ctx context.Context, s *scope, set *appsv1.StatefulSet) error {
 	size := s.size()
 	if size != sizeOf(set) {
@@ -115,7 +117,7 @@ func (r *Reconciler) resize(ctx context.Context, s *scope, set *appsv1.StatefulS
 	return nil
 }
 
-// disruptionBudget applies the PodDisruptionBudget, or removes the one that was made before.
+// applyDisruptionBudget applies the PodDisruptionBudget, or deletes it if the spec disables it.
 func (r *Reconciler) disruptionBudget(ctx context.Context, s *scope) error {
 	name := client.ObjectKey{Namespace: s.name.Namespace, Name: resource.PodDisruptionBudgetName(s.name.Name)}
 	object := "PodDisruptionBudget " + name.Name
@@ -132,8 +134,9 @@ func (r *Reconciler) disruptionBudget(ctx context.Context, s *scope) error {
 	})
 }
 
-// networkPolicy applies the NetworkPolicy, or removes the one that was made before. A policy for which the spec lists
-// peers is not optional: routers would admit whom the user has excluded.
+// applyNetworkPolicy applies the NetworkPolicy, or deletes it if the spec disables it. If the API server refuses the policy,
+// that is normally only a warning. It is an error if the spec lists the allowed peers, because routers would otherwise
+// accept connections that the user has excluded.
 func (r *Reconciler) networkPolicy(ctx context.Context, s *scope) error {
 	name := client.ObjectKey{Namespace: s.name.Namespace, Name: resource.NetworkPolicyName(s.name.Name)}
 	object := "NetworkPolicy " + name.Name
@@ -152,8 +155,8 @@ func (r *Reconciler) networkPolicy(ctx context.Context, s *scope) error {
 	return r.applier.Remove(ctx, s.cluster, name, &networkingv1.NetworkPolicy{})
 }
 
-// withMeshLabel returns the WampCluster, with the pod label of Istio's ambient mode if its routers are in that mesh
-// for another reason, such as the label of their namespace.
+// withMeshLabel returns the WampCluster from which to build the NetworkPolicy. If the routers are in Istio's ambient mesh,
+// for example through a label of their namespace, it returns a copy with the mesh's label in spec.pod.labels.
 func (r *Reconciler) withMeshLabel(ctx context.Context, s *scope) *v1alpha1.WampCluster {
 	namespace, _ := r.namespaceLabels(ctx, s.name.Namespace)
 	redirected := slices.ContainsFunc(s.pods, func(pod corev1.Pod) bool { return ambient.Redirects(pod.Annotations) })

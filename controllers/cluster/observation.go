@@ -14,75 +14,81 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 )
 
-// observation is what the conditions are decided from; nothing in it is read again.
+// observation holds the inputs from which the WampCluster's conditions are computed. It is filled once per reconcile, so
+// that all conditions rest on the same state.
 type observation struct {
 	cluster string
 	desired int32
 	pods    []podState
-	// outdated is the number of pods of an older template; unobserved says that Kubernetes has not
-	// looked at the latest template yet, so that the number is not known.
+	// outdated is the number of pods with an older template. unobserved is true if the StatefulSet controller has not
+	// processed the latest template yet, in which case outdated is not reliable.
 	outdated   int
 	unobserved bool
-	// updated is the number of pods of the latest template, and decision what is done about the others.
+	// updated is the number of pods with the latest template. decision is the next step of the rolling update.
 	updated  int32
 	decision decision
-	// scaling is what the next step to spec.replicas waits for. It is zero without one.
+	// scaling says why the next scaling step towards spec.replicas has to wait. It is zero if no scaling is in progress.
 	scaling decision
 	view    routerstate.View
 	hash    string
-	// disagreement is what routers do not agree about, if that lasts.
+	// disagreement is the status message about routers that have been disconnected or have had different callee lists for
+	// gracePeriod, or "".
 	disagreement string
-	// waitsLong: a router has been waiting for others for long.
+	// joinOverdue is true if starting routers have been waiting for their peers for at least lookupTimeout.
 	waitsLong bool
-	// split reports that two routers which report to the operator have missed each other for long.
+	// split is true if two routers both report to the operator, but have been disconnected from each other for
+	// lookupTimeout.
 	split bool
-	// rotation is the progress of the replacement of the gossip key. It is empty when none is under way.
-	// keyMismatch lists the routers whose keys differ from those of the Secret.
+	// rotation is the status message about a rotation of the gossip key, or "" if none is in progress. keyMismatch is the
+	// status message about routers whose gossip keys differ from the Secret's, or "".
 	rotation, keyMismatch string
-	// files is what is wrong with the listener's certificate or the authorities of clients, without which
-	// no pod starts.
+	// listenerProblem says why the listener's certificate or client CA is missing, invalid or expired. It is nil if both are
+	// usable. No pod starts without these files.
 	files *conditions.State
-	// uncertified is what is still to be done about a certificate that cert-manager issues, or that a new template needs.
+	// pendingCertificate says why the pods wait for a certificate: cert-manager has not issued it, or a new pod template
+	// refers to unusable TLS files. It is nil if they do not wait.
 	uncertified *conditions.State
 	problem     *conditions.State
-	// refusal is why Kubernetes makes no pod, in its words, when pods have been missing for a while.
+	// createError is the StatefulSet controller's explanation of why it cannot create a pod. It is set only after pods have
+	// been missing for gracePeriod.
 	refusal string
-	// rejected is the pod that kubelets reject, or nil.
+	// rejected is a pod of the latest template that a kubelet has refused to admit, or nil.
 	rejected *rejectedPod
 	// lost names the routers that do not respond and their nodes. It is nil if there are none.
 	lost *conditions.State
-	// mayServeUnheard reports that the routers which the operator does not hear may be a majority that serves. Their pods
-	// do not count as ready.
+	// operatorMayBeCutOff is true if the routers that the operator cannot reach may be a serving majority on the other side
+	// of a partition. Their pods are not counted as ready.
 	mayServeUnheard bool
-	// hold is what holds the routers. It is nil if nothing does.
+	// blocker is the cause that blocks a rollout or keeps a router pod from starting, or nil.
 	hold *hold
-	// refusedObjects has a warning for each optional object that Kubernetes refuses.
+	// refusedObjects is the status text with a warning for each optional object, such as the PodMonitor, that the API server
+	// refuses.
 	refusedObjects string
 	// memoryShortage describes a recent OOM kill of a router. It is empty without one.
 	memoryShortage string
 	// paused is spec.paused.
 	paused bool
-	// last is what the status says of the routers, as long as some of them have still to be heard
-	// for the first time: an operator that has just started knows nothing better.
+	// previous maps condition types to their state in the stored status. It is set only while a ready router has not sent
+	// its first report, so that an operator that has just started leaves the conditions about routers unchanged.
 	last map[string]conditions.State
 }
 
-// podState is a router pod that is not being deleted.
+// podState summarizes a router pod for the status. Terminating pods have none.
 type podState struct {
 	name, ip string
 	node     string
 	ready    bool
-	// fresh: it was made while this operator looked after the cluster.
+	// fresh is true if the pod was created after this process first reconciled the WampCluster.
 	fresh bool
-	// trouble is why it does not start, as Kubernetes says it; empty when it just takes time.
+	// problem says why the pod does not start, according to its status. It is empty during a normal start.
 	trouble string
-	// stuck: the trouble does not pass until somebody changes something.
+	// stuck is true if the pod cannot start until a user changes something.
 	stuck bool
-	// stalled reports that its router was ready, has not been restarted since, and is no longer ready.
+	// stalled is true if the pod's router was ready, has not been restarted since, and is no longer ready.
 	stalled bool
 }
 
-// listening reports whether a router that is ready has still to be heard for the first time.
+// awaitsFirstReport reports whether the operator still waits for the first state report of any ready router.
 func (o observation) listening() bool {
 	return slices.ContainsFunc(o.pods, func(p podState) bool {
 		replica := o.view.Replicas[p.name]
@@ -99,8 +105,8 @@ func (o observation) ready() (n int32) {
 	return n
 }
 
-// unheard names the first router that has just started and is ready, and that the operator has still to hear:
-// what the status said before it came does not hold for it.
+// newUnreportedRouter returns the name of a newly created, ready router that has not reported its state yet, or "". The
+// stored status predates such a router, and so does not apply to it.
 func (o observation) unheard() string {
 	for _, p := range o.pods {
 		if replica := o.view.Replicas[p.name]; p.fresh && p.ready && replica.State == nil && replica.Trouble == "" {
@@ -110,7 +116,7 @@ func (o observation) unheard() string {
 	return ""
 }
 
-// readiness says how many routers are ready.
+// readinessMessage returns a status message with the number of ready routers.
 func (o observation) readiness() string {
 	ready := o.ready()
 	switch {
@@ -128,7 +134,7 @@ func (o observation) readiness() string {
 	return fmt.Sprintf("%d of %d routers are ready.", ready, o.desired)
 }
 
-// waiting names the first pod that is not ready, with its trouble if there is one.
+// unreadyMessage returns a status message that explains why a router pod is missing or not ready, or "" if all are ready.
 func (o observation) waiting() string {
 	if o.uncertified != nil {
 		return o.uncertified.Message
@@ -169,7 +175,7 @@ func (o observation) waiting() string {
 	return first
 }
 
-// podsMissing says that pods are missing, and why if that is known.
+// podsMissing returns the status message for a StatefulSet with too few pods. createError is the cause, or "" if unknown.
 func podsMissing(there, wanted int, set, refusal string) string {
 	if refusal != "" {
 		return fmt.Sprintf("%d of %d pods exist, and Kubernetes cannot create another: %s", there, wanted, sentence(refusal))
@@ -177,8 +183,8 @@ func podsMissing(there, wanted int, set, refusal string) string {
 	return fmt.Sprintf("%d of %d pods exist: if this persists, see kubectl describe statefulset %s.", there, wanted, set)
 }
 
-// warnings is what the first router that has any warns of in what it serves, with the number of lines that
-// are left out; empty when none does.
+// warnings returns a status message about the first ready router that has warnings about its snapshot. The message quotes
+// the first warning and gives their number. It is "" if no router has warnings.
 func (o observation) warnings() string {
 	for _, pod := range o.pods {
 		replica := o.view.Replicas[pod.name]
@@ -203,7 +209,7 @@ func (o observation) scalingProgress() string {
 	return strings.TrimSpace(o.scaling.message + " " + o.waiting())
 }
 
-// stopping returns the message about the routers beyond spec.replicas.
+// scaleDownMessage returns a status message with the number of routers that exceed spec.replicas.
 func (o observation) stopping() string {
 	if n := len(o.pods) - int(o.desired); n != 1 {
 		return fmt.Sprintf("%d routers remain to be stopped.", n)
@@ -211,7 +217,7 @@ func (o observation) stopping() string {
 	return "1 router remains to be stopped."
 }
 
-// replacing says how far the replacement of pods is.
+// rolloutMessage returns a status message with the progress of the rolling update.
 func (o observation) replacing() string {
 	switch there := int32(len(o.pods)); {
 	case !o.unobserved:
@@ -227,7 +233,7 @@ func (o observation) replacing() string {
 	return strings.TrimSpace(fmt.Sprintf("%d of %d routers remain to be replaced. %s", o.outdated, o.desired, why))
 }
 
-// podStates sorts out the pods of a pass.
+// podStates returns a podState for each pod that is not terminating. Pods created after firstReconcile are marked as fresh.
 func podStates(pods []corev1.Pod, began time.Time) (out []podState) {
 	for i := range pods {
 		pod := &pods[i]
@@ -263,15 +269,15 @@ func isStalled(pod *corev1.Pod) bool {
 	return false
 }
 
-// crashes is how often a router was started anew when that is its trouble also while it ends, or starts
-// once more.
+// crashLoopRestarts is the restart count from which a router is reported as crashing even while its container is not in
+// CrashLoopBackOff, but has just terminated or is starting again.
 const crashes = 3
 
 // healthyRun is the length of a run after which the kubelet resets a container's back-off.
 const healthyRun = 10 * time.Minute
 
-// crashesRepeatedly reports whether a container has restarted often, and its last run was short. The count alone covers
-// the pod's whole life.
+// crashesRepeatedly reports whether a container has restarted often, and its last run was short. The restart count alone is
+// not enough, because it covers the pod's whole life.
 func crashesRepeatedly(c corev1.ContainerStatus) bool {
 	last := cmp.Or(c.State.Terminated, c.LastTerminationState.Terminated)
 	// A container that could not be started has the start time 1970, or none.
@@ -279,8 +285,8 @@ func crashesRepeatedly(c corev1.ContainerStatus) bool {
 	return c.RestartCount >= crashes && !ranLong
 }
 
-// trouble finds what keeps a pod from starting and needs a person to look at it, and reports whether it
-// does not pass by itself: a node that takes the pod may come.
+// podProblem returns a message that explains why a pod does not start, or "" if it is starting normally. stuck is true if
+// the problem will not end without a user's action. An unschedulable pod is not stuck, because a node may be added.
 func trouble(pod *corev1.Pod) (text string, stuck bool) {
 	for _, c := range pod.Status.Conditions {
 		if c.Type == corev1.PodScheduled && c.Reason == corev1.PodReasonUnschedulable {
@@ -312,7 +318,7 @@ func trouble(pod *corev1.Pod) (text string, stuck bool) {
 	return besides(pod)
 }
 
-// What a container waits for: its turn, or an image that cannot be had.
+// Reasons of a container's Waiting state: those of a normal start, and those of an image that cannot be pulled.
 var (
 	starting     = []string{"", "ContainerCreating", "PodInitializing"}
 	imageMissing = []string{
@@ -321,7 +327,7 @@ var (
 	}
 )
 
-// besides finds a container that a service mesh, say, has put beside the router, and that does not start.
+// sidecarProblem is like podProblem for the pod's other containers, such as a sidecar that a service mesh has injected.
 func besides(pod *corev1.Pod) (text string, stuck bool) {
 	for _, c := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		waiting := c.State.Waiting
@@ -336,13 +342,13 @@ func besides(pod *corev1.Pod) (text string, stuck bool) {
 	return "", false
 }
 
-// stands reports whether a container got as far as to have started.
+// hasStarted reports whether a container is running and has passed its startup probe.
 func stands(c corev1.ContainerStatus) bool {
 	return c.State.Waiting == nil && c.State.Terminated == nil && (c.Started == nil || *c.Started)
 }
 
-// gracePeriod is how long routers may disagree, or requests to the API server fail, before it is said: a list
-// that changes is different here and there for a moment, and a request may well succeed the next time.
+// gracePeriod is how long routers may disagree, or requests to the API server may fail, before the status reports it. Callee
+// lists differ briefly after each change, and a failed request often succeeds on retry.
 const gracePeriod = 5 * time.Second
 
 func sentence(text string) string {

@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 )
 
-// readRouters reads the router pods and what their routers report.
+// readRouters sets s.pods to the router pods, sorted by ordinal, and s.view to their routers' latest reports.
 func (r *Reconciler) readRouters(ctx context.Context, s *scope) error {
 	var pods corev1.PodList
 	if err := r.Client.List(ctx, &pods, client.InNamespace(s.name.Namespace), client.MatchingLabels(resource.Selector(s.name.Name))); err != nil {
@@ -30,9 +30,9 @@ func (r *Reconciler) readRouters(ctx context.Context, s *scope) error {
 	return nil
 }
 
-// watchRouters reads the state of every router that runs, those that are being stopped included: they
-// have callees until the end. A router that nobody reaches is left out: its stream would stay open for some seconds,
-// with a state that is no longer true.
+// watchRouters opens a state stream to every running router. Terminating routers are included, because they have callees
+// until they exit. Routers that are marked as lost are excluded, because their streams would stay open for some seconds with
+// an outdated state.
 func (r *Reconciler) watchRouters(_ context.Context, s *scope) error {
 	var targets []routerstate.Target
 	for i := range s.pods {
@@ -47,7 +47,9 @@ func (r *Reconciler) watchRouters(_ context.Context, s *scope) error {
 	return nil
 }
 
-// reviewSnapshot causes a compilation if the routers have released a realm's name, or refuse a part of the snapshot.
+// reviewSnapshot requests a new compilation of the snapshot in two cases. Either the last router has stopped serving a
+// removed realm, so that another namespace may use its name. Or the set of fields and values that routers refuse has
+// changed.
 func (r *Reconciler) reviewSnapshot(_ context.Context, s *scope) error {
 	if released := r.snapshots().ReleaseRealms(s.name, runningHashes(s)); r.updateUnsupported(s) || released {
 		s.memory.dirty.Store(true)
@@ -56,8 +58,8 @@ func (r *Reconciler) reviewSnapshot(_ context.Context, s *scope) error {
 	return nil
 }
 
-// runningHashes returns the hash of the snapshot of each running router that may have one. It is empty for a
-// router whose state cannot be read.
+// runningHashes returns the hash of the snapshot that each running router has loaded. The entry is "" for a router whose
+// state cannot be read. Routers that have loaded no snapshot are omitted.
 func runningHashes(s *scope) (hashes []string) {
 	for i := range s.pods {
 		replica := s.view.Replicas[s.pods[i].Name]

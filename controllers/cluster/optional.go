@@ -13,19 +13,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 )
 
-// reasonObjectRefused is the reason of the event about an optional object that Kubernetes refuses.
+// reasonObjectRefused is the reason of the event when the API server refuses an object that routers can run without, such as
+// the PodMonitor.
 const reasonObjectRefused = "ObjectRefused"
 
 // refusedObject is an object without which routers can run, and which the API server has refused.
 type refusedObject struct {
 	warning string
-	// The object is applied again at retry, or when the WampCluster has another generation.
+	// The object is applied again at the time retry, or as soon as the WampCluster's generation differs from generation.
 	retry      time.Time
 	generation int64
 }
 
-// applyOptional calls apply for an object without which routers can run. A refusal becomes a warning, which names the
-// object and what is lost with it.
+// applyOptional calls apply for an object without which routers can run. If the API server refuses the object, applyOptional
+// records a warning instead of returning the error. The warning contains object, which is the kind and name, and
+// consequence, which describes the effect on users.
 func (r *Reconciler) applyOptional(s *scope, object, loss string, apply func() error) error {
 	last, refused := s.memory.refusedObjects[object]
 	if refused && s.now.Before(last.retry) && last.generation == s.cluster.Generation {
@@ -47,7 +49,8 @@ func (r *Reconciler) applyOptional(s *scope, object, loss string, apply func() e
 	return nil
 }
 
-// refusedObjects returns the warnings about all refused optional objects, or "".
+// refusedObjects returns the status text with a warning for each optional object, such as the PodMonitor, that the API
+// server has refused, or "".
 func refusedObjects(s *scope) string {
 	var warnings []string
 	for _, object := range slices.Sorted(maps.Keys(s.memory.refusedObjects)) {

@@ -2,9 +2,8 @@ package cluster
 
 import "time"
 
-// pace spreads compilations: the first change is taken at once, more of them close together at
-// growing intervals, so that five thousand objects applied in a row make a few snapshots and one
-// object applied by itself does not wait.
+// throttle limits how often a snapshot is compiled. An isolated change is compiled at once, and further changes in quick
+// succession at growing intervals. So 5,000 objects applied in a row yield only a few snapshots.
 type pace struct {
 	last     time.Time
 	interval time.Duration
@@ -15,12 +14,13 @@ const (
 	paceMax = 2 * time.Second
 )
 
-// wait tells how long the next compilation has to wait.
+// wait returns how long the next compilation of the snapshot has to wait.
 func (p *pace) wait(now time.Time) time.Duration {
 	return max(0, p.interval-now.Sub(p.last))
 }
 
-// done records a compilation.
+// done records that a snapshot was compiled at now. It doubles the interval up to throttleMax, or resets it after a quiet
+// period.
 func (p *pace) done(now time.Time) {
 	if now.Sub(p.last) > 2*paceMax {
 		p.interval = paceMin

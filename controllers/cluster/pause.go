@@ -14,10 +14,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
-// ReasonPaused is the reason of Progressing while spec.paused is set, and of Programmed if that withholds a change.
+// ReasonPaused is the reason of the Progressing condition while spec.paused is set. Programmed has it too if the pause keeps
+// a new snapshot from the routers.
 const ReasonPaused = "Paused"
 
-// owns reports whether the WampCluster controls an object, or has yet to adopt it because of a pause or a failure.
+// owns reports whether the WampCluster controls object. It also reports true for an orphan of the WampCluster whose adoption
+// is delayed by spec.paused or by an error.
 func (s *scope) owns(object metav1.Object) bool {
 	pending := s.cluster.Spec.Paused || !s.memory.adopted
 	return metav1.IsControlledBy(object, s.cluster) || pending && isOrphan(object, s.cluster)
@@ -48,7 +50,7 @@ func (r *Reconciler) completeRestore(ctx context.Context, s *scope) error {
 	if client.IgnoreNotFound(err) != nil { // without the Service, routers find each other by DNS
 		return fmt.Errorf("reading Service %s: %w", name, err)
 	}
-	// The pause withholds a change of spec.replicas, so the number is that of the StatefulSet.
+	// A change of spec.replicas must not take effect during the pause, so use the StatefulSet's replicas.
 	peers := resource.RouterPeers(s.cluster, *set.Spec.Replicas, service.Spec.ClusterIP, "")
 	ctrl.LoggerFrom(ctx).Info("creating the routers' ConfigMap from the spec of a paused WampCluster, because the restore has none")
 	config, _, err := r.routerConfigMap(ctx, s, peers)
@@ -58,7 +60,7 @@ func (r *Reconciler) completeRestore(ctx context.Context, s *scope) error {
 	return r.applier.Apply(ctx, s.cluster, config, &corev1.ConfigMap{})
 }
 
-// readAdminToken reads the token with which routers are watched, if no earlier pass has.
+// readAdminToken reads the token for the routers' admin port from its Secret, unless the token is already in memory.
 func (r *Reconciler) readAdminToken(ctx context.Context, s *scope) error {
 	if s.memory.admin.value != nil {
 		return nil

@@ -18,25 +18,27 @@ import (
 )
 
 const (
-	// founderAfter is how long routers may wait for one another, while none serves, before one of them is
-	// told to begin. By themselves a majority of them begins after ten seconds.
+	// founderAfter is how long starting routers may wait for each other, with none serving, before the operator selects a
+	// founder: a router that starts the cluster alone. A majority of the routers starts without a founder after ten seconds.
 	founderAfter = 30 * time.Second
-	// founderUnheard is the same while there are routers that run and are not heard: one that has lost its
-	// node may still serve there.
+	// founderAfterUnreachable replaces founderAfter while a running router is unreachable. It is longer, because that router
+	// may still serve clients on a disconnected node.
 	founderUnheard = 2 * time.Minute
 )
 
-// founding is what is remembered of routers that wait for one another.
+// bootstrapState tracks, across reconciles, the start of a cluster in which all routers wait for their peers.
 type founding struct {
-	// since is when some began to wait while none served; zero when that is not so.
+	// since is when routers began to wait for their peers with no router serving. It is zero if they are not waiting.
 	since time.Time
-	// founder is the one that was told to begin, as it is called for this run of its process.
+	// founder is the member name of the router that was selected to start without the others, or "". A restart changes a
+	// router's member name.
 	founder string
-	// told is what routers were told of one another last, as it stands in refreshes.
+	// peersVersion summarizes the latest content of peers.yaml. refreshVolumes writes it to a pod annotation.
 	told string
 }
 
-// routerPeers returns what routers are told of one another.
+// routerPeers returns the content of peers.yaml: the number of routers to expect, the address at which they find each other,
+// and the router that may start alone, if any.
 func (r *Reconciler) routerPeers(ctx context.Context, s *scope) (*v1alpha1.RouterPeers, error) {
 	address, err := r.peersAddress(ctx, s)
 	if err != nil {
@@ -53,14 +55,14 @@ func (r *Reconciler) routerPeers(ctx context.Context, s *scope) (*v1alpha1.Route
 	}
 	if told := fmt.Sprintf("%d %s %s", replicas, address, m.founder); told != m.told {
 		m.told = told
-		s.requeueAfter(settle) // to refresh the pods of routers that wait
+		s.requeueAfter(settle) // the next reconcile refreshes peers.yaml in the waiting pods
 	}
 	return resource.RouterPeers(s.cluster, replicas, address, m.founder), nil
 }
 
-// peersAddress applies the Service by which routers find one another without DNS, and returns its IP address.
-// Clusters of an earlier operator have none: if it cannot be made, for a quota or policy or because its name is taken,
-// they go on without it.
+// peersAddress applies the Service through which routers find each other without DNS, and returns its cluster IP. It returns
+// "" if a quota, a policy or a name conflict prevents the Service. That is not an error, because WampClusters from earlier
+// releases have no such Service and must keep working.
 func (r *Reconciler) peersAddress(ctx context.Context, s *scope) (string, error) {
 	service := &corev1.Service{}
 	err := r.applier.Apply(ctx, s.cluster, resource.PeersService(s.cluster), service)
@@ -77,7 +79,7 @@ func (r *Reconciler) peersAddress(ctx context.Context, s *scope) (string, error)
 	if err != nil {
 		return "", err
 	}
-	if service.Spec.ClusterIP == "" { // it was made just now
+	if service.Spec.ClusterIP == "" { // the Service has just been created, and is not cached yet
 		name := client.ObjectKey{Namespace: s.name.Namespace, Name: resource.PeersServiceName(s.name.Name)}
 		if err := r.Live.Get(ctx, name, service); err != nil {
 			return "", fmt.Errorf("reading Service %s: %w", name, err)
@@ -86,22 +88,23 @@ func (r *Reconciler) peersAddress(ctx context.Context, s *scope) (string, error)
 	return service.Spec.ClusterIP, nil
 }
 
-// routersAtMost is how many routers there are or shall be, whichever is more. With too low a number some
-// routers could take themselves for all; too high a one only makes them wait.
+// maxRouters returns the current or the desired number of routers, whichever is larger. If starting routers expected too
+// few, a subset could mistake itself for the whole cluster. Expecting too many only makes them wait.
 func (r *Reconciler) routersAtMost(ctx context.Context, s *scope) (int32, error) {
 	most := max(s.size(), routersThere(s))
 	set, err := r.statefulSet(ctx, s)
 	if err != nil || set == nil {
 		return most, err
 	}
-	// The cache may not show yet the pods that it makes.
+	// The cache may not yet contain the pods that the StatefulSet is creating.
 	if set.Spec.Replicas != nil {
 		most = max(most, *set.Spec.Replicas)
 	}
 	return max(most, set.Status.Replicas), nil
 }
 
-// chooseFounder names a router that is to begin without others, as long as that is needed.
+// chooseFounder returns the member name of the router that should start the cluster without waiting for its peers. It
+// returns "" if any router serves, or if the routers have not waited long enough.
 func chooseFounder(s *scope) string {
 	m := &s.memory.founding
 	var waiting []string
@@ -113,7 +116,7 @@ func chooseFounder(s *scope) string {
 		}
 		switch replica := s.view.Replicas[pod.Name]; {
 		case isReady(pod), heard(replica) && replica.State.Waiting == "":
-			m.since = time.Time{} // it serves, or is of a version that does not wait
+			m.since = time.Time{} // this router serves, or its release does not wait for peers
 			return ""
 		case heard(replica):
 			waiting = append(waiting, replica.State.Member)
@@ -134,7 +137,7 @@ func chooseFounder(s *scope) string {
 	}
 	for _, member := range waiting {
 		if member == m.founder {
-			return member // a second one could begin beside it
+			return member // keep the same founder, or two routers could start separate clusters
 		}
 	}
 	return waiting[0]

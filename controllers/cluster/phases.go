@@ -13,11 +13,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
-// phase is one step of a pass.
+// phase is one step of a reconcile.
 type phase func(context.Context, *scope) error
 
-// runPhases runs each phase whose prerequisites have succeeded. The phases of a paused WampCluster keep the statuses up
-// to date, and change no object.
+// runPhases runs each phase of a reconcile whose prerequisites have succeeded. For a paused WampCluster, it runs only the
+// phases that keep statuses up to date, and completeRestore.
 func (r *Reconciler) runPhases(ctx context.Context, s *scope) {
 	run := r.phaseRunner(ctx, s)
 	if !run(r.readRouters) {
@@ -35,7 +35,7 @@ func (r *Reconciler) runPhases(ctx context.Context, s *scope) {
 	gossipKey := run(r.gossipSecret, writable)
 	adminToken := run(r.adminSecret, writable)
 	keysCopied := run(r.copyKeys, gossipKey, adminToken)
-	// The snapshot is recorded before the first router can report that it serves it.
+	// Publish before watching the routers, so that the store has the snapshot before any router reports its hash.
 	published := run(r.publishSnapshot, writable, compiled)
 	tokenKnown := run(r.readAdminToken)
 	watched := run(r.watchRouters, tokenKnown)
@@ -49,13 +49,15 @@ func (r *Reconciler) runPhases(ctx context.Context, s *scope) {
 	recorded := run(r.recordImages, decoded)
 	families := run(r.replaceServices, decoded)
 	account := run(r.applyServiceAccount, decoded)
-	// Routers get a larger number of replicas before the StatefulSet grows, and a smaller one after it has shrunk.
+	// The ConfigMap is applied before the StatefulSet. The number of routers in it must rise before the StatefulSet grows,
+	// and fall only after it has shrunk.
 	configured := run(r.applyRouterConfig, decoded, planned, watched)
 	headless := run(r.applyHeadlessService, families)
 	podsCanStart := gossipKey && adminToken && published && account && configured && headless
 	run(r.applyClientService, families)
 	budget := run(r.disruptionBudget, decoded)
-	// A new port in the policy, or the removal of the Certificate, harms old routers that cannot be replaced.
+	// These two phases wait until new pods can start. Otherwise a new port in the NetworkPolicy, or the deletion of the
+	// Certificate, would break old routers that cannot be replaced.
 	policy := run(r.networkPolicy, podsCanStart)
 	certificate := run(r.certificate, podsCanStart)
 	applied := run(r.applyStatefulSet, podsCanStart, onDelete, recorded, budget, policy, certificate)
@@ -83,13 +85,13 @@ func (r *Reconciler) phaseRunner(ctx context.Context, s *scope) func(next phase,
 	}
 }
 
-// isAdopting reports whether a phase has ended the pass with errAdopting.
+// isAdopting reports whether a phase has ended the reconcile with errAdopting.
 func (s *scope) isAdopting() bool {
 	return errors.Is(errors.Join(s.failures...), errAdopting)
 }
 
-// reportFailures sets s.problem from s.failures, and returns the errors for which the pass has to be retried. A failure
-// that needs a person is reported before one that may pass.
+// reportFailures sets s.problem from s.failures, and returns the errors for which the reconcile must be retried. A failure
+// that needs a user's action takes precedence over a transient one.
 func (s *scope) reportFailures() error {
 	var lasting, denied, failed *conditions.State
 	var retried []error
@@ -98,15 +100,15 @@ func (s *scope) reportFailures() error {
 		switch {
 		case errors.As(err, &taken), errors.Is(err, errAdoptionForbidden):
 			lasting = cmp.Or(lasting, new(conditions.False(ReasonNameTaken, capitalized(err.Error())+".")))
-			s.requeueAfter(5 * time.Second) // no watch reports that the other object is gone
+			s.requeueAfter(5 * time.Second) // no watch reports the deletion of the conflicting object
 		case errors.Is(err, errUndecodable), errors.Is(err, errInvalidSetting):
 			lasting = cmp.Or(lasting, new(conditions.False(ReasonRefused, err.Error()+".")))
 		case ssa.Refused(err) != nil:
-			// Trying again at once would not help; a corrected spec wakes this reconciler.
+			// A retry would fail again. Correcting the spec triggers the next reconcile.
 			lasting = cmp.Or(lasting, new(conditions.False(ReasonRefused, fmt.Sprintf(
 				"The API server rejected an object of this WampCluster: %v. Correct its spec.", ssa.Refused(err)))))
 		case apierror.Classify(err).IsRefusal():
-			// A quota or a policy can change at any time, so the pass is repeated.
+			// A quota or a policy can change at any time, so the reconcile is retried.
 			denied = cmp.Or(denied, new(conditions.False(ReasonRefused, fmt.Sprintf(
 				"The API server denies a request for this WampCluster: %v. Check quotas, admission policies and the operator's role.", err))))
 			retried = append(retried, err)

@@ -29,7 +29,8 @@ const (
 	reasonNodesUnreadable   = "NodesUnreadable"
 )
 
-// assessPlacement decides the condition Redundant, and finds the risk that repairPlacement acts on.
+// assessPlacement computes the Redundant condition. If the loss of one node or zone would take the majority of the routers,
+// it also sets s.risk for repairPlacement.
 func (r *Reconciler) assessPlacement(ctx context.Context, s *scope) error {
 	replicas := int(resource.Replicas(s.cluster))
 	var placed []*corev1.Pod
@@ -70,14 +71,15 @@ func (r *Reconciler) assessPlacement(ctx context.Context, s *scope) error {
 	return nil
 }
 
-// allowNodes is the remedy for reasonNodesUnreadable.
+// allowNodesAdvice is the part of a status message that tells the user how to let the operator list nodes.
 const allowNodes = "The operator may not list nodes: set the chart value rbac.nodes to true."
 
-// assessSharedNode decides the condition Redundant for routers that need no majority. One survivor is enough for them.
+// assessSharedNode computes the Redundant condition for partitionPolicy Available. One surviving router is enough there, so
+// the only risk is that all routers share a node.
 func (r *Reconciler) assessSharedNode(ctx context.Context, s *scope, placed []*corev1.Pod) error {
 	spread := conditions.True(reasonNoMajorityNeeded, "With partitionPolicy Available, routers serve without a majority.")
 	elsewhere := func(pod *corev1.Pod) bool { return pod.Spec.NodeName != placed[0].Spec.NodeName }
-	// While a pod is replaced, the others may well share a node.
+	// Report no risk while a pod is being replaced, because the remaining pods may well share a node.
 	if len(placed) < max(2, int(resource.Replicas(s.cluster))) || slices.ContainsFunc(placed, elsewhere) {
 		s.redundant = &spread
 		return nil
@@ -103,7 +105,8 @@ func (r *Reconciler) assessSharedNode(ctx context.Context, s *scope, placed []*c
 	return nil
 }
 
-// reportRisk sets the condition Redundant for s.risk, with a sentence on what happens next.
+// reportRisk sets the Redundant condition to False with a description of s.risk. next is appended to the message, and says
+// what the operator or the user should do.
 func (s *scope) reportRisk(next string) {
 	reason := reasonMajorityOnOneNode
 	if s.risk.Level == placement.LevelZone {
@@ -112,7 +115,8 @@ func (s *scope) reportRisk(next string) {
 	s.redundant = new(conditions.False(reason, s.risk.String()+" "+next))
 }
 
-// redundant returns the condition Redundant. It stays as it is after a pass that did not assess the placement.
+// redundant returns the Redundant condition. If this reconcile has not assessed the pods' placement, it returns the stored
+// condition.
 func redundant(s *scope) conditions.State {
 	if s.redundant != nil {
 		return *s.redundant
@@ -124,7 +128,8 @@ func redundant(s *scope) conditions.State {
 	return conditions.Unknown(ReasonNotHeardYet, "The operator has not read the nodes yet.")
 }
 
-// riskEvent returns the event for a placement that has become a risk.
+// riskEvent returns a Warning event and true if the Redundant condition has just become False, unless the cause is too few
+// replicas.
 func riskEvent(before, after []metav1.Condition) (conditions.Event, bool) {
 	if !meta.IsStatusConditionFalse(after, v1alpha1.ConditionRedundant) || meta.IsStatusConditionFalse(before, v1alpha1.ConditionRedundant) {
 		return conditions.Event{}, false
@@ -134,7 +139,8 @@ func riskEvent(before, after []metav1.Condition) (conditions.Event, bool) {
 	return event, risk.Reason != reasonTooFewRouters
 }
 
-// withSeveralRouters returns the WampClusters whose placement matters.
+// multiRouterClusters returns a request for each WampCluster with more than one replica. Only these need a reconcile when
+// nodes change.
 func (r *Reconciler) withSeveralRouters(ctx context.Context) (requests []ctrl.Request) {
 	var clusters v1alpha1.WampClusterList
 	err := r.Client.List(ctx, &clusters, client.UnsafeDisableDeepCopy)

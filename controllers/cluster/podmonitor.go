@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
-// podMonitor applies the PodMonitor, or removes the one that was made before. Where the Kubernetes
-// cluster does not know that kind there is nothing to do until it does.
+// podMonitor applies the PodMonitor, or deletes it if the spec disables it. If the PodMonitor CRD is not installed, it only
+// schedules another check.
 func (r *Reconciler) podMonitor(ctx context.Context, s *scope) (err error) {
 	if resource.WantsPodMonitor(s.cluster) {
 		_, err = r.foreign.Apply(ctx, s.cluster, resource.PodMonitor(s.cluster), r.Resync)

@@ -15,11 +15,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
-// securityGroup is the API group of OpenShift's security context constraints. They give the pods of each namespace a
-// user and groups of its own, and refuse a pod that names another one.
+// securityGroup is the API group of OpenShift's security context constraints. They assign user and group IDs to the pods of
+// each namespace, and reject a pod that specifies other IDs.
 const securityGroup = "security.openshift.io"
 
-// constraints knows whether a Kubernetes cluster has security context constraints. It is safe for concurrent use.
+// sccDetector detects whether the Kubernetes cluster has OpenShift's security context constraints (SCCs). It is safe for
+// concurrent use.
 type constraints struct {
 	api discovery.ServerGroupsInterfaceWithContext
 
@@ -27,8 +28,8 @@ type constraints struct {
 	known, exists bool
 }
 
-// exist reports whether there are any. The API server is asked until it has answered once. It lists a group also while
-// what serves that is away.
+// exist reports whether the API server lists the API group of security context constraints. The first successful answer is
+// cached. It is reliable, because discovery lists a group even while the server behind the group is down.
 func (c *constraints) exist(ctx context.Context) (bool, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -44,8 +45,9 @@ func (c *constraints) exist(ctx context.Context) (bool, error) {
 	return c.exists, nil
 }
 
-// adaptPodTemplate fits pods to what the Kubernetes cluster has beside them. A StatefulSet that is there keeps its template,
-// so that an upgrade of the operator restarts no router: until the image changes, or Kubernetes refuses its pods.
+// adaptPodTemplate adapts the pod template to service meshes, zones and OpenShift's security context constraints. An
+// existing StatefulSet gains such an adaptation only when its image changes or Kubernetes rejects its pods, so that an
+// upgrade of the operator alone restarts no router.
 func (r *Reconciler) adaptPodTemplate(ctx context.Context, s *scope, desired *appsv1ac.StatefulSetApplyConfiguration, image string) error {
 	exist, err := r.constraints.exist(ctx)
 	if err != nil {

@@ -20,7 +20,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
-// publishSnapshot puts the snapshot and its credentials where the routers read them.
+// publishSnapshot writes the compiled snapshot to its ConfigMaps, and its credentials to their Secret. Router pods mount
+// both.
 func (r *Reconciler) publishSnapshot(ctx context.Context, s *scope) error {
 	compiled := s.memory.compiled
 	if compiled.TooLarge() {
@@ -40,17 +41,17 @@ func (r *Reconciler) publishSnapshot(ctx context.Context, s *scope) error {
 			return err
 		}
 	}
-	// Recorded first: a router may report the new hash before the API server has answered.
+	// Record the snapshot before writing it, because a router may report the new hash before the API server has responded.
 	r.recordPublished(s, compiled)
 	s.memory.scale.published = s.memory.scale.published.Then(s.memory.routers)
-	// Credentials first: a principal that a router knows can log in.
+	// Write the credentials first, so that a principal can log in as soon as a router loads its realm.
 	if err := r.publishCredentials(ctx, s); err != nil {
 		return err
 	}
 	return r.writeParts(ctx, s, there)
 }
 
-// tooLarge says what of a snapshot cannot be published, and what to do.
+// tooLargeMessage returns the status message for an oversized snapshot: which limit it exceeds, and the remedy.
 func tooLarge(compiled *snapshot.Snapshot) string {
 	const keep = " Until then the routers serve the previous snapshot."
 	largest := 0
@@ -69,9 +70,9 @@ func tooLarge(compiled *snapshot.Snapshot) string {
 		compiled.Realms, compiled.Procedures, len(compiled.Content), v1alpha1.MaxSnapshotParts, snapshot.MaxBytes)
 }
 
-// writeParts writes the ConfigMaps that are not as they should be. The first part, which says how many
-// there are, comes after the rest, and what is left over is emptied at last: a router that sees some of it
-// waits for the others.
+// writeParts writes each part of the snapshot whose ConfigMap is outdated. Part 0 states the number of parts, so it is
+// written after the others. ConfigMaps that are no longer needed are emptied last. A router that sees only some of the new
+// parts waits for the rest.
 func (r *Reconciler) writeParts(ctx context.Context, s *scope, there []*corev1.ConfigMap) error {
 	compiled, wrote := s.memory.compiled, false
 	write := func(part int, content []byte, hash string) error {
@@ -104,7 +105,8 @@ func (r *Reconciler) writeParts(ctx context.Context, s *scope, there []*corev1.C
 	return nil
 }
 
-// published returns the ConfigMaps of the snapshot that are there and belong to the cluster, by part.
+// snapshotConfigMaps returns the ConfigMaps of the published snapshot, indexed by part number. An entry is nil if the
+// ConfigMap does not exist or does not belong to the WampCluster.
 func (r *Reconciler) published(ctx context.Context, s *scope) ([]*corev1.ConfigMap, error) {
 	there := make([]*corev1.ConfigMap, v1alpha1.MaxSnapshotParts)
 	for part := range there {
@@ -121,7 +123,8 @@ func (r *Reconciler) published(ctx context.Context, s *scope) ([]*corev1.ConfigM
 	return there, nil
 }
 
-// restoreSnapshot reads, before the first compilation, what an earlier operator left for the routers.
+// restoreSnapshot loads the snapshot and credentials that an earlier operator process published into the snapshot store. It
+// does nothing after the first compilation.
 func (r *Reconciler) restoreSnapshot(ctx context.Context, s *scope) error {
 	if s.memory.compiled != nil {
 		return nil
@@ -136,11 +139,11 @@ func (r *Reconciler) restoreSnapshot(ctx context.Context, s *scope) error {
 	if left := leftBefore(there); len(left) > 0 {
 		r.snapshots().Recall(s.name, left, s.memory.left)
 	}
-	s.memory.left = nil // secrets are kept no longer than they are needed
+	s.memory.left = nil // keep secret values in memory no longer than needed
 	return nil
 }
 
-// leftBefore returns the parts of the snapshot that an earlier pass, or an earlier operator, has published.
+// publishedParts extracts the parts of the published snapshot from its ConfigMaps. It stops at the first missing ConfigMap.
 func leftBefore(there []*corev1.ConfigMap) (parts [][]byte) {
 	if there[0] == nil {
 		return nil
@@ -157,8 +160,8 @@ func leftBefore(there []*corev1.ConfigMap) (parts [][]byte) {
 	return parts
 }
 
-// removeForeignFiles takes out of the ConfigMap what somebody else put beside the snapshot: routers
-// would read it as well, and server-side apply leaves it alone.
+// removeForeignFiles deletes all keys except own from a snapshot's ConfigMap. Routers would load keys that someone else has
+// added, and server-side apply does not remove them.
 func (r *Reconciler) removeForeignFiles(ctx context.Context, current *corev1.ConfigMap, own string) error {
 	data, binary := map[string]any{}, map[string]any{}
 	for name := range current.Data {
@@ -190,10 +193,9 @@ func (r *Reconciler) recordPublished(s *scope, compiled *snapshot.Snapshot) {
 	}
 }
 
-// partsInPods is how many parts of a snapshot the pods are to take. New clusters take all that there can
-// be, so that a snapshot that grows restarts nobody. One that was made by an operator that knew of one
-// part keeps its pods until it needs more, or until they are replaced anyway for another image: an upgrade
-// of the operator restarts no router.
+// partsToMount returns how many snapshot ConfigMaps the pods should mount. New clusters mount the maximum, so that a growing
+// snapshot restarts no router. Pods from an older operator release mount only one. They keep that number until the snapshot
+// needs more parts or the image changes, so that an upgrade of the operator alone restarts no router.
 func (r *Reconciler) partsInPods(ctx context.Context, s *scope, image string) (int, error) {
 	set := &appsv1.StatefulSet{}
 	name := types.NamespacedName{Namespace: s.name.Namespace, Name: resource.StatefulSetName(s.name.Name)}

@@ -11,24 +11,26 @@ import (
 )
 
 const (
-	// refusalWait is how often the events of a StatefulSet that lacks pods are read; nothing else tells why.
+	// eventPollInterval is how often the events of a StatefulSet with missing pods are listed. Only these events show why
+	// pods cannot be created.
 	refusalWait = 10 * time.Second
-	// refusalAge is how old an event about a pod that could not be made may be: a StatefulSet tries again
-	// ever more rarely, after 17 minutes at the latest.
+	// maxEventAge is the age after which a FailedCreate event is ignored. The StatefulSet controller retries with a back-off
+	// of at most 17 minutes, so a persisting failure has a newer event.
 	refusalAge = 20 * time.Minute
 )
 
-// refusedPod is what is remembered of pods that are missing between passes.
+// missingPods tracks, across reconciles, since when and why the StatefulSet has too few pods.
 type refusedPod struct {
-	// since is when a pod was first missing, zero when none is; read, when the events were read.
+	// since is when a pod was first missing, or zero if none is. eventsReadAt is when the StatefulSet's events were last
+	// listed.
 	since, read time.Time
-	// why no pod can be made, in Kubernetes's words; empty when that is not known.
+	// createError is the message of the StatefulSet's latest FailedCreate event, or "" if there is none.
 	why string
 }
 
-// checkMissingPods finds out why Kubernetes does not make the pods that a StatefulSet lacks: a quota, an admission
-// webhook, a priority class that is not there. It is told in events of the StatefulSet alone, which are read
-// when pods have been missing for a while.
+// checkMissingPods sets s.createError to the reason why the StatefulSet controller cannot create a pod, such as a quota, an
+// admission webhook or a missing PriorityClass. Only the StatefulSet's events show that reason. They are listed once pods
+// have been missing for gracePeriod.
 func (r *Reconciler) checkMissingPods(ctx context.Context, s *scope) error {
 	m := &s.memory.refused
 	set, err := r.statefulSet(ctx, s)
@@ -61,7 +63,7 @@ func (r *Reconciler) checkMissingPods(ctx context.Context, s *scope) error {
 	return nil
 }
 
-// newest returns the message of the newest event after a time.
+// newestMessage returns the message of the newest event, or "" if no event is later than after.
 func newest(events []corev1.Event, after time.Time) (message string) {
 	for i := range events {
 		e := &events[i]

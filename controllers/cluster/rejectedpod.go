@@ -15,13 +15,13 @@ import (
 type rejectedPod struct {
 	name, revision string
 	number         int
-	// trouble has the kubelet's reason and message.
+	// problem contains the kubelet's reason and message for the rejection.
 	trouble string
 }
 
 func (p *rejectedPod) message() string { return "Pod " + p.name + ": " + p.trouble }
 
-// checkRejectedPods updates memory.rejected.
+// checkRejectedPods records in s.memory.rejected whether a kubelet has refused to admit a pod of the latest template.
 func (r *Reconciler) checkRejectedPods(ctx context.Context, s *scope) error {
 	set, err := r.statefulSet(ctx, s)
 	if err != nil {
@@ -31,8 +31,9 @@ func (r *Reconciler) checkRejectedPods(ctx context.Context, s *scope) error {
 	return nil
 }
 
-// rejectedPodOf returns the rejection that is in effect, or nil. set may be nil. An earlier rejection is preferred, so
-// that the time until Stalled does not restart when several pods are rejected in turn.
+// rejectedPodOf returns a pod that a kubelet has rejected and whose rejection still applies, or nil. set may be nil. It
+// prefers the pod that is already recorded, so that the timer for the Stalled condition does not restart when several pods
+// are rejected one after another.
 func rejectedPodOf(s *scope, set *appsv1.StatefulSet) *rejectedPod {
 	if set == nil {
 		return nil
@@ -56,7 +57,8 @@ func isRejected(pod *corev1.Pod) bool {
 	return pod.Status.Phase == corev1.PodFailed && strings.HasPrefix(pod.Status.Message, "Pod was rejected")
 }
 
-// isOver reports whether the StatefulSet no longer wants the pod, or its successor runs or has another problem.
+// isOver reports whether the rejection no longer applies: the StatefulSet has a new template or fewer replicas, or the
+// replacement pod is running or has a different problem.
 func (p *rejectedPod) isOver(set *appsv1.StatefulSet, pods []corev1.Pod) bool {
 	if p.revision != set.Status.UpdateRevision || p.number >= int(sizeOf(set)) {
 		return true

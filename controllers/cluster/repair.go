@@ -17,18 +17,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
-// reasonMovingRouter is the reason of the event about a repair of the placement.
+// reasonMovingRouter is the reason of the event that is emitted when a router is evicted to move it to another node or zone.
 const reasonMovingRouter = "MovingRouter"
 
-// roomSearch is a search for room. No watch reports that room has become free.
+// capacityCheck caches the result of checking whether a replacement pod would be admitted and would fit on a node. The check
+// is repeated periodically, because no watch reports that capacity has become free.
 type roomSearch struct {
-	// subject identifies what was searched for.
+	// inputs identifies the pod template and the pod or nodes that were checked. The cached result is valid only for the
+	// same inputs.
 	subject  string
 	at       time.Time
 	obstacle placement.Obstacle
 }
 
-// planRepair reports s.risk with what happens next. It clears s.risk.Move if no router is to be moved.
+// planRepair decides whether to move a router off the crowded node or zone in s.risk, and explains the outcome in the
+// Redundant condition. It clears s.risk.Move if no router is to be moved.
 func (r *Reconciler) planRepair(ctx context.Context, s *scope) {
 	if s.risk.Move == nil {
 		s.reportRisk(s.risk.Obstacle)
@@ -47,8 +50,9 @@ func (r *Reconciler) planRepair(ctx context.Context, s *scope) {
 	}
 }
 
-// findRoom returns why the successor of s.risk.Move has no better place, or "". The answer is less than maxAge old. A
-// failed search does not fail the pass, which has yet to publish the snapshot.
+// repairObstacle returns why the replacement for the pod s.risk.Move could not run on a better node, or "" if it could. It
+// reuses a result younger than maxAge. An API error is returned as an obstacle, so that the reconcile continues and
+// publishes the snapshot.
 func (r *Reconciler) findRoom(ctx context.Context, s *scope, maxAge time.Duration) string {
 	last := &s.memory.room
 	targets := s.risk.Fingerprint()
@@ -72,7 +76,8 @@ func (r *Reconciler) findRoom(ctx context.Context, s *scope, maxAge time.Duratio
 	return obstacle
 }
 
-// repairPlacement replaces one router of a crowded node or zone, under the same conditions as a rollout.
+// repairPlacement evicts one router from a node or zone that has too many, so that it is scheduled elsewhere. It applies the
+// same safety checks as a rollout.
 func (r *Reconciler) repairPlacement(ctx context.Context, s *scope) error {
 	set, err := r.statefulSet(ctx, s)
 	if err != nil || set == nil || !metav1.IsControlledBy(set, s.cluster) {
@@ -110,7 +115,8 @@ func (r *Reconciler) repairPlacement(ctx context.Context, s *scope) error {
 	view := r.rolloutView(s, set)
 	unsettled := func(p rolloutPod) bool { return p.outdated || p.surplus || p.stopping || !p.ready }
 	settled := !unobserved(set) && len(view.pods) == view.desired && !slices.ContainsFunc(view.pods, unsettled)
-	// The pause lets the next drain of a series begin first.
+	// Wait a moment after all pods are ready. If nodes are being drained one after another, the next drain then begins
+	// first.
 	if !s.hasLasted(&s.memory.repairable, settled, gracePeriod) {
 		return nil
 	}
@@ -127,7 +133,8 @@ func (r *Reconciler) repairPlacement(ctx context.Context, s *scope) error {
 		s.reportRisk(obstacle)
 		return nil
 	}
-	// The repair is counted first: an operator that crashes after each eviction must not repeat it forever.
+	// Record the attempt before the eviction, so that an operator that crashes after each eviction does not repeat it
+	// forever.
 	if history.Pod != pod.UID {
 		err = r.writeRepairs(ctx, set, new(history.With(s.risk, s.now)))
 		if err != nil {
@@ -144,7 +151,8 @@ func (r *Reconciler) repairPlacement(ctx context.Context, s *scope) error {
 	return err
 }
 
-// writeRepairs stores the history of repairs, or removes it if history is nil.
+// writeRepairs stores the history of placement repairs in an annotation of the StatefulSet, or removes the annotation if
+// history is nil.
 func (r *Reconciler) writeRepairs(ctx context.Context, set *appsv1.StatefulSet, history *placement.History) error {
 	if history == nil {
 		return r.writeRecord(ctx, set, placement.Annotation, nil)

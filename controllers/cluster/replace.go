@@ -24,38 +24,41 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
-// roomWait is the pause between two searches for the room of a router's successor.
+// capacityCheckInterval is the pause between two checks of whether a router's replacement pod would be admitted and
+// scheduled.
 const roomWait = 15 * time.Second
 
-// roomTimeout bounds one such search. The API server waits 10 s for a silent webhook by default. Only its answer after
-// that shows whether pods can be created without the webhook.
+// capacityCheckTimeout limits one check of whether a replacement pod would be admitted and scheduled. It exceeds the 10 s
+// for which the API server waits for an unresponsive webhook by default. Only the response after that wait shows whether
+// pods can be created without the webhook.
 const roomTimeout = 15 * time.Second
 
-// rollout is what is remembered of the replacement of pods between passes; an operator that has
-// forgotten it decides the same a little later.
+// rollout is the state of a rolling update that is kept between reconciles. It is not persisted: a restarted operator
+// reaches the same decisions, only slightly later.
 type rollout struct {
-	// agreed names the runs of the routers that have all held the same lists at one moment. Lists
-	// that change all the time are hardly ever seen equal; it is enough that they were once.
+	// agreedMembers lists the members that were serving when all callee lists were last seen equal. Lists that change
+	// constantly are rarely seen equal, so one agreement of the same members is enough for the rollout to continue.
 	agreed string
-	// stopped are pods that were told to stop: the cache may not show it yet.
+	// stopped is the set of pods that the operator has evicted or deleted. The cache may not show their deletion yet.
 	stopped map[types.UID]bool
-	// refused is since when the PodDisruptionBudget refuses an eviction: it learns of a router that is
-	// ready a moment after the operator.
+	// evictionRefusedSince is when the PodDisruptionBudget began to refuse the current eviction. A short refusal is normal,
+	// because the budget's status counts a ready pod slightly later than the operator does.
 	refused time.Time
-	// room is the last search of updateObstacle.
+	// capacity caches the last result of updateObstacle.
 	room roomSearch
-	// yielding lasts while no other WampCluster tries the default image.
+	// trialIdle measures how long this WampCluster has waited while no other WampCluster was trying out the new default
+	// image.
 	yielding spell
-	// outage lasts while there are pods and none is ready. The replacement of a pod restarts it.
+	// outage measures how long pods have existed without any being ready. Replacing a pod restarts it.
 	outage spell
-	// held measures how long one cause has blocked the routers, which decides when the WampCluster is Stalled.
-	// heldBy identifies that cause; see timeHold.
+	// blocked measures how long the same cause has blocked the routers, which decides when the WampCluster is Stalled.
+	// blockedBy identifies that cause; see trackBlocker.
 	held   spell
 	heldBy string
 }
 
-// disableRollingUpdate makes an existing StatefulSet leave the replacement of pods to the operator. Server-side
-// apply does not do it: the parameters of the other strategy have no owner who could give them up.
+// disableRollingUpdate switches an existing StatefulSet to the OnDelete strategy, so that the operator replaces the pods. It
+// needs a merge patch: the rollingUpdate parameters have no field manager, so server-side apply would not remove them.
 func (r *Reconciler) disableRollingUpdate(ctx context.Context, s *scope) error {
 	set, err := r.statefulSet(ctx, s)
 	if err != nil || set == nil || set.Spec.UpdateStrategy.RollingUpdate == nil || !metav1.IsControlledBy(set, s.cluster) {
@@ -68,7 +71,7 @@ func (r *Reconciler) disableRollingUpdate(ctx context.Context, s *scope) error {
 	return nil
 }
 
-// statefulSet reads the StatefulSet from the cache; nil when there is none.
+// statefulSet returns the routers' StatefulSet from the cache, or nil if it does not exist.
 func (r *Reconciler) statefulSet(ctx context.Context, s *scope) (*appsv1.StatefulSet, error) {
 	set := &appsv1.StatefulSet{}
 	name := types.NamespacedName{Namespace: s.name.Namespace, Name: resource.StatefulSetName(s.name.Name)}
@@ -94,16 +97,17 @@ func (r *Reconciler) latestStatefulSet(ctx context.Context, s *scope) (*appsv1.S
 	return live, nil
 }
 
-// isStale reports whether a StatefulSet from the cache lacks what this operator has applied.
+// isStale reports whether the cached StatefulSet is older than the generation that this operator last applied.
 func (s *scope) isStale(set *appsv1.StatefulSet) bool {
 	return set.UID == s.memory.appliedUID && set.Generation < s.memory.appliedGeneration
 }
 
-// unobserved reports whether Kubernetes has still to look at the StatefulSet: which pods are of its template
-// is not known then.
+// unobserved reports whether the StatefulSet controller has yet to process the latest generation. Until it has, the status
+// does not show which pods have the current template.
 func unobserved(set *appsv1.StatefulSet) bool { return set.Status.ObservedGeneration < set.Generation }
 
-// replacePods decides what becomes of the pods of an older template, and does it.
+// replacePods performs the next step of a rolling update: it evicts or deletes one outdated pod, or records in s.decision
+// why it waits.
 func (r *Reconciler) replacePods(ctx context.Context, s *scope) error {
 	set, err := r.statefulSet(ctx, s)
 	if err != nil || set == nil || !metav1.IsControlledBy(set, s.cluster) || unobserved(set) {
@@ -147,7 +151,8 @@ func (r *Reconciler) replacePods(ctx context.Context, s *scope) error {
 	return r.recordImages(ctx, s)
 }
 
-// recheckAfter returns when to check a trial or a dry run that holds the update. No watch reports their end.
+// recheckAfter returns the delay until the next check of a rollout that waits for another WampCluster's image trial or for
+// capacity. No watch reports the end of these waits.
 func (r *Reconciler) recheckAfter(s *scope) time.Duration {
 	switch s.decision.reason {
 	case reasonImageTrial:
@@ -158,9 +163,9 @@ func (r *Reconciler) recheckAfter(s *scope) time.Duration {
 	return max(settle, roomWait-r.Now().Sub(s.memory.rollout.room.at))
 }
 
-// replace replaces a pod, if the cache has shown the latest template.
+// replace evicts or deletes pod, after verifying with the API server that the cached StatefulSet set is up to date.
 func (r *Reconciler) replace(ctx context.Context, s *scope, set *appsv1.StatefulSet, pod *corev1.Pod) error {
-	// The cache may show a template of a moment ago, and a pod would be replaced for nothing.
+	// With an outdated template from the cache, a pod could be replaced needlessly.
 	live := &appsv1.StatefulSet{}
 	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(set), live); err != nil {
 		return client.IgnoreNotFound(err)
@@ -176,7 +181,8 @@ func (r *Reconciler) replace(ctx context.Context, s *scope, set *appsv1.Stateful
 	return err
 }
 
-// updateObstacle returns why a router would lose its place. If that cannot be found out, the update goes on.
+// updateObstacle returns why the replacement for the pod router could not be created or scheduled. If the check itself
+// fails, it returns no obstacle, so that the update continues.
 func (r *Reconciler) updateObstacle(ctx context.Context, s *scope, set *appsv1.StatefulSet, router *corev1.Pod) placement.Obstacle {
 	last := &s.memory.rollout.room
 	subject := string(router.UID) + " " + set.Status.UpdateRevision
@@ -193,8 +199,8 @@ func (r *Reconciler) updateObstacle(ctx context.Context, s *scope, set *appsv1.S
 	if err != nil && apierror.Classify(err) != apierror.Forbidden {
 		ctrl.LoggerFrom(ctx).Error(err, "checking the room for a router's successor", "pod", router.Name)
 	}
-	// A search that the end of ctx has cut short finds no obstacle. It is not cached, or the next pass would stop the router
-	// without a check. This pass cannot stop it, since its requests fail too.
+	// A check that ctx has canceled finds no obstacle. Do not cache that result, or the next reconcile would stop the router
+	// without a check. This reconcile cannot stop the router, because its other requests fail too.
 	if ctx.Err() == nil {
 		*last = roomSearch{subject: subject, at: r.Now(), obstacle: obstacle}
 	}
@@ -209,8 +215,8 @@ func (r *Reconciler) uncached() placement.API {
 	}{r.Live, r.Client}
 }
 
-// act does what was decided about a pod. With force, a pod is deleted if PodDisruptionBudgets prevent its eviction. Its
-// router drains in both cases.
+// stopPod evicts or deletes pod, as s.decision specifies. If force is true, it deletes a pod whose eviction
+// PodDisruptionBudgets prevent. The router drains its calls in both cases.
 func (r *Reconciler) act(ctx context.Context, s *scope, pod *corev1.Pod, force bool) error {
 	d := s.decision
 	var wait *decision
@@ -218,7 +224,8 @@ func (r *Reconciler) act(ctx context.Context, s *scope, pod *corev1.Pod, force b
 	if d.action == actionDrain {
 		wait, err = r.evict(ctx, s, pod)
 	}
-	// A budget also refuses for a moment after the previous router has become ready, and that is no reason for force.
+	// A PodDisruptionBudget also refuses evictions for a moment after the previous router has become ready. Even a forced
+	// update waits for such a short refusal to end.
 	if wait != nil && (!force || wait.ordinary()) {
 		s.decision = *wait
 		s.requeueAfter(budgetWait)
@@ -229,7 +236,7 @@ func (r *Reconciler) act(ctx context.Context, s *scope, pod *corev1.Pod, force b
 	}
 	switch {
 	case apierrors.IsNotFound(err), apierror.Classify(err) == apierror.Conflict:
-		s.requeueAfter(settle) // it is gone, or another pod has its name
+		s.requeueAfter(settle) // the pod is already gone, or has been recreated
 		return nil
 	case err != nil:
 		return fmt.Errorf("replacing pod %s (%s): %w", pod.Name, d.action, err)
@@ -239,15 +246,15 @@ func (r *Reconciler) act(ctx context.Context, s *scope, pod *corev1.Pod, force b
 	ctrl.LoggerFrom(ctx).Info("replacing pod", "pod", pod.Name, "action", string(d.action), "reason", d.message)
 	s.recordEvent(pod, d.reason, verbs[d.action], d.message)
 	if d.action == actionRemove {
-		s.requeueAfter(settle) // there may be more of them, and they do not wait for one another
+		s.requeueAfter(settle) // further pods without a running router can be deleted right away
 	}
 	return nil
 }
 
-// verbs are the actions of events.
+// eventActions maps a rollout action to the action field of its Kubernetes event.
 var verbs = map[action]string{actionDrain: "Drain", actionRemove: "Remove"}
 
-// rolloutView gathers what is decided from.
+// rolloutView collects the inputs of decide from the StatefulSet, the pods and the routers' reports.
 func (r *Reconciler) rolloutView(s *scope, set *appsv1.StatefulSet) rolloutView {
 	m := &s.memory.rollout
 	v := rolloutView{
@@ -311,26 +318,27 @@ func rolloutPodOf(s *scope, set *appsv1.StatefulSet, pod *corev1.Pod, stopped bo
 	return p
 }
 
-// routerHasRun reports whether a pod's router has been started, and its kubelet would start it again. Such a pod is
-// Pending while a sidecar waits, or while init containers run again after a reboot.
+// routerHasRun reports whether a pod's router container has been started before, and the kubelet would restart it. Such a
+// pod can be Pending, while a sidecar waits or while init containers run again after a reboot.
 func routerHasRun(pod *corev1.Pod) bool {
 	router := routerStatus(pod)
 	started := router.State.Running != nil || router.State.Terminated != nil || router.LastTerminationState.Terminated != nil
 	return pod.Status.Phase == corev1.PodRunning || pod.Status.Phase == corev1.PodPending && started
 }
 
-// isOutdated reports whether a pod is of an older template than the StatefulSet's.
+// isOutdated reports whether pod was created from a different template than the StatefulSet's current one.
 func isOutdated(set *appsv1.StatefulSet, pod *corev1.Pod) bool {
 	return set.Status.UpdateRevision != "" && pod.Labels[appsv1.StatefulSetRevisionLabel] != set.Status.UpdateRevision
 }
 
-// surplus reports whether a StatefulSet of a size does not have a pod.
+// surplus reports whether pod would not be part of the StatefulSet with size replicas.
 func surplus(s *scope, pod *corev1.Pod, size int32) bool {
 	number, own := ordinal(s, pod)
 	return !own || number >= int(size)
 }
 
-// runsOf names the runs of the routers that clients may be connected to.
+// servingMembers returns the sorted member names of the serving routers as one string. The string changes whenever a router
+// restarts.
 func runsOf(view routerstate.View) string {
 	var runs []string
 	for _, replica := range view.Replicas {

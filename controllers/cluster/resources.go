@@ -21,11 +21,12 @@ const (
 // oomKilled is the termination reason of a container that the kernel has killed for lack of memory.
 const oomKilled = "OOMKilled"
 
-// oomReportTime is how long an OOM kill is reported. Routers report a shortage of CPU for as long.
+// oomReportTime is how long the status reports an OOM kill. Routers report a CPU shortage for the same duration.
 const oomReportTime = 10 * time.Minute
 
-// resourcesSufficient returns whether the routers get the memory that they need, and the CPU time for their heartbeats.
-// It is no part of Ready: such routers serve, but may fail under load.
+// resourcesSufficient returns the ResourcesSufficient condition, which is False if a router was recently OOM-killed or lacks
+// the CPU time for its heartbeats. It does not affect Ready, because such routers still serve, although they may fail under
+// load.
 func resourcesSufficient(o observation) conditions.State {
 	if o.memoryShortage != "" {
 		return conditions.False(reasonOutOfMemory, o.memoryShortage)
@@ -44,8 +45,8 @@ func resourcesSufficient(o observation) conditions.State {
 	return conditions.True(ReasonNoShortage, "No router was OOM-killed recently, or reports that its CPU limit delays its heartbeats.")
 }
 
-// memoryShortage returns the message about a router that was OOM-killed within oomReportTime, or "". It requests a pass
-// for the end of that time.
+// memoryShortage returns the status message about a router that was OOM-killed within oomReportTime, or "". It schedules a
+// reconcile for when the message expires.
 func memoryShortage(s *scope) string {
 	for i := range s.pods {
 		pod := &s.pods[i]
@@ -70,7 +71,8 @@ func lastOOMKill(pod *corev1.Pod) time.Time {
 	return time.Time{}
 }
 
-// oomMessage returns the remedy for an OOM kill. It names the pod's own limit, which a LimitRange may have set.
+// oomMessage returns the status message, with a remedy, for an OOM-killed router. It takes the memory limit from the pod,
+// not the spec, because a LimitRange may have set it.
 func oomMessage(pod *corev1.Pod) string {
 	for _, c := range pod.Spec.Containers {
 		if limit := c.Resources.Limits.Memory(); c.Name == resource.ContainerName && !limit.IsZero() {

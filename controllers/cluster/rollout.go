@@ -13,9 +13,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
-// Reasons of what the replacement of pods waits for. The first four, and those of the condition Programmed
-// that say that something takes a moment, are the ordinary course of things; the others are the reason of
-// the condition Progressing as long as they last.
+// Reasons for which a rolling update waits. The first four, like ReasonPending and ReasonNotHeardYet, occur in every
+// rollout. The others need attention, and become the reason of the Progressing condition while they apply.
 const (
 	ReasonRouterStopping   = "RouterStopping"
 	ReasonPodMissing       = "PodMissing"
@@ -26,42 +25,44 @@ const (
 	ReasonListsDiffer      = "ListsDiffer"
 	ReasonMajorityAtRisk   = "MajorityAtRisk"
 	ReasonDisruptionBudget = "DisruptionBudget"
-	// ReasonDraining and ReasonRemoving are the reasons of what is done.
+	// ReasonDraining and ReasonRemoving are the reasons of the events for evicting and for deleting an outdated pod.
 	ReasonDraining = "DrainingRouter"
 	ReasonRemoving = "RemovingPod"
 )
 
-// reasonNoRoom is the reason of the condition Progressing while the next router would lose its place.
+// reasonNoRoom is the reason of the Progressing condition while the replacement for the next router could not be created or
+// scheduled.
 const reasonNoRoom = "NoRoom"
 
-// action is what is to be done about the pods of an older template.
+// action is the kind of step that a rolling update takes next.
 type action string
 
 const (
-	// actionNone: every pod is of the template.
+	// actionNone means that all pods have the current template.
 	actionNone action = ""
-	// actionWait: nothing, until what the reason says is over.
+	// actionWait means that no pod may be stopped now. decision.reason says why.
 	actionWait action = "wait"
-	// actionDrain: evict a router that serves. The PodDisruptionBudget is kept, and the router, which is
-	// told to stop, drains itself.
+	// actionDrain evicts a pod with a running router. The eviction respects the PodDisruptionBudget, and the router drains
+	// its calls when it is told to stop.
 	actionDrain action = "drain"
-	// actionRemove: delete a pod that serves nobody.
+	// actionRemove deletes a pod whose router is not running.
 	actionRemove action = "remove"
 )
 
-// decision is what becomes of the pods of an older template, and why.
+// decision is the next step of a rolling update, with the reason that the status shows.
 type decision struct {
 	action          action
 	pod             string
 	uid             types.UID
 	reason, message string
-	// lasting reports that only a person can end the wait.
+	// needsUser is true if the wait cannot end without a user's action.
 	lasting bool
-	// conditional reports that a trial or a dry run can still turn this stop of a pod into a wait.
+	// conditional is true if the pod may be stopped only after two further checks: the trial of a new default image, and the
+	// dry run of the replacement pod.
 	conditional bool
 }
 
-// ordinary reports whether there is nothing in it that people have to know.
+// isRoutine reports whether the decision is a normal step of a rolling update, which needs no attention.
 func (d decision) ordinary() bool {
 	switch d.reason {
 	case ReasonRouterBroken, ReasonRouterNotHeard, ReasonSnapshotRefused, ReasonListsDiffer, ReasonReplacingKey,
@@ -72,72 +73,77 @@ func (d decision) ordinary() bool {
 	return true
 }
 
-// rolloutView is what is decided from; nothing in it is read again.
+// rolloutView holds all inputs of decide. It is filled in advance, so that a decision rests on one consistent state.
 type rolloutView struct {
-	// desired is the size of the StatefulSet, and scaling what its next change waits for.
+	// desired is the StatefulSet's spec.replicas. scaling says why the next scaling step has to wait, and is zero if no
+	// scaling is in progress.
 	desired int
 	scaling decision
-	// majority: the policy for partitions is Majority.
+	// majority is true if spec.partitionPolicy is Majority.
 	majority bool
-	// pods in the order of their numbers.
+	// pods are the router pods, sorted by ordinal.
 	pods []rolloutPod
-	// disagreement is what the routers do not agree about, and rotation how far the replacement of the
-	// gossip key is; both are empty when there is nothing to wait for.
+	// disagreement is the status message about routers that are disconnected or have different callee lists. rotation is the
+	// status message about a rotation of the gossip key. The rollout waits while either is not empty.
 	disagreement, rotation string
-	// lasting: they have not agreed for a while.
+	// disagreementPersists is true if the routers have disagreed for at least gracePeriod.
 	lasting bool
-	// set is the name of the StatefulSet, and refusal why Kubernetes makes no pod of it.
+	// set is the name of the StatefulSet. createError says why the StatefulSet controller cannot create a pod, or is "".
 	set, refusal string
-	// rejected is the pod of the new template that kubelets reject, or nil.
+	// rejected is a pod of the new template that a kubelet has refused to admit, or nil.
 	rejected *rejectedPod
-	// files is what keeps a router that starts from using what the port for clients is made of.
+	// listenerProblem says why the listener's certificate or client CA is missing, invalid or expired. It is nil if both are
+	// usable.
 	files *conditions.State
-	// forced reports that the user has ordered this update to go on. forceAdvice is the sentence that explains how.
+	// forced is true if the user has set the force-update annotation for this rollout. forceAdvice is the sentence for the
+	// status that explains how to set it.
 	forced      bool
 	forceAdvice string
-	// longOutage reports that no router has been ready, and no pod has been replaced, for stallTimeout.
+	// longOutage is true if no router has been ready, and no pod has been replaced, for stallTimeout.
 	longOutage bool
 
-	// The facts below cost requests, so they are read only after a conditional decision. They can hold the pod of that
-	// decision, and never select another one.
+	// The remaining fields are expensive to compute, so they are filled only after decide has selected a pod with
+	// decision.conditional set. They can keep that pod from being stopped, but never cause another pod to be selected.
 
-	// trial is the WampCluster that tries defaultImage first, or nil.
+	// trial is the other WampCluster that must try out defaultImage before this one uses it, or nil.
 	trial        *trial.Cluster
 	defaultImage string
-	// obstacle is the result of the dry run for the pod's successor.
+	// obstacle says why the selected pod's replacement could not be created or scheduled. It is zero if it could.
 	obstacle placement.Obstacle
 }
 
-// rolloutPod is one router pod.
+// rolloutPod holds the properties of a router pod on which a rolling update depends.
 type rolloutPod struct {
 	name string
 	uid  types.UID
-	// outdated: of an older template. surplus: the StatefulSet removes it, there are to be fewer.
+	// outdated is true if the pod has an older template. surplus is true if a scale-down of the StatefulSet will remove it.
 	outdated, surplus bool
-	// stopping: it is being deleted. ready: clients are sent to it. running: a router runs in it, whether it
-	// is ready or not.
+	// stopping is true if the pod is terminating, ready if it is Ready, and running if its router container is running,
+	// ready or not.
 	stopping, ready, running bool
-	// hasRun reports that its router has been started, and that its kubelet would start it again.
+	// hasRun is true if the router container has been started before, and the kubelet would restart it.
 	hasRun bool
-	// marked reports that it is unready only because an operator does not reach it, and that operator may be cut off.
+	// markedLost is true if the pod is unready only because an operator could not reach it, and that operator may itself be
+	// cut off.
 	marked bool
-	// trouble is why it does not get ready, where a person has to look at it.
+	// problem says why the pod does not become ready. It is empty during a normal start.
 	trouble string
-	// heard: the operator reads the state of its router; unheard is why it does not.
+	// stateKnown is true if the operator receives the router's state. Otherwise stateError says why not.
 	heard   bool
 	unheard string
-	// current: it serves the snapshot that is published; refused is why it does not take it.
+	// hasLatestSnapshot is true if the router serves the published snapshot. snapshotError is the router's error in loading
+	// that snapshot, or "".
 	current bool
 	refused string
-	// keyless: it is heard and reports no keys of gossip, as an older router.
+	// reportsNoKeys is true if the router's state lists no gossip keys, as with routers of older releases.
 	keyless bool
 }
 
-// decide returns the next step of an update, and is the only function that allows stopping a pod for one.
+// decide returns the next step of a rolling update. No other function may allow a pod to be stopped for an update.
 //
-// At most one ready router is stopped at a time, and only when the new routers are as good as their predecessors. An
-// unready pod does not wait for other routers, so that a corrected template takes effect. But if its router has run, it
-// may be back in a second, so the pod stays while its successor is known not to start.
+// At most one ready router is stopped at a time, and only when the routers replaced so far are healthy. An unready pod is
+// replaced without waiting for the other old routers, so that a corrected template takes effect. But a router that has run
+// before may be back in a second, so its pod is kept while the replacement is known not to start.
 func decide(v rolloutView) decision {
 	var outdated, updated, serving []rolloutPod
 	var stopping *rolloutPod
@@ -166,7 +172,7 @@ func decide(v rolloutView) decision {
 	if v.rejected != nil {
 		broken = &rolloutPod{name: v.rejected.name, trouble: v.rejected.trouble}
 	}
-	// A pod that has never run goes first, since it cannot be held.
+	// Prefer a pod that has never run, because nothing can block its deletion.
 	neverRan := unready(outdated, func(p rolloutPod) bool { return !p.running && !p.hasRun })
 	betweenRuns := unready(outdated, func(p rolloutPod) bool { return !p.running })
 	if p := cmp.Or(neverRan, betweenRuns); p != nil && broken == nil {
@@ -199,9 +205,11 @@ func decide(v rolloutView) decision {
 	return v.unlessHeld(p, p.act(actionDrain, ReasonDraining, "Replacing pod %s: its router is draining.", p.name))
 }
 
-// unlessHeld returns stop, or the decision to keep the pod because its successor might not start.
+// unlessBlocked returns stop, the decision to stop p. It returns a decision to wait instead if p's replacement might not
+// start.
 func (v rolloutView) unlessHeld(p rolloutPod, stop decision) decision {
-	// Overriding a hold may cost the pod, so it is done only while no other pod is missing.
+	// Stopping p although its replacement might not start risks losing a router, so it is allowed only while no other pod is
+	// missing.
 	mayOverride := v.hasAllPods()
 	switch {
 	case !p.ready && !p.hasRun, v.forced && mayOverride:
@@ -230,7 +238,8 @@ func (v rolloutView) hasAllPods() bool {
 	return present >= v.desired
 }
 
-// awaitTrial returns the decision to keep a pod because of v.trial.
+// awaitTrial returns the decision to keep p while another WampCluster tries out the new default image, or after the image
+// has failed there.
 func (v rolloutView) awaitTrial(p rolloutPod) decision {
 	if v.trial.State != trial.Failed {
 		return p.wait(reasonImageTrial,
@@ -243,7 +252,7 @@ func (v rolloutView) awaitTrial(p rolloutPod) decision {
 	return wait
 }
 
-// awaitRoom returns the decision to keep a pod because of v.obstacle.
+// awaitCapacity returns the decision to keep p because its replacement could not be created or scheduled (v.obstacle).
 func (v rolloutView) awaitRoom(p rolloutPod) decision {
 	wait := p.wait(reasonNoRoom, "%s", v.obstacle.Message)
 	wait.lasting = !v.obstacle.Transient
@@ -253,10 +262,11 @@ func (v rolloutView) awaitRoom(p rolloutPod) decision {
 	return wait
 }
 
-// hold is what keeps a router that serves from being stopped, nil when nothing does.
+// waitBeforeDrain returns a decision to wait if the cluster is not healthy enough to stop a serving router, and otherwise
+// nil.
 func (v rolloutView) hold(outdated, updated, serving []rolloutPod) *decision {
 	held := func(d decision) *decision { return &d }
-	// Scaling goes first, unless it is blocked by something that new pods may correct.
+	// Finish scaling before the rollout, unless scaling is blocked by a problem that new pods may fix.
 	if v.scaling.action == actionWait && v.scaling.ordinary() {
 		return &v.scaling
 	}
@@ -289,12 +299,12 @@ func (v rolloutView) hold(outdated, updated, serving []rolloutPod) *decision {
 		}
 		return &decision{action: actionWait, reason: reason, message: "The routers do not agree: " + v.disagreement}
 	}
-	// Routers that know nothing of keys are replaced, whatever is being done with keys: they are what it
-	// waits for.
+	// Wait for a rotation of the gossip key, unless an outdated router is too old to report its keys. The rotation cannot
+	// finish until that router has been replaced.
 	if v.rotation != "" && !slices.ContainsFunc(outdated, func(p rolloutPod) bool { return p.keyless }) {
 		return &decision{action: actionWait, reason: ReasonReplacingKey, message: v.rotation}
 	}
-	// Where even all routers without one are no majority, waiting does not help.
+	// Keep the majority. With fewer than three replicas, stopping any router loses it, so waiting would not help.
 	if left := len(serving) - 1; v.majority && 2*left <= v.desired && 2*(v.desired-1) > v.desired {
 		return &decision{action: actionWait, reason: ReasonMajorityAtRisk, message: fmt.Sprintf(
 			"%d of %d routers are ready: stopping one would lose the majority.", len(serving), v.desired)}
@@ -302,7 +312,7 @@ func (v rolloutView) hold(outdated, updated, serving []rolloutPod) *decision {
 	return nil
 }
 
-// unready returns the last pod that is not ready and of which also holds, nil when there is none.
+// lastUnready returns the last unready pod that satisfies matches, or nil. A nil matches accepts every pod.
 func unready(pods []rolloutPod, also func(rolloutPod) bool) *rolloutPod {
 	for i := len(pods) - 1; i >= 0; i-- {
 		if !pods[i].ready && (also == nil || also(pods[i])) {

@@ -9,13 +9,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// keyState is what the Secret of the gossip key holds: all that has to be known to go on with a
-// replacement that another operator began.
+// keyState is the content of the gossip key's Secret. It is enough to continue a key rotation that another operator process
+// has begun.
 type keyState struct {
-	// keys as the routers read them: the first is used, all are accepted.
+	// keys are the gossip keys. Routers send with the first key, and accept all of them.
 	keys [][]byte
-	// request is the value of the annotation for which the key is being replaced, empty when it is
-	// not, and next the fingerprint of the key that comes. done is the request fulfilled last.
+	// request is the value of the WampCluster's annotation that started the current rotation, or "" if none is in progress.
+	// next is the fingerprint of the new key. done is the request of the last completed rotation.
 	request, next, done string
 }
 
@@ -24,22 +24,25 @@ func (k keyState) equal(other keyState) bool {
 		slices.EqualFunc(k.keys, other.keys, bytes.Equal)
 }
 
-// keyReport is what one router that runs says of its keys.
+// keyReport is a running router's report of the gossip keys that it has loaded.
 type keyReport struct {
 	name string
-	// heard: what it says is of now.
+	// stateKnown is true if the router's state stream is connected, so that the report is current.
 	heard bool
-	// keys are fingerprints, the one in use first; trouble is why it does not take the file.
+	// keys are the fingerprints of the router's keys, with the sending key first. loadError says why the router could not
+	// load the key file, or is "".
 	keys    []string
 	trouble string
 }
 
-// fits reports whether a router with these keys and one that reads next understand one another.
+// compatibleWith reports whether this router can communicate with a router whose key fingerprints are next: each must accept
+// the other's sending key.
 func (r keyReport) fits(next []string) bool {
 	return r.heard && len(r.keys) > 0 && slices.Contains(next, r.keys[0]) && slices.Contains(r.keys, next[0])
 }
 
-// why says of a router that is waited for what is the matter with it, beyond being a moment late.
+// describe returns the router's name for a status message. If more than a delay keeps the router from loading new keys, the
+// cause follows in parentheses.
 func (r keyReport) why() string {
 	switch {
 	case !r.heard:
@@ -52,7 +55,7 @@ func (r keyReport) why() string {
 	return r.name
 }
 
-// maxWaiting bounds how many routers a message names.
+// maxListedRouters is the most routers that the status message about a key rotation names.
 const maxWaiting = 5
 
 func waitingFor(late []keyReport) string {
@@ -67,13 +70,13 @@ func waitingFor(late []keyReport) string {
 	return strings.Join(names, ", ")
 }
 
-// nextKeys decides about the next step towards a new key: what the Secret shall hold, which is what it
-// holds when there is nothing to do, and, while a replacement is under way, what it waits for.
+// nextKeys computes the next step of a gossip key rotation. next is the new content of the Secret, and equals have if
+// nothing is to be written. If the step has to wait for routers, waits is a status message that names them.
 //
-// A new key goes through four steps: below the old one, above it, alone, and done. A list of keys is
-// written only when every router that runs understands those who read it and is understood by
-// them, so that it does not matter when a router reads it; and a replacement is done when all routers
-// have given the old key up. A request that comes meanwhile is fulfilled afterwards, with one more key.
+// A rotation has four steps: append the new key, move it to the front, remove the old key, and mark the request as done. A
+// key list is written only if it is compatible with the keys of every running router, so it does not matter when each router
+// reads it. The rotation is done when all routers have dropped the old key. A request that arrives meanwhile starts another
+// rotation afterwards.
 func nextKeys(have keyState, request string, routers []keyReport, newKey func() []byte) (next keyState, waits string) {
 	next = have
 	ready, aim := func(r keyReport) bool { return r.fits(v1alpha1.KeyFingerprints(next.keys)) }, ""
@@ -82,7 +85,7 @@ func nextKeys(have keyState, request string, routers []keyReport, newKey func() 
 	switch {
 	case have.request == "" && (request == "" || request == have.done):
 		return have, ""
-	case have.request == "" || place < 0: // it begins, or somebody took the new key away
+	case have.request == "" || place < 0: // a rotation starts, or the new key was removed from the Secret
 		if have.request == "" {
 			next.request = request
 		}
@@ -113,8 +116,8 @@ func nextKeys(have keyState, request string, routers []keyReport, newKey func() 
 	return next, ""
 }
 
-// keyMismatch finds the routers that a router which reads the Secret now could not talk to, while no
-// key is being replaced.
+// keyMismatch returns the names of the routers whose gossip keys are incompatible with the keys in the Secret, so that a new
+// router could not talk to them. It returns nil during a rotation.
 func keyMismatch(have keyState, routers []keyReport) (names []string) {
 	if have.request != "" || len(have.keys) == 0 {
 		return nil

@@ -21,28 +21,34 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 )
 
-// scale is what is remembered of the steps of package scaling. The cache may not show the last one yet.
+// scaleState records the last scaling step between reconciles, because the cache may not show that step yet. "Cluster size"
+// means the number of routers among which a majority is counted.
 type scale struct {
-	// restored is set when size, published and memory.routers have been read from the StatefulSet and the snapshot.
+	// restored is true once size, published and memory.routers have been initialized from the StatefulSet and the published
+	// snapshot.
 	restored bool
-	// size is the StatefulSet size that was applied last.
+	// size is the StatefulSet's spec.replicas as last applied.
 	size int32
-	// published is the cluster size of the last snapshot that may have reached the ConfigMap.
+	// published is the cluster size in the last snapshot that the operator tried to write. Even a failed write may have been
+	// stored.
 	published scaling.Count
-	// announcing is set from a change of the cluster size until the routers have it.
+	// announcing is true from a change of the cluster size until the routers have loaded the snapshot with the new size.
 	announcing bool
-	// informed are the pods whose routers have reported a snapshot with the cluster size informedOf. They keep that cluster size when
-	// they are lost.
+	// informed is the set of pods whose routers have reported a snapshot with the cluster size informedSize. A pod stays in
+	// the set when it becomes unreachable, because its router keeps that size.
 	informed   map[types.UID]bool
 	informedOf int32
-	// lastJoined lasts while the last router has joined and the cluster size does not include it.
+	// lastJoined measures how long the newest router has been connected to the others without being included in the cluster
+	// size.
 	lastJoined spell
 }
 
-// votesAfter is how long after its start a router has voted for all active callees. It gives no vote in its first second.
+// voteDelay is the time after which a new router is assumed to have voted in the elections of all active callees. A router
+// does not vote in its first second.
 const votesAfter = 2 * time.Second
 
-// planScaling decides the StatefulSet size, and the cluster size in the snapshot.
+// planScaling sets s.step to the next scaling step: the StatefulSet's replicas, and the cluster size for the snapshot, from
+// which routers compute the majority.
 func (r *Reconciler) planScaling(ctx context.Context, s *scope) error {
 	set, err := r.statefulSet(ctx, s)
 	if err != nil {
@@ -77,7 +83,7 @@ func (r *Reconciler) planScaling(ctx context.Context, s *scope) error {
 	return nil
 }
 
-// noteInformed records which routers have the cluster size.
+// recordInformed records which routers have loaded a snapshot with the current cluster size.
 func noteInformed(s *scope) {
 	m := &s.memory.scale
 	informed := map[types.UID]bool{}
@@ -91,7 +97,8 @@ func noteInformed(s *scope) {
 	m.informedOf = s.memory.routers
 }
 
-// restoreScale reads where an earlier operator has stopped.
+// restoreScale initializes the scaling state from the StatefulSet and the published snapshot, so that a restarted operator
+// continues with the right step.
 func (r *Reconciler) restoreScale(ctx context.Context, s *scope, set *appsv1.StatefulSet) error {
 	if s.memory.scale.restored {
 		return nil
@@ -111,7 +118,8 @@ func (r *Reconciler) restoreScale(ctx context.Context, s *scope, set *appsv1.Sta
 	return nil
 }
 
-// countIn returns the cluster size in the first part of a snapshot, which may have none. The WampCluster is the first document.
+// clusterSizeIn parses the cluster size from the first part of a snapshot, whose first document is the WampCluster. It
+// returns zero unless that document exists and has partitionPolicy Majority.
 func countIn(part []byte) scaling.Count {
 	const separator = "\n---\n"
 	_, documents, _ := bytes.Cut(part, []byte(separator))
@@ -131,7 +139,8 @@ func sizeOf(set *appsv1.StatefulSet) int32 {
 	return *set.Spec.Replicas
 }
 
-// size returns the StatefulSet size to apply. A step waits until its cluster size has been compiled.
+// size returns the number of replicas to apply to the StatefulSet. It returns the previous number until a snapshot with the
+// cluster size of s.step has been compiled.
 func (s *scope) size() int32 {
 	if s.step.Count != 0 && int32(s.step.Count) != s.memory.routers {
 		return s.memory.scale.size
@@ -139,7 +148,8 @@ func (s *scope) size() int32 {
 	return int32(s.step.Size)
 }
 
-// ordinal returns the number in the name of a router pod, or false if the pod is not of the StatefulSet.
+// ordinal returns the StatefulSet ordinal in a pod's name. It reports false if the name does not belong to the routers'
+// StatefulSet.
 func ordinal(s *scope, pod *corev1.Pod) (int, bool) {
 	digits, hasPrefix := strings.CutPrefix(pod.Name, resource.StatefulSetName(s.name.Name)+"-")
 	number, err := strconv.Atoi(digits)
@@ -159,12 +169,12 @@ func scalingPods(s *scope) (pods []scaling.Pod) {
 			Name:      pod.Name,
 			Number:    number,
 			Scheduled: pod.Spec.NodeName != "",
-			Runs:      routerRuns(pod) || heard(replica), // the kubelet reports a start late
+			Runs:      routerRuns(pod) || heard(replica), // a router may report before its pod's status shows it running
 			Current:   s.memory.scale.informed[pod.UID],
 			Stopping:  !pod.DeletionTimestamp.IsZero() || s.memory.rollout.stopped[pod.UID],
 			Lost:      lostrouters.Lost(pod) || isOverdue(pod, s.now),
 		}
-		// A silent router serves while Kubernetes calls it ready, because the operator may be the one that is cut off.
+		// An unreachable router is assumed to serve while its pod is Ready, because the operator itself may be cut off.
 		p.Serves = !p.Stopping && isReady(pod)
 		if heard(replica) {
 			apart := func(other string) bool { return misses(s.view, pod.Name, other) || misses(s.view, other, pod.Name) }
@@ -176,7 +186,7 @@ func scalingPods(s *scope) (pods []scaling.Pod) {
 	return pods
 }
 
-// scalingWait returns what scaling waits for. It is zero when scaling is done.
+// scalingWait returns a decision that explains why the next scaling step has to wait. It is zero when scaling is done.
 func scalingWait(s *scope) decision {
 	if s.step.Wait == scaling.Done {
 		return decision{}
@@ -202,7 +212,8 @@ func scalingWait(s *scope) decision {
 	return decision{action: actionWait, reason: reason, message: progress + why}
 }
 
-// quorumWait returns why too many routers may lack the cluster size. It is ordinary while they only lag behind.
+// quorumWait returns the reason and message for a scale-up that waits because too many routers may still use an earlier
+// cluster size. The reason is MajorityAtRisk if one of them is lost, and otherwise RollingOut.
 func quorumWait(s *scope) (reason, why string) {
 	reason = ReasonRollingOut
 	var names []string
@@ -219,7 +230,8 @@ func quorumWait(s *scope) (reason, why string) {
 		strings.Join(names, ", "))
 }
 
-// snapshotWait returns why a router does not have the cluster size. name may be empty.
+// snapshotWait returns the reason and message for a scaling step that waits for the named router to load the snapshot with
+// the new cluster size. name is "" if the step waits for no particular router.
 func snapshotWait(name string, s *scope) (reason, why string) {
 	switch replica := s.view.Replicas[name]; {
 	case heard(replica) && replica.State.Documents.Error != "":

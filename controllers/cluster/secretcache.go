@@ -20,30 +20,32 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
-// secretCache holds the values that the realms of a cluster refer to in Secrets, and no others, so that a changed
-// procedure does not read all Secrets again.
+// secretCache caches the Secret values that a WampCluster's realms refer to, and no other values. Without it, each change of
+// a procedure would read all Secrets again.
 type secretCache struct {
 	mu      sync.Mutex
 	secrets map[types.NamespacedName]cachedSecret
-	// changes counts the changes of each Secret that the watch reported.
+	// changes maps each Secret to the number of changes that its watch has reported.
 	changes map[types.NamespacedName]int
 }
 
-// cachedSecret is a Secret as it was read.
+// cachedSecret holds the referenced values of one Secret, with the resourceVersion and the time of the read.
 type cachedSecret struct {
 	secret  snapshot.Secret
 	keys    []string
 	version string
 	readAt  time.Time
-	// changes is their number before the Secret was read: it is outdated when there are more.
+	// changes is the Secret's count in secretCache.changes before it was read. The entry is outdated once that count has
+	// grown.
 	changes int
-	// stale reports that the values come from an earlier operator, or that the last read has failed.
+	// stale is true if the values were restored from the published credentials at startup, or if the last read has failed.
 	stale bool
-	// forbidden lasts while the values are kept although the operator may not read the Secret.
+	// forbidden measures how long reads of the Secret have failed with 403 while its last values were kept.
 	forbidden spell
 }
 
-// restore fills the cache with the values that an earlier operator has published, in case their first read fails.
+// restore fills the cache with the values that an earlier operator process has published. They are the fallback if the first
+// read of a Secret fails.
 func (c *secretCache) restore(published snapshot.Secrets) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -68,8 +70,8 @@ func (c *secretCache) changed(change secrets.Change) bool {
 	return true
 }
 
-// get returns the cached values of these keys, and whether they are up to date. If they are not, the number of changes
-// so far belongs to the Secret that is read next.
+// get returns the cache entry of a Secret, and reports whether it is up to date and has exactly the given keys. If it is
+// not, the caller reads the Secret again and stores changes in the new entry.
 func (c *secretCache) get(name types.NamespacedName, keys []string) (cached cachedSecret, current bool, changes int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -78,8 +80,8 @@ func (c *secretCache) get(name types.NamespacedName, keys []string) (cached cach
 	return last, known && !last.stale && last.changes == changes && slices.Equal(last.keys, keys), changes
 }
 
-// dropUnreadable forgets the Secrets that the operator was forbidden to read before a time, and reports whether there
-// were any. No watch reports that it has got the permission.
+// dropUnreadable removes the entries of Secrets whose read was forbidden earlier than before, and reports whether there were
+// any. Such reads must be retried, because no watch reports that the permission has been granted.
 func (c *secretCache) dropUnreadable(before time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -112,7 +114,8 @@ func (c *secretCache) update(references map[types.NamespacedName][]string, read 
 	}
 }
 
-// secretsOf reads the Secrets that a snapshot refers to, those alone that changed since the last time.
+// secretsOf returns the Secret values and issuer keys that a snapshot refers to. It reads only the Secrets that have changed
+// since the last call.
 func (r *Reconciler) secretsOf(ctx context.Context, s *scope, compiled *snapshot.Snapshot) (snapshot.Secrets, error) {
 	references := compiled.References()
 	out := r.issuerKeys(s, compiled)
@@ -132,7 +135,7 @@ func (r *Reconciler) secretsOf(ctx context.Context, s *scope, compiled *snapshot
 		}
 	}
 	s.memory.listener.follow(listener)
-	r.Secrets.Watch(s.name, watched) // before reading: no change is missed
+	r.Secrets.Watch(s.name, watched) // watch before reading, so that no change is missed
 	read := map[types.NamespacedName]cachedSecret{}
 	defer func() { s.memory.secrets.update(references, read) }()
 	for name, keys := range references {
@@ -156,8 +159,9 @@ func (r *Reconciler) secretsOf(ctx context.Context, s *scope, compiled *snapshot
 	return out, nil
 }
 
-// refreshSecret reads a Secret again. A failed read keeps the last values, so that it locks no principal out. Only a
-// 403 that has lasted for Resync withdraws them: a shorter one also occurs while a role is replaced.
+// refreshSecret reads a Secret again. If the read fails, it returns the last values, so that no principal is locked out. The
+// values are dropped only after reads have failed with 403 for r.Resync, because a brief 403 also occurs while an RBAC role
+// is replaced.
 func (r *Reconciler) refreshSecret(ctx context.Context, s *scope, name types.NamespacedName, keys []string, last cachedSecret) (cachedSecret, error) {
 	next, err := r.readSecret(ctx, name, keys)
 	if err == nil {

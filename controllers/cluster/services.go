@@ -15,8 +15,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
-// replaceServices deletes the Services whose first IP family the spec asked for and does not any more, if the Kubernetes
-// cluster has another one first: it changes that of no Service. They are made anew in the same pass.
+// replaceServices handles the removal of spec.service.ipFamilies. It deletes each Service whose primary IP family came from
+// that field and differs from the Kubernetes cluster's default, because the primary family is immutable. The same reconcile
+// recreates the Services.
 func (r *Reconciler) replaceServices(ctx context.Context, s *scope) error {
 	if len(s.cluster.Spec.Service.IPFamilies) > 0 {
 		return nil
@@ -49,7 +50,8 @@ func (r *Reconciler) replaceServices(ctx context.Context, s *scope) error {
 	return nil
 }
 
-// firstFamily returns the IP family of a Service that asks for none, if one can be made; it makes none.
+// defaultIPFamily finds the Kubernetes cluster's default IP family by creating a Service in a dry run. It returns "" if the
+// API server refuses the dry run.
 func (r *Reconciler) firstFamily(ctx context.Context, namespace string) (corev1.IPFamily, error) {
 	service := &corev1.Service{
 		ObjectMeta: metav1.ObjectMeta{GenerateName: "wamp-operator-", Namespace: namespace},
@@ -58,7 +60,7 @@ func (r *Reconciler) firstFamily(ctx context.Context, namespace string) (corev1.
 	err := r.Client.Create(ctx, service, client.DryRunAll)
 	kind := apierror.Classify(err)
 	if kind.IsRefusal() || kind == apierror.DryRunUnsupported {
-		return "", nil // what could not be made anew is not deleted
+		return "", nil // a Service that could not be recreated must not be deleted
 	}
 	if err != nil {
 		return "", fmt.Errorf("finding the IP family of Services: %w", err)

@@ -13,8 +13,8 @@ import (
 
 var errInvalidSetting = errors.New("the routers stay as they are until the spec is corrected")
 
-// checkSettings returns an error that names a setting with which no router could start. The CRD admits such values, and
-// has to keep doing so, or a backup that has one could not be restored.
+// checkSettings returns an error if spec has a setting with which no router could start. The CRD accepts such values and
+// must keep doing so, or backups that contain them could not be restored.
 func checkSettings(spec *v1alpha1.WampClusterSpec) error {
 	for i, origin := range spec.Listener.WebSocket.AllowedOrigins {
 		if !weborigin.IsValidAllowed(origin) || !fitsYAML(origin) {

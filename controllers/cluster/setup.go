@@ -30,7 +30,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
-// SetupWithManager wires what wakes the reconciler.
+// SetupWithManager registers the WampCluster controller and its watches with mgr.
 func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Options) error {
 	if r.Resync == 0 {
 		r.Resync = time.Minute
@@ -69,7 +69,8 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Optio
 		Complete(r)
 }
 
-// ordered passes changes of the annotations that ask for another gossip key, or order an update to go on.
+// requestAnnotationChanged accepts updates that change the annotation for rotating the gossip key or the annotation for
+// forcing an update.
 var ordered = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 	changed := func(name string) bool {
 		return e.ObjectOld.GetAnnotations()[name] != e.ObjectNew.GetAnnotations()[name]
@@ -77,8 +78,8 @@ var ordered = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 	return changed(v1alpha1.AnnotationRotateGossipKey) || changed(v1alpha1.AnnotationForceUpdate)
 }}
 
-// statusWritten lets the reconciler's own writes through: what it decided from a status that was not the
-// last one, because the cache lags, is decided again.
+// statusWritten accepts updates that change the status, including the reconciler's own writes. A reconcile that saw an
+// outdated status in the cache is thereby repeated.
 var statusWritten = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 	before, after := e.ObjectOld.(*v1alpha1.WampCluster), e.ObjectNew.(*v1alpha1.WampCluster)
 	return !equality.Semantic.DeepEqual(before.Status, after.Status)
@@ -106,14 +107,14 @@ func (r *Reconciler) ofService(_ context.Context, o client.Object) []ctrl.Reques
 
 func (r *Reconciler) attachedTo(cluster types.NamespacedName) []ctrl.Request {
 	if watched := r.Namespaces.Watched; len(watched) > 0 && !slices.Contains(watched, cluster.Namespace) {
-		return nil // the cache has only an error for that namespace, so the pass would be retried forever
+		return nil // the cache fails for an unwatched namespace, so the reconcile would be retried forever
 	}
 	r.memories.mark(cluster)
 	return []ctrl.Request{{NamespacedName: cluster}}
 }
 
-// ofNamespace wakes the clusters that select namespaces by label, and those in the namespace, whose labels may enroll
-// them in a mesh.
+// requestsForNamespace returns the WampClusters to reconcile when a namespace's labels change: all that select namespaces by
+// label, and all in that namespace, because its labels may enroll their pods in a service mesh.
 func (r *Reconciler) ofNamespace(ctx context.Context, namespace client.Object) (out []ctrl.Request) {
 	var clusters v1alpha1.WampClusterList
 	if err := r.Client.List(ctx, &clusters); err != nil {
@@ -129,7 +130,8 @@ func (r *Reconciler) ofNamespace(ctx context.Context, namespace client.Object) (
 	return out
 }
 
-// secrets wakes the reconciler when a Secret that realms refer to changed.
+// secretSource returns an event source that enqueues a WampCluster when a Secret changes that its realms, its listener or
+// its pods use.
 func (r *Reconciler) secrets() source.Source {
 	return source.Func(func(_ context.Context, queue workqueue.TypedRateLimitingInterface[ctrl.Request]) error {
 		r.Secrets.Subscribe(func(cluster types.NamespacedName, change secrets.Change) {
@@ -141,8 +143,8 @@ func (r *Reconciler) secrets() source.Source {
 	})
 }
 
-// owners wakes the reconciler when a namespace got another owner: for the clusters in it, and for those that admit
-// realms of other namespaces.
+// ownershipSource returns an event source for namespaces that pass to or from another operator. It enqueues the WampClusters
+// in such a namespace, and all WampClusters that accept objects from other namespaces.
 func (r *Reconciler) owners() source.Source {
 	return source.Func(func(ctx context.Context, queue workqueue.TypedRateLimitingInterface[ctrl.Request]) error {
 		r.Namespaces.Subscribe(func(namespace string) {
@@ -165,10 +167,11 @@ func (r *Reconciler) owners() source.Source {
 	})
 }
 
-// settle is how long several changes of routers are gathered into one pass.
+// settleDelay is a short delay before a reconcile. It batches changes of several routers, and lets the cache catch up.
 const settle = 50 * time.Millisecond
 
-// routers wakes the reconciler when routers report something about themselves.
+// routerSource returns an event source that enqueues a WampCluster when one of its routers reports a change of its own
+// state, such as its readiness, its members or its snapshot.
 func (r *Reconciler) routers() source.Source {
 	return source.Func(func(_ context.Context, queue workqueue.TypedRateLimitingInterface[ctrl.Request]) error {
 		r.Watcher.Subscribe(func(change routerstate.Change) {

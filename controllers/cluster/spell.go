@@ -2,16 +2,16 @@ package cluster
 
 import "time"
 
-// spell is an uninterrupted period during which something holds.
+// conditionTimer measures, across reconciles, how long a condition has been true without interruption.
 type spell struct {
-	// since is its beginning. It is zero while the thing does not hold.
+	// since is when the condition became true. It is zero while the condition is false.
 	since time.Time
 }
 
 func (p *spell) reset() { p.since = time.Time{} }
 
-// hasLasted records whether something holds in this pass, and reports whether it has held for at least d. It requests
-// a pass for the moment at which that becomes true.
+// hasLasted updates the timer p with holds, the current value of its condition. It reports whether the condition has been
+// true for at least d. If it has been true for less, hasLasted schedules a reconcile for when d is reached.
 func (s *scope) hasLasted(p *spell, holds bool, d time.Duration) bool {
 	if !holds {
 		p.reset()

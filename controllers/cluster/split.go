@@ -9,17 +9,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 )
 
-// This file explains why routers are not one cluster. Ports are named as the cause only for routers that both report
-// to the operator and both miss the other. A router that is stalled, or whose node is lost, stops reporting, so its
-// last report still lists the routers that have dropped it.
+// This file builds the status messages for routers that are not connected to each other. A message blames blocked ports only
+// if two routers both report to the operator and each lacks the other in its member list. If only one list lacks the other
+// router, that router may be frozen or on a lost node: it has stopped reporting, so its last list is outdated.
 
 const (
 	openPorts = "allow the router pods to connect to each other on ports 7946 (TCP and UDP) and 7947."
-	// refusedInMinority states what a router without a majority does.
+	// refusedInMinority is the part of a status message that lists the restrictions on routers without a majority.
 	refusedInMinority = "Routers in a minority get no new clients, and refuse registrations, roundrobin calls and calls of exclusive services and procedures."
 )
 
-// misses reports whether a router does not have another among its members. Both must have reported.
+// lacksMember reports whether the member list of the router name lacks the router other. Both must have reported their
+// state.
 func misses(view routerstate.View, name, other string) bool {
 	return !slices.Contains(view.Replicas[name].State.Members, other)
 }
@@ -29,7 +30,8 @@ func routersWith(view routerstate.View, has func(routerstate.Replica) bool) []st
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(view.Replicas)), func(name string) bool { return !has(view.Replicas[name]) })
 }
 
-// disconnection describes the first serving router that misses another one, or returns "".
+// disconnection returns a status message about the first serving router that is not connected to another serving router, or
+// "".
 func disconnection(view routerstate.View) string {
 	names := routersWith(view, routerstate.Replica.Serving)
 	for _, name := range names {
@@ -46,7 +48,8 @@ func disconnection(view routerstate.View) string {
 	return ""
 }
 
-// disagreement returns what the routers that clients may be connected to see differently, or "".
+// disagreement returns a status message if the serving routers are not all connected or have different callee lists, and
+// otherwise "".
 func disagreement(view routerstate.View) string {
 	if text := disconnection(view); text != "" {
 		return text
@@ -60,7 +63,8 @@ func disagreement(view routerstate.View) string {
 	return ""
 }
 
-// isSplit reports whether two routers report to the operator and miss each other. New routers do so until they meet.
+// isSplit reports whether two routers both report to the operator, and each lacks the other in its member list. That is also
+// briefly true of new routers.
 func isSplit(view routerstate.View) bool {
 	names := routersWith(view, heard)
 	for i, name := range names {
@@ -77,9 +81,9 @@ func isInMinority(replica routerstate.Replica) bool {
 	return replica.Believed && replica.State != nil && replica.State.Minority
 }
 
-// isCutOff reports whether a router is the reason why others are in a minority: they miss it, and the operator gets
-// no answer from it either. The operator may be on the wrong side itself, so this must not lead to any action.
-// A refused connection is an answer: the node is alive, and its kubelet reports the router.
+// isCutOff reports whether the named router is unreachable for the operator, and all reporting routers are in a minority and
+// have lost it too. The operator itself may be on the minority side, so the result must not lead to any action. A refused
+// connection does not count as unreachable: the node is alive, and its kubelet reports the router's state.
 func isCutOff(view routerstate.View, name string) bool {
 	replica := view.Replicas[name]
 	if replica.Connected || replica.Trouble == "" || strings.Contains(replica.Trouble, "refused") {
@@ -90,7 +94,8 @@ func isCutOff(view routerstate.View, name string) bool {
 	return len(reporting) > 0 && !slices.ContainsFunc(reporting, hasContact)
 }
 
-// minority names the routers that cannot reach the majority, with the cause and the remedy. It is empty if there are none.
+// minorityMessage returns a status message that names the routers that cannot reach the majority, with the cause and the
+// remedy. It returns "" if there are none.
 func (o observation) minority() string {
 	var names, absent []string
 	for _, p := range o.pods {

@@ -12,20 +12,22 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 )
 
-// stallTimeout is how long a cause that may end by itself holds routers before the WampCluster is Stalled. An autoscaler
-// needs minutes for a node, and Flux fails a release at the first Stalled=True. Flux and Helm wait as long by default.
+// stallTimeout is how long a possibly transient cause may block the routers before the WampCluster becomes Stalled. A node
+// autoscaler needs minutes to add a node, and Flux fails a release as soon as it sees Stalled=True. The value equals the
+// default timeout of Flux and Helm.
 const stallTimeout = 5 * time.Minute
 
-// hold is a cause that keeps a WampCluster from running the routers of its spec, and that a person may have to end.
+// blocker is a cause that blocks a rollout or keeps a router pod from starting, and may need a user's action.
 type hold struct {
 	reason, message string
-	// patience is how long the cause may last before the WampCluster is Stalled.
+	// timeout is how long the blocker may last before the WampCluster becomes Stalled.
 	patience time.Duration
-	// stalled is set once the cause has lasted that long.
+	// stalled is true once the blocker has lasted for timeout.
 	stalled bool
 }
 
-// holdOf returns what holds the routers, or nil. outdated is the number of pods that remain to be replaced.
+// findBlocker returns the cause that blocks the rollout or keeps a router pod from starting, or nil. outdated is the number
+// of pods that remain to be replaced.
 func holdOf(s *scope, outdated int, lost *conditions.State) *hold {
 	d := s.decision
 	updating := outdated > 0 && d.action == actionWait
@@ -33,7 +35,7 @@ func holdOf(s *scope, outdated int, lost *conditions.State) *hold {
 	case s.cluster.Spec.Paused:
 		return nil
 	case updating && d.lasting && d.reason == reasonNoRoom:
-		// A second search confirms the first, since a quota's usage lags behind its pods.
+		// Wait for a second capacity check to confirm the first, because a ResourceQuota's usage lags behind the pods.
 		return &hold{reason: d.reason, message: d.message, patience: roomWait + time.Second}
 	case updating && d.lasting:
 		return &hold{reason: d.reason, message: d.message}
@@ -73,8 +75,8 @@ func isUnschedulable(pod *corev1.Pod) bool {
 	return false
 }
 
-// timeHold measures how long a hold has lasted, and returns it with stalled set. h may be nil. The time starts anew
-// with another reason, pod or generation.
+// trackBlocker measures how long the blocker h has lasted, sets h.stalled, and returns h, which may be nil. The timer
+// restarts when the reason, the affected pod or the WampCluster's generation changes.
 func (s *scope) timeHold(h *hold) *hold {
 	m := &s.memory.rollout
 	if h == nil {
@@ -86,20 +88,20 @@ func (s *scope) timeHold(h *hold) *hold {
 		m.heldBy = subject
 		m.held.reset()
 	}
-	// An earlier operator may have waited already.
+	// If the stored status is already Stalled for this reason, a restarted operator does not wait again.
 	stored := meta.FindStatusCondition(s.cluster.Status.Conditions, v1alpha1.ConditionStalled)
 	known := stored != nil && stored.Reason == h.reason && stored.ObservedGeneration == s.cluster.Generation
 	h.stalled = s.hasLasted(&m.held, true, h.patience) || known
 	return h
 }
 
-// isForced reports whether the user has ordered the current update to go on.
+// isForced reports whether the WampCluster's force-update annotation names the StatefulSet's current update revision.
 func isForced(s *scope, set *appsv1.StatefulSet) bool {
 	ordered := s.cluster.Annotations[v1alpha1.AnnotationForceUpdate]
 	return ordered != "" && ordered == set.Status.UpdateRevision
 }
 
-// forceAdvice returns the sentence with the command that orders the current update to go on.
+// forceAdvice returns a sentence for the status, with the kubectl command that forces the current rollout to continue.
 func forceAdvice(s *scope, set *appsv1.StatefulSet) string {
 	return fmt.Sprintf("To go on anyway, at the risk of one router: kubectl annotate --overwrite --namespace %s wampcluster %s %s=%s",
 		s.name.Namespace, s.name.Name, v1alpha1.AnnotationForceUpdate, set.Status.UpdateRevision)

@@ -24,7 +24,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/versions"
 )
 
-// status is the status of a cluster as observed; a pure function.
+// status computes the WampCluster's status from an observation. It has no side effects.
 func status(cluster *v1alpha1.WampCluster, s *scope, o observation) v1alpha1.WampClusterStatus {
 	out := v1alpha1.WampClusterStatus{
 		ObservedGeneration: cluster.Generation,
@@ -42,7 +42,7 @@ func status(cluster *v1alpha1.WampCluster, s *scope, o observation) v1alpha1.Wam
 		out.Realms, out.Procedures = int32(compiled.Realms), int32(compiled.Procedures)
 		out.Services = int32(compiled.Services)
 	}
-	if len(s.memory.gossip.state.keys) == 0 { // not read yet, as during a pause
+	if len(s.memory.gossip.state.keys) == 0 { // the gossip key has not been read yet, for example because of spec.paused
 		out.GossipKey = cluster.Status.GossipKey
 	}
 	if done := s.memory.gossip.state.done; done != "" {
@@ -69,8 +69,8 @@ func status(cluster *v1alpha1.WampCluster, s *scope, o observation) v1alpha1.Wam
 	return out
 }
 
-// routerVersions returns the versions that the routers report. It returns the stored ones while a ready router has yet
-// to report for the first time.
+// routerVersions returns the distinct versions of the routers as a comma-separated list. It returns stored, the value in the
+// current status, while a ready router has not sent its first report.
 func routerVersions(o observation, stored string) string {
 	if o.listening() {
 		return stored
@@ -85,14 +85,14 @@ func routerVersions(o observation, stored string) string {
 	return strings.Join(slices.Compact(reported), ",")
 }
 
-// emitEvents emits the events of a pass.
+// emitEvents emits the Kubernetes events that this reconcile has queued in s.events.
 func (r *Reconciler) emitEvents(s *scope) {
 	for _, d := range s.events {
 		conditions.Emit(r.Events, s.cluster, d.about, d.Event)
 	}
 }
 
-// writeStatus writes the status if it is different from what is there, and tells of it.
+// writeStatus updates the WampCluster's status if it has changed, and emits events for the changed conditions.
 func (r *Reconciler) writeStatus(ctx context.Context, s *scope) error {
 	r.emitEvents(s)
 	next := status(s.cluster, s, r.observation(ctx, s))
@@ -103,7 +103,8 @@ func (r *Reconciler) writeStatus(ctx context.Context, s *scope) error {
 	if equality.Semantic.DeepEqual(next, s.cluster.Status) {
 		return nil
 	}
-	// With the version that was read: a transition that was written already is not one any more.
+	// The resourceVersion makes the write fail if the cached status is outdated, so that no transition emits its event
+	// twice.
 	desired := applyconfiguration.WampCluster(s.cluster.Name, s.cluster.Namespace).
 		WithUID(s.cluster.UID).
 		WithResourceVersion(s.cluster.ResourceVersion).
@@ -128,8 +129,8 @@ func (r *Reconciler) writeStatus(ctx context.Context, s *scope) error {
 	return nil
 }
 
-// waitingEvent tells that the replacement of pods has come to wait for something that people have to
-// know of. That a key is being replaced, and what keeps it from going on at all, is told by itself.
+// waitingEvent returns an event and true if the Progressing condition has just changed to a reason that blocks the rollout
+// and needs attention. It skips a gossip key rotation and the causes of Stalled, which have their own events.
 func waitingEvent(before, after []metav1.Condition) (conditions.Event, bool) {
 	was, is := meta.FindStatusCondition(before, v1alpha1.ConditionProgressing), meta.FindStatusCondition(after, v1alpha1.ConditionProgressing)
 	if is == nil || (decision{reason: is.Reason}).ordinary() || is.Reason == ReasonReplacingKey || toldByStalled(is.Reason) || was != nil && was.Reason == is.Reason {
@@ -168,7 +169,7 @@ func (r *Reconciler) observation(ctx context.Context, s *scope) observation {
 	}
 	awaitPodReferences(s, o.pods)
 	for i := range o.pods {
-		// Kubernetes keeps the pods of a lost node ready for 50 s.
+		// Treat an unreachable pod as unready at once. Kubernetes keeps the pods of a lost node Ready for 50 s.
 		o.pods[i].ready = o.pods[i].ready && !isCutOff(s.view, o.pods[i].name)
 	}
 	if s.memory.compiled != nil {
@@ -195,8 +196,8 @@ func (r *Reconciler) observation(ctx context.Context, s *scope) observation {
 	return o
 }
 
-// awaitPodReferences clears stuck for new pods that lack a Secret or ConfigMap of spec.pod.env, which may still be
-// applied.
+// awaitPodReferences clears podState.stuck for recently created pods that lack a Secret or ConfigMap from spec.pod.env,
+// because that object may be about to be created.
 func awaitPodReferences(s *scope, states []podState) {
 	for i := range s.pods {
 		pod := &s.pods[i]
@@ -212,7 +213,7 @@ func awaitPodReferences(s *scope, states []podState) {
 	}
 }
 
-// byTemplate counts the pods of the latest template and those of older ones.
+// countByTemplate counts the pods with the latest template and the pods with an older one. It skips terminating pods.
 func byTemplate(s *scope, set *appsv1.StatefulSet) (updated int32, outdated int) {
 	for i := range s.pods {
 		switch pod := &s.pods[i]; {
@@ -226,7 +227,7 @@ func byTemplate(s *scope, set *appsv1.StatefulSet) (updated int32, outdated int)
 	return updated, outdated
 }
 
-// patiently lets a disagreement pass until it has lasted.
+// afterGracePeriod returns the message disagreement once the routers have disagreed for gracePeriod, and "" until then.
 func (s *scope) patiently(disagreement string) string {
 	if !s.hasLasted(&s.memory.disagreeing, disagreement != "", gracePeriod) {
 		return ""

@@ -24,26 +24,29 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
-// Reasons of the condition Progressing while another WampCluster tries the default image, and after that has failed.
+// Reasons of the Progressing condition while another WampCluster tries out a new default image, and after the image has
+// failed there.
 const (
 	reasonImageTrial       = "ImageTrial"
 	reasonImageTrialFailed = "ImageTrialFailed"
 )
 
-// The pauses before a waiting WampCluster checks a trial again, while that runs and after it has failed.
+// Polling intervals of a WampCluster that waits for another WampCluster to try out a new default image: while the trial
+// runs, and after it has failed.
 const (
 	trialWait       = time.Second
 	failedTrialWait = 10 * time.Second
 )
 
-// trials is what the passes of all WampClusters share about the default image.
+// trials coordinates the reconciles of all WampClusters, so that only one at a time tries out a new default image.
 type trials struct {
-	// turn is held from the decision to begin a trial until its router has been stopped.
+	// startMu is held from the decision to try out the image until the first router has been stopped, so that two
+	// WampClusters cannot start a trial at once.
 	turn sync.Mutex
 
 	mu sync.Mutex
-	// begun has the start of each trial that this process has begun, by the UID of the WampCluster. The cache may not
-	// show its record yet.
+	// begun maps a WampCluster's UID to the time at which this process started an image trial in it. The cache may not yet
+	// show the StatefulSet annotation that records the trial.
 	begun map[types.UID]time.Time
 }
 
@@ -62,7 +65,8 @@ func (t *trials) forget(cluster types.UID) {
 	delete(t.begun, cluster)
 }
 
-// recordOf returns the record of a WampCluster's images. A trial is forgotten only when the default image changes.
+// imageRecord returns which images have worked in a WampCluster, and whether it is trying out the default image. An
+// unsuccessful trial stays in the record until the default image changes.
 func (r *Reconciler) recordOf(cluster *v1alpha1.WampCluster, set *appsv1.StatefulSet) trial.Record {
 	r.trials.mu.Lock()
 	defer r.trials.mu.Unlock()
@@ -77,8 +81,8 @@ func (r *Reconciler) recordOf(cluster *v1alpha1.WampCluster, set *appsv1.Statefu
 	return record
 }
 
-// recordImages stores the record of a WampCluster's images. It runs before the template changes, so that a rollback
-// finds the image of the earlier release.
+// recordImages stores in a StatefulSet annotation which images have had a ready router, and which image is on trial. It runs
+// before the template changes, so that the earlier release's image needs no trial after a rollback.
 func (r *Reconciler) recordImages(ctx context.Context, s *scope) error {
 	set, err := r.statefulSet(ctx, s)
 	if err != nil || set == nil || !metav1.IsControlledBy(set, s.cluster) {
@@ -87,8 +91,8 @@ func (r *Reconciler) recordImages(ctx context.Context, s *scope) error {
 	record := r.recordOf(s.cluster, set)
 	serves := func(pod corev1.Pod) bool { return isUpdated(set, &pod) && isReady(&pod) }
 	image := appliedTo(set).Image
-	// Another image in the template comes from admission or from an edit by hand. Routers that run the latter prove nothing
-	// about the default image.
+	// If the stored template has a different image than the operator applied, an admission webhook or a manual edit has
+	// changed it. Routers with a manually set image do not prove that the default image works.
 	mayBeEdited := image == r.Image && image != traitsOf(set).Image && set.Generation != s.memory.appliedGeneration
 	if image != "" && !mayBeEdited && slices.ContainsFunc(s.pods, serves) {
 		record = record.WithServed(image)
@@ -97,7 +101,8 @@ func (r *Reconciler) recordImages(ctx context.Context, s *scope) error {
 		return nil
 	}
 	err = r.writeRecord(ctx, set, trial.Annotation, &record)
-	// A policy may refuse every edit of the StatefulSet but the one that corrects its template, which comes next.
+	// Continue after a refusal. An admission policy may refuse every edit of the StatefulSet except the correction of its
+	// template, which a later phase applies.
 	if apierror.Classify(err).IsRefusal() {
 		ctrl.LoggerFrom(ctx).Error(err, "recording the images that have served")
 		return nil
@@ -110,7 +115,8 @@ func isUpdated(set *appsv1.StatefulSet, pod *corev1.Pod) bool {
 	return !unobserved(set) && set.Status.UpdateRevision != "" && !isOutdated(set, pod)
 }
 
-// isUntried reports whether a WampCluster is to run the default image, and no router has become ready with that yet.
+// isUntried reports whether the WampCluster uses the default image, and no router of any WampCluster has become ready with
+// that image yet.
 func (r *Reconciler) isUntried(ctx context.Context, s *scope, set *appsv1.StatefulSet) (bool, error) {
 	if s.cluster.Spec.Image != "" || appliedTo(set).Image != r.Image {
 		return false, nil
@@ -126,19 +132,20 @@ func (r *Reconciler) isUntried(ctx context.Context, s *scope, set *appsv1.Statef
 	return !slices.ContainsFunc(sets.Items, served), nil
 }
 
-// awaitedTrial returns the WampCluster that tries the default image before this one, or nil.
+// awaitedTrial returns the other WampCluster that must try out the default image before this one uses it, or nil.
 func (r *Reconciler) awaitedTrial(ctx context.Context, s *scope) (*trial.Cluster, error) {
 	others, err := r.otherTrials(ctx, s)
 	if err != nil {
 		return nil, err
 	}
-	// A candidate that does not begin is held by something that its status does not show.
+	// If no other WampCluster starts the trial within stallTimeout, stop waiting. The candidates are then blocked by
+	// something that their status does not show.
 	idle := trial.Awaited(others, false) == nil
 	overdue := s.hasLasted(&s.memory.rollout.yielding, idle, stallTimeout)
 	return trial.Awaited(others, !canSpareRouter(s.cluster) && !overdue), nil
 }
 
-// otherTrials returns the part that each other WampCluster of this operator has in the trial of the default image.
+// otherTrials returns the state of the default image's trial in each other WampCluster that this operator manages.
 func (r *Reconciler) otherTrials(ctx context.Context, s *scope) ([]trial.Cluster, error) {
 	var clusters v1alpha1.WampClusterList
 	err := r.Client.List(ctx, &clusters, client.UnsafeDisableDeepCopy)
@@ -151,7 +158,7 @@ func (r *Reconciler) otherTrials(ctx context.Context, s *scope) ([]trial.Cluster
 		if cluster.UID == s.cluster.UID || cluster.DeletionTimestamp != nil {
 			continue
 		}
-		// A WampCluster whose owner cannot be read is not reconciled either.
+		// Skip a WampCluster if its namespace's owner cannot be read, because it is not being reconciled then.
 		owner, err := r.Namespaces.Owner(ctx, cluster.Namespace)
 		if err != nil || owner != "" {
 			continue
@@ -165,7 +172,7 @@ func (r *Reconciler) otherTrials(ctx context.Context, s *scope) ([]trial.Cluster
 	return others, nil
 }
 
-// trialOf returns the part that a WampCluster has in the trial of the default image.
+// trialOf returns whether cluster is trying out the default image, has failed with it, or could try it.
 func (r *Reconciler) trialOf(ctx context.Context, cluster *v1alpha1.WampCluster, now time.Time) (trial.Cluster, error) {
 	result := trial.Cluster{Name: client.ObjectKeyFromObject(cluster)}
 	set := &appsv1.StatefulSet{}
@@ -192,7 +199,8 @@ func (r *Reconciler) trialOf(ctx context.Context, cluster *v1alpha1.WampCluster,
 	return result, nil
 }
 
-// trialState returns the state of a trial that has lasted for some time, and what is wrong if it has failed.
+// trialState returns the state of an image trial that has been running for elapsed. For a failed trial it also returns a
+// description of the failure.
 func trialState(cluster *v1alpha1.WampCluster, set *appsv1.StatefulSet, pods []corev1.Pod, lasted time.Duration) (trial.State, string) {
 	stopping := time.Duration(ptr.Deref(set.Spec.Template.Spec.TerminationGracePeriodSeconds, 0)) * time.Second
 	overdue := lasted > stopping+stallTimeout
@@ -205,7 +213,7 @@ func trialState(cluster *v1alpha1.WampCluster, set *appsv1.StatefulSet, pods []c
 		text, stuck := trouble(pod)
 		switch {
 		case isReady(pod):
-			// The image is about to be recorded as served.
+			// The image works, and recordImages is about to record that.
 		case hasReachedImage(pod) && stuck:
 			return trial.Failed, "pod " + pod.Name + ": " + text
 		case hasReachedImage(pod) && overdue && !blocked:
@@ -220,8 +228,8 @@ func trialState(cluster *v1alpha1.WampCluster, set *appsv1.StatefulSet, pods []c
 	return trial.Running, ""
 }
 
-// hasReachedImage reports whether a pod's router depends only on its image: the kubelet has failed to pull that, or has
-// run it, and no other container is in trouble.
+// dependsOnlyOnImage reports whether a failure of the pod can be blamed on the router's image. That is so if the pull has
+// failed, or if the router container has run and no other container has a problem.
 func hasReachedImage(pod *corev1.Pod) bool {
 	other, _ := besides(pod)
 	return slices.ContainsFunc(pod.Status.ContainerStatuses, func(c corev1.ContainerStatus) bool {
@@ -240,7 +248,8 @@ func canSpareRouter(cluster *v1alpha1.WampCluster) bool {
 	return replicas > 1
 }
 
-// isFreeToUpdate reports whether the status of a WampCluster shows nothing that holds an update.
+// isFreeToUpdate reports whether a WampCluster could start a rollout now: it is not paused, all routers are ready, and its
+// Progressing condition shows no problem.
 func isFreeToUpdate(cluster *v1alpha1.WampCluster) bool {
 	moving := []string{ReasonSettled, ReasonRollingOut, reasonImageTrial, reasonImageTrialFailed}
 	return !cluster.Spec.Paused && cluster.Status.ReadyReplicas == resource.Replicas(cluster) &&

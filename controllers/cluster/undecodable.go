@@ -10,7 +10,8 @@ import (
 
 var errUndecodable = errors.New("the routers stay as they are until then")
 
-// checkDecoded keeps the pods as they are while a value of spec.pod is missing because it could not be decoded.
+// checkDecoded returns an error if a value of spec.pod was dropped because it could not be decoded. The error stops the
+// phases that change pods.
 func checkDecoded(_ context.Context, s *scope) error {
 	if problem := s.cluster.Annotations[undecodable.Annotation]; problem != "" {
 		return fmt.Errorf("%.400s; %w", problem, errUndecodable)

@@ -10,11 +10,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
-// unsupported has what routers have refused, by their build. An entry lasts while a pod has that build: the
-// error disappears as soon as the snapshot no longer has the cause.
+// unsupported maps a router image, by name and ID, to the fields and values that its routers have refused in a snapshot. An
+// entry is kept while any pod runs that image, because routers stop reporting the error once the snapshot omits its cause.
 type unsupported map[string][]snapshot.Unsupported
 
-// all returns the entries in a stable order.
+// all returns the refused fields and values of all router images, in a stable order.
 func (u unsupported) all() (all []snapshot.Unsupported) {
 	for _, build := range slices.Sorted(maps.Keys(u)) {
 		all = append(all, u[build]...)
@@ -22,7 +22,8 @@ func (u unsupported) all() (all []snapshot.Unsupported) {
 	return all
 }
 
-// updateUnsupported reads the errors of the routers, and reports whether memory.unsupported has changed.
+// updateUnsupported updates memory.unsupported from the routers' errors in loading the snapshot, and reports whether it has
+// changed.
 func (r *Reconciler) updateUnsupported(s *scope) bool {
 	before, now := s.memory.unsupported, unsupported{}
 	serving := slices.ContainsFunc(s.pods, func(pod corev1.Pod) bool { return routerStatus(&pod).Ready })
@@ -33,7 +34,8 @@ func (r *Reconciler) updateUnsupported(s *scope) bool {
 		if !seen {
 			known = before[build]
 		}
-		// A router that cannot start beside working ones stops a downgrade, and takes no realm from them.
+		// While other routers serve, ignore a router that has never loaded a snapshot. It then blocks a downgrade, instead
+		// of having realms removed from the working routers.
 		if replica := s.view.Replicas[s.pods[i].Name]; replica.Connected && replica.State != nil && (replica.State.Documents.Hash != "" || !serving) {
 			known = r.snapshots().AppendUnsupported(known, s.name, replica.State.Documents)
 		}

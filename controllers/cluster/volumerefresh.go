@@ -22,24 +22,27 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
-// volumeRefreshes are those of one pod: of the snapshot, the keys, the Secrets of the client port, and the peers.
+// volumeRefreshes tracks the attempts to refresh each mounted volume of one pod: the snapshot, the gossip keys, the
+// listener's Secrets, and peers.yaml.
 type volumeRefreshes struct{ snapshot, keys, listener, peers volumeRefresh }
 
-// volumeRefresh records how often a pod was annotated, so that its kubelet refreshes a volume whose content has
-// this hash.
+// volumeRefresh records how often and when a pod was annotated to make its kubelet refresh a volume. hash identifies the
+// content that the volume should get.
 type volumeRefresh struct {
 	hash  string
 	times int
 	last  time.Time
 }
 
-// maxRefreshes bounds how often a pod is annotated for one state; after that the kubelet's own
-// refresh, within a minute or two, has to do.
+// maxRefreshes is the most times that a pod is annotated for the same volume content. After that, the operator relies on the
+// kubelet's periodic refresh, which takes a minute or two.
 const maxRefreshes = 6
 
-// next decides about one pod: the annotation to write, or none, and when to look again (0: when
-// something happens). The kubelet may see the pod before it sees the ConfigMap, so that one refresh
-// can miss; more of them follow at doubling intervals from 500 ms while the router is behind.
+// next returns the annotation value that triggers another refresh of the volume, or "" if none is due. again is the delay
+// until the next check, or 0 for none, and after is the updated record.
+//
+// One refresh can miss, because the kubelet may see the pod's change before the ConfigMap's. So while the router is behind,
+// refreshes are repeated at intervals that double from 500 ms.
 func (n volumeRefresh) next(hash string, behind bool, now time.Time) (annotation string, again time.Duration, after volumeRefresh) {
 	if !behind {
 		return "", 0, n
@@ -57,8 +60,8 @@ func (n volumeRefresh) next(hash string, behind bool, now time.Time) (annotation
 	return hash + "." + strconv.Itoa(n.times), 500 * time.Millisecond << n.times, after
 }
 
-// behindSnapshot and behindKeys tell of a router that is heard that it has something else than what was
-// published. One that reports no keys takes none without a restart.
+// behindSnapshot and behindKeys report whether a connected router has a different snapshot or different gossip keys than
+// were published. A router that reports no keys is never behind, because it cannot reload them without a restart.
 func behindSnapshot(hash string, replica routerstate.Replica) bool {
 	return replica.State != nil && replica.Connected && replica.State.Documents.Hash != hash
 }
@@ -67,7 +70,8 @@ func behindKeys(keys []string, replica routerstate.Replica) bool {
 	return len(keys) > 0 && replica.State != nil && replica.Connected && len(replica.State.Keys) > 0 && !slices.Equal(replica.State.Keys, keys)
 }
 
-// refreshVolumes makes the kubelets refresh the snapshot and the keys in pods whose routers have others.
+// refreshVolumes annotates the pods whose mounted snapshot, gossip keys, TLS files or peers.yaml may be outdated. A changed
+// annotation makes the kubelet refresh a pod's volumes at once.
 func (r *Reconciler) refreshVolumes(ctx context.Context, s *scope) error {
 	keys := v1alpha1.KeyFingerprints(s.memory.gossip.state.keys)
 	secrets, changed := s.memory.listener.state()
@@ -92,9 +96,10 @@ func (r *Reconciler) refreshVolumes(ctx context.Context, s *scope) error {
 		hash := s.memory.compiled.Hash
 		refresh(&next.snapshot, resource.AnnotationSnapshot, hash, !s.memory.compiled.TooLarge() && behindSnapshot(hash, replica))
 		refresh(&next.keys, resource.AnnotationKeys, strings.Join(keys, "-"), behindKeys(keys, replica))
-		// Routers do not tell which certificate they have, so a pod gets all the refreshes that there are.
+		// Routers do not report which certificate they have loaded, so each pod older than the change is refreshed
+		// maxRefreshes times.
 		refresh(&next.listener, resource.AnnotationListener, secrets, secrets != "" && pod.CreationTimestamp.Time.Before(changed))
-		// Routers that serve do not need to know how many there are.
+		// Only routers that still wait for their peers need a current peers.yaml.
 		told := s.memory.founding.told
 		refresh(&next.peers, resource.AnnotationPeers, told, told != "" && heard(replica) && replica.State.Waiting != "")
 		if len(annotations) > 0 {
@@ -120,10 +125,11 @@ func (r *Reconciler) annotate(ctx context.Context, pod *corev1.Pod, annotations 
 	err = r.Client.Patch(ctx, pod, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(ssa.FieldOwner))
 	kind := apierror.Classify(err)
 	if apierrors.IsNotFound(err) || kind == apierror.Conflict {
-		return nil // it is gone, or another pod has its name: that one mounts what is there now
+		return nil // the pod is gone, and a recreated pod mounts the current content anyway
 	}
 	if kind.IsRefusal() || kind == apierror.WebhookDenied {
-		// The kubelet refreshes the volumes by itself, and the rest of the pass may replace the pod that a policy refuses.
+		// Only log the refusal. The kubelet refreshes the volumes later by itself, and the rest of this reconcile may
+		// replace the pod that the policy objects to.
 		ctrl.LoggerFrom(ctx).Error(err, "annotating a pod to refresh its volumes", "pod", pod.Name)
 		return nil
 	}

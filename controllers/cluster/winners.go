@@ -19,18 +19,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
-// conflicts is what is remembered of the winners of conflicts; see package winners.
+// conflicts caches the record of which object has won each conflict between duplicate declarations; see package winners.
 type conflicts struct {
-	// stored is the text of the ConfigMap when it was last read, and empty if there was none.
+	// stored is the content of the winners ConfigMap when it was last read, or "" if it did not exist.
 	stored string
-	// written is the text that this operator has last written.
+	// written is the content that this operator last wrote to the winners ConfigMap.
 	written string
-	// record is the current record. It is ahead of the ConfigMap until writeWinners has stored it.
+	// record lists the current winners of conflicts. It is newer than the ConfigMap until writeWinners has stored it.
 	record winners.Record
 }
 
-// readWinners reads the record of winners. It causes a compilation if someone else has changed the record, or if the
-// time to wait for restored winners is over.
+// readWinners reads the ConfigMap that records the winners of conflicts between declarations. It requests a new compilation
+// if someone else has edited the ConfigMap, or if the time to wait for winners after a restore has expired.
 func (r *Reconciler) readWinners(ctx context.Context, s *scope) error {
 	m := &s.memory.conflicts
 	current := &corev1.ConfigMap{}
@@ -59,8 +59,9 @@ func restoreDeadline(cluster *v1alpha1.WampCluster) time.Time {
 	return cluster.CreationTimestamp.Add(winners.RestoreWindow)
 }
 
-// compileWithWinners compiles a snapshot in which the winners of earlier conflicts have their original age. It changes
-// the creationTimestamp of these objects, and updates the record in memory.
+// compileWithWinners compiles a snapshot in which the winners of earlier conflicts win again, even after a restore from a
+// backup. The older object wins a conflict, so it sets their creationTimestamp to the recorded value. It also adds new
+// winners to the record in memory.
 func compileWithWinners(s *scope, info snapshot.ClusterInfo, realms []v1alpha1.WampRealm, procedures []v1alpha1.WampProcedure, services []v1alpha1.WampService) *snapshot.Snapshot {
 	objects := make(map[winners.Key]winners.Object, len(realms)+len(procedures)+len(services))
 	add := func(kind string, meta *metav1.ObjectMeta, realm string) {
@@ -77,7 +78,8 @@ func compileWithWinners(s *scope, info snapshot.ClusterInfo, realms []v1alpha1.W
 	}
 	record := s.memory.conflicts.record.Restore(s.cluster, objects, s.now)
 
-	// A realm is kept for a winner that has yet to be restored. Otherwise its clients would reach the loser meanwhile.
+	// Reserve the realm name of a winning WampRealm that has not been restored yet. Otherwise its clients would meanwhile
+	// join the realm of the WampRealm that lost the conflict.
 	reserved := map[string]winners.Entry{}
 	for _, entry := range record.Awaited(s.cluster) {
 		if entry.Kind != v1alpha1.KindWampRealm {
@@ -114,10 +116,11 @@ func compileWithWinners(s *scope, info snapshot.ClusterInfo, realms []v1alpha1.W
 	return compiled
 }
 
-// writeWinners stores the record of winners. A WampCluster that has never had a conflict has no such ConfigMap.
+// writeWinners writes the winners of conflicts between declarations to their ConfigMap. A WampCluster that has never had a
+// conflict gets no such ConfigMap.
 //
-// The ConfigMap has no owner. A backup would keep the reference, and the garbage collector would delete the restored
-// ConfigMap, since the restored WampCluster has another UID.
+// The ConfigMap has no owner reference. A backup would keep the reference, and the garbage collector would delete the
+// restored ConfigMap, because the restored WampCluster has another UID.
 func (r *Reconciler) writeWinners(ctx context.Context, s *scope) error {
 	m := &s.memory.conflicts
 	name := winnersName(s.name)
@@ -146,11 +149,11 @@ func (r *Reconciler) writeWinners(ctx context.Context, s *scope) error {
 			return nil
 		}
 		m.written = text
-		// The ConfigMap has the labels and annotations of an empty part of the snapshot.
+		// Build on an empty snapshot ConfigMap, to get the same labels and annotations.
 		desired := resource.SnapshotConfigMap(s.cluster, 0, nil, "").WithName(name.Name).WithData(map[string]string{winners.File: text})
 		desired.OwnerReferences = nil
 		err = r.Client.Apply(ctx, desired, client.FieldOwner(ssa.FieldOwner), client.ForceOwnership)
-		if err == nil && len(desired.OwnerReferences) > 0 { // an adoption or a restore has set the reference
+		if err == nil && len(desired.OwnerReferences) > 0 { // an adoption or a restore has added an owner reference
 			err = r.Client.Patch(ctx, current, client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"ownerReferences":null}}`)))
 		}
 		if err != nil {
@@ -160,8 +163,9 @@ func (r *Reconciler) writeWinners(ctx context.Context, s *scope) error {
 	})
 }
 
-// releaseWinners hands the record of a deleted WampCluster to the garbage collector. Otherwise the next WampCluster of
-// that name would take it for a restored one. The record stays if the operator misses the deletion.
+// releaseWinners gives the winners ConfigMap an owner reference to the deleted WampCluster, so that it is garbage collected.
+// Otherwise a new WampCluster of the same name would look as if it were restored from a backup. The ConfigMap remains if the
+// operator misses the deletion.
 func (r *Reconciler) releaseWinners(ctx context.Context, cluster types.NamespacedName) {
 	uid, known := r.memories.uidOf(cluster)
 	current := &corev1.ConfigMap{}
@@ -180,7 +184,7 @@ func winnersName(cluster types.NamespacedName) types.NamespacedName {
 	return types.NamespacedName{Namespace: cluster.Namespace, Name: winners.ConfigMapName(cluster.Name)}
 }
 
-// ofWinners wakes a WampCluster for its record of winners, which has no owner.
+// requestsForWinners maps a winners ConfigMap to its WampCluster by label, because the ConfigMap has no owner reference.
 func ofWinners(ctx context.Context, configMap client.Object) []ctrl.Request {
 	if configMap.GetName() != winners.ConfigMapName(configMap.GetLabels()[resource.LabelCluster]) {
 		return nil

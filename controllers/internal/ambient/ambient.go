@@ -12,13 +12,14 @@ const (
 	annotationRedirection = "ambient.istio.io/redirection"
 )
 
-// Selects reports whether labels enroll a pod. The pod's label, which may be "none", overrides that of its namespace.
+// Selects reports whether the labels of a namespace and a pod enroll the pod in the ambient mesh. The pod's label, which may
+// be "none", overrides the namespace's.
 func Selects(namespace, pod map[string]string) bool {
 	return cmp.Or(pod[Label], namespace[Label]) == Enrolled
 }
 
-// Redirects reports whether a pod with these annotations is in the mesh now. A mesh can be configured to enroll pods by
-// other labels than Label.
+// Redirects reports whether a pod's annotations show that Istio currently redirects its traffic. Unlike Selects, it also
+// detects a mesh that is configured to enroll pods by other labels.
 func Redirects(annotations map[string]string) bool {
 	return annotations[annotationRedirection] == "enabled"
 }

@@ -1,7 +1,7 @@
 // Package apierror classifies the errors of the API server.
 //
-// A status code alone is ambiguous: a webhook chooses its own, and several lasting refusals have the code 500. So
-// Classify is the one place that interprets codes and texts, and callers only decide what to do about each Kind.
+// An HTTP status code alone is ambiguous: a webhook chooses its own code, and several permanent refusals have the code 500.
+// So only Classify interprets codes and messages, and callers decide how to react to each Kind.
 package apierror
 
 import (
@@ -14,21 +14,22 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Kind is the meaning of an error.
+// Kind is the category of an error from the API server.
 type Kind int
 
 const (
-	// Other is the kind of nil, of a missing object, and of failures that say nothing about the request, such as a timeout.
+	// Other covers a nil error, NotFound, and failures that say nothing about the request, such as a timeout.
 	Other Kind = iota
 	// Conflict means that the object has changed since it was read.
 	Conflict
 	// Forbidden means that a role, a quota or a policy does not allow the request.
 	Forbidden
-	// BadRequest is the default denial of a webhook, and the answer to an object that cannot be decoded.
+	// BadRequest is status 400. It is the default code of a webhook's denial, and the response to an undecodable object.
 	BadRequest
-	// DryRunUnsupported means that a webhook with side effects prevents every dry run. The object has not been judged.
+	// DryRunUnsupported means that a webhook with side effects prevents every dry run. The object itself has not been
+	// evaluated.
 	DryRunUnsupported
-	// Invalid means that validation or a policy has rejected the object. Only another object can succeed.
+	// Invalid means that validation or a policy has rejected the object. A retry can succeed only with a changed object.
 	Invalid
 	// InvalidSpec is like Invalid, and all causes are fields of the spec.
 	InvalidSpec
@@ -38,7 +39,7 @@ const (
 	Unmergeable
 	// WebhookDown means that the API server has failed to call a webhook with failurePolicy Fail.
 	WebhookDown
-	// WebhookDenied is a webhook's denial with another code than 400, 403 or 422. It may be a judgment, or a passing
+	// WebhookDenied is a webhook's denial with a code other than 400, 403 or 422. It may be deliberate, or a transient
 	// failure of the webhook.
 	WebhookDenied
 )
@@ -83,7 +84,7 @@ func blamesOnlySpec(details *metav1.StatusDetails) bool {
 	return details != nil && len(details.Causes) > 0 && !slices.ContainsFunc(details.Causes, outside)
 }
 
-// IsRefusal reports whether authorization, admission or validation has judged the request, and would refuse it again.
+// IsRefusal reports whether authorization, admission or validation has refused the request, and would refuse it again.
 func (k Kind) IsRefusal() bool {
 	return k == Forbidden || k == BadRequest || k == Invalid || k == InvalidSpec || k == QuotaRequired
 }

@@ -20,18 +20,20 @@ const LabelActive = "wamp-operator.io/active"
 // default is 0. Any other value was set by someone else, and is left alone.
 const activeDeletionCost = "1000000"
 
-// labeledPod is a pod with LabelActive.
+// labeledPod records a pod that has LabelActive, so that the label can be removed when its callee is no longer active.
 type labeledPod struct {
 	name string
-	// activeIn has the sessions in which the pod was last seen active. It is empty if an earlier operator set the label.
+	// activeIn lists the pod's sessions that were last seen as active callees. It is empty if an earlier operator process
+	// set the label.
 	activeIn []session
-	// inherited is the pod as it was listed, if an earlier operator set the label.
+	// inherited is the pod object if the label was set by an earlier operator process, and otherwise nil.
 	inherited *corev1.Pod
-	// uncertain reports that the last write failed. The API server may have stored it all the same.
+	// uncertain is true if the last write of the label has failed. The API server may still have stored it.
 	uncertain bool
 }
 
-// mayBeActive reports whether the pod may have an active callee in one of the clusters whose callees are unknown.
+// mayBeActive reports whether the pod may still run an active callee in one of the clusters in unknown, whose routers'
+// reports are unavailable.
 func (p labeledPod) mayBeActive(unknown map[types.NamespacedName]bool) bool {
 	if len(p.activeIn) == 0 {
 		return len(unknown) > 0
@@ -39,7 +41,7 @@ func (p labeledPod) mayBeActive(unknown map[types.NamespacedName]bool) bool {
 	return slices.ContainsFunc(p.activeIn, func(id session) bool { return unknown[id.cluster] })
 }
 
-// awaitsLookup reports whether an active callee among the delayed ones is that of the pod.
+// awaitsLookup reports whether the pod runs one of the active callees in delayed, whose pods have not been looked up yet.
 func (p labeledPod) awaitsLookup(delayed map[session]*callee) bool {
 	for id, c := range delayed {
 		if c.active && (slices.Contains(p.activeIn, id) || p.inherited != nil && c.runsIn(p.inherited)) {
@@ -49,8 +51,9 @@ func (p labeledPod) awaitsLookup(delayed map[session]*callee) bool {
 	return false
 }
 
-// moveLabels marks the pods of active callees, and unmarks others. A pod without a known callee keeps its marks while the
-// callees of its cluster are unknown: the operator may merely be unable to reach the routers.
+// moveLabels sets LabelActive and the deletion cost on the pods of active callees, and removes both from other pods. A pod
+// without a known callee keeps them while its cluster's callees are unknown, because the operator may merely be unable to
+// reach the routers.
 func (r *Reconciler) moveLabels(ctx context.Context, namespace string, state *namespaceState, pods []*podRole, declared declarations) error {
 	if state.labeled == nil {
 		labeled, err := r.listLabeled(ctx, namespace)
@@ -64,7 +67,7 @@ func (r *Reconciler) moveLabels(ctx context.Context, namespace string, state *na
 		roles[p.uid] = p
 	}
 
-	// The old label goes first, so that a Service which selects it never has two pods.
+	// Remove old labels first, so that a Service that selects LabelActive never has two pods.
 	var errs []error
 	for uid, labeled := range state.labeled {
 		role, hasCallee := roles[uid]
@@ -94,7 +97,7 @@ func (r *Reconciler) moveLabels(ctx context.Context, namespace string, state *na
 	return errors.Join(errs...)
 }
 
-// listLabeled returns the pods that an earlier operator has marked.
+// listLabeled returns the pods with the readiness gate that already have LabelActive, from an earlier operator process.
 func (r *Reconciler) listLabeled(ctx context.Context, namespace string) (map[types.UID]labeledPod, error) {
 	var list corev1.PodList
 	err := r.Live.List(ctx, &list, client.InNamespace(namespace), client.HasLabels{LabelActive})
@@ -110,7 +113,7 @@ func (r *Reconciler) listLabeled(ctx context.Context, namespace string) (map[typ
 	return labeled, nil
 }
 
-// setActive adds or removes the label and the deletion cost of a pod. It does nothing if the pod is gone.
+// setActive adds or removes LabelActive and the deletion cost of a pod. It does nothing if the pod is gone.
 func (r *Reconciler) setActive(ctx context.Context, name types.NamespacedName, uid types.UID, active bool) error {
 	err := retry.RetryOnConflict(retry.DefaultRetry, func() error {
 		object := &corev1.Pod{}

@@ -20,12 +20,13 @@ import (
 // ReasonGateClosed is the reason of an event about a pod whose containers are ready while its readiness gate stays closed.
 const ReasonGateClosed = "ReadinessGateClosed"
 
-// repeatAfter is when an event is recorded again. The API server deletes events after an hour.
+// repeatAfter is the interval at which an unchanged event is recorded again, because the API server deletes events after an
+// hour.
 const repeatAfter = 30 * time.Minute
 
-// ClosedGates records an event for each pod whose readiness gate stays closed. The Reconciler cannot do that, because it
-// knows only the pods that have registered something declared. ClosedGates lists the pods of each namespace that has an
-// object of this API, once in each Interval.
+// ClosedGates records a Warning event for each pod whose readiness gate stays closed. The Reconciler cannot do that, because
+// it sees only pods that have registered a declared procedure. Once per Interval, ClosedGates lists the pods of each
+// namespace that contains one of the operator's custom resources.
 type ClosedGates struct {
 	Pods     *Reconciler
 	Interval time.Duration
@@ -33,7 +34,7 @@ type ClosedGates struct {
 	reported map[types.UID]report
 }
 
-// report is the last event about a pod.
+// report is the note and time of the last ReadinessGateClosed event for a pod.
 type report struct {
 	note string
 	at   time.Time
@@ -93,7 +94,8 @@ func (g *ClosedGates) runningPods(ctx context.Context, namespace string) ([]core
 	return list.Items, err
 }
 
-// staysClosed reports whether only the gate has kept a pod unready for half an Interval.
+// staysClosed reports whether a pod's containers have been ready for half of g.Interval while its readiness gate is not
+// True.
 func (g *ClosedGates) staysClosed(object *corev1.Pod) bool {
 	if !optedIn(object) || gateOf(object).Status == corev1.ConditionTrue || object.DeletionTimestamp != nil {
 		return false
@@ -103,7 +105,8 @@ func (g *ClosedGates) staysClosed(object *corev1.Pod) bool {
 	})
 }
 
-// report records an event about a pod, unless a recent one has the same note. It returns the last event.
+// report records a ReadinessGateClosed event for a pod, unless a recent event has the same note. unregistered is the note to
+// use if the gate's condition has no message. report returns the pod's latest event.
 func (g *ClosedGates) report(object *corev1.Pod, unregistered string) report {
 	next := report{note: gateOf(object).Message, at: g.Pods.Now()}
 	if next.note == "" {
@@ -120,8 +123,8 @@ func (g *ClosedGates) report(object *corev1.Pod, unregistered string) report {
 	return next
 }
 
-// unregisteredNotes returns, for each namespace with an object of this API, the note for a pod that has registered
-// nothing declared.
+// unregisteredNotes maps each namespace that contains one of the operator's custom resources to an event note. The note is
+// for pods in that namespace that have registered no declared procedure.
 func (g *ClosedGates) unregisteredNotes(ctx context.Context) (map[string]string, error) {
 	var clusters v1alpha1.WampClusterList
 	var realms v1alpha1.WampRealmList
@@ -147,7 +150,7 @@ func (g *ClosedGates) unregisteredNotes(ctx context.Context) (map[string]string,
 	for i := range realms.Items {
 		notes[realms.Items[i].Namespace] = undeclared
 	}
-	// Of several declarations that are not accepted, the note names the same one each time.
+	// If several WampProcedures or WampServices are not accepted, always name the same one, so that the note is stable.
 	refusals := map[string]string{}
 	declare := func(kind string, object *metav1.ObjectMeta, status []metav1.Condition) {
 		notes[object.Namespace] = unregistered

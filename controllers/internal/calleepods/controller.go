@@ -26,7 +26,8 @@ import (
 // +kubebuilder:rbac:groups="",resources=pods,verbs=get;list;patch
 // +kubebuilder:rbac:groups="",resources=pods/status,verbs=patch
 
-// settle is how long changes are gathered into one pass. A pass reads all declarations of a namespace.
+// batchDelay is how long changes are batched before a reconcile, because each reconcile reads all WampProcedures and
+// WampServices of a namespace.
 const settle = 100 * time.Millisecond
 
 // Reconciler reconciles the callee pods of one namespace at a time. The name of a request is the namespace.
@@ -36,34 +37,35 @@ type Reconciler struct {
 	Live     client.Reader
 	Resolver *attachment.Resolver
 	Events   events.EventRecorder
-	// Now is the clock.
+	// Now returns the current time.
 	Now func() time.Time
 
 	mu          sync.Mutex
 	namespaces  map[string]*namespaceState
 	subscribers []func(snapshot.ObjectKey)
-	requests    *rate.Limiter // for the lookups of all namespaces
+	requests    *rate.Limiter // limits the pod lookups of all namespaces together
 }
 
-// namespaceState is what the Reconciler remembers of a namespace. All of it can be read again after a restart.
+// namespaceState is the state that the Reconciler keeps for a namespace between reconciles. A restarted operator can rebuild
+// all of it.
 type namespaceState struct {
-	// clusters are the WampClusters that the declarations refer to, and locations the location of each callee's session.
-	// Reconciler.mu guards both.
+	// clusters is the set of WampClusters that the namespace's WampProcedures and WampServices refer to. locations maps a
+	// callee's session to its pod and node. Reconciler.mu guards both.
 	clusters  map[types.NamespacedName]bool
 	locations map[session]Location
 
-	// The other fields belong to Reconcile, which never runs twice at once for one namespace.
+	// The remaining fields need no mutex. Only Reconcile uses them, and it never runs concurrently for one namespace.
 
 	lookups map[session]*lookup
-	// requests and repeats bound the rate of lookups; see limitersFor.
+	// requests limits the rate of all pod lookups in the namespace, and repeats the rate of retried lookups.
 	requests, repeats *rate.Limiter
-	// releases has the release of each revision that has a pod.
+	// releases caches the workload and creation time of each ReplicaSet or ControllerRevision that has a callee pod.
 	releases map[revision]release
-	// labeled has the pods with LabelActive. It is nil until these pods have been listed.
+	// labeled holds the pods with LabelActive, by UID. It is nil until these pods have been listed.
 	labeled map[types.UID]labeledPod
 }
 
-// Reconcile brings the pods of a namespace in line with its callees.
+// Reconcile updates the readiness gates and active labels of a namespace's pods from the callees that routers report.
 func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
 	namespace := request.Name
 	owner, err := r.Resolver.Namespaces.Owner(ctx, namespace)
@@ -112,7 +114,7 @@ func (r *Reconciler) forget(namespace string) {
 	delete(r.namespaces, namespace)
 }
 
-// namespacesOf returns the namespaces that have declarations of a WampCluster.
+// namespacesOf returns the namespaces with a WampProcedure or WampService that refers to cluster.
 func (r *Reconciler) namespacesOf(cluster types.NamespacedName) (namespaces []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -124,12 +126,12 @@ func (r *Reconciler) namespacesOf(cluster types.NamespacedName) (namespaces []st
 	return namespaces
 }
 
-// SetupWithManager wires what wakes the reconciler.
+// SetupWithManager registers the controller and its watches with mgr.
 func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Options) error {
 	ofDeclaration := handler.EnqueueRequestsFromMapFunc(func(_ context.Context, object client.Object) []ctrl.Request {
 		return []ctrl.Request{requestFor(object.GetNamespace())}
 	})
-	// Changes of a spec arrive as decisions, and changes of a status do not matter.
+	// Ignore updates. Spec changes arrive through the snapshot store (see subscribe), and status changes do not matter.
 	createdOrDeleted := predicate.Predicate(attachment.ClusterGone)
 	return ctrl.NewControllerManagedBy(mgr).
 		Named("calleepods").
@@ -140,7 +142,8 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Optio
 		Complete(r)
 }
 
-// subscribe wakes the reconciler for decisions on declarations, reports of routers, and new owners of namespaces.
+// subscribe enqueues a namespace when its WampProcedures or WampServices change in a snapshot, when routers report changed
+// callees, and when the namespace passes to or from another operator.
 func (r *Reconciler) subscribe(_ context.Context, queue workqueue.TypedRateLimitingInterface[ctrl.Request]) error {
 	r.Resolver.Snapshots.Subscribe(func(_ types.NamespacedName, changed []snapshot.ObjectKey) {
 		namespaces := map[string]bool{}

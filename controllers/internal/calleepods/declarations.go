@@ -25,18 +25,19 @@ func sessionOf(cluster types.NamespacedName, state *v1alpha1.RouterCalleeState) 
 	return session{cluster: cluster, router: state.Replica, id: state.Session}
 }
 
-// callee is a session with what it is to the declarations of a namespace.
+// callee summarizes one session's registrations for the WampProcedures and WampServices of a namespace.
 type callee struct {
 	v1alpha1.RouterCalleeState
-	// declarations are those for which the session has registered.
+	// declarations are the WampProcedures and WampServices for which the session has registered procedures.
 	declarations []snapshot.ObjectKey
-	// active reports that it is the active callee of at least one of them.
+	// active is true if the session is the active callee of at least one WampProcedure or WampService.
 	active bool
-	// procedures is the number of its registrations for these declarations.
+	// procedures is the number of the session's registrations that belong to the namespace's WampProcedures and
+	// WampServices.
 	procedures int
-	// lacksListed is what it lacks of the procedures that a WampService lists.
+	// missingListed holds the procedures that a WampService requires in spec.procedures and the session has not registered.
 	lacksListed lack
-	// role is its pod, if that is known and has opted in. It is set by podsOf.
+	// gatedPod is the callee's pod, or nil if the pod is unknown or lacks the readiness gate. podsOf sets it.
 	role *podRole
 }
 
@@ -45,16 +46,19 @@ type declarations struct {
 	count    int
 	callees  map[session]*callee
 	services []service
-	// unknown has the clusters in which a declaration may have callees that are not known.
+	// unknown is the set of WampClusters whose callees are not fully known, for example because their routers are
+	// unreachable.
 	unknown map[types.NamespacedName]bool
-	// dispensable has the declarations that a pod need not register for although its predecessors do: they are optional
-	// as a whole, admit one callee only, or have more callees than the routers report.
+	// optional is the set of WampProcedures and WampServices for which a new pod need not register, even if older pods have.
+	// They have only optional procedures, allow only one callee, or have more callees than the routers report.
 	dispensable map[snapshot.ObjectKey]bool
-	// delayed is the result of delayedCallees. It is set after the lookups.
+	// delayed holds the callees whose first pod lookup was postponed by a rate limit or an error. It is set after the
+	// lookups.
 	delayed map[session]*callee
 }
 
-// readDeclarations returns the declarations of a namespace with their callees, and records their clusters in state.
+// readDeclarations returns the WampProcedures and WampServices of a namespace with their callees, and records their
+// WampClusters in state.
 func (r *Reconciler) readDeclarations(ctx context.Context, namespace string, state *namespaceState) (declarations, error) {
 	var procedures v1alpha1.WampProcedureList
 	err := r.Client.List(ctx, &procedures, client.InNamespace(namespace), client.UnsafeDisableDeepCopy)
@@ -105,9 +109,9 @@ func (r *Reconciler) addProcedure(ctx context.Context, all *declarations, proced
 	entry, _ := r.Resolver.Snapshots.Entry(cluster, key)
 	active := live.Active()
 	if entry.Service != "" {
-		active = nil // the service decides, also while its active instance lacks this procedure
+		active = nil // the WampService's active instance counts instead, even if it lacks this procedure
 	}
-	// A procedure inside a service is compared as a part of that service.
+	// A procedure that belongs to a WampService is checked as a part of that service, so it is optional here.
 	all.dispensable[key] = entry.Service != "" || live.Invoke == v1alpha1.InvokeSingle || len(live.Callees) >= v1alpha1.MaxRouterCallees
 	for i := range live.Callees {
 		added := all.add(cluster, key, &live.Callees[i], active)
@@ -139,11 +143,11 @@ func (r *Reconciler) addService(ctx context.Context, all *declarations, object *
 	return nil
 }
 
-// isReported reports whether a declaration is accepted and its routers report its callees. It adds the cluster to
-// all.unknown if the declaration may have callees that are not known.
+// isReported reports whether a WampProcedure or WampService is accepted, and the routers' reports of its callees are
+// available. If it may have unknown callees, its cluster is added to all.unknown.
 func (r *Reconciler) isReported(ctx context.Context, all *declarations, object client.Object, key snapshot.ObjectKey, ref v1alpha1.ClusterReference) (bool, error) {
-	// Routers serve the earlier generation until an edit is compiled. If the declaration were left out meanwhile, gates
-	// would open without its procedures.
+	// Accept any generation, because routers serve the earlier one until an edit is compiled. If the object were skipped
+	// meanwhile, readiness gates would open for pods that lack its procedures.
 	anyGeneration := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: object.GetNamespace(), UID: object.GetUID()}}
 	facts, known, err := r.Resolver.Resolve(ctx, anyGeneration, key, ref)
 	switch {
@@ -151,7 +155,8 @@ func (r *Reconciler) isReported(ctx context.Context, all *declarations, object c
 		return false, err
 	case known && (!facts.Accepted.IsTrue() || facts.Reachability == routerstate.NoRouters):
 		return false, nil
-	// Without a serving router, the operator may be cut off together with a minority.
+	// If no reachable router is serving, the operator may be on the minority side of a partition, and cannot see all
+	// callees.
 	case !known || facts.Reachability != routerstate.Reachable || facts.Serving == 0:
 		all.unknown[ref.Key(object.GetNamespace())] = true
 		return false, nil
@@ -159,7 +164,7 @@ func (r *Reconciler) isReported(ctx context.Context, all *declarations, object c
 	return true, nil
 }
 
-// add records a callee of a declaration. active is the declaration's active callee, or nil.
+// add records state as a callee of the WampProcedure or WampService key. active is that object's active callee, or nil.
 func (d *declarations) add(cluster types.NamespacedName, key snapshot.ObjectKey, state, active *v1alpha1.RouterCalleeState) *callee {
 	id := sessionOf(cluster, state)
 	added := d.callees[id]

@@ -16,7 +16,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// ReadinessGate is the condition type that a pod lists in spec.readinessGates to opt in.
+// ReadinessGate is the condition type that an application pod lists in spec.readinessGates, so that it becomes ready only
+// after its callee has registered.
 const ReadinessGate corev1.PodConditionType = "wamp-operator.io/registered"
 
 // Reasons of the condition ReadinessGate.
@@ -39,9 +40,9 @@ func gateOf(object *corev1.Pod) corev1.PodCondition {
 	return corev1.PodCondition{}
 }
 
-// openGates sets the condition ReadinessGate of each pod where it is not True yet. It is False while there is an
-// obstacle: a rollout must not remove the only pod that has a procedure. openGates returns the time until a gate can
-// open without any other change, or 0.
+// openGates updates the ReadinessGate condition of each pod where it is not True yet. The condition stays False while the
+// pod lacks expected procedures, so that a rollout does not remove the only pod that serves a procedure. openGates returns
+// the delay after which a gate may open by the passing of time alone, or 0.
 func (r *Reconciler) openGates(ctx context.Context, namespace string, state *namespaceState, pods []*podRole, declared declarations) (time.Duration, error) {
 	closed := slices.DeleteFunc(slices.Clone(pods), func(p *podRole) bool { return p.gate == corev1.ConditionTrue })
 	if len(closed) == 0 {
@@ -51,7 +52,8 @@ func (r *Reconciler) openGates(ctx context.Context, namespace string, state *nam
 	if err != nil {
 		return 0, err
 	}
-	// A pod whose gate opens is the measure for later releases and for its siblings.
+	// Handle older releases first, and within a release the pods with the most procedures. Once a pod's gate is open, the
+	// pods of the same and of later releases are compared with it.
 	slices.SortStableFunc(closed, func(a, b *podRole) int {
 		return cmp.Or(a.release.created.Compare(b.release.created), cmp.Compare(b.procedures, a.procedures))
 	})
@@ -71,7 +73,8 @@ func (r *Reconciler) openGates(ctx context.Context, namespace string, state *nam
 	return retry, errors.Join(errs...)
 }
 
-// setGate opens the gate of a pod if the obstacle is empty, and otherwise records the obstacle.
+// setGate sets the pod's ReadinessGate condition to True if obstacle is empty, and otherwise to False with obstacle as its
+// message.
 func (r *Reconciler) setGate(ctx context.Context, p *pod, obstacle string) error {
 	condition := corev1.PodCondition{
 		Type:               ReadinessGate,
@@ -97,7 +100,7 @@ func (r *Reconciler) setGate(ctx context.Context, p *pod, obstacle string) error
 	return nil
 }
 
-// sooner returns the shorter of two waits, of which 0 means none.
+// sooner returns the shorter of two requeue delays. A delay of 0 means no requeue, and is ignored.
 func sooner(a, b time.Duration) time.Duration {
 	if a == 0 || b == 0 {
 		return max(a, b)

@@ -20,7 +20,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
-// ReasonCalleeNotVerified is the reason of an event about a pod whose name a callee states without proof.
+// ReasonCalleeNotVerified is the reason of the event for a pod whose name a callee claims, although neither the callee's
+// address nor its token proves that it runs there.
 const ReasonCalleeNotVerified = "CalleeNotVerified"
 
 const (
@@ -30,32 +31,33 @@ const (
 	maxRetry   = 5 * time.Minute
 )
 
-// lookup is the search for the pod of one session.
+// lookup is the state of the search for the pod in which a callee's session runs.
 type lookup struct {
 	// pod is set once the pod is found. A session never changes its pod.
 	pod *pod
-	// due is when to search again, and delay the time between the last search and due.
+	// due is the time of the next attempt. delay is the current back-off, which is 0 before the first attempt.
 	due   time.Time
 	delay time.Duration
-	// warned reports that an event with ReasonCalleeNotVerified was recorded.
+	// warned is true once an event with ReasonCalleeNotVerified has been recorded.
 	warned bool
 }
 
-// pod is what is remembered of the pod of a callee.
+// pod holds the properties of a callee's pod that are kept between reconciles.
 type pod struct {
 	name    types.NamespacedName
 	uid     types.UID
 	optedIn bool
-	// node is empty for a pod that may be a proxy in front of the callee.
+	// node is the name of the pod's node. It is empty if the pod may be just a proxy in front of the callee.
 	node string
-	// namesCallee reports that the callee is shown by the pod's name. A pod that may be a proxy stands in only for an address.
+	// namesCallee is true if statuses should show the callee under this pod's name. For a pod that may be just a proxy, it
+	// is true only if the callee has no instance name and would otherwise be shown by its address.
 	namesCallee bool
-	// gate is the status of the condition of ReadinessGate, or empty without that condition.
+	// gate is the status of the pod's ReadinessGate condition, or "" if the condition is absent.
 	gate corev1.ConditionStatus
-	// gateMessage is the message of that condition.
+	// gateMessage is the message of the pod's ReadinessGate condition.
 	gateMessage string
 	revision    revision
-	// registered is the most registrations that its callees have had, and grewAt is when they reached that number.
+	// registered is the highest number of registrations that the pod's callees have had, and grewAt is when they reached it.
 	registered int
 	grewAt     time.Time
 }
@@ -71,8 +73,8 @@ func newPod(object *corev1.Pod, c *callee) *pod {
 	return found
 }
 
-// lookUpPods searches for the pods of the sessions that have none yet, the newest session first. It returns the time
-// until the next search is due, or 0.
+// lookUpPods searches for the pod of each session whose pod is not known yet, starting with the newest session. It returns
+// the time until the next search is due, or 0.
 func (r *Reconciler) lookUpPods(ctx context.Context, namespace string, state *namespaceState, callees map[session]*callee) (time.Duration, error) {
 	lookups := make(map[session]*lookup, len(callees))
 	var open []session
@@ -119,7 +121,8 @@ func (r *Reconciler) lookUpPods(ctx context.Context, namespace string, state *na
 	return slices.Min(waits), nil
 }
 
-// delayedCallees returns the callees whose first lookup a rate or an error has delayed. Any pod may be theirs.
+// delayedCallees returns the callees whose first pod lookup was postponed by a rate limit or an error. They could be running
+// in any pod.
 func delayedCallees(namespace string, state *namespaceState, callees map[session]*callee) map[session]*callee {
 	delayed := map[session]*callee{}
 	for id, l := range state.lookups {
@@ -130,12 +133,13 @@ func delayedCallees(namespace string, state *namespaceState, callees map[session
 	return delayed
 }
 
-// mayRunIn reports whether the callee has an address or a token that can lead to a pod of the namespace.
+// mayRunIn reports whether a pod lookup in namespace can succeed: the callee has an IP address, or a ServiceAccount token
+// from that namespace.
 func (c *callee) mayRunIn(namespace string) bool {
 	return c.ip().IsValid() || c.PodNamespace == namespace
 }
 
-// runsIn reports whether the callee's token or address proves that it runs in a pod.
+// runsIn reports whether the callee's ServiceAccount token or IP address proves that it runs in the pod object.
 func (c *callee) runsIn(object *corev1.Pod) bool {
 	named := object.Name == c.Instance
 	if c.PodNamespace != "" {
@@ -144,18 +148,18 @@ func (c *callee) runsIn(object *corev1.Pod) bool {
 	return hasIP(object, c.ip()) && (named || ownsAddress(object))
 }
 
-// ownsAddress reports whether a pod's address identifies it. Pods in the network of their node share its address, and a
-// pod that has ended or is being deleted may have passed its address on.
+// ownsAddress reports whether a pod's IP address identifies it. Pods with hostNetwork share their node's address, and the
+// address of a finished or terminating pod may already have been reused.
 func ownsAddress(object *corev1.Pod) bool {
 	ended := object.Status.Phase == corev1.PodSucceeded || object.Status.Phase == corev1.PodFailed
 	return !object.Spec.HostNetwork && !ended && object.DeletionTimestamp == nil
 }
 
-// podSearch is the lookups of one pass.
+// podSearch performs the pod lookups of one reconcile, and counts their API requests.
 type podSearch struct {
 	*Reconciler
 	namespace string
-	// byIP has the answers of this pass, since all callees behind a proxy have its address.
+	// byIP caches the pod found for each IP address, because all callees behind a proxy share the proxy's address.
 	byIP     map[netip.Addr]*corev1.Pod
 	requests int
 }
@@ -170,7 +174,7 @@ func (s *podSearch) find(ctx context.Context, c *callee, l *lookup) (*corev1.Pod
 		return named, nil
 	}
 	if c.PodNamespace != "" {
-		return nil, nil // the token names the pod, which is gone or in another namespace
+		return nil, nil // the callee's token is bound to a pod that is gone or in another namespace
 	}
 	found, err := s.withIP(ctx, c.ip())
 	if err != nil {
@@ -188,7 +192,7 @@ func (s *podSearch) find(ctx context.Context, c *callee, l *lookup) (*corev1.Pod
 	return found, nil
 }
 
-// withName returns the pod with a name, or nil.
+// withName returns the pod called name in s.namespace, or nil if there is none.
 func (s *podSearch) withName(ctx context.Context, name string) (*corev1.Pod, error) {
 	if len(validation.IsDNS1123Subdomain(name)) > 0 {
 		return nil, nil
@@ -205,7 +209,7 @@ func (s *podSearch) withName(ctx context.Context, name string) (*corev1.Pod, err
 	return object, nil
 }
 
-// withIP returns the pod whose own address is ip, or nil.
+// withIP returns the pod that ip identifies, or nil if there is not exactly one.
 func (s *podSearch) withIP(ctx context.Context, ip netip.Addr) (*corev1.Pod, error) {
 	if known, asked := s.byIP[ip]; asked {
 		return known, nil
@@ -243,22 +247,22 @@ func hasIP(object *corev1.Pod, ip netip.Addr) bool {
 	})
 }
 
-// podRole is a pod that opted in, with what its sessions are to the declarations.
+// gatedPod is a pod with the readiness gate, together with a summary of the registrations of all its sessions.
 type podRole struct {
 	*pod
-	// activeIn has the session of each active callee of the pod.
+	// activeIn lists the pod's sessions that are active callees.
 	activeIn []session
-	// declarations, procedures and lacksListed sum up those of its callees.
+	// declarations, procedures and missingListed combine the fields of the same names from all callees in the pod.
 	declarations map[snapshot.ObjectKey]bool
 	procedures   int
 	lacksListed  lack
-	// opening reports that only time has to pass until its gate opens.
+	// opening is true if the pod's readiness gate waits only for a delay to expire.
 	opening bool
-	// release is set by readReleases.
+	// release identifies the pod's workload and the age of its revision. readReleases sets it.
 	release release
 }
 
-// podsOf returns the pods of the callees that opted in, sorted by name.
+// podsOf returns the callees' pods that have the readiness gate, sorted by name.
 func podsOf(state *namespaceState, callees map[session]*callee) []*podRole {
 	roles := map[types.UID]*podRole{}
 	for id, c := range callees {
@@ -271,7 +275,7 @@ func podsOf(state *namespaceState, callees map[session]*callee) []*podRole {
 			role = &podRole{pod: l.pod, declarations: map[snapshot.ObjectKey]bool{}}
 			roles[l.pod.uid] = role
 		}
-		// All sessions of a pod share one record, which knows if any of them has seen the gate open.
+		// All sessions of a pod share one pod record. Its gate is True if the lookup of any session has seen it True.
 		if l.pod.gate == corev1.ConditionTrue {
 			role.gate = corev1.ConditionTrue
 		}

@@ -13,14 +13,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
-// Location is where a callee runs. What is not known is empty.
+// Location holds the names of the pod and the node in which a callee runs. An unknown name is empty.
 type Location struct {
 	Pod, Node string
-	// Refused reports that the readiness gate of the pod is closed.
+	// Refused is true if the pod's ReadinessGate condition is False, because its callee has not registered the expected
+	// procedures yet.
 	Refused bool
 }
 
-// LocationOf returns the location of a callee of a declaration in a namespace. r may be nil.
+// LocationOf returns the pod and node of a callee. namespace is the namespace of its WampProcedure or WampService. r may be
+// nil.
 func (r *Reconciler) LocationOf(namespace string, cluster types.NamespacedName, callee *v1alpha1.RouterCalleeState) Location {
 	if r == nil {
 		return Location{}
@@ -34,12 +36,13 @@ func (r *Reconciler) LocationOf(namespace string, cluster types.NamespacedName, 
 	return state.locations[sessionOf(cluster, callee)]
 }
 
-// NodeOf returns the node of LocationOf.
+// NodeOf returns the name of the node on which a callee runs, or "" if unknown.
 func (r *Reconciler) NodeOf(namespace string, cluster types.NamespacedName, callee *v1alpha1.RouterCalleeState) string {
 	return r.LocationOf(namespace, cluster, callee).Node
 }
 
-// NodeSource returns a source that wakes the reconciler of a kind when the location of a callee becomes known. r may be nil.
+// NodeSource returns an event source that enqueues an object of the given kind when the Location of one of its callees is
+// found or changes. r may be nil.
 func (r *Reconciler) NodeSource(kind string) source.Source {
 	return source.Func(func(_ context.Context, queue workqueue.TypedRateLimitingInterface[ctrl.Request]) error {
 		if r == nil {
@@ -56,7 +59,8 @@ func (r *Reconciler) NodeSource(kind string) source.Source {
 	})
 }
 
-// publishLocations makes the results of the lookups available to LocationOf, and notifies the subscribers of new ones.
+// publishLocations makes the results of the pod lookups available to LocationOf, and notifies the subscribers of each
+// changed location.
 func (r *Reconciler) publishLocations(state *namespaceState, callees map[session]*callee) {
 	locations := map[session]Location{}
 	for id, l := range state.lookups {

@@ -24,8 +24,8 @@ type instance struct {
 	active bool
 }
 
-// lackOf returns what a pod lacks of the service's other instances. laterOnly reports that it had nothing to be
-// compared with but later releases and canaries.
+// missingIn returns the procedures that the service's other ready instances have registered and the pod p has not. laterOnly
+// is true if p could not be compared, because all other instances are canaries or belong to later releases.
 func (s *service) lackOf(p *podRole) (found lack, laterOnly bool) {
 	own := filter(s.instances, func(i instance) bool { return i.callee.role == p })
 	if len(own) == 0 {
@@ -33,11 +33,13 @@ func (s *service) lackOf(p *podRole) (found lack, laterOnly bool) {
 	}
 	ready := filter(s.instances, func(i instance) bool {
 		other := i.callee.role
-		// A stalled release must not pass while the replacement of the last old pod waits out rollbackPause.
+		// A pod of another revision that only waits for rollbackPause also counts as ready. Otherwise a release that lacks
+		// procedures would get its gate opened while the last old pod is being recreated.
 		return other == nil || other.gate == corev1.ConditionTrue || other.opening && !p.sharesRevision(other) && other != p
 	})
 	siblings := filter(ready, func(i instance) bool { return i.callee.role != nil && p.sharesRevision(i.callee.role) })
-	// A procedure that only some siblings have is no part of the release, so one complete match is enough.
+	// Siblings are pods of the same revision. A procedure that only some of them have is not required, so it is enough to
+	// have all procedures of any one sibling.
 	others, choose := siblings, slices.MinFunc[[]lack]
 	if len(siblings) == 0 {
 		others, choose = s.predecessors(p, ready), slices.MaxFunc[[]lack]
@@ -55,8 +57,8 @@ func (s *service) lackOf(p *podRole) (found lack, laterOnly bool) {
 	return found, false
 }
 
-// predecessors returns the ready instances whose procedures the first pod of a revision needs. Those of its own workload
-// come first, because its rollout removes them.
+// predecessors returns the ready instances with which p is compared if it is the first pod of its revision. It prefers
+// instances of p's own workload, because p's rollout will remove them.
 func (s *service) predecessors(p *podRole, ready []instance) []instance {
 	largest := int32(0)
 	for _, i := range ready {
@@ -70,12 +72,12 @@ func (s *service) predecessors(p *podRole, ready []instance) []instance {
 	return preferring(stable, func(i instance) bool { return i.active })
 }
 
-// precedes reports whether an instance is of a later release than the pod, in whatever workload.
+// precedes reports whether instance i runs a newer release than the pod p. The two may belong to different workloads.
 func (p *podRole) precedes(i instance) bool {
 	return i.callee.role != nil && p.release.workload != "" && i.callee.role.release.created.After(p.release.created)
 }
 
-// shareOf returns the percentage of the calls that the group of an instance gets.
+// shareOf returns the percentage of calls that spec.traffic assigns to the group of instance i.
 func (s *service) shareOf(i instance) int32 {
 	rest := int32(100)
 	for _, entry := range s.traffic {
@@ -87,8 +89,9 @@ func (s *service) shareOf(i instance) int32 {
 	return rest
 }
 
-// compare returns what an instance lacks of another. Without a comparison, as from routers before 0.6.0, it returns what
-// the instance lacks of all that get calls. A sibling then proves only how many procedures the release has.
+// compare returns the procedures that other has registered and i has not. Routers before 0.6.0 do not report such pairwise
+// comparisons. Without one, compare returns the procedures that i lacks relative to all instances that receive calls. If
+// other is a sibling, a pod of the same revision, it is then enough that i lacks no more procedures than other.
 func (s *service) compare(i, other instance, sibling bool) lack {
 	if i.ProcedureSet != "" && i.ProcedureSet == other.ProcedureSet {
 		return lack{}

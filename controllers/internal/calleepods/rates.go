@@ -7,16 +7,17 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// Any client that may register causes a lookup, so the requests for pods have bounded rates. Callees outside of
-// Kubernetes are never found. Repeated lookups therefore have a rate of their own, which leaves room for new pods.
+// Pod lookups are rate-limited, because any client that may register can cause one. The lookup of a callee outside of
+// Kubernetes never succeeds and is retried forever. Retries therefore have their own lower limit, so that they cannot starve
+// the lookups of new pods.
 const (
-	// These are requests each second. Each limiter saves up for burstSeconds.
+	// The rates are in requests per second. Each limiter's burst is its rate times burstSeconds.
 	operatorRate  = 50
 	namespaceRate = 10
 	repeatRate    = 2
 	burstSeconds  = 5
 
-	// throttledRetry is when a lookup that a rate has delayed is tried again.
+	// throttledRetry is the delay before a rate-limited pod lookup is tried again.
 	throttledRetry = time.Second
 )
 
@@ -24,7 +25,7 @@ func newLimiter(perSecond int) *rate.Limiter {
 	return rate.NewLimiter(rate.Limit(perSecond), perSecond*burstSeconds)
 }
 
-// limiters are those that one lookup counts in.
+// limiters are the rate limiters that apply to one pod lookup.
 type limiters []*rate.Limiter
 
 func (r *Reconciler) limitersFor(state *namespaceState, l *lookup) limiters {
@@ -47,7 +48,7 @@ func (all limiters) allow(now time.Time) bool {
 	return !slices.ContainsFunc(all, func(l *rate.Limiter) bool { return l.TokensAt(now) < 1 })
 }
 
-// charge counts the requests that a lookup has made. A limiter may go into debt.
+// charge takes one token for each API request from every limiter. A limiter's balance may become negative.
 func (all limiters) charge(now time.Time, requests int) {
 	for _, l := range all {
 		l.ReserveN(now, requests)

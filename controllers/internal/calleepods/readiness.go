@@ -14,23 +14,25 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/succession"
 )
 
-// rollbackPause is how long the pod of a rollback must have registered nothing new. There is no pod left that shows
-// how many procedures its release has.
+// rollbackPause is how long a pod in a rollback must go without a new registration before its readiness gate opens. No other
+// pod of its release is left to show how many procedures to expect.
 const rollbackPause = 3 * time.Second
 
-// maxLookupWait is how long after a pod's last registration its gate waits for delayed lookups. While sessions come and
-// go faster than the rates allow, some lookups are always delayed.
+// maxLookupWait is how long after a pod's last registration its readiness gate may wait for the rate-limited pod lookups of
+// other callees. The wait needs a limit, because some lookups are always pending if sessions come and go faster than the
+// rate limits allow.
 const maxLookupWait = 30 * time.Second
 
-// lack is what a callee lacks of one WampService. It is zero if it lacks nothing.
+// missingProcedures describes the procedures of one WampService that a callee has not registered. A count of 0 means none.
 type lack struct {
 	service string
 	count   int
-	// named are the first of the procedures.
+	// uris lists the first few missing procedures.
 	named []string
 }
 
-// or returns the lack of the first service by name, so that a message does not depend on the order of a map.
+// or returns whichever of l and other is not empty. If neither is empty, it returns the one whose service name sorts first,
+// so that messages do not depend on map order.
 func (l lack) or(other lack) lack {
 	if l.count == 0 || other.count > 0 && other.service < l.service {
 		return other
@@ -38,7 +40,7 @@ func (l lack) or(other lack) lack {
 	return l
 }
 
-// procedures returns the lacked procedures as a phrase. Routers before 0.5.0 only count them.
+// procedures formats the missing procedures for a message. Routers before 0.5.0 report only their number.
 func (l lack) procedures() string {
 	switch more := l.count - len(l.named); {
 	case len(l.named) == 0:
@@ -49,12 +51,13 @@ func (l lack) procedures() string {
 	return strings.Join(l.named, ", ")
 }
 
-// obstacle returns why the gate of a pod stays closed, or "" if it opens. all are the pods of its namespace. If only
-// time has to pass, wait is how much.
+// gateObstacle returns why the readiness gate of p must stay closed, or "" if it can open. all lists the callee pods with
+// the gate in p's namespace. If the gate only waits for a delay, wait is the remaining time.
 //
-// A pod needs the procedures that the manifest lists, and those of the ready pods of its own revision. The first pod of
-// a revision needs those of its predecessors instead. If its workload has a later release, it has no predecessors: the
-// pod is part of a rollback, which is meant to take away what that release added.
+// A pod must register the procedures that its WampService lists, and the procedures of the ready pods of its own revision.
+// The first pod of a revision is compared with the pods of earlier releases instead. That comparison is skipped if the
+// workload has a later release: the pod is then part of a rollback, which is meant to remove the procedures that the later
+// release added.
 func obstacle(p *podRole, all []*podRole, declared declarations, now time.Time) (message string, wait time.Duration) {
 	if p.lacksListed.count > 0 {
 		return fmt.Sprintf("The callee has not registered %s, which WampService %s lists. "+
@@ -80,7 +83,7 @@ func obstacle(p *podRole, all []*podRole, declared declarations, now time.Time) 
 		rollback = false
 	}
 	absent := absentDeclarations(p, earlier, declared.dispensable)
-	if len(absent) > 0 && p.revision.kind == kindReplicaSet { // the pods of other workloads may be shards
+	if len(absent) > 0 && p.revision.kind == kindReplicaSet { // pods of a StatefulSet or DaemonSet may be shards
 		return fmt.Sprintf("The callee has not registered for %s %s, which the ready pods of its Deployment serve (%d such declarations). "+
 			"If this release drops it on purpose, delete it, or set optional: true in all entries of its spec.procedures.",
 			absent[0].Kind, absent[0].Name, len(absent)), 0
@@ -109,8 +112,8 @@ func obstacle(p *podRole, all []*podRole, declared declarations, now time.Time) 
 	return "", 0
 }
 
-// lacksOfDelayed reports whether a delayed callee shares a declaration with the pod, and has another that the pod would
-// need as its successor.
+// lacksDelayedDeclaration reports whether a callee with a pending pod lookup could be an older pod that serves more than p.
+// Such a callee shares a WampProcedure or WampService with p, and also serves a required one that p lacks.
 func (p *podRole) lacksOfDelayed(declared declarations) bool {
 	shared := func(key snapshot.ObjectKey) bool { return p.declarations[key] }
 	lacked := func(key snapshot.ObjectKey) bool { return !p.declarations[key] && !declared.dispensable[key] }
@@ -130,8 +133,9 @@ func (p *podRole) sharesWorkload(other *podRole) bool {
 	return p.release.workload != "" && p.release.workload == other.release.workload
 }
 
-// absentDeclarations returns the declarations that all predecessors have registered for and a pod has not. One that
-// only some of them have is no part of the release: a pod may register for it only while it is a leader, for example.
+// absentDeclarations returns the WampProcedures and WampServices for which all predecessors have registered and p has not.
+// An object that only some predecessors serve is not required: for example, a pod may register for it only while it is a
+// leader.
 func absentDeclarations(p *podRole, predecessors []*podRole, dispensable map[snapshot.ObjectKey]bool) []snapshot.ObjectKey {
 	if len(predecessors) == 0 {
 		return nil

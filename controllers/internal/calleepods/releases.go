@@ -16,8 +16,8 @@ import (
 
 // +kubebuilder:rbac:groups=apps,resources=replicasets;controllerrevisions,verbs=get
 
-// revision names the object that stands for the template of a pod: a ReplicaSet or, for the pod of a StatefulSet or
-// DaemonSet, a ControllerRevision. It is zero for other pods.
+// revision identifies the object that holds a pod's template: a ReplicaSet or, for the pod of a StatefulSet or DaemonSet, a
+// ControllerRevision. It is zero for other pods.
 type revision struct{ kind, name string }
 
 const kindReplicaSet = "ReplicaSet"
@@ -37,15 +37,16 @@ func revisionOf(object *corev1.Pod) revision {
 	return revision{}
 }
 
-// release is one version of a workload. A rollback reuses the object of the earlier version, so its release is the
-// older one although its pods are the newer ones.
+// release is one version of a workload, dated by the creation of its ReplicaSet or ControllerRevision. A rollback reuses
+// that object, so the pods of a rollback are newer but belong to an older release.
 type release struct {
 	// workload is the UID of the Deployment, StatefulSet or the like. It is empty if it is not known.
 	workload types.UID
 	created  time.Time
 }
 
-// readReleases reads the release of each pod's revision, once, and forgets the revisions that have no pod left.
+// readReleases sets the release field of each pod from its ReplicaSet or ControllerRevision. It caches the results in state,
+// and drops the entries of revisions without pods.
 func (r *Reconciler) readReleases(ctx context.Context, namespace string, state *namespaceState, pods []*podRole) error {
 	releases := map[revision]release{}
 	for _, p := range pods {
@@ -69,7 +70,7 @@ func (r *Reconciler) readRelease(ctx context.Context, namespace string, of revis
 	object := &metav1.PartialObjectMetadata{}
 	object.SetGroupVersionKind(appsv1.SchemeGroupVersion.WithKind(of.kind))
 	err := r.Live.Get(ctx, types.NamespacedName{Namespace: namespace, Name: of.name}, object)
-	// The role of an earlier release does not allow the request.
+	// Tolerate Forbidden, because the RBAC role of an earlier operator release does not allow this request.
 	if apierrors.IsNotFound(err) || apierror.Classify(err) == apierror.Forbidden {
 		return release{}, nil
 	}

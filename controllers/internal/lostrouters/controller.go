@@ -32,18 +32,18 @@ import (
 const (
 	// resync is how often the admin token and the owner of the namespace are read again.
 	resync = time.Minute
-	// probeInterval is the pause between probes while the state streams suggest a change.
+	// probeInterval is the pause between probes while the routers' reports suggest that a router is lost or has returned.
 	probeInterval = 500 * time.Millisecond
 )
 
-// Reconciler keeps the lost routers of each WampCluster out of its Service.
+// Reconciler keeps the unreachable routers of each WampCluster out of the endpoints of its client Service.
 type Reconciler struct {
 	// Client reads from the cache; Live reads Secrets from the API server.
 	Client client.Client
 	Live   client.Reader
-	// Namespaces knows which namespaces belong to other operators.
+	// Namespaces tracks which namespaces are managed by other operator installations.
 	Namespaces *ownership.Namespaces
-	// Routers specifies how routers are reached.
+	// Routers configures the connections to the routers' admin ports.
 	Routers routerstate.Options
 	// Node is the node of this operator's pod, or "" if that is unknown.
 	Node string
@@ -55,14 +55,15 @@ type Reconciler struct {
 	tokens map[types.NamespacedName]token
 }
 
-// token is the admin token of a WampCluster.
+// token caches the admin token of the WampCluster with the UID owner.
 type token struct {
 	owner types.UID
 	value string
 	read  time.Time
 }
 
-// Reconcile follows the routers of one WampCluster, and probes them if one seems lost or back.
+// Reconcile watches the routers of one WampCluster. If a router seems to be lost or to have returned, it probes all routers
+// and updates their pods' Ready conditions.
 func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
 	name := request.NamespacedName
 	cluster := &v1alpha1.WampCluster{}
@@ -97,7 +98,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		return ctrl.Result{}, err
 	}
 	if prober.token == "" {
-		return ctrl.Result{RequeueAfter: 5 * time.Second}, nil // the leader has yet to create or adopt the Secret
+		return ctrl.Result{RequeueAfter: 5 * time.Second}, nil // the leading operator has not created or adopted the token's Secret yet
 	}
 	targets := make([]routerstate.Target, len(pods))
 	for i, pod := range pods {
@@ -115,7 +116,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	return ctrl.Result{RequeueAfter: probeInterval}, nil
 }
 
-// updatePods takes routers out of the Service and puts them back. It reads the pods again, as a probe takes a while.
+// updatePods removes lost routers from the Service and adds returned routers, according to the probe's answers. It reads the
+// pods again, because they may have changed during the probe.
 func (r *Reconciler) updatePods(ctx context.Context, name types.NamespacedName, answers map[types.UID]answer) error {
 	pods, err := r.runningPods(ctx, name)
 	if err != nil {
@@ -201,14 +203,14 @@ func (r *Reconciler) forget(name types.NamespacedName) {
 	delete(r.tokens, name)
 }
 
-// SetupWithManager adds the reconciler to every replica of the operator, leader or not.
+// SetupWithManager registers the controller with mgr. It runs in every operator pod, not only in the leader.
 func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Options) error {
 	routers := r.Routers
 	if routers.URL == nil {
 		routers.URL = routerstate.StateURL
 	}
 	routers.URL = withoutProcedures(routers.URL)
-	routers.Log = logr.Discard() // the leader's own streams log the same ends
+	routers.Log = logr.Discard() // the WampCluster controller's watcher already logs broken streams
 	r.watcher = routerstate.New(routers)
 	r.prober = prober{
 		client: cmp.Or(routers.Client, &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}),
@@ -230,8 +232,8 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Optio
 		Complete(r)
 }
 
-// subscribe requeues a WampCluster when one of its routers reports a change. With a busy registry that is many times
-// a second, so changes are gathered for a moment.
+// subscribe enqueues a WampCluster when one of its routers reports a change. Frequent registrations cause many reports per
+// second, so they are batched for 50 ms.
 func (r *Reconciler) subscribe(_ context.Context, queue workqueue.TypedRateLimitingInterface[ctrl.Request]) error {
 	r.watcher.Subscribe(func(change routerstate.Change) {
 		queue.AddAfter(ctrl.Request{NamespacedName: change.Cluster}, 50*time.Millisecond)

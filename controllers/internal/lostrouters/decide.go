@@ -10,19 +10,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 )
 
-// plan lists the changes to the pods of one WampCluster.
+// plan lists the router pods of one WampCluster whose conditions must change after a probe.
 type plan struct {
-	// witness stays in the Service. It is set whenever lost is not empty.
+	// witness is a ready, reachable pod that stays in the Service. It is set whenever lost is not empty.
 	witness *corev1.Pod
-	// lost are to be taken out of the Service, and returned are to be put back.
+	// lost are the pods to remove from the Service, and returned are the pods to add again.
 	lost     []*corev1.Pod
 	returned []*corev1.Pod
-	// settled are disputed, and are to lose conditionMarked.
+	// settled are the pods from which to remove conditionMarked, because all routers in the Service are reachable again.
 	settled []*corev1.Pod
 }
 
-// needsProbe reports whether the state streams suggest that a router is lost or has returned. The streams cannot
-// decide that: the stream of a dead router stays open for some seconds, with the last state that it reported.
+// needsProbe reports whether the routers' state streams suggest that a router is lost or has returned. Only a probe can
+// confirm that, because the stream of a dead router stays open for some seconds with its last state.
 func needsProbe(pods []*corev1.Pod, view routerstate.View) bool {
 	for _, pod := range pods {
 		if (Marked(pod) || isDisputed(pod)) && view.Replicas[pod.Name].Connected {
@@ -41,8 +41,8 @@ func needsProbe(pods []*corev1.Pod, view routerstate.View) bool {
 	return false
 }
 
-// decide returns the plan for the answers to a probe. A pod that was not probed is left alone. ownNode is the node
-// of this operator, or "" if that is unknown.
+// decide returns which pods to remove from or add to the Service, given the answers to a probe. A pod that was not probed is
+// left alone. ownNode is this operator's node, or "" if unknown.
 func decide(pods []*corev1.Pod, answers map[types.UID]answer, ownNode string) plan {
 	var result plan
 	listed := map[string]bool{}
@@ -66,7 +66,8 @@ func decide(pods []*corev1.Pod, answers map[types.UID]answer, ownNode string) pl
 		case mayMark && inService(pod) && got.silent && result.witness != nil && !listed[pod.Name]:
 			result.lost = append(result.lost, pod)
 		case Marked(pod) && got.ready() && readyButForMark(pod) && (listed[pod.Name] || serviceIsEmpty):
-			// That this operator reaches the router is not enough: both may be on the far side of a partition.
+			// Unless the Service is empty, a router in it must list this router as a member. Reaching it is not enough,
+			// because it may be cut off together with this operator.
 			result.returned = append(result.returned, pod)
 		case isDisputed(pod) && reachesService:
 			result.settled = append(result.settled, pod)
@@ -75,8 +76,8 @@ func decide(pods []*corev1.Pod, answers map[types.UID]answer, ownNode string) pl
 	return result
 }
 
-// isOnLargerSide reports whether the operator's own node and those of the routers that answer are more than the nodes
-// on which all routers are silent.
+// isOnLargerSide reports whether the reachable nodes outnumber the nodes on which no router answers. A node is reachable if
+// it runs this operator or a router that answers.
 func isOnLargerSide(pods []*corev1.Pod, answers map[types.UID]answer, ownNode string) bool {
 	reached := sets.New[string]()
 	silent := sets.New[string]()

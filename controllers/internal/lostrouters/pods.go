@@ -20,23 +20,25 @@ import (
 const (
 	// markReason is the reason of the Ready condition of a pod that the operator took out of the Service.
 	markReason = "RouterLost"
-	// annotationWitness is written to the pod that stays in the Service. Only the change of the pod's resource version
-	// matters; see the package comment.
+	// annotationWitness is written to a pod that stays in the Service, before other pods are removed. Its only purpose is to
+	// change the pod's resourceVersion, so that another operator's concurrent attempt to remove that pod fails.
 	annotationWitness = "wamp-operator.io/witness-of"
-	// conditionMarked is written together with a mark. A kubelet that undoes the mark keeps this condition.
+	// conditionMarked is added to a pod when the operator sets its Ready condition to False. It remains when the kubelet
+	// sets Ready to True again.
 	conditionMarked corev1.PodConditionType = "wamp-operator.io/was-unreachable"
-	// undoneWithin is how long a mark can last on a node that is alive. A kubelet corrects its pods every 10 s.
+	// kubeletRevertTime is the time within which a live kubelet reverts the operator's change of a Ready condition. A
+	// kubelet syncs its pods' statuses every 10 s.
 	undoneWithin = 15 * time.Second
 )
 
-// Marked reports whether the operator has taken the pod out of the Service.
+// Marked reports whether the operator has set the pod's Ready condition to False because its router was unreachable.
 func Marked(pod *corev1.Pod) bool {
 	ready := condition(pod, corev1.PodReady)
 	return ready != nil && ready.Status == corev1.ConditionFalse && ready.Reason == markReason
 }
 
-// Lost reports whether the operator or the node lifecycle controller has taken the pod out of the Service. The latter
-// changes only the status of Ready, whereas a kubelet always gives a reason.
+// Lost reports whether the operator or the node lifecycle controller has set the pod's Ready condition to False. The node
+// lifecycle controller is recognized by an empty reason, because a kubelet always sets one.
 func Lost(pod *corev1.Pod) bool {
 	ready := condition(pod, corev1.PodReady)
 	if ready != nil && ready.Status == corev1.ConditionFalse && ready.Reason == "" {
@@ -45,7 +47,8 @@ func Lost(pod *corev1.Pod) bool {
 	return Marked(pod)
 }
 
-// Unconfirmed returns for how much longer the kubelet of a marked pod may prove to be alive. It is 0 for other pods.
+// TimeUntilConfirmed returns how much longer a live kubelet could take to revert the Ready=False that the operator has set
+// on pod. After that time the node is presumed dead. It returns 0 for pods that are not Marked.
 func Unconfirmed(pod *corev1.Pod, now time.Time) time.Duration {
 	if !Marked(pod) {
 		return 0
@@ -53,13 +56,14 @@ func Unconfirmed(pod *corev1.Pod, now time.Time) time.Duration {
 	return max(0, undoneWithin-now.Sub(condition(pod, corev1.PodReady).LastTransitionTime.Time))
 }
 
-// isDisputed reports whether a pod is back in the Service after a mark, and no operator has reached all routers in the
-// Service since.
+// isDisputed reports whether a pod is Ready again after an operator marked it as lost, and no operator has reached all
+// routers in the Service since. The operator that marked it may then be cut off itself.
 func isDisputed(pod *corev1.Pod) bool { return inService(pod) && isTrue(pod, conditionMarked) }
 
 func inService(pod *corev1.Pod) bool { return isTrue(pod, corev1.PodReady) }
 
-// readyButForMark reports whether the kubelet would call the pod ready, by what it reported last.
+// readyButForMark reports whether the pod would be Ready if the operator had not marked it as lost: its containers are
+// ready, and all its readiness gates are True.
 func readyButForMark(pod *corev1.Pod) bool {
 	closed := func(gate corev1.PodReadinessGate) bool { return !isTrue(pod, gate.ConditionType) }
 	return isTrue(pod, corev1.ContainersReady) && !slices.ContainsFunc(pod.Spec.ReadinessGates, closed)
@@ -79,19 +83,20 @@ func condition(pod *corev1.Pod, kind corev1.PodConditionType) *corev1.PodConditi
 	return nil
 }
 
-// takeOut takes the lost pods of a plan out of the Service. It fails with a conflict if the witness or a lost pod has
-// changed since it was read.
+// markLost removes the pods p.lost from the Service by setting their Ready condition to False. It fails with a conflict if
+// p.witness or a lost pod has changed since it was read.
 func takeOut(ctx context.Context, c client.Client, p plan) error {
 	witness := p.witness.DeepCopy()
 	metav1.SetMetaDataAnnotation(&witness.ObjectMeta, annotationWitness, p.lost[0].Name+"@"+p.lost[0].ResourceVersion)
 	patch := client.MergeFromWithOptions(p.witness, client.MergeFromWithOptimisticLock{})
-	// The status subresource stores annotations too, and does not depend on webhooks for pods, which may be on the lost node.
+	// Patch the status subresource, which stores annotations too. It bypasses the admission webhooks for pods, which may run
+	// on the lost node.
 	err := c.Status().Patch(ctx, witness, patch, client.FieldOwner(ssa.FieldOwner))
 	if err != nil {
 		return fmt.Errorf("annotating pod %s: %w", witness.Name, err)
 	}
-	// The pods are marked concurrently: the EndpointSlice controller waits for a second if a pod changes just after it
-	// has written the slice for another one.
+	// Update the pods concurrently, because the EndpointSlice controller waits for a second if a pod changes just after it
+	// has written the slice for another pod.
 	errs := make([]error, len(p.lost))
 	var marks sync.WaitGroup
 	for i, pod := range p.lost {
@@ -107,12 +112,12 @@ func takeOut(ctx context.Context, c client.Client, p plan) error {
 	return errors.Join(errs...)
 }
 
-// putBack puts a marked pod back into the Service.
+// markReady returns a pod that was marked as lost to the Service, by setting its Ready condition to True.
 func putBack(ctx context.Context, c client.Client, pod *corev1.Pod) error {
 	return setReady(ctx, c, pod, corev1.PodCondition{Status: corev1.ConditionTrue})
 }
 
-// settle removes conditionMarked from a pod.
+// removeMarkedCondition removes conditionMarked, the record that the router was once unreachable, from a pod's status.
 func settle(ctx context.Context, c client.Client, pod *corev1.Pod) error {
 	changed := pod.DeepCopy()
 	changed.Status.Conditions = slices.DeleteFunc(changed.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == conditionMarked })
@@ -123,7 +128,8 @@ func settle(ctx context.Context, c client.Client, pod *corev1.Pod) error {
 	return nil
 }
 
-// setReady replaces the Ready condition that a pod has. With a mark it also adds conditionMarked.
+// setReady replaces a pod's existing Ready condition. If the new condition marks the pod as lost, it also adds
+// conditionMarked.
 func setReady(ctx context.Context, c client.Client, pod *corev1.Pod, ready corev1.PodCondition) error {
 	ready.Type = corev1.PodReady
 	ready.LastTransitionTime = metav1.Now()
@@ -144,7 +150,8 @@ func setReady(ctx context.Context, c client.Client, pod *corev1.Pod, ready corev
 	return nil
 }
 
-// patchStatus writes the status of changed, unless the pod has changed since it was read.
+// patchStatus patches the status of pod to that of changed. It fails with a conflict if pod has been modified since it was
+// read.
 func patchStatus(ctx context.Context, c client.Client, pod, changed *corev1.Pod) error {
 	patch := client.StrategicMergeFrom(pod, client.MergeFromWithOptimisticLock{})
 	return c.Status().Patch(ctx, changed, patch, client.FieldOwner(ssa.FieldOwner))

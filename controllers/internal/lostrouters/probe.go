@@ -19,15 +19,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 )
 
-// probeTimeout is how long a router has to answer. By then the other routers have missed it for linkTimeout as well.
+// probeTimeout is how long a router has to answer a probe. A silent router is probed only after another router has received
+// nothing from it for linkTimeout, so the two times add up.
 const probeTimeout = 300 * time.Millisecond
 
 // answer is the result of probing one router.
 type answer struct {
-	// silent reports that nothing came back. A refused connection is not silence: the node is alive, its kubelet
-	// reports the stopped container, and clients are refused at once.
+	// silent is true if the probe got no response at all. It is false for a refused connection: the node is then alive, its
+	// kubelet reports the stopped container, and clients fail at once instead of hanging.
 	silent bool
-	// state is nil unless the router sent it.
+	// state is the router's reported state, or nil if the probe got no valid response.
 	state *v1alpha1.RouterReplicaState
 }
 
@@ -40,8 +41,9 @@ type prober struct {
 	token  string
 }
 
-// probe returns the answers of the routers by pod UID. If one is silent, a second round follows, because the member
-// lists of the first round are then as old as probeTimeout. Without a majority the silent routers get a second chance.
+// probe probes all routers, and returns their answers by pod UID. If only some routers answer, they are probed again,
+// because their member lists have aged by probeTimeout during the wait. If they are not a majority, the silent routers are
+// probed again too.
 func (p prober) probe(ctx context.Context, pods []*corev1.Pod) map[types.UID]answer {
 	answers := p.round(ctx, pods)
 	reached := slices.DeleteFunc(slices.Clone(pods), func(pod *corev1.Pod) bool { return answers[pod.UID].silent })
@@ -95,7 +97,7 @@ func target(pod *corev1.Pod) routerstate.Target {
 	return routerstate.Target{Replica: pod.Name, UID: pod.UID, IP: pod.Status.PodIP}
 }
 
-// withoutProcedures changes the address of a state stream so that the router reports only on itself.
+// withoutProcedures wraps url so that the state stream contains only the router's own state, without procedures.
 func withoutProcedures(url func(routerstate.Target) string) func(routerstate.Target) string {
 	return func(t routerstate.Target) string {
 		path, _, _ := strings.Cut(url(t), "?")

@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
-// undeclaredField matches the API server's refusal of a field of a status.
+// undeclaredField matches the API server's error for a status field that the CRD's schema lacks.
 var undeclaredField = regexp.MustCompile(`\.status\.(\w+): field not declared in schema`)
 
 // ApplyStatus applies a status without the fields that the CRD lacks. An operator that was installed with

@@ -19,29 +19,30 @@ import (
 
 // +kubebuilder:rbac:groups="",resources=pods,verbs=create
 
-// Obstacle is why a router would lose its place. It is zero if there is none.
+// Obstacle says why the replacement for a router's pod could not be created or scheduled. The zero value means that it
+// could.
 type Obstacle struct {
-	// Message states the cause and the remedy.
+	// Message is the text for the status, with the obstacle's cause and remedy.
 	Message string
-	// Transient reports that the cause may end without a person, for example when an autoscaler adds a node.
+	// Transient is true if the obstacle may end without a user's action, for example when an autoscaler adds a node.
 	Transient bool
-	// Uncertain reports that the successor may start all the same.
+	// Uncertain is true if the obstacle is only a prediction, so that the replacement pod might start anyway.
 	Uncertain bool
 }
 
-// admission is what the API server would do with the successor of a router.
+// admission is the predicted result of creating the replacement for a router's pod: either the admitted pod or an obstacle.
 type admission struct {
-	// pod is the successor as the API server would store it, or an estimate of that.
+	// pod is the replacement pod after defaulting and mutating admission. It comes from a dry run or from an estimate.
 	pod      *corev1.Pod
 	obstacle Obstacle
 }
 
-// admit finds out whether the API server would admit the successor of a router. With replacing, the router's share of
-// the quotas is taken as free.
+// checkAdmission predicts whether the API server would admit the replacement for the pod router. If replacing is true, the
+// quota that router uses is treated as free.
 //
-// A dry run asks LimitRanges, Pod Security, webhooks and quotas themselves. Quotas come last, and count the router
-// twice. So if a quota is exceeded, all other checks have passed, and arithmetic decides. Arithmetic on an estimate also
-// decides if the dry run is inconclusive.
+// A dry run exercises LimitRanges, Pod Security, webhooks and quotas. Quotas are checked last, and count both the old pod
+// and its replacement. So an exceeded quota means that all other checks have passed, and the function then computes the
+// quota usage itself. If the dry run is inconclusive, it computes the usage from an estimate of the pod.
 func admit(ctx context.Context, api API, set *appsv1.StatefulSet, router *corev1.Pod, replacing bool) (admission, error) {
 	submitted := successorOf(set, router)
 	answer := api.Create(ctx, submitted, client.DryRunAll)
@@ -96,8 +97,8 @@ func admit(ctx context.Context, api API, set *appsv1.StatefulSet, router *corev1
 	return admission{pod: pod}, nil
 }
 
-// admitsRunningTemplate reports whether webhooks are known to admit a pod of the template that a router has now. A
-// webhook that denies that pod too may deny only the operator, and admit the StatefulSet controller.
+// admitsRunningTemplate reports whether webhooks admit, in a dry run, a pod with the template that router was created from.
+// If they deny that pod too, they may be denying only the operator, and would admit pods from the StatefulSet controller.
 func admitsRunningTemplate(ctx context.Context, api API, set *appsv1.StatefulSet, router *corev1.Pod) bool {
 	template, err := templateOf(ctx, api, router)
 	if err != nil || len(template.Spec.Containers) == 0 {
@@ -110,7 +111,8 @@ func admitsRunningTemplate(ctx context.Context, api API, set *appsv1.StatefulSet
 	return answer == nil || exceededQuota.MatchString(answer.Error()) // quotas are checked after webhooks
 }
 
-// mayCreatePods reports whether the operator is known to have the right to a dry run.
+// mayCreatePods reports whether a SelfSubjectAccessReview confirms that the operator may create pods in namespace. Dry runs
+// need that permission.
 func mayCreatePods(ctx context.Context, api API, namespace string) bool {
 	review := &authorizationv1.SelfSubjectAccessReview{}
 	review.Spec.ResourceAttributes = &authorizationv1.ResourceAttributes{Namespace: namespace, Verb: "create", Resource: "pods"}
@@ -118,11 +120,11 @@ func mayCreatePods(ctx context.Context, api API, namespace string) bool {
 	return err == nil && review.Status.Allowed
 }
 
-// maxQuoted bounds the bytes of a refusal in a condition.
+// maxQuoted is the most bytes of an API error that a condition's message quotes.
 const maxQuoted = 512
 
-// quote returns the answer to a dry run for a message. The generated name is replaced, so that the status does not
-// change with each try.
+// quote formats the error of a dry run for a status message. It replaces the generated pod name with the router's name, so
+// that the status does not change with each attempt.
 func quote(answer error, prefix string, router *corev1.Pod) string {
 	generated := regexp.MustCompile(regexp.QuoteMeta(prefix) + `[a-z0-9]{5}\b`)
 	text := strings.TrimRight(strings.TrimSpace(generated.ReplaceAllLiteralString(answer.Error(), router.Name)), ".")
@@ -132,14 +134,16 @@ func quote(answer error, prefix string, router *corev1.Pod) string {
 	return text
 }
 
-// avoidDryRuns is the remedy for a policy that admits only the pods of Kubernetes' own controllers.
+// avoidDryRunsAdvice tells the user how to disable dry runs, in case a policy admits pods only from Kubernetes' own
+// controllers.
 const avoidDryRuns = "If a policy refuses only the operator, run helm upgrade with --reset-then-reuse-values --set rbac.updates=false."
 
-// refusal returns the obstacle for a refused dry run.
+// refusalObstacle converts the error of a refused dry run into an Obstacle.
 func refusal(answer error, prefix string, router *corev1.Pod) Obstacle {
 	text := quote(answer, prefix, router)
 	message := fmt.Sprintf("Kubernetes refuses the successor of %s in a dry run: %s. Correct spec.pod, or the quota or policy.", router.Name, text)
-	// A policy may treat the operator differently from the StatefulSet controller. A quota does not.
+	// A quota's refusal is certain to apply to the real pod too. A policy's is not, because a policy may treat the operator
+	// differently from the StatefulSet controller.
 	if strings.Contains(text, "failed quota: ") || apierror.Classify(answer) == apierror.QuotaRequired {
 		return Obstacle{Message: message}
 	}
@@ -149,8 +153,8 @@ func refusal(answer error, prefix string, router *corev1.Pod) Obstacle {
 // exceededQuota matches the refusal of Kubernetes' quota admission, which has no structured form.
 var exceededQuota = regexp.MustCompile(`is forbidden: exceeded quota: (\S+), requested: (\S+), used: (\S+), limited: (\S+)$`)
 
-// parseExceeded returns the quota that a refusal names, and what the pod has requested of it. Both have only the
-// exceeded resources. The quota is nil for any other refusal.
+// parseExceeded parses an "exceeded quota" error message. It returns the quota and the amounts that the pod requested, both
+// limited to the exceeded resources. For any other message it returns nil.
 func parseExceeded(message string) (*corev1.ResourceQuota, corev1.ResourceList) {
 	match := exceededQuota.FindStringSubmatch(message)
 	if match == nil {
@@ -176,10 +180,11 @@ func parseAmounts(list string) corev1.ResourceList {
 	return amounts
 }
 
-// allowDryRuns is the remedy for an estimate that may be wrong.
+// allowDryRunsAdvice tells the user how to enable dry runs. It is appended to messages that rest on an estimate.
 const allowDryRuns = "With the chart value rbac.updates, the operator asks Kubernetes instead of estimating."
 
-// estimatedRefusal returns why an estimated pod would be refused however much room the quotas have.
+// estimatedRefusal returns why the API server would refuse pod regardless of free quota: it omits a resource that a quota
+// requires, or requests more than its limit. pod is the estimated replacement for router.
 func estimatedRefusal(quotas []corev1.ResourceQuota, pod, router *corev1.Pod) Obstacle {
 	for i := range quotas {
 		if name := unstated(&quotas[i], pod); name != "" && inScope(&quotas[i], pod) {

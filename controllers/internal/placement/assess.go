@@ -15,24 +15,26 @@ import (
 // Level is a kind of failure domain.
 type Level string
 
-// The levels, from small to large.
+// The kinds of failure domains, from small to large.
 const (
 	LevelNode Level = "node"
 	LevelZone Level = "zone"
 )
 
-// Risk is a node or zone whose loss would take the majority.
+// Risk describes a node or zone with so many routers that the others would not be a majority without it.
 type Risk struct {
 	Level Level
-	// Domain is the name of the node or zone, and Routers are the names of its pods.
+	// Domain is the name of the node or zone, and Routers are the names of the router pods in it.
 	Domain  string
 	Routers []string
-	// Move is the pod to replace. It is nil if that would not help, and Obstacle then states the remedy.
+	// Move is the pod to evict so that it is scheduled elsewhere. It is nil if an eviction would not help. Obstacle then
+	// tells the user what to do.
 	Move     *corev1.Pod
 	Obstacle string
-	// Targets are the nodes on which the successor of Move would lessen the risk. FindRoom tells whether it fits there.
+	// Targets are the nodes on which the replacement for Move would reduce the risk. FindRoom checks whether it fits on one
+	// of them.
 	Targets []*corev1.Node
-	// excess is by how many routers all nodes and zones together have too many.
+	// excess is the number of routers above the tolerated number, summed over all nodes and zones.
 	excess int
 }
 
@@ -44,8 +46,8 @@ func (r *Risk) String() string {
 // Tolerated returns how many routers can be lost while more than half of them remain.
 func Tolerated(replicas int) int { return (replicas - 1) / 2 }
 
-// Assess returns the risk of a cluster of at least three replicas, or nil. routers are its pods that have a node, in
-// the order of their ordinals. nodes are all nodes by name, or nil if they cannot be read.
+// Assess returns a node or zone whose loss would leave the routers without a majority, or nil. replicas must be at least 3.
+// routers are the scheduled pods, sorted by ordinal. nodes maps names to all nodes, and is nil if they cannot be read.
 func Assess(replicas int, routers []*corev1.Pod, nodes map[string]*corev1.Node) *Risk {
 	for _, level := range []Level{LevelNode, LevelZone} {
 		risk := topology{level: level, nodes: nodes}.assess(replicas, routers)
@@ -77,13 +79,13 @@ func HasOtherNode(router *corev1.Pod, nodes map[string]*corev1.Node) bool {
 	return false
 }
 
-// topology divides nodes into the domains of one level.
+// topology groups nodes into failure domains. Depending on level, a domain is a single node or a zone.
 type topology struct {
 	level Level
 	nodes map[string]*corev1.Node
 }
 
-// domainOf returns the domain of a node, or "" if it has none.
+// domainOf returns the failure domain of the named node: its own name or its zone. It returns "" if the zone is unknown.
 func (t topology) domainOf(name string) string {
 	if t.level == LevelNode {
 		return name
@@ -95,7 +97,7 @@ func (t topology) domainOf(name string) string {
 	return node.Labels[corev1.LabelTopologyZone]
 }
 
-// domains returns the domains that have a router, or a node for which accepts is true.
+// domains returns the set of failure domains that contain one of routers, or a node for which accepts is true.
 func (t topology) domains(routers []*corev1.Pod, accepts func(*corev1.Node) bool) map[string]bool {
 	found := map[string]bool{}
 	for domain := range t.occupied(routers) {
@@ -109,7 +111,7 @@ func (t topology) domains(routers []*corev1.Pod, accepts func(*corev1.Node) bool
 	return found
 }
 
-// occupied returns the routers of each domain.
+// routersByDomain groups the router pods by failure domain.
 func (t topology) occupied(routers []*corev1.Pod) map[string][]*corev1.Pod {
 	occupied := map[string][]*corev1.Pod{}
 	for _, pod := range routers {
@@ -134,7 +136,7 @@ func (t topology) assess(replicas int, routers []*corev1.Pod) *Risk {
 		return nil
 	}
 	last := crowded[len(crowded)-1]
-	// Whoever has one zone, or has confined the routers to one, knows what its loss means.
+	// Report no risk if the routers can run in only one zone. The user has then accepted the risk of losing that zone.
 	if t.level == LevelZone && len(t.domains(routers, selectedBy(last))) < 2 {
 		return nil
 	}
@@ -156,7 +158,7 @@ func (t topology) assess(replicas int, routers []*corev1.Pod) *Risk {
 	return risk
 }
 
-// obstacle returns the remedy if replacing a pod cannot end the risk, or "".
+// obstacle returns a message with the remedy if evicting pod would not spread the routers better, and otherwise "".
 func (t topology) obstacle(replicas int, pod *corev1.Pod, routers []*corev1.Pod) string {
 	if t.nodes == nil {
 		return fmt.Sprintf("The operator may not list nodes, so it moves no router: if another node has room, delete pod %s.", pod.Name)
@@ -169,7 +171,8 @@ func (t topology) obstacle(replicas int, pod *corev1.Pod, routers []*corev1.Pod)
 	case usable < needed:
 		return t.shortage(replicas, needed, usable)
 	case own == nil || !accepts(own):
-		// If another pod took the room meanwhile, the new pod could not return, and would stay pending.
+		// If another pod took the target node's room meanwhile, the replacement could not fall back to this node, and would
+		// stay pending.
 		return fmt.Sprintf("Node %s accepts no new pod, so the operator moves no router away from it: drain or uncordon it.", pod.Spec.NodeName)
 	case dependsOnOtherPods(pod):
 		return fmt.Sprintf("Where a router can run depends on other pods, so the operator moves none: if another %s can take it, delete pod %s.", t.level, pod.Name)
@@ -179,7 +182,7 @@ func (t topology) obstacle(replicas int, pod *corev1.Pod, routers []*corev1.Pod)
 	return "Add a constraint for " + t.key() + " to spec.pod.topologySpreadConstraints."
 }
 
-// shortage returns the remedy for too few domains.
+// shortageMessage returns the status message, with a remedy, for a cluster with too few usable nodes or zones.
 func (t topology) shortage(replicas, needed, usable int) string {
 	remedy := "add or uncordon a node"
 	switch {
@@ -193,7 +196,7 @@ func (t topology) shortage(replicas, needed, usable int) string {
 		replicas, needed, t.level, remedy, t.key(), needed)
 }
 
-// key returns the node label whose values are the domains.
+// key returns the topology key for t.level: the hostname label or the zone label.
 func (t topology) key() string {
 	if t.level == LevelNode {
 		return corev1.LabelHostname
@@ -221,7 +224,7 @@ func isOpen(node *corev1.Node) bool {
 	return ready && !node.Spec.Unschedulable && node.DeletionTimestamp == nil
 }
 
-// spreadsBy reports whether the scheduler has a reason to keep a pod apart from others by a topology key.
+// spreadsBy reports whether pod has a topology spread constraint or a preferred anti-affinity for the topology key.
 func spreadsBy(pod *corev1.Pod, key string) bool {
 	var keys []string
 	for _, constraint := range pod.Spec.TopologySpreadConstraints {

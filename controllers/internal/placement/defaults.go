@@ -13,8 +13,9 @@ import (
 // SpreadOverZones makes the pods of a StatefulSet prefer different zones, unless the WampCluster has its own rules for
 // spreading them.
 //
-// It uses anti-affinity, because a spread constraint for zones gives each node without a zone the score 0, and so ends
-// the spread over such nodes. The term for nodes keeps two routers from sharing the only node of a small zone.
+// It uses pod anti-affinity, because a topology spread constraint for zones gives every node without a zone label the score
+// 0, so pods would not be spread over such nodes. The additional term for hostnames keeps two routers from sharing the only
+// node of a small zone.
 func SpreadOverZones(set *appsv1ac.StatefulSetApplyConfiguration, shape v1alpha1.PodShape) {
 	if shape.TopologySpreadConstraints != nil || shape.Affinity != nil && shape.Affinity.PodAntiAffinity != nil {
 		return
@@ -33,7 +34,8 @@ func SpreadOverZones(set *appsv1ac.StatefulSetApplyConfiguration, shape v1alpha1
 	pod.Affinity.WithPodAntiAffinity(apart)
 }
 
-// SpreadsOverNodesOnly reports whether a StatefulSet has the default spread of the releases before 0.6.0.
+// SpreadsOverNodesOnly reports whether a StatefulSet's only spreading rule is a soft constraint for hostnames, which is the
+// default of releases before 0.6.0.
 func SpreadsOverNodesOnly(set *appsv1.StatefulSet) bool {
 	pod := &set.Spec.Template.Spec
 	if len(pod.TopologySpreadConstraints) != 1 || pod.Affinity != nil && pod.Affinity.PodAntiAffinity != nil {

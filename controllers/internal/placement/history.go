@@ -12,33 +12,34 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// Annotation holds the History of a WampCluster. It is on the StatefulSet, so that a restart of the operator does not
-// reset the back-off.
+// Annotation is the StatefulSet annotation that stores the History of placement repairs, so that a restart of the operator
+// does not reset their back-off.
 const Annotation = "wamp-operator.io/placement-repairs"
 
 const (
-	// MaxRepairs is the number of repairs after which the operator gives up until the History has expired.
+	// MaxRepairs is how many routers the operator evicts to improve their placement before it gives up until the History
+	// expires.
 	MaxRepairs = 6
-	// firstBackoff is the pause after the first repair. It doubles with each further one.
+	// firstBackoff is the pause after the first placement repair. It doubles with each further repair.
 	firstBackoff = 30 * time.Second
-	// expiry is how long after the last repair a well-placed cluster loses its History. Success alone does not reset
-	// it, because an autoscaler may undo each repair.
+	// expiry is how long after the last repair the History is dropped, provided that the routers are well spread. A
+	// successful repair alone does not reset the History, because a node autoscaler may undo each repair.
 	expiry = time.Hour
 )
 
-// History counts the recent repairs of a WampCluster.
+// History records a WampCluster's recent placement repairs, which are evictions that move a router to another node or zone.
 type History struct {
 	Repairs int `json:"repairs"`
-	// Last is when the last repair began, and Pod is the pod that it replaces.
+	// Last is when the last placement repair began, and Pod is the UID of the pod that it evicts.
 	Last time.Time `json:"last"`
 	Pod  types.UID `json:"pod"`
-	// Targets is the Risk.Fingerprint of the last repair, and Excess how crowded the routers were before it. Both are
-	// zero once the routers have been well placed since.
+	// Targets and Excess are the Fingerprint and the excess routers of the Risk that the last repair addressed. Both are
+	// cleared once the routers are well spread.
 	Targets string `json:"targets,omitempty"`
 	Excess  int    `json:"excess,omitempty"`
 }
 
-// Fingerprint identifies the nodes at which a repair aims, and the template of the pod.
+// Fingerprint returns a hash of the target nodes and of the template revision of the pod to move.
 func (r *Risk) Fingerprint() string {
 	var nodes []string
 	for _, node := range r.Targets {
@@ -49,12 +50,14 @@ func (r *Risk) Fingerprint() string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// InVain reports whether the last repair aimed at the same nodes, and did not lessen the risk.
+// LastRepairFailed reports whether the last eviction had the same target nodes as risk, and did not spread the routers
+// better.
 func (h History) InVain(risk *Risk) bool {
 	return h.Pod != risk.Move.UID && h.Targets == risk.Fingerprint() && risk.excess >= h.Excess
 }
 
-// Succeeded returns the History of a cluster that is well placed.
+// Succeeded returns the History to store once the routers are well spread. It clears Targets and Excess, and keeps the
+// back-off.
 func (h History) Succeeded() History {
 	return History{Repairs: h.Repairs, Last: h.Last, Pod: h.Pod}
 }
@@ -69,8 +72,8 @@ func ParseHistory(annotations map[string]string) History {
 	return history
 }
 
-// Next returns the earliest time at which a pod may be replaced, or false if the operator has given up. A repair whose
-// eviction was refused continues at once.
+// Next returns the earliest time at which pod may be evicted for a repair. It reports false after MaxRepairs. If the last
+// repair was for the same pod, its eviction was refused, and may be retried at once.
 func (h History) Next(pod types.UID) (time.Time, bool) {
 	switch {
 	case h.Repairs == 0 || h.Pod == pod:
@@ -81,7 +84,7 @@ func (h History) Next(pod types.UID) (time.Time, bool) {
 	return h.Last.Add(firstBackoff << (h.Repairs - 1)), true
 }
 
-// With returns the History after the repair of a risk has begun.
+// With returns the History with the eviction of risk.Move added, unless that eviction is already recorded.
 func (h History) With(risk *Risk, now time.Time) History {
 	if h.Pod == risk.Move.UID {
 		return h
@@ -89,7 +92,8 @@ func (h History) With(risk *Risk, now time.Time) History {
 	return History{Repairs: h.Repairs + 1, Last: now.UTC().Truncate(time.Second), Pod: risk.Move.UID, Targets: risk.Fingerprint(), Excess: risk.excess}
 }
 
-// Expired reports whether a cluster that is well placed now can drop the History.
+// Expired reports whether the last repair is old enough for the History to be dropped. The caller checks that the routers
+// are well spread.
 func (h History) Expired(now time.Time) bool {
 	return h.Repairs > 0 && now.Sub(h.Last) >= expiry
 }

@@ -31,19 +31,20 @@ const (
 	retryInterval     = time.Second
 )
 
-// Nodes watches the nodes if the operator's role allows that. A manager that watches a kind which it cannot list never
-// starts, and users who manage roles themselves may upgrade the operator first.
+// Nodes watches the nodes if the operator's RBAC role allows it. The watch is optional, because users who manage roles
+// themselves may upgrade the operator before its role, and a manager never starts if it cannot list a watched kind.
 type Nodes struct {
 	// Live reads from the API server.
 	Live  client.Reader
 	Cache cache.Cache
 
-	// checked is set once the cache is filled or the API server has refused, and cached in the first case only.
+	// checked is true once the node cache has synced or listing nodes was forbidden. cached is true only once the cache has
+	// synced.
 	checked atomic.Bool
 	cached  atomic.Bool
 }
 
-// Checked reports whether it is known yet if nodes can be read.
+// Checked reports whether the operator has found out yet if it may list nodes.
 func (n *Nodes) Checked() bool { return n.checked.Load() }
 
 // ByName returns all nodes, or nil if they cannot be read. The nodes share memory with the cache.
@@ -63,8 +64,8 @@ func (n *Nodes) ByName(ctx context.Context) (map[string]*corev1.Node, error) {
 	return nodes, nil
 }
 
-// Source returns a source that enqueues the result of affected whenever the result of Assess may have changed. It does
-// not delay the start of its controller.
+// Source returns an event source that enqueues the requests from affected whenever a node changes in a way that matters for
+// placement. It does not delay the start of its controller.
 func (n *Nodes) Source(affected func(context.Context) []ctrl.Request) source.Source {
 	return source.Func(func(ctx context.Context, queue workqueue.TypedRateLimitingInterface[ctrl.Request]) error {
 		enqueue := handler.EnqueueRequestsFromMapFunc(func(ctx context.Context, _ client.Object) []ctrl.Request { return affected(ctx) })
@@ -73,7 +74,7 @@ func (n *Nodes) Source(affected func(context.Context) []ctrl.Request) source.Sou
 	})
 }
 
-// watch starts nodes as soon as the API server allows it.
+// watch waits until the operator may list nodes, and then starts the event source nodes.
 func (n *Nodes) watch(ctx context.Context, nodes source.SyncingSource, queue workqueue.TypedRateLimitingInterface[ctrl.Request], affected func(context.Context) []ctrl.Request) {
 	markChecked := func() {
 		n.checked.Store(true)
@@ -111,7 +112,8 @@ func (n *Nodes) watch(ctx context.Context, nodes source.SyncingSource, queue wor
 	markChecked()
 }
 
-// nodeChanged passes the changes that Assess depends on, and not the heartbeats of kubelets.
+// nodeChanged accepts changes of a node's schedulability, taints, allocatable resources and labels. It filters out kubelet
+// heartbeats.
 var nodeChanged = predicate.Funcs{
 	CreateFunc: func(e event.CreateEvent) bool { return !e.IsInInitialList },
 	UpdateFunc: func(e event.UpdateEvent) bool {

@@ -9,11 +9,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// pageSize is the most pods that one request reads. A batch queue can have any number of waiting pods.
+// pageSize is the most pods that one list request returns. Lists are paged, because batch jobs can leave any number of pods
+// pending.
 const pageSize = 128
 
-// eachPod calls visit for the pods of all namespaces that have some fields and have not ended, until it returns false.
-// The pod is valid only during the call.
+// eachPod calls visit for each pod in any namespace that matches the field selector having and is neither Succeeded nor
+// Failed. It stops when visit returns false. The pod is valid only during the call.
 func eachPod(ctx context.Context, live client.Reader, having fields.Set, visit func(*corev1.Pod) bool) error {
 	selector := client.MatchingFieldsSelector{Selector: fields.AndSelectors(
 		having.AsSelector(),
@@ -40,7 +41,8 @@ func eachPod(ctx context.Context, live client.Reader, having fields.Set, visit f
 	}
 }
 
-// podsWith returns the pods of eachPod. The fields must name a node, whose capacity then bounds the result.
+// podsWith returns the unfinished pods that match the field selector having. The selector must name a node, so that the
+// node's capacity bounds the result.
 func podsWith(ctx context.Context, live client.Reader, having fields.Set) ([]corev1.Pod, error) {
 	var pods []corev1.Pod
 	err := eachPod(ctx, live, having, func(pod *corev1.Pod) bool {
@@ -50,10 +52,10 @@ func podsWith(ctx context.Context, live client.Reader, having fields.Set) ([]cor
 	return pods, err
 }
 
-// onNode returns the fields of a node's pods. For "" these are the pods that wait for a node.
+// onNode returns the field selector for the pods on node. If node is "", it selects unscheduled pods.
 func onNode(node string) fields.Set { return fields.Set{"spec.nodeName": node} }
 
-// nominatedFor returns the fields of the waiting pods for which the scheduler is making room on a node.
+// nominatedFor returns the field selector for the pending pods for which the scheduler is preempting other pods on node.
 func nominatedFor(node string) fields.Set {
 	return fields.Set{"spec.nodeName": "", "status.nominatedNodeName": node}
 }

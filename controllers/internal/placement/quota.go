@@ -10,7 +10,7 @@ import (
 
 // +kubebuilder:rbac:groups="",resources=resourcequotas,verbs=list
 
-// quotaUsage returns what a pod counts for, by the names that quotas use.
+// quotaUsage returns the amounts that a pod is charged in a ResourceQuota, under the resource names that quotas use.
 func quotaUsage(pod *corev1.Pod) corev1.ResourceList {
 	usage := requests(pod)
 	for name, amount := range requests(pod) {
@@ -23,7 +23,8 @@ func quotaUsage(pod *corev1.Pod) corev1.ResourceList {
 	return usage
 }
 
-// overdrawn returns a resource of which a quota has less than needed, once freed is returned to it, or "".
+// exceededResource returns a resource whose limit in quota would be exceeded after releasing freed and adding needed, or ""
+// if there is none.
 func overdrawn(quota *corev1.ResourceQuota, needed, freed corev1.ResourceList) corev1.ResourceName {
 	for _, name := range slices.Sorted(maps.Keys(quota.Spec.Hard)) {
 		amount := needed[name]
@@ -37,13 +38,14 @@ func overdrawn(quota *corev1.ResourceQuota, needed, freed corev1.ResourceList) c
 	return ""
 }
 
-// mandatory are the resources that each container must state if a quota counts them.
+// mandatory lists the resources that every container must specify if a ResourceQuota limits them.
 var mandatory = []corev1.ResourceName{
 	corev1.ResourceCPU, corev1.ResourceRequestsCPU, corev1.ResourceLimitsCPU,
 	corev1.ResourceMemory, corev1.ResourceRequestsMemory, corev1.ResourceLimitsMemory,
 }
 
-// unstated returns a mandatory resource of a quota that a container of a pod lacks, or "".
+// unspecifiedResource returns a CPU or memory resource that quota limits and a container of pod does not specify, or "" if
+// there is none.
 func unstated(quota *corev1.ResourceQuota, pod *corev1.Pod) corev1.ResourceName {
 	for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
 		stated := quotaUsage(&corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{c}}})
@@ -108,7 +110,7 @@ func matchesClass(scope corev1.ScopedResourceSelectorRequirement, class string) 
 	return class != ""
 }
 
-// affinityTerms returns all terms by which a pod seeks or avoids other pods.
+// affinityTerms returns all of a pod's affinity and anti-affinity terms for other pods, both required and preferred.
 func affinityTerms(pod *corev1.Pod) []corev1.PodAffinityTerm {
 	affinity := pod.Spec.Affinity
 	if affinity == nil {

@@ -17,12 +17,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 )
 
-// maxNodesRead bounds the requests of one search for room.
+// maxNodesRead is the most nodes whose pods are listed in one search for free capacity.
 const maxNodesRead = 20
 
-// FindRoom returns "" if set can create the successor of risk.Move, and that fits on one of risk.Targets. Otherwise it
-// returns the obstacle. The share of a quota that the eviction frees is not counted, because the next pod of any workload
-// can take it.
+// FindRoom checks that the replacement for the pod risk.Move would be admitted, and would fit on one of risk.Targets. It
+// returns "" if so, and otherwise a message that says why not. Quota that the eviction frees is not treated as available,
+// because a pod of any other workload could take it first.
 func FindRoom(ctx context.Context, api API, set *appsv1.StatefulSet, risk *Risk) (obstacle string, err error) {
 	successor, err := admit(ctx, api, set, risk.Move, false)
 	if successor.obstacle.Message != "" {
@@ -38,7 +38,7 @@ func FindRoom(ctx context.Context, api API, set *appsv1.StatefulSet, risk *Risk)
 	return obstacle, err
 }
 
-// requests returns what a pod takes of a node's allocatable resources.
+// requests returns a pod's total resource requests, including one unit of the node's pod count.
 func requests(pod *corev1.Pod) corev1.ResourceList {
 	all := podresources.PodRequests(pod, podresources.PodResourcesOptions{UseStatusResources: true})
 	all[corev1.ResourcePods] = *resource.NewQuantity(1, resource.DecimalSI)
@@ -65,7 +65,8 @@ func nodeObstacle(ctx context.Context, live client.Reader, successor *corev1.Pod
 	return fmt.Sprintf("No better node has room for a router, so the operator moves none: make room on node %s, or add a node.", targets[0].Name), nil
 }
 
-// fits reports whether a router can run on a node beside its pods.
+// fits reports whether router could run on node in addition to pods, given their resource requests and required
+// anti-affinities.
 func fits(router *corev1.Pod, node *corev1.Node, pods []corev1.Pod) bool {
 	needed := requests(router)
 	maps.DeleteFunc(needed, func(_ corev1.ResourceName, amount resource.Quantity) bool { return amount.IsZero() })
@@ -87,7 +88,7 @@ func fits(router *corev1.Pod, node *corev1.Node, pods []corev1.Pod) bool {
 	return true
 }
 
-// repels reports whether the required anti-affinity of a pod may exclude another pod from its node.
+// hasAntiAffinityTo reports whether a required anti-affinity term of pod may match other, so that they cannot share a node.
 func repels(pod, other *corev1.Pod) bool {
 	return slices.ContainsFunc(requiredAntiAffinity(pod), func(term corev1.PodAffinityTerm) bool {
 		ownNamespaceOnly := len(term.Namespaces) == 0 && term.NamespaceSelector == nil

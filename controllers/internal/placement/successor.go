@@ -20,15 +20,15 @@ import (
 
 // +kubebuilder:rbac:groups=apps,resources=controllerrevisions,verbs=get
 
-// API is the part of the API server that a search for room uses. Its reads must not come from the cache, which has no
-// pods of other workloads.
+// API is the Kubernetes client for checking whether a replacement pod would be admitted and scheduled. It must not read from
+// the cache, which lacks the pods of other workloads.
 type API interface {
 	client.Reader
 	Create(ctx context.Context, object client.Object, options ...client.CreateOption) error
 }
 
-// successorOf returns the pod that a StatefulSet would submit in place of a router. Its name is generated, because
-// the router still has the real one.
+// successorOf returns the pod that the StatefulSet would create to replace router. It uses generateName, because the real
+// name is still taken.
 func successorOf(set *appsv1.StatefulSet, router *corev1.Pod) *corev1.Pod {
 	template := set.Spec.Template.DeepCopy()
 	pod := &corev1.Pod{ObjectMeta: template.ObjectMeta, Spec: template.Spec}
@@ -40,13 +40,13 @@ func successorOf(set *appsv1.StatefulSet, router *corev1.Pod) *corev1.Pod {
 		metav1.SetMetaDataLabel(&pod.ObjectMeta, label, router.Labels[label])
 	}
 	metav1.SetMetaDataLabel(&pod.ObjectMeta, appsv1.StatefulSetRevisionLabel, set.Status.UpdateRevision)
-	// blockOwnerDeletion is left out, because setting it may need a right to the StatefulSet's finalizers.
+	// blockOwnerDeletion is omitted, because setting it may require permission to update the StatefulSet's finalizers.
 	pod.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "StatefulSet", Name: set.Name, UID: set.UID, Controller: new(true)}}
 	return pod
 }
 
-// estimateSuccessor returns the successor of a router with the changes that admission has made to the router:
-// resources, sidecars, overhead and priority.
+// estimateSuccessor estimates the replacement for the pod router without a dry run. It assumes that admission makes the same
+// changes as it made to router: resources, sidecars, overhead and priority.
 func estimateSuccessor(ctx context.Context, api API, set *appsv1.StatefulSet, router *corev1.Pod) (*corev1.Pod, error) {
 	previous, err := templateOf(ctx, api, router)
 	if err != nil {
@@ -63,7 +63,8 @@ func estimateSuccessor(ctx context.Context, api API, set *appsv1.StatefulSet, ro
 		if c := containerNamed(previous.Spec.Containers, admitted.Name); c != nil {
 			before = c.Resources
 		}
-		// A webhook, such as that of a VerticalPodAutoscaler, also changes amounts that the template states.
+		// If the template's resources are unchanged, use the running pod's. A webhook, such as a VerticalPodAutoscaler's,
+		// can override even the amounts that the template specifies.
 		if equality.Semantic.DeepEqual(before, next.Resources) {
 			next.Resources = admitted.Resources
 			continue
@@ -83,7 +84,8 @@ func estimateSuccessor(ctx context.Context, api API, set *appsv1.StatefulSet, ro
 	return pod, nil
 }
 
-// templateOf returns the template from which the StatefulSet has made a pod. It is empty if that cannot be read.
+// templateOf returns the template from which pod was created, read from its ControllerRevision. The template is empty if the
+// revision is missing or forbidden.
 func templateOf(ctx context.Context, api API, pod *corev1.Pod) (corev1.PodTemplateSpec, error) {
 	name := pod.Labels[appsv1.StatefulSetRevisionLabel]
 	if name == "" {
@@ -120,8 +122,8 @@ func statedRequests(resources corev1.ResourceRequirements) corev1.ResourceList {
 	return stated
 }
 
-// withDefaults returns the amounts of the next template, plus the defaults that admission will probably add. An amount counts
-// as a default if the admitted pod has it although its template, previous, did not.
+// withDefaults returns next, the resource amounts in the new template, plus the defaults that admission will probably add. A
+// default is an amount that the running pod has (admitted) although its template did not (previous).
 func withDefaults(next, previous, admitted corev1.ResourceList) corev1.ResourceList {
 	all := corev1.ResourceList{}
 	for name, amount := range admitted {

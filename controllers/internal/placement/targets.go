@@ -15,18 +15,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
-// move is the replacement of one router's pod.
+// move holds the inputs for predicting where the scheduler would put a router after its pod is evicted.
 type move struct {
 	pod *corev1.Pod
-	// others are the routers that stay.
+	// others are the router pods that are not evicted.
 	others []*corev1.Pod
 	nodes  map[string]*corev1.Node
 	// tolerated is the most routers that a node or zone may have.
 	tolerated int
 }
 
-// targets returns the nodes on which the pod would lessen the risk at a level, and which the scheduler would prefer to
-// all other nodes. It does not consider room.
+// targets returns the nodes on which m.pod would improve the spread over nodes or zones, as level specifies, and which the
+// scheduler would prefer to all other nodes. It does not check their free capacity.
 func (m move) targets(level Level) (targets []*corev1.Node) {
 	selected := selectedBy(m.pod)
 	allowed := m.hardSpread()
@@ -40,7 +40,8 @@ func (m move) targets(level Level) (targets []*corev1.Node) {
 			rivals = append(rivals, node)
 		}
 	}
-	// The scheduler weighs soft taints more than the spread, and a preferred node affinity as much.
+	// The scheduler gives PreferNoSchedule taints more weight than spreading, and preferred node affinity the same weight.
+	// So drop each target that is worse in either respect than a node that would not help.
 	fewestTaints, highestAffinity := math.MaxInt, int64(0)
 	affinity := m.affinityScore()
 	for _, rival := range rivals {
@@ -54,7 +55,8 @@ func (m move) targets(level Level) (targets []*corev1.Node) {
 	return targets
 }
 
-// improves reports whether a node lessens the risk at a level, and adds none at the other level.
+// improves reports whether moving m.pod to node would improve the spread at level (nodes or zones) without worsening it at
+// the other level.
 func (m move) improves(level Level, node *corev1.Node) bool {
 	if m.onNode(node) >= m.tolerated {
 		return false
@@ -89,8 +91,8 @@ func (m move) byLabel(key string) map[string]int {
 	return routers
 }
 
-// hardSpread returns a function that reports whether the constraints with DoNotSchedule allow a node. Nodes with
-// taints count as domains, as they do by default.
+// hardSpread returns a function that reports whether the pod's topology spread constraints with DoNotSchedule allow a node.
+// Tainted nodes are included in the skew, as with the default nodeTaintsPolicy.
 func (m move) hardSpread() func(*corev1.Node) bool {
 	affinity := nodeaffinity.GetRequiredNodeAffinity(m.pod)
 	var filters []func(*corev1.Node) bool
@@ -147,7 +149,8 @@ func (m move) affinityScore() func(*corev1.Node) int64 {
 	return preferred.Score
 }
 
-// dependsOnOtherPods reports whether a pod has a hard rule that only the pods of a whole zone or cluster can decide.
+// dependsOnOtherPods reports whether pod has a required affinity, anti-affinity or spread constraint that cannot be
+// evaluated without listing the pods of a whole zone or cluster.
 func dependsOnOtherPods(pod *corev1.Pod) bool {
 	countsOthers := func(constraint corev1.TopologySpreadConstraint) bool {
 		selector := constraint.LabelSelector

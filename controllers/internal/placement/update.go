@@ -13,11 +13,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// UpdateObstacle returns why a router would lose its place if a rolling update of set evicted it. nodes is nil if they
-// cannot be read.
+// UpdateObstacle returns why the pod router would be left without a replacement if a rolling update of set evicted it. nodes
+// is nil if they cannot be read.
 //
-// Unlike a repair, an update was asked for. So it waits only if the API server would refuse the successor, or a waiting pod
-// would take the only place. An update that needs a new node goes on, since only a pending pod makes an autoscaler add one.
+// The user has asked for the update, so the check is less strict than FindRoom. It reports an obstacle only if the API
+// server would refuse the replacement, or a pending pod would take the only free capacity. An update that needs a new node
+// continues, because only a pending pod makes an autoscaler add a node.
 func UpdateObstacle(ctx context.Context, api API, set *appsv1.StatefulSet, router *corev1.Pod, nodes map[string]*corev1.Node) (Obstacle, error) {
 	successor, err := admit(ctx, api, set, router, true)
 	if err != nil || successor.obstacle.Message != "" {
@@ -27,7 +28,7 @@ func UpdateObstacle(ctx context.Context, api API, set *appsv1.StatefulSet, route
 	if own == nil || !isOpen(own) || changesRules(successor.pod, router) {
 		return Obstacle{}, nil
 	}
-	// The other nodes come first, because there is no bound on the waiting pods.
+	// Check the other nodes first. That is cheaper than listing the pending pods, whose number is unbounded.
 	elsewhere, err := mayFitElsewhere(ctx, api, successor.pod, own, nodes)
 	if err != nil || elsewhere {
 		return Obstacle{}, err
@@ -36,18 +37,19 @@ func UpdateObstacle(ctx context.Context, api API, set *appsv1.StatefulSet, route
 	if err != nil || !contested {
 		return Obstacle{}, err
 	}
-	// The other pod is not named, because it may be in the namespace of another team.
+	// The message does not name the pending pod, because it may be in another team's namespace.
 	return Obstacle{Transient: true, Uncertain: true, Message: fmt.Sprintf(
 		"A pod that waits for a node would take the place of %s, and no other node has room: add a node.", router.Name)}, nil
 }
 
-// changesRules reports whether a successor has another priority than a router, or avoids other pods.
+// changesSchedulingRules reports whether successor differs from router in its priority class or its required anti-affinity.
 func changesRules(successor, router *corev1.Pod) bool {
 	sameAntiAffinity := equality.Semantic.DeepEqual(requiredAntiAffinity(router), requiredAntiAffinity(successor))
 	return !sameAntiAffinity || successor.Spec.PriorityClassName != router.Spec.PriorityClassName
 }
 
-// needsOnlyRoom reports whether the scheduler has found no node for a pod, and no volume, port or other pod can be why.
+// needsOnlyRoom reports whether pod is unschedulable and has no volume claim, resource claim, host port or rule about other
+// pods that could be the cause. Free capacity would then be enough to schedule it.
 func needsOnlyRoom(pod *corev1.Pod) bool {
 	tried := slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
 		return c.Type == corev1.PodScheduled && c.Reason == corev1.PodReasonUnschedulable
@@ -62,14 +64,15 @@ func needsOnlyRoom(pod *corev1.Pod) bool {
 	return tried && !hasClaim && !hasHostPort && !mustSpread && len(pod.Spec.ResourceClaims) == 0 && !dependsOnOtherPods(pod)
 }
 
-// isContested reports whether pods wait for just the room that a router has on its node. The scheduler gives them that
-// room before the router's successor exists. A successor with a higher priority takes the room back.
+// isContested reports whether pending pods would take the capacity that evicting router frees on node, so that successor no
+// longer fits. The scheduler assigns that capacity before successor exists. Pods with a lower priority are ignored, because
+// successor would preempt them.
 func isContested(ctx context.Context, live client.Reader, router, successor *corev1.Pod, node *corev1.Node) (bool, error) {
 	present, err := podsWith(ctx, live, onNode(node.Name))
 	if err != nil {
 		return false, err
 	}
-	// after grows only by pods that fit on the node.
+	// after simulates the node's pods after the eviction. Only pods that fit are added, which bounds its size.
 	after := slices.DeleteFunc(slices.Clone(present), func(pod corev1.Pod) bool { return pod.UID == router.UID })
 	contested := false
 	err = eachPod(ctx, live, onNode(""), func(pod *corev1.Pod) bool {
@@ -84,7 +87,8 @@ func isContested(ctx context.Context, live client.Reader, router, successor *cor
 	return contested, err
 }
 
-// mayFitElsewhere reports whether a successor fits on another node than own, or whether there are too many to tell.
+// mayFitElsewhere reports whether successor fits on a node other than own. It also reports true if there are too many nodes
+// to check.
 func mayFitElsewhere(ctx context.Context, live client.Reader, successor *corev1.Pod, own *corev1.Node, nodes map[string]*corev1.Node) (bool, error) {
 	selected := selectedBy(successor)
 	others := slices.DeleteFunc(slices.Collect(maps.Values(nodes)), func(node *corev1.Node) bool {

@@ -5,17 +5,19 @@ import (
 	"strconv"
 )
 
-// Count is the cluster size as the snapshot has it.
+// Count is the cluster size in a snapshot: the number of routers among which a majority is counted.
 //
-// A router reports only the hash of its snapshot. After the cluster sizes 2, 1 and 2, a router that still reports the first
-// may yet get the 1 from its kubelet. So each change also raises a serial, which is part of the hash.
+// Each change of the size also increments Serial, which makes the snapshot's hash unique. Routers report only that hash.
+// Without Serial, after the sizes 2, 1 and 2, a router with the first snapshot would look up to date, although its kubelet
+// may still deliver the size 1.
 type Count struct {
 	Routers int32
-	// Serial is 0 in the snapshots of operators that write none.
+	// Serial counts the changes of Routers. It is 0 in snapshots from older operators, which write no serial.
 	Serial uint64
 }
 
-// Then returns the Count to publish after c.
+// WithRouters returns the Count to publish after c for the given number of routers. It increments Serial if that number
+// differs.
 func (c Count) Then(routers int32) Count {
 	if routers == c.Routers {
 		return c
@@ -23,11 +25,12 @@ func (c Count) Then(routers int32) Count {
 	return Count{Routers: routers, Serial: c.Serial + 1}
 }
 
-// serialPrefix begins a comment, so routers and operators of every release accept the line.
+// serialPrefix starts the snapshot line that holds Count.Serial. The line is a YAML comment, so routers and operators of
+// every release accept it.
 const serialPrefix = "# serial of replicas: "
 
-// SerialLine returns the first line of the WampCluster in a snapshot. It is empty for the serial 0, so that an upgrade of
-// the operator leaves the snapshot as it is.
+// SerialLine returns the YAML comment with serial that starts the WampCluster's document in a snapshot. It returns "" for
+// serial 0, so that an upgrade of the operator leaves the snapshot unchanged.
 func SerialLine(serial uint64) string {
 	if serial == 0 {
 		return ""

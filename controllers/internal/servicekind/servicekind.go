@@ -29,13 +29,14 @@ import (
 )
 
 const (
-	// defaultInterval is how often a Gate checks whether the kind has been installed.
+	// defaultInterval is how often a Gate checks whether the WampService CRD has been installed.
 	defaultInterval = 10 * time.Second
-	// retryInterval is the pause after a check that failed for another reason.
+	// retryInterval is the pause after a check has failed with an error other than a missing CRD or permission.
 	retryInterval = 200 * time.Millisecond
 )
 
-// Gate reads WampServices if the API server serves them to the operator. A nil Gate has no services.
+// Gate reads WampServices once their CRD is installed and the operator may list them. Until then, and for a nil Gate, all
+// lists are empty.
 type Gate struct {
 	live       client.Reader
 	cache      cache.Cache
@@ -43,15 +44,15 @@ type Gate struct {
 	interval   time.Duration
 	log        logr.Logger
 
-	// checked is closed when the API server has first said whether it serves the kind. Before that, an empty list
-	// would remove all services from the routers.
+	// checked is closed once it is known whether WampServices can be listed. Reads wait for it, because a premature empty
+	// list would remove all services from the routers.
 	checked chan struct{}
-	// served is closed when the kind can be watched. It is closed before checked, if both happen at once.
+	// served is closed once WampServices can be watched. If the first check succeeds, it is closed before checked.
 	served chan struct{}
 }
 
-// Add returns a Gate that the manager runs. namespaces are those that the operator watches, or empty for all.
-// interval is the time between two checks, or 0 for the default.
+// Add creates a Gate and adds it to mgr. namespaces lists the watched namespaces, and is empty for all. interval is the time
+// between checks for the WampService CRD, or 0 for the default.
 func Add(mgr ctrl.Manager, namespaces []string, interval time.Duration) (*Gate, error) {
 	if len(namespaces) == 0 {
 		namespaces = []string{""}
@@ -68,10 +69,10 @@ func Add(mgr ctrl.Manager, namespaces []string, interval time.Duration) (*Gate, 
 	return gate, mgr.Add(gate)
 }
 
-// NeedLeaderElection returns false: an operator that waits for its turn fills its cache too.
+// NeedLeaderElection returns false, so that a standby operator pod fills its cache too.
 func (g *Gate) NeedLeaderElection() bool { return false }
 
-// Start checks until the kind is served or ctx is done.
+// Start polls the API server until WampServices can be listed or ctx is done.
 func (g *Gate) Start(ctx context.Context) error {
 	markChecked := sync.OnceFunc(func() { close(g.checked) })
 	reported := false
@@ -103,7 +104,7 @@ func (g *Gate) Start(ctx context.Context) error {
 	}
 }
 
-// check starts the informer if WampServices can be listed in all namespaces.
+// check starts the WampService informer if WampServices can be listed in all watched namespaces.
 func (g *Gate) check(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, defaultInterval)
 	defer cancel()
@@ -117,7 +118,7 @@ func (g *Gate) check(ctx context.Context) error {
 	return err
 }
 
-// isServed waits for the first check, and reports whether the kind is served.
+// isServed reports whether WampServices can be read. It blocks until the API server has answered that question once.
 func (g *Gate) isServed(ctx context.Context) (bool, error) {
 	if g == nil {
 		return false, nil

@@ -1,16 +1,19 @@
-// Package trial decides which WampCluster may stop a router for a default image that no router has run yet.
+// Package trial decides which WampCluster is the first to try out a new default router image, as a canary for the others.
 //
 // An upgrade of the operator changes the image of every WampCluster without spec.image. If that image is missing, each
 // of them would lose a router. So one WampCluster replaces one router first, and the others wait for the outcome:
 //
-//   - The router becomes ready. The image is recorded as served, and nothing waits for it again, not even after a
-//     later upgrade and a rollback.
-//   - The image cannot be pulled, or its router crashes or stays unready. The others keep waiting.
-//   - The owner selects another image with spec.image first. That counts as a failure, since it is how owners repair one.
-//   - The pod does not get as far as its image, for example for lack of a node. Another WampCluster tries the image.
+//   - The router becomes ready. The image is recorded in Record.Served and needs no further trial, not even after a later
+//     upgrade and a rollback.
+//   - The image cannot be pulled, or its router crashes or stays unready. The other WampClusters keep waiting.
+//   - The user sets spec.image to another image before the router is ready. That is treated as a failure, because it is how
+//     users recover from a bad image.
+//   - The pod fails for a reason unrelated to the image, such as the lack of a node. Another WampCluster then tries the
+//     image.
 //
-// An image fails only in a WampCluster that stopped a ready router for it, so an already broken one blocks no other.
-// The state is a Record on each StatefulSet, from which any operator can continue.
+// A trial can fail only in a WampCluster that has stopped a ready router for it. So a WampCluster that was already broken
+// does not block the others. The state is stored as a Record on each StatefulSet, from which any operator process can
+// continue.
 package trial
 
 import (
@@ -21,18 +24,18 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// Annotation on a StatefulSet holds its Record.
+// Annotation is the StatefulSet annotation that stores the Record of tried images as JSON.
 const Annotation = "wamp-operator.io/images"
 
-// maxServed is how many images a Record keeps. Helm keeps as many revisions.
+// maxServed is the most images that Record.Served keeps. It equals the number of revisions that Helm keeps for rollbacks.
 const maxServed = 10
 
-// Record is what the routers of one WampCluster have shown about images. It has the images that the operator applied,
-// because admission may rewrite those of templates and pods.
+// Record lists the images that have worked in one WampCluster, and the image that is on trial there. It uses the image names
+// that the operator applied, because admission webhooks may rewrite the names in templates and pods.
 type Record struct {
 	// Served are the images with which a router has become ready, the latest one last.
 	Served []string `json:"served,omitempty"`
-	// Trying is the image for which a ready router was stopped as a trial, and Since is the time of that.
+	// Trying is the image on trial, or "". Since is when a ready router was stopped to try that image.
 	Trying string    `json:"trying,omitempty"`
 	Since  time.Time `json:"since,omitzero"`
 }
@@ -47,7 +50,7 @@ func Parse(annotations map[string]string) Record {
 	return record
 }
 
-// WithServed returns the record of a WampCluster that has a ready router with an image.
+// WithServed returns the record after a router has become ready with image. It adds image to Served, and ends its trial.
 func (r Record) WithServed(image string) Record {
 	if !slices.Contains(r.Served, image) {
 		kept := r.Served[max(0, len(r.Served)+1-maxServed):]
@@ -59,29 +62,32 @@ func (r Record) WithServed(image string) Record {
 	return r
 }
 
-// State is how far the trial of one WampCluster is.
+// State is the progress of an image trial in one WampCluster.
 type State int
 
-// The states of a trial.
+// The states of an image trial.
 const (
-	// None is the state of a WampCluster that has not tried the image, or has passed the trial on.
+	// None means that the WampCluster has not tried the image, or that its trial was inconclusive and another WampCluster
+	// may try.
 	None State = iota
 	Running
 	Failed
 )
 
-// Cluster is the part that one WampCluster has in the trial of the default image.
+// Cluster is the state of the default image's trial in one WampCluster.
 type Cluster struct {
 	Name  types.NamespacedName
 	State State
-	// Failure is what is wrong with the pod, in state Failed.
+	// Failure describes why the trial has failed. It is set only if State is Failed.
 	Failure string
-	// Candidate reports that the WampCluster has not tried the image, can spare a router, and is not held otherwise.
+	// Candidate is true if the WampCluster could try the image: it has not tried it yet, can spare a router, and nothing
+	// blocks its rollout.
 	Candidate bool
 }
 
-// Awaited returns the one of others that a WampCluster must wait for, or nil if it may begin a trial. With yields, it
-// also waits for a candidate. The result does not depend on the order of others.
+// Awaited returns the entry of others whose running or failed trial a WampCluster must wait for, or nil if it may start its
+// own trial. If deferToCandidates is true, it also waits for an entry with Candidate set. The result does not depend on the
+// order of others.
 func Awaited(others []Cluster, yields bool) *Cluster {
 	var awaited *Cluster
 	for i := range others {

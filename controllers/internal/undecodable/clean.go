@@ -19,14 +19,15 @@ const maxQuantityLength = 100
 
 var hugeExponent = regexp.MustCompile(`[eE][-+]?0*[1-9]\d{3}`)
 
-// kind is one kind of this API.
+// kind holds the name of one of the operator's custom resource kinds, and the decoding check for its status.
 type kind struct {
 	name string
-	// statusesDecode reports whether each status in an object, a list or an event of a watch can be decoded.
+	// statusesDecode reports whether every status in text can be decoded. text is the JSON of an object, a list or a watch
+	// event.
 	statusesDecode func(text []byte) bool
 }
 
-// kinds has each kind by the name of its resource.
+// kinds maps the plural resource name in an API path to its kind.
 var kinds = map[string]kind{
 	"wampclusters":   {v1alpha1.KindWampCluster, decodes[statuses[v1alpha1.WampClusterStatus]]},
 	"wamprealms":     {v1alpha1.KindWampRealm, decodes[statuses[v1alpha1.WampRealmStatus]]},
@@ -34,7 +35,7 @@ var kinds = map[string]kind{
 	"wampservices":   {v1alpha1.KindWampService, decodes[statuses[v1alpha1.WampServiceStatus]]},
 }
 
-// statuses is an object, a list or an event of a watch, without anything but the statuses.
+// statuses decodes only the status fields of an object, a list or a watch event.
 type statuses[Status any] struct {
 	Status *Status            `json:"status"`
 	Items  []statuses[Status] `json:"items"`
@@ -43,12 +44,14 @@ type statuses[Status any] struct {
 
 func decodes[T any](text []byte) bool { return utiljson.Unmarshal(text, new(T)) == nil }
 
-// mayNeedCleaning reports whether an answer is worth the cost of clean.
+// mayNeedCleaning is a cheap check of whether an API response may contain undecodable values. If it reports false, the
+// expensive call of clean is skipped.
 func (k kind) mayNeedCleaning(text []byte) bool {
 	return k.name == v1alpha1.KindWampCluster && bytes.Contains(text, []byte(`"pod"`)) || !k.statusesDecode(text)
 }
 
-// clean reports whether it has changed an object, a list of them, or an event of a watch.
+// clean removes undecodable values from value, which is an object, a list or a watch event. It reports whether it has
+// changed anything.
 func (k kind) clean(value any) (changed bool) {
 	object := at[map[string]any](value)
 	if object == nil {
@@ -60,21 +63,21 @@ func (k kind) clean(value any) (changed bool) {
 	if object["kind"] != k.name {
 		return changed
 	}
-	// A status needs no report, because the operator derives it anew.
+	// Values removed from a status are not reported to the user, because the operator recomputes the status.
 	prune(map[string]any{"status": object["status"]}, "", asJSON(k.statusesDecode), func(string, any) { changed = true })
 
 	pod := at[map[string]any](object, "spec", "pod")
 	report := func(problem string) {
 		changed = unstructured.SetNestedField(object, problem, "metadata", "annotations", Annotation) == nil
 	}
-	removeInvalidQuantities(pod, report) // before any decoding, which could take minutes
+	removeInvalidQuantities(pod, report) // first, because decoding such a quantity could take minutes
 	prune(pod, "spec.pod", asJSON(decodes[v1alpha1.PodShape]), func(path string, value any) {
 		report(fmt.Sprintf("%.200s is %.40s, which is out of range: write a smaller number", path, fmt.Sprint(value)))
 	})
 	return changed
 }
 
-// asJSON returns a function that applies a test to the JSON of a value.
+// asJSON returns a predicate that marshals a value to JSON and calls test with the result.
 func asJSON(test func(text []byte) bool) func(value any) bool {
 	return func(value any) bool {
 		text, err := json.Marshal(value)
@@ -82,8 +85,8 @@ func asJSON(test func(text []byte) bool) func(value any) bool {
 	}
 }
 
-// prune returns a value in which the innermost parts that are not valid are nil, and calls removed for each of them. It
-// changes maps and lists in place.
+// prune replaces the invalid leaves of a JSON value with nil, calls removed for each, and returns the result. It modifies
+// maps and lists in place.
 func prune(value any, path string, valid func(any) bool, removed func(path string, value any)) any {
 	if valid(value) {
 		return value
@@ -106,7 +109,8 @@ func prune(value any, path string, valid func(any) bool, removed func(path strin
 	return value
 }
 
-// removeInvalidQuantities removes the quantities of spec.pod that the parser refuses or takes long for, and reports each.
+// removeInvalidQuantities removes the resource quantities in spec.pod that are invalid or very slow to parse, and calls
+// report for each.
 func removeInvalidQuantities(pod map[string]any, report func(problem string)) {
 	check := func(fields map[string]any, path, name string) {
 		if text, ok := fields[name].(string); ok && !isQuantity(text) {
@@ -125,7 +129,8 @@ func removeInvalidQuantities(pod map[string]any, report func(problem string)) {
 	}
 }
 
-// at returns the value at a path, or the zero value.
+// valueAt returns the field of a decoded JSON value at path. It returns the zero value if the field is missing or is not a
+// T.
 func at[T any](value any, path ...string) T {
 	for _, name := range path {
 		fields, _ := value.(map[string]any)

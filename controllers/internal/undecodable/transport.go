@@ -2,13 +2,13 @@
 //
 // The API server admits values that the Go types refuse:
 //
-//   - The schema of quantities admits 1e1.5, which their parser refuses, and 1e-999999999, which occupies the parser for
-//     minutes.
-//   - Kubernetes 1.34 does not check that a number fits 32 bits, and later versions keep what it has stored.
-//   - The format date-time admits more than RFC 3339 as Go reads it.
+//   - The schema for quantities allows 1e1.5, which the Go parser refuses, and 1e-999999999, which takes minutes to parse.
+//   - Kubernetes 1.34 does not check that an int32 fits into 32 bits, and later versions keep such stored values.
+//   - The format date-time allows more than Go's RFC 3339 parser.
 //
-// The fields of our own specs have rules against that. Those in spec.pod cannot have any, because the cost of a rule for
-// an unbounded list is too high, and those of a status have none. So Transport removes such values from these two places.
+// Most spec fields have validation rules against such values. The fields in spec.pod cannot have any, because the CEL cost
+// of a rule for an unbounded list is too high. Status fields have none either. So Transport removes such values from
+// spec.pod and from statuses.
 package undecodable
 
 import (
@@ -22,13 +22,13 @@ import (
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 )
 
-// Annotation names a value that Transport has removed from spec.pod, and the remedy. It exists only in the operator's
-// memory.
+// Annotation is added to a WampCluster when Transport removes a value from spec.pod. It describes the value and the remedy.
+// It exists only in the operator's memory.
 const Annotation = "wamp-operator.io/undecodable"
 
 var resourcePath = regexp.MustCompile(`/apis/wamp-operator\.io/[^/]+/(?:namespaces/[^/]+/)?([^/]+)`)
 
-// Transport removes undecodable values from the objects of this API in the answers of the API server.
+// Transport removes undecodable values from the operator's custom resources in the API server's responses.
 type Transport struct{ Next http.RoundTripper }
 
 // RoundTrip implements http.RoundTripper.
@@ -48,7 +48,8 @@ func (t Transport) RoundTrip(request *http.Request) (*http.Response, error) {
 // WrappedRoundTripper lets client-go cancel requests and close idle connections.
 func (t Transport) WrappedRoundTripper() http.RoundTripper { return t.Next }
 
-// body passes on one JSON value at a time, as a watch needs.
+// body wraps a response body and removes undecodable values from it. It handles one JSON value at a time, so that watch
+// events are not delayed.
 type body struct {
 	io.Closer
 	kind   kind

@@ -1,12 +1,12 @@
-// Package winners keeps the outcome of conflicts across a restore from a backup.
+// Package winners ensures that the same object wins a conflict between duplicate declarations after a restore from a backup.
 //
-// Of two objects that declare the same thing, the older one is served. A restore creates all objects anew, in its own
-// order, so their creationTimestamp no longer shows which one that was. The operator therefore records the creation
-// time of each winner in a ConfigMap beside the WampCluster, where backups include it and tenants cannot write.
+// If two objects declare the same realm or procedure, the older one wins and is served. A restore recreates all objects in
+// its own order, so their creationTimestamp no longer shows which was older. The operator therefore records each winner's
+// creation time in a ConfigMap in the WampCluster's namespace, which backups include and tenants cannot write.
 //
-// An entry belongs to one object, and ends with it: whoever deletes an object and creates it again goes to the end of
-// the line. The exception is an entry that was written for a WampCluster with another UID, which means a restore. It
-// passes to the first object with its name and realm, and waits RestoreWindow for that object to appear.
+// An entry is tied to its object's UID, so an object that is deleted and recreated loses its precedence. The exception is an
+// entry that was written for a WampCluster with another UID, which indicates a restore. Such an entry passes to the first
+// object with the same name and realm that appears within RestoreWindow.
 package winners
 
 import (
@@ -23,18 +23,19 @@ import (
 )
 
 const (
-	// File is the key of the record in its ConfigMap.
+	// File is the ConfigMap key under which the Record of conflict winners is stored.
 	File = "winners.json"
-	// RestoreWindow is how long after the creation of a restored WampCluster its winners may still appear.
+	// RestoreWindow is how long after the creation of a restored WampCluster the operator waits for the recorded winners of
+	// conflicts to be restored too.
 	RestoreWindow = time.Hour
 	// maxEntries keeps the record within the size of a ConfigMap, even with the longest names.
 	maxEntries = 1200
 )
 
-// ConfigMapName returns the name of the ConfigMap with the record of a WampCluster.
+// ConfigMapName returns the name of the ConfigMap that stores a WampCluster's Record of conflict winners.
 func ConfigMapName(cluster string) string { return cluster + "-winners" }
 
-// Key identifies an object across a restore.
+// Key identifies an object by kind, namespace and name. Unlike its UID, these survive a restore from a backup.
 type Key struct {
 	Kind      string `json:"kind"`
 	Namespace string `json:"namespace"`
@@ -44,25 +45,25 @@ type Key struct {
 // Object is a WampRealm, WampProcedure or WampService that refers to the WampCluster.
 type Object struct {
 	Meta *metav1.ObjectMeta
-	// Realm is its spec.realm, which is immutable.
+	// Realm is the object's spec.realm, which is immutable.
 	Realm string
 }
 
-// Entry is an object that has won a conflict.
+// Entry records an object that has won a conflict with another declaration of the same realm or procedure.
 type Entry struct {
 	Key
 	Realm string `json:"realm"`
 	// Created is the creationTimestamp of the object before any restore.
 	Created metav1.Time `json:"created"`
-	// UID and ClusterUID are those of the object and its WampCluster when the object was last seen.
+	// UID and ClusterUID are the UIDs of the object and of its WampCluster when the object was last seen.
 	UID        types.UID `json:"uid"`
 	ClusterUID types.UID `json:"clusterUID"`
 }
 
-// Record is the winners of one WampCluster.
+// Record lists the objects that have won conflicts in one WampCluster.
 type Record []Entry
 
-// Parse returns the record in a ConfigMap's File. It is empty if the text is not valid.
+// Parse decodes a Record from JSON. It returns nil if text is invalid.
 func Parse(text string) Record {
 	var record Record
 	err := json.Unmarshal([]byte(text), &record)
@@ -72,14 +73,14 @@ func Parse(text string) Record {
 	return record
 }
 
-// Encode returns the content of File.
+// Encode returns the record as JSON, for the ConfigMap key File.
 func (r Record) Encode() (string, error) {
 	text, err := json.Marshal(append(Record{}, r...))
 	return string(text), err
 }
 
-// Restore sets the creationTimestamp of each winner among objects to the recorded one. It returns the entries that
-// still apply.
+// Restore sets the creationTimestamp of each recorded conflict winner in objects to its original value. It returns the
+// entries whose objects exist or may still be restored.
 func (r Record) Restore(cluster *v1alpha1.WampCluster, objects map[Key]Object, now time.Time) (kept Record) {
 	for _, entry := range r {
 		object, exists := objects[entry.Key]
@@ -97,12 +98,14 @@ func (r Record) Restore(cluster *v1alpha1.WampCluster, objects map[Key]Object, n
 	return kept
 }
 
-// Awaited returns the entries of a result of Restore whose objects have not appeared yet.
+// Awaited returns the entries whose objects have not reappeared since a restore from a backup. r must be a result of
+// Restore.
 func (r Record) Awaited(cluster *v1alpha1.WampCluster) Record {
 	return slices.DeleteFunc(slices.Clone(r), func(entry Entry) bool { return entry.ClusterUID == cluster.UID })
 }
 
-// With returns the record with further winners. If there are too many, it keeps WampRealms first, and then the oldest.
+// With returns the record with entries for winners added. Beyond maxEntries it drops entries, keeping WampRealms before
+// other kinds and older objects before newer ones.
 func (r Record) With(cluster *v1alpha1.WampCluster, objects map[Key]Object, winners []Key) Record {
 	all := slices.Clone(r)
 	recorded := map[Key]bool{}
@@ -131,7 +134,8 @@ func (r Record) With(cluster *v1alpha1.WampCluster, objects map[Key]Object, winn
 
 var olderObject = regexp.MustCompile(`^The older (\w+) ([^/ ]+)/(\S+) `)
 
-// NamedIn returns the winner that the message of a refusal with the reason Conflict begins with.
+// NamedIn extracts the winning object from the message of an Accepted condition with the reason Conflict. It reports false
+// if the message names none.
 func NamedIn(message string) (Key, bool) {
 	match := olderObject.FindStringSubmatch(message)
 	if match == nil {

@@ -16,11 +16,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
-// CertificateKind is a kind of cert-manager.
+// CertificateKind is the GroupVersionKind of cert-manager's Certificate.
 var CertificateKind = schema.GroupVersionKind{Group: "cert-manager.io", Version: "v1", Kind: "Certificate"}
 
-// listenerCertificate is what a cluster says of the certificate that cert-manager issues; nil when
-// it has its certificate otherwise, or none.
+// listenerCertificate returns spec.listener.tls.certificate, or nil if TLS is off or does not use cert-manager.
 func listenerCertificate(cluster *v1alpha1.WampCluster) *v1alpha1.ListenerCertificate {
 	if tls := cluster.Spec.Listener.TLS; tls != nil {
 		return tls.Certificate
@@ -28,11 +27,10 @@ func listenerCertificate(cluster *v1alpha1.WampCluster) *v1alpha1.ListenerCertif
 	return nil
 }
 
-// WantsCertificate reports whether cert-manager is to issue the certificate of the port for clients.
+// WantsCertificate reports whether the spec asks cert-manager to issue the listener's certificate.
 func WantsCertificate(cluster *v1alpha1.WampCluster) bool { return listenerCertificate(cluster) != nil }
 
-// TLSSecretName is the Secret that the certificate of the port for clients is in; empty when that
-// port speaks no TLS.
+// TLSSecretName returns the name of the Secret with the listener's certificate, or "" if TLS is off.
 func TLSSecretName(cluster *v1alpha1.WampCluster) string {
 	switch tls := cluster.Spec.Listener.TLS; {
 	case tls == nil:
@@ -44,8 +42,8 @@ func TLSSecretName(cluster *v1alpha1.WampCluster) string {
 	}
 }
 
-// Certificate asks cert-manager for the certificate of the port for clients, which comes in a Secret
-// of the same name. The cluster must want one.
+// Certificate returns the cert-manager Certificate for the listener. Its Secret has the same name. WantsCertificate must be
+// true for cluster.
 func Certificate(cluster *v1alpha1.WampCluster) *unstructured.Unstructured {
 	c := listenerCertificate(cluster)
 	names := make([]any, 0, 3+len(c.DNSNames))
@@ -56,15 +54,16 @@ func Certificate(cluster *v1alpha1.WampCluster) *unstructured.Unstructured {
 	}
 	secretTemplate := map[string]any{"labels": plain(certificateSecretLabels(cluster))}
 	annotations := objectAnnotations(cluster)
-	// cert-manager refuses its own annotations there.
+	// cert-manager rejects its own annotations in secretTemplate.
 	maps.DeleteFunc(annotations, func(name, _ string) bool { return strings.HasPrefix(name, CertificateKind.Group+"/") })
 	if len(annotations) > 0 {
 		secretTemplate["annotations"] = plain(annotations)
 	}
 	spec := map[string]any{
 		"secretName": CertificateName(cluster.Name),
-		// cert-manager puts these on the Secret, so that it is found with the rest of the cluster. By
-		// app.kubernetes.io/instance Argo CD would take it for a part of an application of that name, and delete it.
+		// cert-manager copies these labels to the Secret, so that a selector finds it with the cluster's other objects.
+		// app.kubernetes.io/instance is omitted, because Argo CD would treat the Secret as part of an application of that
+		// name, and prune it.
 		"secretTemplate": secretTemplate,
 		"issuerRef": map[string]any{
 			"name":  c.IssuerRef.Name,
@@ -73,7 +72,7 @@ func Certificate(cluster *v1alpha1.WampCluster) *unstructured.Unstructured {
 		},
 		"dnsNames": names,
 		"usages":   []any{"digital signature", "key encipherment", "server auth"},
-		// Routers read the key and the certificate together: nothing asks for the old key.
+		// A new private key for each renewal is safe, because routers reload key and certificate together.
 		"privateKey": map[string]any{"rotationPolicy": "Always"},
 	}
 	if c.Duration != nil {
@@ -82,8 +81,9 @@ func Certificate(cluster *v1alpha1.WampCluster) *unstructured.Unstructured {
 	return foreign(CertificateKind, cluster, CertificateName(cluster.Name), spec)
 }
 
-// CertificateSecret is the Secret for cert-manager to write to, which gives it no owner by itself. It goes with the
-// WampCluster. That is not its controller: the Certificate is where cert-manager is told to own its Secrets.
+// CertificateSecret returns an empty TLS Secret for cert-manager to fill. It has an owner reference to the WampCluster,
+// because cert-manager sets none by default. That is not a controller reference, because cert-manager can be configured to
+// make the Certificate the controller.
 func CertificateSecret(cluster *v1alpha1.WampCluster) *corev1.Secret {
 	owner := ssa.Convert[metav1.OwnerReference](ownerReference(cluster).WithController(false))
 	return &corev1.Secret{
@@ -93,7 +93,7 @@ func CertificateSecret(cluster *v1alpha1.WampCluster) *corev1.Secret {
 			OwnerReferences: []metav1.OwnerReference{*owner},
 		},
 		Type: corev1.SecretTypeTLS,
-		Data: map[string][]byte{corev1.TLSCertKey: {}, corev1.TLSPrivateKeyKey: {}}, // the type asks for the keys
+		Data: map[string][]byte{corev1.TLSCertKey: {}, corev1.TLSPrivateKeyKey: {}}, // required in a TLS Secret
 	}
 }
 
@@ -103,15 +103,16 @@ func certificateSecretLabels(cluster *v1alpha1.WampCluster) map[string]string {
 	return labels
 }
 
-// CertificateSecretOwner adds that owner to a Secret that is there.
+// CertificateSecretOwner returns an apply configuration that adds the WampCluster as a non-controlling owner to an existing
+// Secret.
 func CertificateSecretOwner(cluster *v1alpha1.WampCluster, secret *corev1.Secret) *corev1ac.SecretApplyConfiguration {
 	return corev1ac.Secret(secret.Name, secret.Namespace).
 		WithUID(secret.UID).
 		WithOwnerReferences(ownerReference(cluster).WithController(false))
 }
 
-// serviceNames are those of the client Service, from near to far. The domain of the Kubernetes cluster
-// is not known: who connects by a name with it writes it in dnsNames.
+// serviceDNSNames returns the DNS names of the client Service for the certificate, shortest first. The operator does not
+// know the cluster domain, so users must add a fully qualified name to dnsNames themselves.
 func serviceNames(cluster *v1alpha1.WampCluster) []string {
 	if listenerCertificate(cluster).ServiceNames == v1alpha1.ServiceNamesOmit {
 		return nil

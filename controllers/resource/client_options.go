@@ -3,14 +3,15 @@ package resource
 import "github.com/wamp-operator/wamp-operator/api/v1alpha1"
 
 const (
-	// ClientCAKey is the key of the authorities of clients where a WampCluster names none.
+	// ClientCAKey is the default key of the client CA certificates in their Secret or ConfigMap.
 	ClientCAKey = "ca.crt"
-	// clientCAFile is the name that they have in the pod, whatever their key is.
+	// clientCAFile is the file name of the client CA certificates in the pod, regardless of their key in the Secret or
+	// ConfigMap.
 	clientCAFile = "ca.crt"
 )
 
-// clientOptions puts what a WampCluster says about its clients into the configuration of its
-// routers. What it leaves out is left out there too: the router has the defaults.
+// clientOptions copies the WampCluster's listener settings and limits into the router configuration. Unset fields stay
+// unset, so that the router applies its own defaults.
 func clientOptions(config *v1alpha1.RouterConfiguration, cluster *v1alpha1.WampCluster) {
 	listener := cluster.Spec.Listener
 	config.Limits, config.WebSocket = cluster.Spec.Limits, listener.WebSocket
@@ -24,7 +25,7 @@ func clientOptions(config *v1alpha1.RouterConfiguration, cluster *v1alpha1.WampC
 	}
 }
 
-// clientCA is where a cluster keeps the authorities of its clients; nil when it has none.
+// clientCA returns spec.listener.tls.clientCA, or nil if it is not set.
 func clientCA(cluster *v1alpha1.WampCluster) *v1alpha1.ClientCA {
 	if tls := cluster.Spec.Listener.TLS; tls != nil {
 		return tls.ClientCA

@@ -11,7 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// ClientService is the address for WAMP clients: any router is as good as another.
+// ClientService returns the Service to which WAMP clients connect. It selects all routers, because any router can serve any
+// client.
 func ClientService(cluster *v1alpha1.WampCluster) *corev1ac.ServiceApplyConfiguration {
 	port := servicePortOf(PortNameClient, corev1.ProtocolTCP, ServicePort(cluster)).
 		WithTargetPort(intstr.FromString(PortNameClient))
@@ -47,9 +48,9 @@ func ClientService(cluster *v1alpha1.WampCluster) *corev1ac.ServiceApplyConfigur
 		WithSpec(spec), cluster)
 }
 
-// withFamilies returns a Service the IP families that the cluster asks for, the first one of the Kubernetes
-// cluster where it asks for none. The policy is written in any case: without one a Service of two families
-// keeps both when the cluster asks for them no more.
+// withFamilies sets the IP families and the family policy of service from the WampCluster's spec. Without families in the
+// spec, the Kubernetes cluster's default family applies. The policy is always set, because a dual-stack Service would
+// otherwise keep both families after they are removed from the spec.
 func withFamilies(service *corev1ac.ServiceApplyConfiguration, cluster *v1alpha1.WampCluster) *corev1ac.ServiceApplyConfiguration {
 	spec, families := service.Spec, cluster.Spec.Service.IPFamilies
 	spec.WithIPFamilyPolicy(cmp.Or(cluster.Spec.Service.IPFamilyPolicy, corev1.IPFamilyPolicySingleStack))

@@ -1,8 +1,8 @@
-// Package resource builds the objects that a WampCluster owns: one file an object, each a pure
-// function from the WampCluster to an apply configuration, its test beside it.
+// Package resource builds the Kubernetes objects that a WampCluster owns. Each object has its own file, with a pure function
+// from the WampCluster to an apply configuration.
 //
 // This package is not a public API. Its released names keep working.
 //
-// What must hold: replicas, certificates, realms and procedures never enter the pod template of
-// the StatefulSet, so that a change of them restarts no router.
+// The number of replicas, the content of certificates, realms and procedures must never affect the StatefulSet's pod
+// template, so that changing them restarts no router.
 package resource

@@ -7,8 +7,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// foreign begins an object of another project's kind. Their Go types are not worth the modules that
-// they would bring along: what is written of them are a few fields.
+// newUnstructured returns an object of a third-party kind, with the WampCluster's labels and owner reference. The operator
+// writes only a few fields of such objects, which does not justify importing the modules with their Go types.
 func foreign(kind schema.GroupVersionKind, cluster *v1alpha1.WampCluster, name string, spec map[string]any) *unstructured.Unstructured {
 	object := &unstructured.Unstructured{Object: map[string]any{"spec": spec}}
 	object.SetGroupVersionKind(kind)
@@ -27,11 +27,11 @@ func foreign(kind schema.GroupVersionKind, cluster *v1alpha1.WampCluster, name s
 		"uid":                string(*owner.UID),
 		"controller":         *owner.Controller,
 		"blockOwnerDeletion": *owner.BlockOwnerDeletion,
-	}}, "metadata", "ownerReferences") // metadata is a map: it cannot fail
+	}}, "metadata", "ownerReferences") // cannot fail, because metadata is a map
 	return object
 }
 
-// plain is a map of strings as unstructured objects have it.
+// toAnyMap converts a string map to the map type that unstructured objects require.
 func plain(in map[string]string) map[string]any {
 	out := make(map[string]any, len(in))
 	for key, value := range in {

@@ -7,12 +7,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// opaque keeps Istio from looking for HTTP in what routers say to one another.
+// appProtocolTCP is the appProtocol of the ports between routers. It keeps Istio from sniffing their traffic for HTTP.
 const opaque = "tcp"
 
-// HeadlessService is where routers find one another. It publishes addresses that are not ready,
-// because a router becomes ready only after it has joined. It has the IP families of the client
-// Service: where clients come by IPv6, so do routers.
+// HeadlessService returns the Service whose DNS name routers resolve to find each other. It publishes unready addresses,
+// because a router becomes ready only after it has joined the others. It has the same IP families as the client Service, so
+// routers use IPv6 among themselves if clients do.
 func HeadlessService(cluster *v1alpha1.WampCluster) *corev1ac.ServiceApplyConfiguration {
 	spec := corev1ac.ServiceSpec().
 		WithClusterIP(corev1.ClusterIPNone).

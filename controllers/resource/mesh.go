@@ -7,8 +7,9 @@ import (
 	appsv1ac "k8s.io/client-go/applyconfigurations/apps/v1"
 )
 
-// meshAnnotations are the annotations by which the sidecars of Istio and of Linkerd leave alone what routers say to one another,
-// which is encrypted already, and what the operator and the kubelet ask them. Without a mesh they have no effect.
+// meshAnnotations are the pod annotations that exclude ports from Istio's and Linkerd's sidecars: the ports between routers,
+// whose traffic is already encrypted, and the admin port, which the operator and the kubelet use. Without a mesh they have
+// no effect.
 var meshAnnotations = func() map[string]string {
 	among := fmt.Sprintf("%d,%d", PortGossip, PortLinks)
 	inbound := fmt.Sprintf("%s,%d", among, PortAdmin)
@@ -20,7 +21,8 @@ var meshAnnotations = func() map[string]string {
 	}
 }()
 
-// BypassMesh returns the pods of a StatefulSet the annotations for sidecars. Those of the WampCluster stay as they are.
+// BypassMesh adds the annotations to set's pod template that exclude the routers' internal ports from mesh sidecars. It does
+// not overwrite annotations from the WampCluster's spec.
 func BypassMesh(set *appsv1ac.StatefulSetApplyConfiguration) {
 	annotations := set.Spec.Template.Annotations
 	for name, value := range meshAnnotations {
@@ -30,7 +32,7 @@ func BypassMesh(set *appsv1ac.StatefulSetApplyConfiguration) {
 	}
 }
 
-// BypassesMesh reports whether the pods of a StatefulSet have the annotations for sidecars.
+// BypassesMesh reports whether set's pod template has all annotations that exclude ports from mesh sidecars.
 func BypassesMesh(set *appsv1.StatefulSet) bool {
 	for name := range meshAnnotations {
 		if _, given := set.Spec.Template.Annotations[name]; !given {

@@ -9,12 +9,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// annotationCommonMetadata has a hash of spec.commonMetadata, if that is not empty. It shows that an entry was removed
-// from the spec, which the other labels and annotations of an object cannot.
+// annotationCommonMetadata holds a hash of spec.commonMetadata, unless that is empty. The hash reveals that an entry was
+// removed from the spec, which an object's other labels and annotations cannot show.
 const annotationCommonMetadata = "wamp-operator.io/common-metadata"
 
-// objectLabels returns the labels of an owned object: spec.commonMetadata.labels, overridden by those for this object,
-// overridden by the operator's.
+// objectLabels returns the labels of an owned object. It merges spec.commonMetadata.labels, specific, and the operator's own
+// labels, in increasing order of precedence.
 func objectLabels(cluster *v1alpha1.WampCluster, specific map[string]string) map[string]string {
 	labels := commonLabels(cluster)
 	maps.Copy(labels, specific)

@@ -10,32 +10,33 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// Labels and annotations.
+// Labels and annotations that the operator sets or selects by.
 const (
-	// LabelCluster has the name of the WampCluster on everything that it owns.
+	// LabelCluster holds the name of the WampCluster, on every object that the WampCluster owns.
 	LabelCluster = "wamp-operator.io/cluster"
-	// LabelOperator is on the operator's own pods.
+	// LabelOperator marks the operator's own pods, so that the routers' NetworkPolicy can select them.
 	LabelOperator = "wamp-operator.io/operator"
-	// LabelManagedBy tells the operator's objects from all others.
+	// LabelManagedBy marks the objects that the operator has created.
 	LabelManagedBy = "app.kubernetes.io/managed-by"
-	// AnnotationSnapshot is written on pods, not on their template: a changed pod makes the
-	// kubelet refresh its ConfigMaps at once instead of within a minute or so.
+	// AnnotationSnapshot holds the hash of a snapshot. The operator writes it to running pods, not to their template.
+	// Changing a pod makes the kubelet refresh its ConfigMap volumes at once instead of after about a minute.
 	AnnotationSnapshot = "wamp-operator.io/snapshot"
-	// AnnotationKeys does for the gossip key what AnnotationSnapshot does for the snapshot.
+	// AnnotationKeys is written to a pod to make the kubelet refresh the mounted gossip keys at once.
 	AnnotationKeys = "wamp-operator.io/gossip-keys"
-	// AnnotationListener does it for the Secrets of the port for clients.
+	// AnnotationListener is written to a pod to make the kubelet refresh the listener's certificate and client CA at once.
 	AnnotationListener = "wamp-operator.io/listener-secrets"
-	// AnnotationPeers does it for what routers are told of one another.
+	// AnnotationPeers is written to a pod to make the kubelet refresh peers.yaml at once.
 	AnnotationPeers = "wamp-operator.io/peers"
-	// AnnotationFamilies is on Services, with the IP families that their WampCluster asks for.
+	// AnnotationFamilies records on a Service the spec.service.ipFamilies with which it was applied.
 	AnnotationFamilies = "wamp-operator.io/ip-families"
-	// AnnotationKeyRequest, AnnotationKeyNext and AnnotationKeyDone are on the Secret of the gossip
-	// key: the request for which it is being replaced, the fingerprint of the new key, and the
-	// request that was fulfilled last.
+	// These annotations of the gossip key's Secret store the progress of a key rotation. AnnotationKeyRequest is the request
+	// that started the current rotation, AnnotationKeyNext is the fingerprint of the new key, and AnnotationKeyDone is the
+	// request of the last completed rotation.
 	AnnotationKeyRequest = "wamp-operator.io/key-request"
 	AnnotationKeyNext    = "wamp-operator.io/key-next"
 	AnnotationKeyDone    = "wamp-operator.io/key-done"
-	// AnnotationConfig is on the pod template: a changed router.yaml needs a restart.
+	// AnnotationConfig holds the hash of router.yaml in the pod template, so that a changed configuration restarts the
+	// routers.
 	AnnotationConfig = "wamp-operator.io/config"
 
 	managedBy  = "wamp-operator"
@@ -55,8 +56,8 @@ const (
 	PortNameLinks     = "links"
 )
 
-// Names of the owned objects. Pods, as a StatefulSet has it, are the name of the cluster and an
-// ordinal.
+// These functions return the names of the objects that the named WampCluster owns. The StatefulSet names its pods
+// CLUSTER-ORDINAL.
 func StatefulSetName(cluster string) string         { return cluster }
 func ClientServiceName(cluster string) string       { return cluster }
 func PodDisruptionBudgetName(cluster string) string { return cluster }
@@ -77,7 +78,7 @@ func ServiceNames(cluster string) []string {
 	return []string{PeersServiceName(cluster), HeadlessServiceName(cluster), ClientServiceName(cluster)}
 }
 
-// SnapshotName is the name of the ConfigMap with a part of the snapshot.
+// SnapshotName returns the name of the ConfigMap that holds the given part of a cluster's snapshot.
 func SnapshotName(cluster string, part int) string {
 	if part == 0 {
 		return cluster + "-snapshot"
@@ -109,13 +110,14 @@ func OperatorLabels() map[string]string {
 	return map[string]string{"app.kubernetes.io/name": managedBy, "app.kubernetes.io/component": "operator", LabelManagedBy: managedBy}
 }
 
-// ManagedSelector selects what the operator owns, of any cluster; caches hold nothing else.
+// ManagedSelector selects the objects that the operator has created, for any WampCluster. The manager's cache uses it as a
+// filter.
 func ManagedSelector() labels.Selector {
 	return labels.SelectorFromSet(labels.Set{LabelManagedBy: managedBy})
 }
 
-// ownerReference lets the garbage collector delete what a deleted WampCluster owned. It does not
-// block the deletion of the WampCluster: nothing waits for anything.
+// ownerReference returns the controller reference to cluster, so that owned objects are garbage collected with it.
+// blockOwnerDeletion is false, so that the WampCluster's deletion never waits for them.
 func ownerReference(cluster *v1alpha1.WampCluster) *metav1ac.OwnerReferenceApplyConfiguration {
 	return metav1ac.OwnerReference().
 		WithAPIVersion(v1alpha1.GroupVersion.String()).
@@ -126,7 +128,7 @@ func ownerReference(cluster *v1alpha1.WampCluster) *metav1ac.OwnerReferenceApply
 		WithBlockOwnerDeletion(false)
 }
 
-// ClientPort is the port for clients in the container.
+// ClientPort returns the container port on which routers listen for WAMP clients.
 func ClientPort(cluster *v1alpha1.WampCluster) int32 {
 	if port := cluster.Spec.Listener.Port; port != 0 {
 		return port
@@ -134,7 +136,7 @@ func ClientPort(cluster *v1alpha1.WampCluster) int32 {
 	return 8080
 }
 
-// ServicePort is the port of the client Service.
+// ServicePort returns the port of the client Service.
 func ServicePort(cluster *v1alpha1.WampCluster) int32 {
 	if port := cluster.Spec.Service.Port; port != 0 {
 		return port

@@ -12,23 +12,22 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
-// operators are the labels of the operator's own pods: by their name, which is another one where the chart is a part of
-// another chart under an alias, and by a label that they all have but those of older charts.
+// operatorPodLabels are two alternative label sets that select the operator's pods. Both are needed: the name label differs
+// if the chart is a subchart with an alias, and pods from older charts lack LabelOperator.
 var operators = []map[string]string{{"app.kubernetes.io/name": "wamp-operator"}, {LabelOperator: "true"}}
 
-// WantsNetworkPolicy reports whether the cluster has a NetworkPolicy of the operator's.
+// WantsNetworkPolicy reports whether the operator should create a NetworkPolicy for cluster.
 func WantsNetworkPolicy(cluster *v1alpha1.WampCluster) bool {
 	return cluster.Spec.NetworkPolicy.Mode != v1alpha1.NetworkPolicyNone
 }
 
-// NetworkPolicy says who may connect to the routers: among themselves they gossip and have links;
-// the operator reads their state on the administration port, and whoever collects metrics may reach
-// that too; clients have theirs. The probes of the kubelet come from the node, which no
-// NetworkPolicy keeps out. What routers connect to is not limited: spec.egress has host names,
-// which a NetworkPolicy cannot express, so the routers enforce it.
+// NetworkPolicy returns the ingress policy for the router pods. The gossip and link ports admit only the cluster's routers.
+// The admin port admits the operator and metrics scrapers, and the client port admits WAMP clients. The kubelet's probes
+// need no rule, because a NetworkPolicy never blocks a pod's own node. Egress is not restricted here: spec.egress lists host
+// names, which a NetworkPolicy cannot express, so the routers enforce it.
 //
-// The rules for Istio's ambient mode are added only if the labels of the router pods enroll them in it. They have an
-// IPv6 block, because of which some network plugins ignore the whole policy.
+// The rules for Istio's ambient mode are added only if the pods' labels enroll them in that mesh. These rules contain an
+// IPv6 block, which makes some network plugins ignore the whole policy.
 func NetworkPolicy(cluster *v1alpha1.WampCluster) *networkingv1ac.NetworkPolicyApplyConfiguration {
 	routers := networkingv1ac.NetworkPolicyPeer().
 		WithPodSelector(metav1ac.LabelSelector().WithMatchLabels(Selector(cluster.Name)))
@@ -40,12 +39,12 @@ func NetworkPolicy(cluster *v1alpha1.WampCluster) *networkingv1ac.NetworkPolicyA
 	}
 
 	monitoring := peers(cluster.Spec.NetworkPolicy.Monitoring)
-	if len(monitoring) == 0 { // every pod, and nobody from outside
+	if len(monitoring) == 0 { // by default, admit all pods but no external addresses
 		monitoring = append(monitoring, networkingv1ac.NetworkPolicyPeer().WithNamespaceSelector(metav1ac.LabelSelector()))
 	}
 	clients := networkingv1ac.NetworkPolicyIngressRule().
 		WithPorts(policyPort(corev1.ProtocolTCP, ClientPort(cluster)))
-	// A rule without peers lets everybody in.
+	// A rule without peers admits all sources.
 	clients.WithFrom(peers(cluster.Spec.NetworkPolicy.Clients)...)
 
 	admin := networkingv1ac.NetworkPolicyIngressRule().
@@ -81,9 +80,9 @@ func NetworkPolicy(cluster *v1alpha1.WampCluster) *networkingv1ac.NetworkPolicyA
 // portHBONE is the port of a pod to which Istio's ambient mode tunnels all TCP connections from the mesh.
 const portHBONE = 15008
 
-// ambientTunnel admits the tunnel of Istio's ambient mode. A NetworkPolicy cannot see which port a tunnel leads to, so
-// where spec.networkPolicy.clients is set, the tunnel is open only to listed peers, and not to all pods as the admin
-// port is by default.
+// ambientTunnel returns the ingress rule for the HBONE tunnel port of Istio's ambient mode. A NetworkPolicy cannot see the
+// destination port inside the tunnel. So if spec.networkPolicy.clients is set, the rule admits only own and the peers listed
+// in the spec, although the admin port admits all pods by default.
 func ambientTunnel(cluster *v1alpha1.WampCluster, own []*networkingv1ac.NetworkPolicyPeerApplyConfiguration) *networkingv1ac.NetworkPolicyIngressRuleApplyConfiguration {
 	rule := networkingv1ac.NetworkPolicyIngressRule().WithPorts(policyPort(corev1.ProtocolTCP, portHBONE))
 	shape := cluster.Spec.NetworkPolicy
@@ -93,7 +92,8 @@ func ambientTunnel(cluster *v1alpha1.WampCluster, own []*networkingv1ac.NetworkP
 	return rule.WithFrom(own...).WithFrom(peers(shape.Clients)...).WithFrom(peers(shape.Monitoring)...)
 }
 
-// ambientProbes returns the source addresses that Istio's ambient mode gives the kubelet's probes in place of the node's.
+// ambientProbes returns the source addresses that the kubelet's probes have in Istio's ambient mode, instead of the node's
+// address.
 func ambientProbes() []*networkingv1ac.NetworkPolicyPeerApplyConfiguration {
 	return peers([]networkingv1.NetworkPolicyPeer{
 		{IPBlock: &networkingv1.IPBlock{CIDR: "169.254.7.127/32"}},
@@ -101,7 +101,7 @@ func ambientProbes() []*networkingv1ac.NetworkPolicyPeerApplyConfiguration {
 	})
 }
 
-// peers are those of the spec, as they stand there.
+// peers converts NetworkPolicyPeers to their apply configurations.
 func peers(in []networkingv1.NetworkPolicyPeer) []*networkingv1ac.NetworkPolicyPeerApplyConfiguration {
 	out := make([]*networkingv1ac.NetworkPolicyPeerApplyConfiguration, 0, len(in))
 	for i := range in {

@@ -13,8 +13,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// PeersService is a second way for routers to find one another, which needs no DNS: its IP address stands in
-// their ConfigMap, and leads to any of them, ready or not.
+// PeersService returns a Service through which routers can find each other without DNS. Its cluster IP is written to their
+// ConfigMap, and leads to any router, ready or not.
 func PeersService(cluster *v1alpha1.WampCluster) *corev1ac.ServiceApplyConfiguration {
 	spec := corev1ac.ServiceSpec().
 		WithType(corev1.ServiceTypeClusterIP).
@@ -28,8 +28,8 @@ func PeersService(cluster *v1alpha1.WampCluster) *corev1ac.ServiceApplyConfigura
 		WithSpec(spec), cluster)
 }
 
-// RouterPeers is what routers are told of one another: how many there should be, the IP address of the
-// PeersService, if it has one, and who serves without waiting for others, if anybody does.
+// RouterPeers returns the content of peers.yaml. replicas is the number of routers to expect. address is the cluster IP of
+// the PeersService, or "". founder is the member that may start without waiting for the others, or "".
 func RouterPeers(cluster *v1alpha1.WampCluster, replicas int32, address, founder string) *v1alpha1.RouterPeers {
 	peers := &v1alpha1.RouterPeers{
 		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: v1alpha1.KindRouterPeers},
@@ -46,7 +46,7 @@ func RouterPeers(cluster *v1alpha1.WampCluster, replicas int32, address, founder
 func peersFile(peers *v1alpha1.RouterPeers) string {
 	content, err := yaml.Marshal(peers)
 	if err != nil {
-		panic(fmt.Sprintf("marshalling RouterPeers: %v", err)) // plain strings and numbers
+		panic(fmt.Sprintf("marshalling RouterPeers: %v", err)) // cannot happen with plain strings and numbers
 	}
 	return string(content)
 }

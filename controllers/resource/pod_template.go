@@ -111,7 +111,8 @@ func containerSecurity() *corev1ac.SecurityContextApplyConfiguration {
 		WithCapabilities(corev1ac.Capabilities().WithDrop("ALL"))
 }
 
-// overridden returns defaults with each field replaced that is set in given, which may be nil.
+// overridden returns defaults with each top-level field replaced by the same field of given, if that is set. given may be
+// nil.
 func overridden[Configuration, Given any](defaults *Configuration, given *Given) *Configuration {
 	if given == nil {
 		return defaults
@@ -121,7 +122,8 @@ func overridden[Configuration, Given any](defaults *Configuration, given *Given)
 	return ssa.Convert[Configuration](fields)
 }
 
-// resources are modest requests and no limits: a throttled router is slow for all its clients.
+// resources returns spec.pod.resources. The default is small requests and no limits, because a throttled router is slow for
+// all its clients.
 func resources(cluster *v1alpha1.WampCluster) *corev1ac.ResourceRequirementsApplyConfiguration {
 	if r := cluster.Spec.Pod.Resources; r != nil {
 		return ssa.Convert[corev1ac.ResourceRequirementsApplyConfiguration](r)
@@ -132,8 +134,8 @@ func resources(cluster *v1alpha1.WampCluster) *corev1ac.ResourceRequirementsAppl
 	})
 }
 
-// topologySpread spreads routers over nodes where it can, and does not keep one from starting
-// where it cannot.
+// topologySpread returns the pods' topology spread constraints. The default prefers different nodes, but never prevents
+// scheduling.
 func topologySpread(cluster *v1alpha1.WampCluster) []*corev1ac.TopologySpreadConstraintApplyConfiguration {
 	selector := metav1ac.LabelSelector().WithMatchLabels(Selector(cluster.Name))
 	constraints := cluster.Spec.Pod.TopologySpreadConstraints
@@ -166,9 +168,9 @@ func port(name string, protocol corev1.Protocol, number int32) *corev1ac.Contain
 	return corev1ac.ContainerPort().WithName(name).WithProtocol(protocol).WithContainerPort(number)
 }
 
-// readinessPath is what makes a pod ready. A pod that is deleted is no ready endpoint, whatever its probe says, but
-// where a node has no other one, kube-proxy goes on sending to it while the probe succeeds (KEP-1669). That is what
-// load balancers need in drainDelay that have not heard yet of the end, with externalTrafficPolicy: Local.
+// readinessPath returns the path of the readiness probe. With a drainDelay it is /servingz, which still succeeds during that
+// delay. kube-proxy then keeps sending traffic to the terminating pod if its node has no other endpoint (KEP-1669). With
+// externalTrafficPolicy: Local, a load balancer needs that until it notices that the pod is stopping.
 func readinessPath(cluster *v1alpha1.WampCluster) string {
 	if drainDelay(cluster) > 0 {
 		return "/servingz"

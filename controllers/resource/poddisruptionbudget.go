@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// PodDisruptionBudget lets a drained node evict one router at a time; a router that is not ready
-// holds up nobody.
+// PodDisruptionBudget returns a budget that allows one router at a time to be unavailable. An unready router can always be
+// evicted.
 func PodDisruptionBudget(cluster *v1alpha1.WampCluster) *policyv1ac.PodDisruptionBudgetApplyConfiguration {
 	return policyv1ac.PodDisruptionBudget(PodDisruptionBudgetName(cluster.Name), cluster.Namespace).
 		WithLabels(objectLabels(cluster, nil)).

@@ -10,20 +10,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// PodMonitorKind is a kind of the Prometheus Operator.
+// PodMonitorKind is the GroupVersionKind of the Prometheus Operator's PodMonitor.
 var PodMonitorKind = schema.GroupVersionKind{Group: "monitoring.coreos.com", Version: "v1", Kind: "PodMonitor"}
 
-// LabelMetricsCluster is the label that the metrics of routers get, with the name of the WampCluster.
-// Not "cluster": that is what many call the Kubernetes cluster.
+// LabelMetricsCluster is the Prometheus label with the name of the WampCluster. It is not called "cluster", because many
+// installations use that label for the Kubernetes cluster.
 const LabelMetricsCluster = "wamp_cluster"
 
-// WantsPodMonitor reports whether the cluster has a PodMonitor where there is that kind.
+// WantsPodMonitor reports whether the operator should create a PodMonitor for cluster, provided that the CRD is installed.
 func WantsPodMonitor(cluster *v1alpha1.WampCluster) bool {
 	return cluster.Spec.Monitoring.PodMonitor != v1alpha1.PodMonitorNone
 }
 
-// PodMonitor lets a Prometheus read /metrics on the administration port of every router, which asks
-// for no token.
+// PodMonitor returns a PodMonitor that scrapes /metrics on the admin port of every router. That path requires no token.
 func PodMonitor(cluster *v1alpha1.WampCluster) *unstructured.Unstructured {
 	endpoint := map[string]any{
 		"port": PortNameAdmin,
@@ -44,7 +43,7 @@ func PodMonitor(cluster *v1alpha1.WampCluster) *unstructured.Unstructured {
 	return object
 }
 
-// prometheusDuration writes a duration without fractions, which Prometheus does not read.
+// prometheusDuration formats d in whole seconds or milliseconds, because Prometheus does not accept fractions.
 func prometheusDuration(d time.Duration) string {
 	if d%time.Second != 0 {
 		return fmt.Sprintf("%dms", d.Milliseconds())

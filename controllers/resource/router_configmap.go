@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// Where the router finds things in its container.
+// The name of the router's configuration file, and the mount paths of the volumes in its container.
 const (
 	ConfigFile = "router.yaml"
 
@@ -26,8 +26,8 @@ const (
 // labelExcludeFromBackup makes Velero skip an object.
 const labelExcludeFromBackup = "velero.io/exclude-from-backup"
 
-// RouterConfiguration is the configuration file of every router of the cluster. It says nothing
-// of replicas, realms and procedures.
+// RouterConfiguration returns the content of router.yaml, which all routers of the cluster share. It does not depend on the
+// number of replicas, on realms or on procedures.
 func RouterConfiguration(cluster *v1alpha1.WampCluster) *v1alpha1.RouterConfiguration {
 	config := &v1alpha1.RouterConfiguration{
 		TypeMeta: metav1.TypeMeta{
@@ -53,7 +53,7 @@ func RouterConfiguration(cluster *v1alpha1.WampCluster) *v1alpha1.RouterConfigur
 	if delay := drainDelay(cluster); delay > 0 {
 		config.DrainDelay = &metav1.Duration{Duration: delay}
 	}
-	if mode := cluster.Spec.EventLoop; mode != v1alpha1.EventLoopAuto { // the default restarts no router
+	if mode := cluster.Spec.EventLoop; mode != v1alpha1.EventLoopAuto { // omit the default, so that it causes no restart
 		config.EventLoop = mode
 	}
 	if timeout := cluster.Spec.LinkTimeout; timeout != nil && timeout.Duration != v1alpha1.DefaultLinkTimeout {
@@ -63,11 +63,11 @@ func RouterConfiguration(cluster *v1alpha1.WampCluster) *v1alpha1.RouterConfigur
 	return config
 }
 
-// RouterConfigMap carries the configuration file into the pods, and beside it what routers are told of one
-// another. That changes while they run, so nothing of it may reach the pod template.
+// RouterConfigMap returns the ConfigMap with router.yaml and peers.yaml. peers.yaml changes while routers run, so it must
+// not affect the pod template.
 //
-// Backups leave the ConfigMap out, unless spec.commonMetadata overrides the label. Both files name the routers of this
-// namespace, so pods that are restored with them into another namespace would join those routers.
+// A label excludes the ConfigMap from Velero backups, unless spec.commonMetadata overrides it. Both files contain the
+// addresses of this namespace's routers, so pods restored with them into another namespace would join the original cluster.
 func RouterConfigMap(cluster *v1alpha1.WampCluster, peers *v1alpha1.RouterPeers) *corev1ac.ConfigMapApplyConfiguration {
 	return corev1ac.ConfigMap(ConfigName(cluster.Name), cluster.Namespace).
 		WithLabels(map[string]string{labelExcludeFromBackup: "true"}).

@@ -10,16 +10,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// Keys in the Secrets, which are file names in the pod.
+// The data keys of the gossip Secret and the admin Secret. They are also the file names in the pod.
 const (
 	GossipKey  = "key"
 	AdminToken = "token"
 )
 
-// NewGossipKey makes a key of 32 random bytes.
+// NewGossipKey returns a key of 32 random bytes.
 func NewGossipKey() []byte { return randomBytes() }
 
-// NewAdminToken makes a bearer token of 256 bits.
+// NewAdminToken returns a random bearer token of 256 bits, in hex.
 func NewAdminToken() []byte {
 	return []byte(hex.EncodeToString(randomBytes()))
 }
@@ -30,14 +30,14 @@ func randomBytes() []byte {
 	return b
 }
 
-// GossipSecret holds the keys that encrypt what routers say to one another, as v1alpha1.FormatKeys
-// writes them. Annotations that are empty are left out.
+// GossipSecret returns the Secret with the keys that encrypt the traffic between routers. keys must be in the format of
+// v1alpha1.FormatKeys. Annotations with empty values are omitted.
 func GossipSecret(cluster *v1alpha1.WampCluster, keys []byte, annotations map[string]string) *corev1ac.SecretApplyConfiguration {
 	return annotated(secret(cluster, GossipSecretName(cluster.Name), GossipKey, keys), annotations)
 }
 
-// KeysCopy holds what GossipSecret and AdminSecret do, for an operator that starts when one of them is gone. No
-// pod mounts it.
+// KeysCopy returns the backup Secret for the gossip keys and the admin token. A starting operator uses it to restore a
+// deleted GossipSecret or AdminSecret. No pod mounts it.
 func KeysCopy(cluster *v1alpha1.WampCluster, keys, token []byte, annotations map[string]string) *corev1ac.SecretApplyConfiguration {
 	return annotated(secret(cluster, KeysCopyName(cluster.Name), GossipKey, keys), annotations).
 		WithData(map[string][]byte{AdminToken: token})
@@ -52,13 +52,13 @@ func annotated(secret *corev1ac.SecretApplyConfiguration, annotations map[string
 	return secret
 }
 
-// AdminSecret holds the token with which the operator reads the routers' state.
+// AdminSecret returns the Secret with the token with which the operator reads the routers' state.
 func AdminSecret(cluster *v1alpha1.WampCluster, token []byte) *corev1ac.SecretApplyConfiguration {
 	return secret(cluster, AdminSecretName(cluster.Name), AdminToken, token)
 }
 
-// CredentialsSecret returns the routers what the realms that they serve refer to in Secrets, and
-// nothing else of these.
+// CredentialsSecret returns the Secret that delivers credentials to the routers. content holds only the Secret values that
+// the served objects refer to.
 func CredentialsSecret(cluster *v1alpha1.WampCluster, content []byte) *corev1ac.SecretApplyConfiguration {
 	return secret(cluster, CredentialsName(cluster.Name), CredentialsFile, content)
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// ServiceAccount of the router pods. Routers never speak to the API server: no token is mounted
-// and no role is bound to it.
+// ServiceAccount returns the ServiceAccount of the router pods. Routers never call the API server, so no token is mounted
+// and no role is bound.
 func ServiceAccount(cluster *v1alpha1.WampCluster) *corev1ac.ServiceAccountApplyConfiguration {
 	return corev1ac.ServiceAccount(ServiceAccountName(cluster.Name), cluster.Namespace).
 		WithLabels(objectLabels(cluster, nil)).

@@ -6,15 +6,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// SnapshotFile and CredentialsFile are the keys of the snapshot, or of its first part, and of the
-// credentials, which are their file names in the pod, in one folder.
+// SnapshotFile is the ConfigMap key of the snapshot's first part, and CredentialsFile is the Secret key of the credentials.
+// Both are also file names in the pod, in the same directory.
 const (
 	SnapshotFile    = "snapshot.yaml"
 	CredentialsFile = "credentials.yaml"
 )
 
-// SnapshotConfigMap tells the routers which realms and procedures they serve, or has one part of that,
-// which counts from 0; hash is that of the content. A part that is not needed any more is empty.
+// SnapshotConfigMap returns the ConfigMap for one part of the snapshot. Parts are numbered from 0, and hash is the hash of
+// content. A part that is no longer needed has empty content.
 func SnapshotConfigMap(cluster *v1alpha1.WampCluster, part int, content []byte, hash string) *corev1ac.ConfigMapApplyConfiguration {
 	out := corev1ac.ConfigMap(SnapshotName(cluster.Name, part), cluster.Namespace).
 		WithLabels(objectLabels(cluster, nil)).

@@ -12,10 +12,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// StatefulSet runs the routers. Pods start in parallel: no router waits for another one to be
-// there, and the names of pods stay when they are replaced, which the operator does: it knows better than
-// the StatefulSet when another router can be spared. image is the router's, already
-// defaulted; parts is how many parts of a snapshot the pods take.
+// StatefulSet returns the routers' StatefulSet, which gives their pods stable names. Pods start in parallel. The update
+// strategy is OnDelete, because only the operator can tell when it is safe to stop the next router. image is the router
+// image after defaulting, and parts is the number of snapshot ConfigMaps to mount.
 func StatefulSet(cluster *v1alpha1.WampCluster, image string, parts int) *appsv1ac.StatefulSetApplyConfiguration {
 	return appsv1ac.StatefulSet(StatefulSetName(cluster.Name), cluster.Namespace).
 		WithLabels(objectLabels(cluster, nil)).
@@ -31,25 +30,26 @@ func StatefulSet(cluster *v1alpha1.WampCluster, image string, parts int) *appsv1
 			WithTemplate(podTemplate(cluster, image, parts)))
 }
 
-// OmitUser takes the user and the groups out of the pods of a StatefulSet, for a Kubernetes cluster that has others for
-// each namespace and refuses these.
+// OmitUser removes runAsUser, runAsGroup and fsGroup from set's pod template. It is for platforms such as OpenShift, which
+// assign IDs per namespace and reject others.
 func OmitUser(set *appsv1ac.StatefulSetApplyConfiguration) {
 	security := set.Spec.Template.Spec.SecurityContext
 	security.RunAsUser, security.RunAsGroup, security.FSGroup = nil, nil, nil
 }
 
-// HasUser reports whether the pods of a StatefulSet name their user.
+// HasUser reports whether set's pod template specifies runAsUser.
 func HasUser(set *appsv1.StatefulSet) bool {
 	security := set.Spec.Template.Spec.SecurityContext
 	return security != nil && security.RunAsUser != nil
 }
 
-// Replicas is the number of routers that the cluster asks for.
+// Replicas returns spec.replicas, or the default of 3.
 func Replicas(cluster *v1alpha1.WampCluster) int32 {
 	return ptr.Deref(cluster.Spec.Replicas, 3)
 }
 
-// terminationGracePeriod leaves a router its delay, its drain and ten seconds to say goodbye, in seconds.
+// terminationGracePeriod returns the pods' grace period in seconds: drainDelay plus drainTimeout, plus ten seconds to close
+// the sessions.
 func terminationGracePeriod(cluster *v1alpha1.WampCluster) int64 {
 	return int64(math.Ceil((drainDelay(cluster) + drainTimeout(cluster) + 10*time.Second).Seconds()))
 }

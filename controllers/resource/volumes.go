@@ -6,10 +6,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// secretMode lets the router's group read a Secret, and nobody else.
+// secretMode is the file mode of mounted Secrets. The router reads them through its group, and other users cannot read them.
 const secretMode = 0o440
 
-// volumes are folders, never single files (subPath): only folders are refreshed in a running pod.
+// volumes returns the router pod's volumes. They must be mounted as directories, because the kubelet does not refresh
+// subPath mounts.
 func volumes(cluster *v1alpha1.WampCluster, parts int) []*corev1ac.VolumeApplyConfiguration {
 	out := []*corev1ac.VolumeApplyConfiguration{
 		configMapVolume("router", ConfigName(cluster.Name)),
@@ -45,9 +46,8 @@ func volumeMounts(cluster *v1alpha1.WampCluster) []*corev1ac.VolumeMountApplyCon
 // DocumentsVolume is the name of the volume with the snapshot and the credentials.
 const DocumentsVolume = "documents"
 
-// documentsVolume is the snapshot and the credentials in one folder: they are refreshed together, so
-// that a router does not see the one without the other. Of the parts of the snapshot all but the first
-// may be missing.
+// documentsVolume returns a projected volume with the snapshot and its credentials. They share a volume so that the kubelet
+// refreshes them together. All parts of the snapshot but the first are optional.
 func documentsVolume(cluster *v1alpha1.WampCluster, parts int) *corev1ac.VolumeApplyConfiguration {
 	file := func(name string) *corev1ac.KeyToPathApplyConfiguration {
 		return corev1ac.KeyToPath().WithKey(name).WithPath(name)
@@ -65,7 +65,8 @@ func documentsVolume(cluster *v1alpha1.WampCluster, parts int) *corev1ac.VolumeA
 	return corev1ac.Volume().WithName(DocumentsVolume).WithProjected(corev1ac.ProjectedVolumeSource().WithSources(sources...))
 }
 
-// clientCAVolume has the one key with the authorities: beside it there may be their private key.
+// clientCAVolume returns the volume with the client CA certificates. It mounts only that key, because the same Secret may
+// also contain the CA's private key.
 func clientCAVolume(ca *v1alpha1.ClientCA) *corev1ac.VolumeApplyConfiguration {
 	key := ca.Key
 	if key == "" {

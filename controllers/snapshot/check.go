@@ -22,7 +22,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/ownuris"
 )
 
-// validate defaults an object and returns its first problem, without the value, which may be secret.
+// validate applies an object's defaults, and returns its first validation error. The error omits the invalid value, which
+// may be secret.
 func validate(object interface {
 	Default()
 	Validate() error
@@ -45,7 +46,8 @@ func checkEgress(cluster *v1alpha1.WampCluster) error {
 	return nil
 }
 
-// encode returns the YAML of an object. It fails if routers would read something else from it.
+// encode returns the YAML document of an object for the snapshot. It fails if the routers' YAML parser would not read back
+// the same values.
 func encode(object client.Object, kind string, spec any) ([]byte, error) {
 	metadata := map[string]any{"name": object.GetName(), "namespace": object.GetNamespace()}
 	if realm, ok := spec.(v1alpha1.WampRealmSpec); ok {
@@ -69,14 +71,14 @@ func encode(object client.Object, kind string, spec any) ([]byte, error) {
 	return body, nil
 }
 
-// roundTrip returns the YAML of a value, and whether the parser of routers reads the same value from it.
+// roundTrip marshals value to YAML, and reports whether the routers' YAML parser reads back the same value.
 func roundTrip(value any) ([]byte, bool) {
 	var read any
 	body, err := yaml.Marshal(value)
 	return body, err == nil && routeryaml.Unmarshal(body, &read) == nil && reflect.DeepEqual(asJSON(read), asJSON(value))
 }
 
-// asJSON returns a value as maps, lists and scalars, or nil if it has no JSON.
+// asJSON converts value to generic maps, slices and scalars through JSON. It returns nil if value cannot be marshaled.
 func asJSON(value any) (tree any) {
 	if text, err := json.Marshal(value); err != nil || json.Unmarshal(text, &tree) != nil {
 		return nil
@@ -84,7 +86,7 @@ func asJSON(value any) (tree any) {
 	return tree
 }
 
-// unencodable returns the path of the innermost part of a value that fails roundTrip.
+// unencodable returns the path of the innermost field of value that does not survive a round trip through YAML.
 func unencodable(at *field.Path, value any) *field.Path {
 	switch value := value.(type) {
 	case map[string]any:
@@ -103,8 +105,8 @@ func unencodable(at *field.Path, value any) *field.Path {
 	return at
 }
 
-// checkIssuerNames returns an error for an issuer whose URL cannot be a key in the credentials. Unlike the
-// keys of real Secrets it is free text, and YAML limits a key to 1024 characters after escaping.
+// checkIssuerNames returns an error if a token issuer's URL cannot be used as a map key in the credentials file. Unlike the
+// keys of real Secrets, the URL is free text, and YAML limits a key to 1024 characters after escaping.
 func checkIssuerNames(refs []reference) error {
 	for _, r := range refs {
 		if !r.fetched() {

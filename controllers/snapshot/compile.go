@@ -18,60 +18,61 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/services"
 )
 
-// MaxBytes is how large a part of a snapshot can be, and its credentials: a ConfigMap and a Secret hold
-// 1 MiB, and their metadata needs a little of that.
+// MaxBytes is the size limit for each part of a snapshot, and for its credentials. It is the 1 MiB limit of a ConfigMap or
+// Secret, less some room for metadata.
 const MaxBytes = 1<<20 - 16<<10
 
-// Entry is what was decided about one object.
+// Entry is the result of a compilation for one WampRealm, WampProcedure or WampService, such as whether it was accepted.
 type Entry struct {
 	UID        types.UID
 	Generation int64
 	Accepted   conditions.State
-	// ResolvedRefs reports whether the Secrets of an accepted object exist and its hosts are allowed.
+	// ResolvedRefs is the ResolvedRefs condition of an accepted object: whether its Secrets exist and its hosts are allowed.
 	ResolvedRefs conditions.State
-	// DocumentHash stands for the object's document, and for the values in Secrets that it refers
-	// to; empty when it is not accepted.
+	// DocumentHash is a hash of the object's YAML document and of the Secret values that it refers to. It is empty if the
+	// object is not accepted.
 	DocumentHash string
-	// Service is the name of the WampService that an accepted procedure belongs to, and ServiceInvoke its policy.
+	// Service is the name of the WampService that an accepted procedure belongs to, and ServiceInvoke is that service's
+	// invocation policy.
 	Service       string
 	ServiceInvoke v1alpha1.InvocationPolicy
-	// ServiceScalesToZero is spec.scalesToZero of that WampService.
+	// ServiceScalesToZero is spec.scalesToZero of the WampService named in Service.
 	ServiceScalesToZero bool
 
 	// Deprecated: Use DocumentHash.
 	Document string
 }
 
-// Snapshot is what the routers of a cluster are told to serve. It is compiled first, and then
-// resolved: Hash, Credentials and what is said of Secrets come with that.
+// Snapshot holds the realms, procedures and services that the routers of a cluster should serve. A Compiler creates it.
+// Resolve then adds Hash, Credentials and the ResolvedRefs of each Entry.
 type Snapshot struct {
-	// Hash is what the routers report when they serve it.
+	// Hash identifies the snapshot with its credentials. Routers report this hash once they have loaded both.
 	Hash string
-	// Content is the file of realms and procedures, a sequence of YAML documents; Credentials
-	// that of the Secrets. Nothing of Credentials may stand anywhere but in a Secret.
+	// Content holds the realms, procedures and services as a sequence of YAML documents. Credentials holds the Secret values
+	// that they refer to, and must never be stored outside a Secret.
 	Content, Credentials []byte
-	// Entries has every object that refers to the cluster, accepted or not.
+	// Entries maps every object that refers to the cluster, accepted or not, to its result.
 	Entries map[ObjectKey]Entry
-	// Parts is Content as it is published, cut where it is larger than MaxBytes; PartHashes are those of
-	// each by itself.
+	// Parts is Content split into pieces of at most MaxBytes, one for each ConfigMap. PartHashes holds the hash of each
+	// part.
 	Parts      [][]byte
 	PartHashes []string
-	// Realms, Procedures and Services count the accepted ones.
+	// Realms, Procedures and Services are the numbers of accepted objects of each kind.
 	Realms, Procedures, Services int
 
 	written
 	values map[place][sha256.Size]byte
-	items  []*item // in the order of Content
-	// refinements has the service of each procedure that is inside one.
+	items  []*item // the accepted objects, in their order in Content
+	// parentServices maps each WampProcedure that belongs to a WampService to that service.
 	refinements map[ObjectKey]*v1alpha1.WampService
 
 	cluster         types.NamespacedName
 	clusterDocument []byte
 	egress          *v1alpha1.Egress
-	egressErr       error // why egress and realmLimits are not in clusterDocument
+	egressErr       error // the validation error for which clusterDocument omits egress and realmLimits, or nil
 }
 
-// item is a realm, procedure or service.
+// item is a WampRealm, WampProcedure or WampService during a compilation, with its encoded document.
 type item struct {
 	document
 	key     ObjectKey
@@ -80,14 +81,14 @@ type item struct {
 	created time.Time
 }
 
-// TooLarge reports whether the snapshot does not fit into so many ConfigMaps as there can be, or its
-// credentials not into a Secret.
+// TooLarge reports whether the snapshot exceeds the maximum number or size of ConfigMaps, or its credentials exceed the size
+// of a Secret.
 func (s *Snapshot) TooLarge() bool {
 	return !v1alpha1.SnapshotFits(s.Parts, MaxBytes) || len(s.Credentials) > MaxBytes
 }
 
-// Compiler compiles the snapshots of one cluster. It remembers the documents of objects that did
-// not change since the last time; apart from that, Compile is a pure function.
+// Compiler compiles the snapshots of one cluster. It caches the encoded documents of unchanged objects. Apart from that
+// cache, Compile is a pure function.
 type Compiler struct {
 	documents map[types.UID]document
 }
@@ -97,9 +98,9 @@ func (c *Compiler) Compile(info ClusterInfo, realms []v1alpha1.WampRealm, proced
 	return c.CompileWithServices(info, realms, procedures, nil)
 }
 
-// CompileWithServices decides about every realm, procedure and service that refers to the cluster and puts the
-// accepted ones into a snapshot: the cluster where it matters, realms, procedures, then services, each by
-// namespace and name. The snapshot has still to be resolved.
+// CompileWithServices accepts or refuses each realm, procedure and service, and returns a snapshot of the accepted objects.
+// The WampCluster's own settings come first, if routers need any. Realms, procedures and services follow, each sorted by
+// namespace and name. Call Snapshot.Resolve on the result to add the Secret values.
 func (c *Compiler) CompileWithServices(info ClusterInfo, realms []v1alpha1.WampRealm, procedures []v1alpha1.WampProcedure, wampServices []v1alpha1.WampService) *Snapshot {
 	total := len(realms) + len(procedures) + len(wampServices)
 	s := &Snapshot{
@@ -115,7 +116,7 @@ func (c *Compiler) CompileWithServices(info ClusterInfo, realms []v1alpha1.WampR
 	sortedProcedures := byName(procedures)
 	decisions := decideProcedures(info, sortedProcedures, servedRealms)
 
-	// Only a service that can be served may keep another object out.
+	// Only a service that is otherwise acceptable may win a conflict against another object.
 	var serviceItems []*item
 	var candidates []*v1alpha1.WampService
 	for _, service := range byName(wampServices) {
@@ -151,13 +152,15 @@ func (c *Compiler) CompileWithServices(info ClusterInfo, realms []v1alpha1.WampR
 type compilation struct {
 	snapshot *Snapshot
 	info     ClusterInfo
-	// known are the documents of the previous compilation, and kept those for the next one.
+	// cached holds the documents of the previous compilation, by object UID. nextCache collects the documents for the next
+	// compilation.
 	known, kept map[types.UID]document
 }
 
-// addRealms decides about the realms, and returns the accepted ones by spec.realm.
+// addRealms accepts or refuses each WampRealm, and returns the accepted ones by spec.realm.
 func (c *compilation) addRealms(realms []v1alpha1.WampRealm) map[string]*v1alpha1.WampRealm {
-	// Conflicts are decided first, so that a mistake in a realm does not pass its name to another namespace.
+	// Resolve name conflicts before validation, so that an invalid edit of a WampRealm does not hand its realm name to
+	// another namespace.
 	declared, owners := decideRealms(c.info, realms)
 	served := make(map[string]*v1alpha1.WampRealm, len(realms))
 	for _, realm := range byName(realms) {
@@ -175,8 +178,8 @@ func (c *compilation) addRealms(realms []v1alpha1.WampRealm) map[string]*v1alpha
 	return served
 }
 
-// newItem returns the item of an object. Its decision is the given one if that is a refusal, and otherwise the one
-// on the object by itself.
+// newItem returns the item for object. If decision is a refusal, the item keeps it. Otherwise newItem validates and encodes
+// the object, which may still lead to a refusal.
 func (c *compilation) newItem(object client.Object, kind, realm string, decision conditions.State, ungranted []string) *item {
 	o := &item{
 		document: document{generation: object.GetGeneration(), decision: decision},
@@ -201,7 +204,7 @@ func (c *compilation) newItem(object client.Object, kind, realm string, decision
 	return o
 }
 
-// add records the decision on an item, and includes the item if it is accepted.
+// add records the Accepted condition of o in s.Entries, and includes o in the snapshot if it is accepted.
 func (s *Snapshot) add(o *item) {
 	s.Entries[o.key] = Entry{UID: o.uid, Generation: o.generation, Accepted: o.decision}
 	if o.decision.IsTrue() {
@@ -221,13 +224,14 @@ func byName[T any, P interface {
 	return sorted
 }
 
-// decide replaces the decision on an object.
+// setDecision replaces the Accepted condition in the Entry of o, and clears the entry's other results.
 func (s *Snapshot) decide(o *item, decision conditions.State) {
 	entry := s.Entries[o.key]
 	s.Entries[o.key] = Entry{UID: entry.UID, Generation: entry.Generation, Accepted: decision}
 }
 
-// assemble sets everything that follows from the items without their Secrets.
+// assemble computes Content, Parts, PartHashes, the object counts and the document index from s.items. It does not need the
+// Secret values.
 func (s *Snapshot) assemble() {
 	s.written = newWritten(len(s.items))
 	s.Realms = 0
@@ -260,8 +264,8 @@ func (s *Snapshot) contentOf(items []*item) []byte {
 	return bytes.Join(pieces, nil)
 }
 
-// hashOf is the hash that a router reports when it serves these files; credentials are nil where
-// there is no such file.
+// hashOf returns the hash that a router reports after loading the given snapshot parts and credentials. credentials is nil
+// if that file does not exist.
 func hashOf(parts [][]byte, credentials []byte) string {
 	files := make(map[string][]byte, len(parts)+1)
 	for i, part := range parts {
@@ -273,7 +277,8 @@ func hashOf(parts [][]byte, credentials []byte) string {
 	return v1alpha1.HashDocuments(files)
 }
 
-// decideRealms also returns the owner of each realm name.
+// decideRealms returns the Accepted condition of each WampRealm, based on its namespace and on name conflicts. It also maps
+// each realm name to the oldest WampRealm that may declare it.
 func decideRealms(info ClusterInfo, realms []v1alpha1.WampRealm) (map[*v1alpha1.WampRealm]conditions.State, map[string]*v1alpha1.WampRealm) {
 	decisions := make(map[*v1alpha1.WampRealm]conditions.State, len(realms))
 	oldest := make(map[string]*v1alpha1.WampRealm, len(realms))
@@ -325,7 +330,8 @@ func decideProcedures(info ClusterInfo, procedures []*v1alpha1.WampProcedure, re
 	return decisions
 }
 
-// admitDeclaration decides whether objects of a namespace may declare procedures of a realm.
+// admitDeclaration returns an Accepted condition that says whether a WampProcedure or WampService in namespace may declare
+// procedures in the named realm.
 func admitDeclaration(info ClusterInfo, namespace, realmName string, realms map[string]*v1alpha1.WampRealm) conditions.State {
 	decision := info.Admits(namespace)
 	if !decision.IsTrue() {

@@ -19,19 +19,20 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 )
 
-// Secret is what was read of a Secret that realms refer to: the values of the keys that they name.
+// Secret is the result of reading a Kubernetes Secret. Values contains only the keys that realms and procedures refer to.
 type Secret struct {
 	Values map[string][]byte
-	// Trouble says, as a sentence does after a colon, why there are no values and what to do;
-	// empty when the Secret was read.
+	// Trouble is the error text for the status: why the Secret could not be read, and the remedy. It is worded to follow a
+	// colon. It is empty if there was no error.
 	Trouble string
-	// Reason is that of the condition ResolvedRefs when there is trouble.
+	// Reason is the reason for the ResolvedRefs condition if Trouble is set.
 	Reason string
-	// Missing is why the operator has no current keys of an issuer, by key. Values may have earlier ones.
+	// Missing is used only for the keys of token issuers. It maps a data key to the reason why the issuer's current keys are
+	// unavailable. Values may still hold earlier keys.
 	Missing map[string]string
 }
 
-// Secrets by their names.
+// Secrets maps the name of each referenced Secret to the result of reading it.
 type Secrets map[types.NamespacedName]Secret
 
 // Reasons of the condition ResolvedRefs.
@@ -47,19 +48,18 @@ const (
 	ReasonRefNotPermitted  = "RefNotPermitted"
 )
 
-// saltPrefix begins the line of the salt. The hash that routers report, and that stands in a status,
-// is over the credentials too: without something in them that nobody knows, a short secret could be
-// guessed from it.
+// saltPrefix starts the line with the salt in the credentials file. The snapshot hash in the status covers the credentials
+// too. Without a secret salt, a short password could be brute-forced from that hash.
 const saltPrefix = "# salt "
 
-// NewSalt makes a salt of 128 random bits.
+// NewSalt returns a salt of 128 random bits, in hex.
 func NewSalt() string {
 	salt := make([]byte, 16)
 	_, _ = rand.Read(salt) // never fails: crypto/rand ends the program instead
 	return hex.EncodeToString(salt)
 }
 
-// SaltOf finds the salt in credentials that were published; empty when there is none.
+// SaltOf returns the salt in a published credentials file, or "" if it has none.
 func SaltOf(credentials []byte) string {
 	for line := range strings.Lines(string(credentials)) {
 		if salt, found := strings.CutPrefix(line, saltPrefix); found {
@@ -69,9 +69,9 @@ func SaltOf(credentials []byte) string {
 	return ""
 }
 
-// Resolve completes a compiled snapshot with the Secrets that it refers to: the credentials, the
-// hash, and for every realm what is missing. The salt has to be the same as long as the cluster
-// lives. Objects whose values do not fit into the credentials are no longer accepted.
+// Resolve completes a compiled snapshot with the values of the Secrets that it refers to. It sets Credentials, Hash, and
+// each accepted object's ResolvedRefs. salt must stay the same for the life of the cluster. Objects whose values do not fit
+// into the credentials Secret are refused.
 func (s *Snapshot) Resolve(salt string, secrets Secrets) {
 	s.fitCredentials(salt, secrets)
 	s.Hash = hashOf(s.Parts, s.Credentials)
@@ -86,8 +86,8 @@ func (s *Snapshot) Resolve(salt string, secrets Secrets) {
 	s.markRefinements()
 }
 
-// credential is a Secret as routers read it. It is written as JSON, which is YAML that leaves
-// nothing to quoting rules.
+// credential is a Secret document in the credentials file that routers read. It is written as JSON, which is valid YAML and
+// avoids YAML's quoting rules.
 type credential struct {
 	APIVersion string            `json:"apiVersion"`
 	Kind       string            `json:"kind"`
@@ -100,7 +100,7 @@ type credentialName struct {
 	Namespace string `json:"namespace"`
 }
 
-// credentials writes the values that are referred to, and no others.
+// credentials returns the content of the credentials file: the salt, and only those Secret values that references lists.
 func credentials(salt string, references map[types.NamespacedName][]string, secrets Secrets) []byte {
 	var out bytes.Buffer
 	out.WriteString("# Written by wamp-operator; changes are overwritten.\n" + saltPrefix + salt + "\n")
@@ -116,7 +116,7 @@ func credentials(salt string, references map[types.NamespacedName][]string, secr
 		}
 		document, err := json.Marshal(credential{"v1", "Secret", credentialName{name.Name, name.Namespace}, data})
 		if err != nil {
-			// Strings and octets: only a change of the types could make this fail.
+			// Marshaling strings and bytes cannot fail, unless the types are changed.
 			panic(fmt.Sprintf("marshalling a Secret: %T", err))
 		}
 		out.WriteString(separator)
@@ -126,17 +126,17 @@ func credentials(salt string, references map[types.NamespacedName][]string, secr
 	return out.Bytes()
 }
 
-// PublishedSecrets returns all values in credentials that were published.
+// PublishedSecrets returns all Secret values in a published credentials file.
 func PublishedSecrets(credentials []byte) Secrets { return parseCredentials(credentials) }
 
-// PublishedIssuerKeys returns the keys of issuers in credentials that were published.
+// PublishedIssuerKeys returns the public keys of token issuers in a published credentials file.
 func PublishedIssuerKeys(credentials []byte) Secrets {
 	secrets := parseCredentials(credentials)
 	maps.DeleteFunc(secrets, func(name types.NamespacedName, _ Secret) bool { return name.Name != v1alpha1.IssuerKeysName })
 	return secrets
 }
 
-// parseCredentials reads what credentials wrote. What does not look like it is left out.
+// parseCredentials parses a credentials file. It skips the lines that are not Secret documents.
 func parseCredentials(content []byte) Secrets {
 	secrets := Secrets{}
 	for line := range bytes.Lines(content) {
@@ -148,13 +148,13 @@ func parseCredentials(content []byte) Secrets {
 	return secrets
 }
 
-// place is one value of a Secret.
+// valueRef identifies one value in a Secret, by the Secret's name and the data key.
 type place struct {
 	secret types.NamespacedName
 	key    string
 }
 
-// digests stand for the values where only the difference between them counts.
+// digests returns the SHA-256 hash of each Secret value, so that changes can be detected without keeping the values.
 func digests(secrets Secrets) map[place][sha256.Size]byte {
 	out := map[place][sha256.Size]byte{}
 	for name, secret := range secrets {
@@ -165,10 +165,11 @@ func digests(secrets Secrets) map[place][sha256.Size]byte {
 	return out
 }
 
-// listed is how many problems a condition names.
+// maxListedProblems is the most problems that the message of the ResolvedRefs condition lists.
 const listed = 3
 
-// resolved returns the condition ResolvedRefs of an object. denied has its hosts that are not allowed.
+// resolved returns the ResolvedRefs condition of an object. denied holds a sentence for each of its HTTP hosts that
+// spec.egress does not allow.
 func resolved(o *item, secrets Secrets, denied []string) conditions.State {
 	var reason string
 	if len(denied) > 0 {
@@ -186,7 +187,7 @@ func resolved(o *item, secrets Secrets, denied []string) conditions.State {
 	}
 	stale := staleIssuers(o.references, secrets)
 	if len(sentences) == 0 && len(stale) > 0 {
-		// Log-ins still work, so the realm stays ready.
+		// Tokens are still verified with the issuers' earlier keys, so the realm stays ready.
 		return conditions.True(ReasonIssuerKeysStale, strings.Join(stale, " "))
 	}
 	if len(sentences) == 0 {
@@ -201,7 +202,8 @@ func resolved(o *item, secrets Secrets, denied []string) conditions.State {
 	return conditions.False(reason, strings.Join(append(sentences, stale...), " "))
 }
 
-// staleIssuers returns a sentence for each issuer whose earlier keys are in use because reading them fails.
+// staleIssuers returns a sentence for the status about each token issuer whose keys cannot be fetched, so that earlier keys
+// are in use.
 func staleIssuers(refs []reference, secrets Secrets) (sentences []string) {
 	for _, r := range refs {
 		if keys := secrets[r.secret]; keys.Values[r.key] != nil && keys.Missing[r.key] != "" {
@@ -211,7 +213,7 @@ func staleIssuers(refs []reference, secrets Secrets) (sentences []string) {
 	return slices.Compact(sentences)
 }
 
-// affected returns what fails without the value.
+// affected returns the start of a status message: which log-in, webhook or HTTP service fails without the referenced value.
 func (r reference) affected() string {
 	switch {
 	case r.consequence != "":
@@ -222,7 +224,8 @@ func (r reference) affected() string {
 	return fmt.Sprintf("Principal %s cannot authenticate with %s", r.authid, r.method)
 }
 
-// trouble says what is wrong with the value, and nothing of what it is.
+// problem returns a reason and a message if the referenced value is missing from secret or is unusable, and otherwise empty
+// strings. The message never contains the value.
 func (r reference) trouble(secret Secret) (reason, says string) {
 	value, there := secret.Values[r.key]
 	value = bytes.TrimSpace(value)
@@ -249,7 +252,7 @@ func (r reference) trouble(secret Secret) (reason, says string) {
 	return "", ""
 }
 
-// isKey reports whether a text is 32 octets in base64 or hex.
+// isKey reports whether text encodes exactly 32 bytes in base64 or hex.
 func isKey(text []byte) bool {
 	const size = 32
 	if len(text) == 2*size {

@@ -29,14 +29,14 @@ func accepted() conditions.State {
 	return conditions.True(ReasonAccepted, "Accepted by the WampCluster.")
 }
 
-// ClusterNotFound is the decision on an object whose cluster is not there.
+// ClusterNotFound returns the Accepted condition for an object whose WampCluster does not exist.
 func ClusterNotFound(cluster types.NamespacedName) conditions.State {
 	return conditions.False(ReasonClusterNotFound, fmt.Sprintf(
 		"WampCluster %s not found: create it, or recreate this object with the name of an existing WampCluster in spec.clusterRef.", cluster))
 }
 
-// OtherOperator is the decision on an object whose cluster is in a namespace of another operator. That operator does
-// not serve objects in the namespaces of this one.
+// OtherOperator returns the Accepted condition for an object whose WampCluster is managed by another operator, named owner.
+// That operator does not serve objects from this operator's namespaces.
 func OtherOperator(cluster types.NamespacedName, owner string) conditions.State {
 	return conditions.False(ReasonOtherOperator, fmt.Sprintf(
 		"WampCluster %s is managed by the operator in namespace %s, and this object by another operator: both namespaces need the same operator.", cluster, owner))
@@ -48,14 +48,15 @@ func realmNotDeclared(realm string, cluster types.NamespacedName) conditions.Sta
 		cluster, realm, realm))
 }
 
-// serviceOfOtherNamespace is the decision on a procedure with http outside the namespace of its realm. It
-// would get calls, even those of an authenticator, without a permission of that realm.
+// httpOutsideRealmNamespace returns the Accepted condition for a WampProcedure with spec.http that is not in its WampRealm's
+// namespace. Such a procedure is refused, because it would receive calls, even those meant for an authenticator, without any
+// permission in the realm.
 func serviceOfOtherNamespace(realm *v1alpha1.WampRealm) conditions.State {
 	return conditions.False(ReasonNamespaceNotAllowed, fmt.Sprintf(
 		"A WampProcedure with spec.http has to be in the namespace of its WampRealm: create it in the namespace %s.", realm.Namespace))
 }
 
-// refusal is the decision on an object with an error.
+// refusal returns a False Accepted condition whose message quotes err.
 func refusal(reason string, err error) conditions.State {
 	return conditions.False(reason, fmt.Sprintf("The object is not served: %.2000v.", err))
 }
@@ -65,32 +66,36 @@ func conflict(kind string, older client.Object, about string) conditions.State {
 		"The older %s %s already declares %s: delete one of the two.", kind, client.ObjectKeyFromObject(older), about))
 }
 
-// stillServed is the decision on a realm whose name routers may serve for another namespace.
+// stillServed returns the Accepted condition for a WampRealm whose realm name some routers may still serve for another
+// namespace.
 func stillServed(realm, namespace string) conditions.State {
 	return conditions.False(ReasonConflict, fmt.Sprintf(
 		"The realm %q belonged to the namespace %s, and not all running routers have removed it yet: if this persists, see the condition Programmed of the WampCluster.",
 		realm, namespace))
 }
 
-// ClusterInfo is what has to be known of a cluster: which namespaces it lets in, and how large it is.
+// ClusterInfo holds the facts about a WampCluster that are needed to compile its snapshot, such as its allowed namespaces
+// and its size.
 type ClusterInfo struct {
 	Cluster *v1alpha1.WampCluster
-	// Routers is how many there are or shall be, whichever is more: as long as one has to be stopped
-	// still, it counts for a majority.
+	// Routers is the number of routers among which a majority is counted. It can differ from spec.replicas during scaling:
+	// for example, a router is normally counted until it has stopped.
 	Routers int32
-	// RoutersSerial grows with each change of Routers, so that a count that returns does not bring back an earlier hash.
-	// A snapshot without a serial has 0.
+	// RoutersSerial grows with each change of Routers, so that returning to an earlier number does not reproduce an earlier
+	// snapshot hash. If it is 0, the snapshot contains no serial.
 	RoutersSerial uint64
-	// NamespaceLabels returns the labels of a namespace, and false when there is no such
-	// namespace. It is asked only where the cluster selects namespaces by label.
+	// NamespaceLabels returns the labels of a namespace, and false if the namespace does not exist. It is called only if
+	// spec.allowedNamespaces uses a selector.
 	NamespaceLabels func(namespace string) (map[string]string, bool)
-	// Unsupported is what the running routers refuse.
+	// Unsupported lists the fields and values for which running routers have refused a snapshot.
 	Unsupported []Unsupported
-	// RealmNamespaces has the namespace of each realm that a router may serve; see [Store.RealmNamespaces].
+	// RealmNamespaces maps each realm that a router may still serve to the namespace of its WampRealm; see
+	// [Store.RealmNamespaces].
 	RealmNamespaces map[string]string
 }
 
-// Admits decides whether objects of a namespace may be attached.
+// Admits returns an Accepted condition that says whether spec.allowedNamespaces lets objects in namespace refer to the
+// cluster.
 func (c ClusterInfo) Admits(namespace string) conditions.State {
 	if namespace == c.Cluster.Namespace {
 		return accepted()

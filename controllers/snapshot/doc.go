@@ -1,24 +1,26 @@
-// Package snapshot decides which realms and procedures a cluster serves, compiles them into the
-// documents that its routers read, and remembers what was published.
+// Package snapshot decides which WampRealms, WampProcedures and WampServices a WampCluster accepts, and compiles them into a
+// snapshot: the YAML documents that its routers read. It also keeps track of the recently published snapshots.
 //
 // This package is not a public API. Its released names keep working.
 //
-// What must hold: the same objects give the same snapshot, byte for byte; an object that is
-// refused changes nothing for the others; and of two objects that say something about the same
-// thing the older one stays, whatever order they are seen in. What stands in a Secret goes into the
-// credentials and nowhere else: not into a message, a status, a log or the snapshot.
+// These invariants hold:
 //
-// [Store] knows which objects belong to the hash of a snapshot. So an object is Programmed when all ready routers serve
-// it as it is now, even if other objects have changed since.
+//   - The same objects yield the same snapshot, byte for byte.
+//   - A refused object does not affect the other objects.
+//   - Of two conflicting objects the older one is accepted, regardless of the order in which they are seen.
+//   - Secret values go only into the credentials file, never into a message, a status, a log or the snapshot's ConfigMaps.
 //
-// # Size and releases
+// [Store] maps the hash of a snapshot to the versions of the objects in it. So an object is Programmed as soon as all ready
+// routers serve its current version, even if other objects have changed since.
 //
-// A snapshot that is too large for one ConfigMap is cut into up to 16. The first part has the number of parts and the
-// hash of the whole, and is written last, so a router never serves half a snapshot. Pods of new clusters mount all 16,
-// so that a snapshot can grow without a restart.
+// # Large snapshots and version skew
 //
-// Operator and routers can be of different releases. A router that does not know a field of a WampProcedure ignores it
-// and reports a warning. An unknown field of a WampRealm, a Secret or the WampCluster may forbid something, so the
-// router refuses the whole snapshot, as it does for an unknown value. The operator then leaves out the realms and
-// procedures that have it (unsupported.go). WampServices are written through package optional.
+// A snapshot that is too large for one ConfigMap is split into up to 16 parts. The first part contains the number of parts
+// and the hash of the whole. It is written last, so a router never serves half a snapshot. Pods of new clusters mount all 16
+// ConfigMaps, so that a snapshot can grow without a restart.
+//
+// The operator and the routers can be of different releases. A router ignores an unknown field of a WampProcedure, and
+// reports a warning. An unknown field of a WampRealm, a Secret or the WampCluster might be a restriction, so the router
+// refuses the whole snapshot, as it does for an unknown value. The operator then omits the objects that use that field or
+// value (unsupported.go). WampServices are encoded with package optional, so that older routers skip them.
 package snapshot

@@ -20,34 +20,37 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/ownuris"
 )
 
-// document is one object as routers read it: nothing of its metadata but the names, so that a new
-// label or a new status is no new snapshot.
+// document is one object, validated and encoded as YAML for the routers. It omits the labels and the status, so that
+// changing them produces no new snapshot.
 type document struct {
 	generation int64
 	content    []byte
 	hash       string
-	// decision is on the object by itself, whatever the others declare.
+	// decision is the object's Accepted condition. newDocument sets it from validation alone, without regard to other
+	// objects.
 	decision   conditions.State
 	references []reference
 	targets    []target
-	// ungranted has a sentence for each authenticator and authorizer that is left out.
+	// ungranted holds a status message for each authenticator or authorizer that was removed from a realm, because the realm
+	// that provides it has not granted its use.
 	ungranted []string
-	// service is a copy of a WampService with its defaults.
+	// service is a defaulted copy of the object if it is a WampService, and otherwise nil.
 	service *v1alpha1.WampService
 }
 
-// maxDocumentBytes leaves room for the first line of a part.
+// maxDocumentBytes is the size limit for one object's YAML. It leaves room for the header line of a snapshot part.
 const maxDocumentBytes = MaxBytes - 256
 
-// newDocument checks a realm, procedure or service as routers do. The CRDs admit more, and a router refuses a whole
-// snapshot for one document.
+// newDocument validates a realm, procedure or service with the routers' rules, and encodes it. The CRDs are less strict, and
+// one invalid document would make routers refuse the whole snapshot.
 func newDocument(object client.Object, kind string) document {
 	d := document{generation: object.GetGeneration(), decision: accepted()}
 	var spec any
 	var invalid error
 	switch o := object.(type) {
 	case *v1alpha1.WampRealm:
-		// The operator enforces these, and routers of earlier releases would refuse them.
+		// Omit authGrants and procedureNamespaces. The operator enforces them itself, and routers of earlier releases would
+		// refuse them.
 		served := o.Spec
 		served.AuthGrants, served.ProcedureNamespaces = nil, nil
 		spec, invalid = served, validate(o.DeepCopy())
@@ -78,11 +81,12 @@ func newDocument(object client.Object, kind string) document {
 	return d
 }
 
-// maxRemarks is how many rules of a realm its status names.
+// maxRemarks is the most entries in each list of warnings in a WampRealm's Accepted message.
 const maxRemarks = 8
 
-// remarkOn names the rules of a realm that take something away from others, the URIs that are not the patterns they
-// look like, and the clients for which {authid} does not work.
+// realmWarnings returns the warnings to append to a WampRealm's Accepted message, or "" for other kinds. They name
+// permission rules that narrow other rules, URIs that look like patterns but are not, and clients for which {authid} does
+// not work.
 func remarkOn(object client.Object) string {
 	realm, ok := object.(*v1alpha1.WampRealm)
 	if !ok {
@@ -95,7 +99,7 @@ func remarkOn(object client.Object) string {
 	return remark("Its permissions", realm.NarrowedPermissions()) + remark("Warning", warnings)
 }
 
-// remark returns a sentence with the first maxRemarks items, or "" without any.
+// remark formats the first maxRemarks items as " TITLE: A; B.", or returns "" if there are none.
 func remark(title string, items []string) string {
 	if more := len(items) - maxRemarks; more > 0 {
 		items = append(items[:maxRemarks], fmt.Sprintf("and %d more, which wamp-router check names", more))
@@ -106,9 +110,10 @@ func remark(title string, items []string) string {
 	return " " + title + ": " + strings.Join(items, "; ") + "."
 }
 
-// clusterDocument returns what routers need of the cluster: the allowed hosts, the limits of realms, and its size where
-// partitionPolicy depends on it. Elsewhere the size is left out, so that scaling is no new snapshot.
-// An egress that routers would refuse is left out, which allows no host, and is the error.
+// clusterDocument returns the WampCluster's own document for the snapshot, with spec.egress and spec.realmLimits. It
+// includes the number of routers only with partitionPolicy Majority, so that scaling otherwise produces no new snapshot. If
+// the WampCluster is invalid, the document omits egress and realmLimits, which allows no host, and the validation error is
+// returned with it.
 func clusterDocument(info ClusterInfo) ([]byte, error) {
 	spec := map[string]any{}
 	header := separator
@@ -130,8 +135,8 @@ func clusterDocument(info ClusterInfo) ([]byte, error) {
 	return append([]byte(header), body...), cmp.Or(invalid, err)
 }
 
-// separator is the line before every document. No line in a document is like it: those of strings
-// are indented.
+// separator is the line before every YAML document. It cannot occur inside a document, because multi-line strings are
+// indented.
 const separator = "---\n"
 
 func bodyHash(body []byte) string {
@@ -139,27 +144,27 @@ func bodyHash(body []byte) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// written is what stands in the content of a snapshot: the hashes of the documents, and what
-// they refer to.
+// documentIndex summarizes the content of a snapshot: the hash of each object's document, and the Secret values that each
+// object refers to.
 type written struct {
 	documents  map[ObjectKey]string
 	references map[ObjectKey][]reference
-	namespaces map[string]string // of the realms, by spec.realm
+	namespaces map[string]string // maps spec.realm to the WampRealm's namespace
 }
 
 func newWritten(documents int) written {
 	return written{documents: make(map[ObjectKey]string, documents), references: map[ObjectKey][]reference{}, namespaces: map[string]string{}}
 }
 
-// refer records the references of a document.
+// addReferences records the Secret values that the object key refers to.
 func (w written) refer(key ObjectKey, refs []reference) {
 	if len(refs) > 0 {
 		w.references[key] = refs
 	}
 }
 
-// document stands for a document together with those of the values that it refers to; empty when
-// there is no such document.
+// documentHash returns a hash of the document of the object key, combined with the digests in values of the Secret values
+// that it refers to. It returns "" if the snapshot lacks the object.
 func (w written) document(values map[place][sha256.Size]byte, key ObjectKey) string {
 	hash, refs := w.documents[key], w.references[key]
 	if hash == "" || len(refs) == 0 {
@@ -177,18 +182,18 @@ func (w written) document(values map[place][sha256.Size]byte, key ObjectKey) str
 	return hash + " " + hex.EncodeToString(all.Sum(nil)[:8])
 }
 
-// parse reads the content of a snapshot. What does not look like a document is left out: it is as
-// if no router served it.
+// parse builds the documentIndex of a published snapshot. It skips malformed documents, whose objects are then treated as
+// not served.
 func parse(content []byte) written {
 	parts := bytes.Split(append([]byte("\n"), optional.Reveal(content)...), []byte("\n"+separator))
 	out := newWritten(len(parts))
 	for i, body := range parts[1:] {
 		if i < len(parts)-2 {
-			body = append(body[:len(body):len(body)], '\n') // Split took it
+			body = append(body[:len(body):len(body)], '\n') // restore the newline that Split removed
 		}
 		var object metav1.PartialObjectMetadata
 		if err := yaml.Unmarshal(body, &object); err != nil || object.Name == "" || object.Kind == v1alpha1.KindWampCluster {
-			continue // nor is the cluster: its own status does not ask who serves it
+			continue // the WampCluster is skipped too, because its status does not use the index
 		}
 		key := ObjectKey{Kind: object.Kind, NamespacedName: client.ObjectKeyFromObject(&object)}
 		out.documents[key] = bodyHash(body)

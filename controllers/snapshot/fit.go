@@ -10,7 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// fitContent sets the content, without the newest objects of the largest namespaces if it would not fit.
+// fitContent builds s.Content. If that exceeds the ConfigMaps' capacity, it refuses the newest objects of the namespaces
+// that use the most space.
 func (s *Snapshot) fitContent() {
 	if s.assemble(); v1alpha1.SnapshotFits(s.Parts, MaxBytes) {
 		return
@@ -21,7 +22,8 @@ func (s *Snapshot) fitContent() {
 	})
 }
 
-// fitCredentials sets the credentials, without the largest objects of the largest namespaces if they would not fit.
+// fitCredentials builds s.Credentials. If they exceed a Secret's capacity, it refuses the objects with the largest
+// credentials in the namespaces that use the most space.
 func (s *Snapshot) fitCredentials(salt string, secrets Secrets) {
 	if s.Credentials = credentials(salt, s.References(), secrets); len(s.Credentials) <= MaxBytes {
 		return
@@ -33,11 +35,12 @@ func (s *Snapshot) fitCredentials(salt string, secrets Secrets) {
 	s.Credentials = credentials(salt, s.References(), secrets)
 }
 
-// maxSecrets bounds the Secrets that the objects of a cluster name. Each has a watch, which takes 35 KiB
-// of the operator's memory even if there is no such Secret.
+// maxSecrets is the most Secrets that the objects of one cluster may refer to. Each needs a watch, which uses 35 KiB of the
+// operator's memory even if the Secret does not exist.
 const maxSecrets = 5000
 
-// fitSecrets refuses the largest objects of the largest namespaces if all would name too many Secrets.
+// fitSecrets enforces maxSecrets. It refuses the objects that refer to the most Secrets, in the namespaces that refer to the
+// most.
 func (s *Snapshot) fitSecrets() {
 	fits := func(kept []*item) bool { return len(secretKeys(kept)) <= maxSecrets }
 	if fits(s.items) {
@@ -52,8 +55,8 @@ func (s *Snapshot) fitSecrets() {
 	}, fits)
 }
 
-// shedLargest is shed for something that objects can share. size returns what an object adds to that which
-// is counted, and counts it.
+// shedLargest is like shed, but refuses the largest objects first, and allows for objects that share Secrets or their
+// values. size must return an object's usage without the entries in counted, and add the object's entries to counted.
 func (s *Snapshot) shedLargest(what string, limit int, size func(o *item, counted map[place]bool) int, fits func(kept []*item) bool) {
 	alone := map[*item]int{}
 	var smallestFirst []*item
@@ -67,10 +70,12 @@ func (s *Snapshot) shedLargest(what string, limit int, size func(o *item, counte
 	s.shed(what, limit, smallestFirst, func(o *item) int { return size(o, counted) }, fits)
 }
 
-// secretOverhead is the size of a Secret in the credentials without its names and data, in bytes.
+// secretOverhead is the number of bytes that each Secret adds to the credentials file, apart from its namespace, name and
+// data.
 const secretOverhead = 88
 
-// credentialBytes returns about how much an object adds to the credentials besides what is counted, and counts that.
+// credentialBytes estimates how many bytes o adds to the credentials file. It skips the Secrets and values in counted, and
+// adds the others to counted.
 func credentialBytes(o *item, secrets Secrets, counted map[place]bool) (size int) {
 	add := func(p place, bytes int) {
 		if !counted[p] {
@@ -87,11 +92,12 @@ func credentialBytes(o *item, secrets Secrets, counted map[place]bool) (size int
 	return size
 }
 
-// shed refuses candidates until the rest fits, each time the last one of the namespace that takes most. So a
-// namespace can use the room that others leave, and loses nothing while another one is larger.
+// shed refuses candidates until fits accepts the remaining objects. Each time it refuses the last candidate of the namespace
+// with the highest usage. So a namespace can use the capacity that others leave, and loses nothing while another namespace
+// uses more.
 func (s *Snapshot) shed(what string, limit int, candidates []*item, size func(*item) int, fits func(kept []*item) bool) {
 	used := map[string]int{}
-	level := map[*item]int{} // what the namespace takes up to and including the object
+	level := map[*item]int{} // the namespace's cumulative usage up to and including each object
 	for _, o := range candidates {
 		used[o.key.Namespace] += size(o)
 		level[o] = used[o.key.Namespace]
@@ -115,7 +121,8 @@ func (s *Snapshot) shed(what string, limit int, candidates []*item, size func(*i
 	s.assemble()
 }
 
-// without returns the items that remain when some are refused, and the procedures that lose their realm.
+// without removes refused from items. orphans are the procedures and services whose realm is among refused, and kept is the
+// rest.
 func without(items, refused []*item) (kept, orphans []*item) {
 	gone, goneRealms := map[*item]bool{}, map[string]bool{}
 	for _, o := range refused {

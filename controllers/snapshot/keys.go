@@ -17,7 +17,7 @@ type ObjectKey struct {
 	types.NamespacedName
 }
 
-// RealmKey and ProcedureObjectKey name an object.
+// RealmKey and ProcedureObjectKey return the ObjectKey of a WampRealm and of a WampProcedure.
 func RealmKey(name types.NamespacedName) ObjectKey {
 	return ObjectKey{Kind: v1alpha1.KindWampRealm, NamespacedName: name}
 }
@@ -26,14 +26,14 @@ func ProcedureObjectKey(name types.NamespacedName) ObjectKey {
 	return ObjectKey{Kind: v1alpha1.KindWampProcedure, NamespacedName: name}
 }
 
-// ProcedureKey is what tells one procedure of a cluster from another.
+// ProcedureKey identifies a procedure within a cluster, by realm, URI and match policy.
 type ProcedureKey = view.ProcedureKey
 
-// ProcedureKeyOf returns the key of a declared procedure.
+// ProcedureKeyOf returns the realm, URI and match policy that p declares.
 func ProcedureKeyOf(p *v1alpha1.WampProcedure) ProcedureKey { return view.ProcedureKeyOf(p) }
 
-// compareAge orders objects by their creation; those of the same second by namespace and name, so
-// that everybody sees the same one as the older.
+// compareAge orders objects by creationTimestamp, oldest first. Ties are broken by namespace and name, so that the order is
+// deterministic.
 func compareAge(a, b client.Object) int {
 	return cmp.Or(
 		a.GetCreationTimestamp().Compare(b.GetCreationTimestamp().Time),

@@ -8,13 +8,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// supportsRealmLimits reports whether all running routers know spec.realmLimits. One that does not would refuse
-// the whole snapshot.
+// supportsRealmLimits reports whether no running router has refused spec.realmLimits as an unknown field. Such a router
+// would refuse any snapshot with that field.
 func supportsRealmLimits(info ClusterInfo) bool {
 	return !slices.ContainsFunc(info.Unsupported, func(u Unsupported) bool { return u.unknown && u.path == "realmLimits" })
 }
 
-// noteRealmLimits records for each accepted realm what the WampCluster allows it.
+// noteRealmLimits appends the limits from the WampCluster's spec.realmLimits to the Accepted message of each affected realm.
 func (s *Snapshot) noteRealmLimits(info ClusterInfo) {
 	for _, o := range s.items {
 		if o.key.Kind != v1alpha1.KindWampRealm {

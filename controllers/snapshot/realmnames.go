@@ -7,11 +7,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// Routers identify a realm by its name alone. If one snapshot gave the name to another namespace, that would
-// get the sessions, callees, stored events and webhook queues of the previous one. So a name changes its
-// namespace only after every running router has served a snapshot without it.
+// Routers identify a realm by its name alone. If a single snapshot moved the name to another namespace, that namespace would
+// inherit the realm's sessions, callees, stored events and webhook queues. So a realm name can move only after every running
+// router has served a snapshot without it.
 
-// RealmNamespaces returns the namespace of each realm that a router of the cluster may serve.
+// RealmNamespaces maps each realm that a router of cluster may still serve to the namespace of its WampRealm.
 func (st *Store) RealmNamespaces(cluster types.NamespacedName) map[string]string {
 	st.mu.RLock()
 	defer st.mu.RUnlock()
@@ -21,8 +21,9 @@ func (st *Store) RealmNamespaces(cluster types.NamespacedName) map[string]string
 	return nil
 }
 
-// ReleaseRealms frees the names of the realms that are no longer published or served, and reports whether there
-// were any. It takes the hashes of all running routers. One that is not known may stand for any realm.
+// ReleaseRealms frees the realm names that are neither in the latest snapshot nor served by any router, so that other
+// namespaces can use them. It reports whether it freed any. hashes are the snapshot hashes of all running routers. If any
+// hash is unknown, no name is freed.
 func (st *Store) ReleaseRealms(cluster types.NamespacedName, hashes []string) bool {
 	st.mu.Lock()
 	defer st.mu.Unlock()

@@ -14,28 +14,29 @@ import (
 type reference struct {
 	secret types.NamespacedName
 	key    string
-	// authid and method tell who needs it and what for.
+	// authid and method are the principal and the authentication method that need the value, for messages.
 	authid, method string
-	// octets says that the value is 32 octets in base64 or hex.
+	// isSCRAMKey is true if the value must be a SCRAM key: 32 bytes in base64 or hex.
 	octets bool
-	// issuer is the URL of the issuer whose keys the value has. It is empty for the credentials of a
-	// principal.
+	// issuer is the URL of a token issuer if the value holds that issuer's public keys. It is empty for other values.
 	issuer string
-	// source is the source of keys that are not in a Secret of the user.
+	// source says where to fetch the issuer's keys, if the user has not provided them in a Secret.
 	source IssuerSource
 	// consequence names the webhook or HTTP service that fails without the value. It is empty for log-ins.
 	consequence string
-	// header and url report that the value is that of an HTTP header, or the URL of requests.
+	// header is true if the value is sent as an HTTP header, and url is true if it is the URL of HTTP requests.
 	header, url bool
 }
 
-// IssuerSource is where the keys of a token issuer are read; see issuers.Source.
+// IssuerSource says where to fetch the public keys of a token issuer. It has the same fields as issuers.Source.
 type IssuerSource struct{ Issuer, CertificateAuthority, DiscoveryURL string }
 
-// fetched reports whether the operator reads the value from an issuer.
+// fetched reports whether the value is a key set that the operator fetches from a token issuer, instead of a value in a
+// user's Secret.
 func (r reference) fetched() bool { return r.secret.Name == v1alpha1.IssuerKeysName }
 
-// references returns what the principals, issuers and webhooks of a realm need, in their order.
+// references returns the Secret values and issuer keys that a realm's principals, token issuers and webhooks need, in that
+// order.
 func references(realm *v1alpha1.WampRealm) (refs []reference) {
 	for i := range realm.Spec.Principals {
 		p := &realm.Spec.Principals[i]
@@ -75,8 +76,8 @@ func references(realm *v1alpha1.WampRealm) (refs []reference) {
 	return append(refs, targetReferences(realm.Namespace, webhookTargets(realm))...)
 }
 
-// Issuers returns the documents with keys of issuers that the accepted realms refer to, and where each
-// value is read.
+// Issuers returns the token issuers whose keys the operator must fetch for the accepted realms. The result is indexed by the
+// Secret name and the data key under which the keys go into the credentials file.
 func (s *Snapshot) Issuers() map[types.NamespacedName]map[string]IssuerSource {
 	all := map[types.NamespacedName]map[string]IssuerSource{}
 	for _, refs := range s.references {
@@ -93,8 +94,7 @@ func (s *Snapshot) Issuers() map[types.NamespacedName]map[string]IssuerSource {
 	return all
 }
 
-// References returns the Secrets that the accepted objects refer to, and of each the keys, in order
-// and each once.
+// References maps each Secret that the accepted objects refer to, to its referenced keys. The keys are sorted and unique.
 func (s *Snapshot) References() map[types.NamespacedName][]string { return secretKeys(s.items) }
 
 func secretKeys(items []*item) map[types.NamespacedName][]string {

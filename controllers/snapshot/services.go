@@ -18,9 +18,9 @@ func ServiceKey(name types.NamespacedName) ObjectKey {
 	return ObjectKey{Kind: v1alpha1.KindWampService, NamespacedName: name}
 }
 
-// decideConflicts refuses each service that conflicts with an older service or procedure, and each procedure that
-// conflicts with an older service. candidates are the services, with their defaults, that are acceptable by
-// themselves. It updates the decisions on procedures, and returns those on the services that it refuses.
+// decideConflicts refuses each service that conflicts with an older service or procedure, and each procedure that conflicts
+// with an older service. candidates are the defaulted services that are otherwise acceptable. It updates the Accepted
+// conditions in procedures, and returns the Accepted conditions of the refused services by UID.
 func decideConflicts(claims *services.Claims, candidates []*v1alpha1.WampService, procedures map[*v1alpha1.WampProcedure]conditions.State) map[types.UID]conditions.State {
 	if len(candidates) == 0 {
 		return nil
@@ -51,8 +51,8 @@ func decideConflicts(claims *services.Claims, candidates []*v1alpha1.WampService
 	return refused
 }
 
-// compareClaims orders objects by age. Within one second a service counts as older than a procedure, so that a
-// mistake in one WampProcedure of a manifest does not take out the whole service.
+// compareClaims orders objects by age, oldest first. Within the same second a WampService precedes a WampProcedure, so that
+// one wrong WampProcedure in a manifest does not get the whole service refused.
 func compareClaims(a, b client.Object) int {
 	rank := func(object client.Object) int {
 		if _, isService := object.(*v1alpha1.WampService); isService {
@@ -68,7 +68,8 @@ func serviceConflict(found *services.Conflict) conditions.State {
 		"The older %s %s/%s %s.", found.Kind, found.With.GetNamespace(), found.With.GetName(), found.Reason))
 }
 
-// markRefinements records which accepted procedures are inside an accepted service.
+// recordParentServices fills in the service fields in the Entry of each accepted procedure that belongs to an accepted
+// WampService.
 func (s *Snapshot) markRefinements() {
 	for key, service := range s.refinements {
 		entry := s.Entries[key]

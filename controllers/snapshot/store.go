@@ -13,42 +13,42 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// remembered is how many published snapshots of a cluster are kept, to tell what a router serves
-// that is a little behind.
+// maxHistory is how many published snapshots are kept per cluster, to determine which objects a lagging router serves.
 const remembered = 8
 
-// Store remembers, for every cluster, the latest decisions and the snapshots published last. The
-// cluster's reconciler writes it; those of realms and procedures read it. It is safe for
-// concurrent use.
+// Store holds, for each WampCluster, the latest compilation results and the recently published snapshots. The WampCluster
+// reconciler writes to it, and the reconcilers of realms, procedures and services read from it. It is safe for concurrent
+// use.
 type Store struct {
 	mu          sync.RWMutex
 	clusters    map[types.NamespacedName]*history
 	subscribers []func(cluster types.NamespacedName, changed []ObjectKey)
 }
 
-// history is that of one cluster.
+// history holds the latest compiled snapshot and the recently published snapshots of one WampCluster.
 type history struct {
 	latest *Snapshot
-	// decided is when latest was different from the one before.
+	// decided is the last time at which a compilation added or changed an object's Entry.
 	decided time.Time
-	// published by hash; order has the oldest hash first.
+	// published maps the hash of each recent snapshot to its contents. order lists these hashes, oldest first.
 	published map[string]contents
 	order     []string
 	last      files
-	// namespaces has those of the realms in last, and of earlier ones until ReleaseRealms removes them.
+	// namespaces maps realm names to the namespaces of their WampRealms. It covers the last published snapshot, and earlier
+	// snapshots until ReleaseRealms removes their realms.
 	namespaces map[string]string
-	// written is how often something else was written for the routers.
+	// writes counts how often a changed snapshot was written to the ConfigMaps.
 	written uint64
 }
 
-// files are what routers are told to serve.
+// files holds the files that routers mount for one snapshot: its parts and its credentials.
 type files struct {
 	parts       [][]byte
 	credentials []byte
 	contents
 }
 
-// contents is what stands in files, the values as their digests.
+// contents summarizes a published snapshot by the hashes of its documents and the digests of its Secret values.
 type contents struct {
 	written
 	values map[place][sha256.Size]byte
@@ -59,15 +59,16 @@ func (p contents) document(key ObjectKey) string { return p.written.document(p.v
 // NewStore returns an empty Store.
 func NewStore() *Store { return &Store{clusters: map[types.NamespacedName]*history{}} }
 
-// Subscribe calls f, from now on, with the objects about which something else was decided than
-// before. f must not block.
+// Subscribe registers f to be called with the objects whose Entry is new or has changed after a compilation. f must not
+// block.
 func (st *Store) Subscribe(f func(cluster types.NamespacedName, changed []ObjectKey)) {
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	st.subscribers = append(st.subscribers, f)
 }
 
-// Decide records the latest decisions, published or not yet, and tells the subscribers.
+// Decide stores s as the latest compilation result of cluster, whether or not it has been published. It notifies the
+// subscribers of the changed entries.
 func (st *Store) Decide(cluster types.NamespacedName, s *Snapshot) {
 	changed, subscribers := st.decide(cluster, s)
 	if len(changed) == 0 {
@@ -99,15 +100,17 @@ func (st *Store) decide(cluster types.NamespacedName, s *Snapshot) ([]ObjectKey,
 	return changed, st.subscribers
 }
 
-// Publish records that the routers were told to serve s.
+// Publish records s as the latest snapshot that is sent to the routers of cluster. It does not write the ConfigMaps.
 func (st *Store) Publish(cluster types.NamespacedName, s *Snapshot) {
 	st.record(cluster, files{s.Parts, s.Credentials, contents{s.written, s.values}})
 }
 
-// Recall records, for a cluster that nothing is published for yet, what an earlier operator left
-// for the routers to serve: they still do, and an object in it that did not change since is served
-// though the snapshot as a whole has changed. credentials are nil when it left none. Parts that are not of
-// one snapshot, because that operator was stopped while it wrote them, tell nothing.
+// Recall records the snapshot that an earlier operator process published and that the routers still serve. An unchanged
+// object in it is then known to be served, even if the next snapshot differs elsewhere. credentials is nil if there is no
+// such file.
+//
+// Recall does nothing if a snapshot is already recorded for cluster, or if parts belong to different snapshots because that
+// process stopped while writing them.
 func (st *Store) Recall(cluster types.NamespacedName, parts [][]byte, credentials []byte) {
 	st.mu.RLock()
 	p := st.clusters[cluster]
@@ -121,8 +124,9 @@ func (st *Store) Recall(cluster types.NamespacedName, parts [][]byte, credential
 	}
 }
 
-// record takes files, and besides what a router serves while a kubelet has brought it the one file
-// and not yet the other: that has a hash of its own.
+// record adds next to the cluster's published snapshots. If both the parts and the credentials have changed, it also adds
+// the two mixtures of old and new. A kubelet may deliver one before the other, and the router then reports the mixture's
+// hash.
 func (st *Store) record(cluster types.NamespacedName, next files) {
 	st.mu.Lock()
 	defer st.mu.Unlock()
@@ -150,7 +154,7 @@ func (p *history) add(next files) {
 	}
 }
 
-// Published reports whether s is what was published last.
+// Published reports whether s is the most recently published snapshot of cluster.
 func (st *Store) Published(cluster types.NamespacedName, s *Snapshot) bool {
 	st.mu.RLock()
 	defer st.mu.RUnlock()
@@ -158,22 +162,22 @@ func (st *Store) Published(cluster types.NamespacedName, s *Snapshot) bool {
 	return p != nil && len(p.order) > 0 && p.order[len(p.order)-1] == s.Hash
 }
 
-// Wrote counts that something else was written for the routers of a cluster to serve.
+// Wrote increments the number of times that a changed snapshot was written to the cluster's ConfigMaps.
 func (st *Store) Wrote(cluster types.NamespacedName) {
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	st.history(cluster).written++
 }
 
-// Size is how much the routers of a cluster are told to serve.
+// Size describes a cluster's published snapshot, for metrics.
 type Size struct {
-	// Parts is the number of ConfigMaps, Bytes what is in them.
+	// Parts is the number of ConfigMaps, and Bytes is the total size of their content.
 	Parts, Bytes int
-	// Written is how often this operator has written them.
+	// Written is how often this operator process has written a changed snapshot.
 	Written uint64
 }
 
-// Size returns the size of what was published last; false when nothing was.
+// Size returns the size of the cluster's most recently published snapshot. It reports false if none has been published.
 func (st *Store) Size(cluster types.NamespacedName) (Size, bool) {
 	st.mu.RLock()
 	defer st.mu.RUnlock()
@@ -188,14 +192,14 @@ func (st *Store) Size(cluster types.NamespacedName) (Size, bool) {
 	return size, true
 }
 
-// Forget drops a cluster.
+// Forget removes all snapshots and compilation results of cluster from the Store.
 func (st *Store) Forget(cluster types.NamespacedName) {
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	delete(st.clusters, cluster)
 }
 
-// Entry returns the latest decision on an object; false when none was made yet.
+// Entry returns the latest compilation result for an object. It reports false if the object has not been compiled yet.
 func (st *Store) Entry(cluster types.NamespacedName, key ObjectKey) (Entry, bool) {
 	st.mu.RLock()
 	defer st.mu.RUnlock()
@@ -207,7 +211,7 @@ func (st *Store) Entry(cluster types.NamespacedName, key ObjectKey) (Entry, bool
 	return entry, found
 }
 
-// Decided returns when something else was decided than before about any object of a cluster.
+// Decided returns the last time at which a compilation added or changed the Entry of any object of cluster.
 func (st *Store) Decided(cluster types.NamespacedName) time.Time {
 	st.mu.RLock()
 	defer st.mu.RUnlock()
@@ -217,8 +221,8 @@ func (st *Store) Decided(cluster types.NamespacedName) time.Time {
 	return time.Time{}
 }
 
-// Serves reports whether a router that reports hash serves that document of the object. A hash that
-// was not published, or too long ago, serves nothing.
+// Serves reports whether the snapshot with the given hash contains the object key in the version document, which is an
+// Entry.DocumentHash. It reports false for a hash that is not among the recently published snapshots.
 func (st *Store) Serves(cluster types.NamespacedName, hash string, key ObjectKey, document string) bool {
 	st.mu.RLock()
 	defer st.mu.RUnlock()
@@ -226,8 +230,8 @@ func (st *Store) Serves(cluster types.NamespacedName, hash string, key ObjectKey
 	return p != nil && document != "" && p.published[hash].document(key) == document
 }
 
-// Behind returns the objects that a router with the one hash serves otherwise than a router with
-// the latest published one: those whose status may change when it catches up or leaves.
+// Behind returns the objects of the latest published snapshot that are missing or different in the snapshot with the given
+// hash. Their status may change when a router with that hash catches up or stops.
 func (st *Store) Behind(cluster types.NamespacedName, hash string) []ObjectKey {
 	st.mu.RLock()
 	defer st.mu.RUnlock()

@@ -10,10 +10,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// target is where a webhook or a procedure sends HTTP requests.
+// target is the HTTP endpoint to which a webhook or a WampProcedure with spec.http sends requests.
 type target struct {
 	*v1alpha1.HTTPTarget
-	// consequence begins a sentence about a problem of the target.
+	// consequence is the start of a status message about this target, such as "Webhook NAME cannot send events".
 	consequence string
 }
 
@@ -32,7 +32,7 @@ func serviceTargets(procedure *v1alpha1.WampProcedure) []target {
 	return []target{{&procedure.Spec.HTTP.HTTPTarget, "The HTTP service cannot be called"}}
 }
 
-// targetReferences returns the values in Secrets that targets need.
+// targetReferences returns references to the Secret values that the HTTP targets need: URLs, headers and signing keys.
 func targetReferences(namespace string, targets []target) (refs []reference) {
 	for _, t := range targets {
 		add := func(ref *v1alpha1.SecretKeyReference, header, url bool) {
@@ -52,7 +52,8 @@ func targetReferences(namespace string, targets []target) (refs []reference) {
 	return refs
 }
 
-// deniedTargets returns a sentence for each target of an object that the cluster's egress does not allow.
+// deniedTargets returns a sentence for the status about each HTTP target of o that the WampCluster's spec.egress does not
+// allow.
 func (s *Snapshot) deniedTargets(o *item, secrets Secrets) (sentences []string) {
 	for _, t := range o.targets {
 		url := t.URL
@@ -60,7 +61,7 @@ func (s *Snapshot) deniedTargets(o *item, secrets Secrets) (sentences []string) 
 			url = strings.TrimSpace(string(secrets[types.NamespacedName{Namespace: o.key.Namespace, Name: ref.Name}].Values[ref.Key]))
 		}
 		if !v1alpha1.ValidTargetURL(url) {
-			continue // reported as a problem of its Secret
+			continue // an invalid URL is reported as a problem of its Secret
 		}
 		if err := cmp.Or(s.egressErr, s.egress.CheckURL(url)); err != nil {
 			sentences = append(sentences, fmt.Sprintf("%s: %.600v.", t.consequence, err))

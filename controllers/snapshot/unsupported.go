@@ -14,18 +14,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// Unsupported is a field or value for which a router refuses a whole snapshot. It is read from the router's
-// error, because released routers report nothing else about what they support.
+// Unsupported is a field or value for which a router refuses a whole snapshot. It is parsed from the router's error message,
+// because released routers have no other way to report it.
 type Unsupported struct {
-	path    string // below spec, without the indexes of lists
-	unknown bool   // the field is refused with any value
+	path    string // the field's path under spec, without list indexes
+	unknown bool   // true if the router does not support the field at all, whatever its value
 	value   string
-	// loaded has the hashes of the documents that the router serves. A value may be refused only in
-	// combination with others, so these are exempt.
+	// loaded maps each object that the router already serves to its document hash. These documents are not refused, because
+	// the value may be invalid only in combination with other fields.
 	loaded map[ObjectKey]string
 }
 
-// String names the field. The value may be secret.
+// String describes the unsupported field for a message. It omits the value, which may be secret.
 func (u Unsupported) String() string {
 	switch {
 	case u.unknown:
@@ -37,13 +37,13 @@ func (u Unsupported) String() string {
 }
 
 var (
-	// routerProblem matches a config.Problem of any release. Its line number is of no use: the error
-	// does not identify the snapshot.
+	// routerProblem matches a line of a router's snapshot error (a config.Problem), in the format of any release. The line
+	// number is ignored, because the error does not say which snapshot it refers to.
 	routerProblem = regexp.MustCompile(`(?m)^\S+:\d+: spec\.([\w.\[\]]+): (?:unknown field|("(?:[^"\\]|\\.)*") is not valid)`)
 	listIndex     = regexp.MustCompile(`\[\d+\]`)
 )
 
-// AppendUnsupported appends the causes of a router's error that are not known yet.
+// AppendUnsupported parses the refused fields and values from state.Error, and appends those that are not in known yet.
 func (st *Store) AppendUnsupported(known []Unsupported, cluster types.NamespacedName, state v1alpha1.RouterDocumentsState) []Unsupported {
 	st.mu.RLock()
 	defer st.mu.RUnlock()
@@ -74,7 +74,7 @@ func checkSupported(all []Unsupported, object client.Object, o *item) error {
 	return nil
 }
 
-// occursIn reports whether u is at a path of JSON names below v.
+// occursIn reports whether v contains the unsupported field or value at path, a dot-separated list of JSON field names.
 func (u Unsupported) occursIn(v reflect.Value, path string) bool {
 	if path == "" && u.unknown {
 		return !v.IsZero() && (v.Kind() != reflect.Slice || v.Len() > 0)

@@ -27,7 +27,8 @@ type Object interface {
 	GetNamespace() *string
 }
 
-// NameTakenError says that an object of that name is there and belongs to somebody else.
+// NameTakenError reports that an object with the desired name already exists and is not controlled by the WampCluster. Owner
+// is its controller, or "". Collected is true if that controller is a deleted WampCluster of the same name.
 type NameTakenError struct {
 	Kind      string
 	Name      types.NamespacedName
@@ -45,8 +46,8 @@ func (e *NameTakenError) Error() string {
 	return fmt.Sprintf("%s %s already exists and was not created by the operator: delete it, or rename the WampCluster", e.Kind, e.Name)
 }
 
-// Applier applies owned objects, and skips what is already as it should be. It is safe for
-// concurrent use.
+// Applier applies owned objects. It skips the request if neither the desired nor the stored object has changed since the
+// last apply. It is safe for concurrent use.
 type Applier struct {
 	// Client reads from the cache, which holds the operator's own objects only.
 	Client client.Client
@@ -62,16 +63,16 @@ type objectKey struct {
 	name types.NamespacedName
 }
 
-// application remembers what was applied and the version of the object that came of it: as long
-// as both stay, there is nothing to do.
+// applyRecord holds the hash of the last applied configuration of an object, and the resulting resourceVersion. While both
+// are unchanged, the object need not be applied again.
 type application struct {
 	owner   types.UID
 	desired [sha256.Size]byte
 	version string
 }
 
-// Apply makes the object that owner controls look as desired says. current is an empty object of
-// its type; it is filled from the cache. It returns a *NameTakenError when the name is taken.
+// Apply applies desired, an object that owner controls. current must be an empty object of the same type, and is filled from
+// the cache. Apply returns a *NameTakenError if the object exists and owner does not control it.
 func (a *Applier) Apply(ctx context.Context, owner client.Object, desired Object, current client.Object) error {
 	gvk, err := apiutil.GVKForObject(current, a.Client.Scheme())
 	if err != nil {
@@ -125,9 +126,9 @@ func (a *Applier) Apply(ctx context.Context, owner client.Object, desired Object
 	return nil
 }
 
-// replaceSpec puts the spec of desired in the place of the one that is there, and tells whether
-// that was taken. Server-side apply leaves alone what others added, and that may contradict what
-// is applied: a second port of the same name, minAvailable besides maxUnavailable.
+// replaceSpec overwrites the object's whole spec with the spec in desired, and reports whether that succeeded. Server-side
+// apply keeps fields that others have added, which can make the result invalid: a second port with the same name, or
+// minAvailable together with maxUnavailable.
 func (a *Applier) replaceSpec(ctx context.Context, current client.Object, key objectKey, desired []byte) bool {
 	var parts struct {
 		Spec json.RawMessage `json:"spec"`
@@ -142,7 +143,8 @@ func (a *Applier) replaceSpec(ctx context.Context, current client.Object, key ob
 	if a.Client.Patch(ctx, object, client.RawPatch(types.JSONPatchType, patch), client.FieldOwner(FieldOwner)) != nil {
 		return false
 	}
-	// The patch has become a second manager of its fields, so no later apply could remove them.
+	// Remove the managedFields entry that the patch has created. Otherwise it would co-own the fields, and no later apply
+	// could remove them.
 	release := client.MergeFrom(object.DeepCopyObject().(client.Object))
 	object.SetManagedFields(slices.DeleteFunc(object.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
 		return entry.Manager == FieldOwner && entry.Operation == metav1.ManagedFieldsOperationUpdate
@@ -153,8 +155,8 @@ func (a *Applier) replaceSpec(ctx context.Context, current client.Object, key ob
 	return true
 }
 
-// Refused returns the answer of an API server that finds an object invalid, and nil when err is
-// something else: trying again does not help, another spec does.
+// Refused returns the API server's error within err if the object was rejected as invalid, and otherwise nil. Such an error
+// needs a corrected spec, not a retry.
 func Refused(err error) error {
 	switch apierror.Classify(err) {
 	case apierror.Invalid, apierror.InvalidSpec, apierror.Unmergeable:
@@ -165,7 +167,7 @@ func Refused(err error) error {
 	}
 }
 
-// Forget drops what is remembered of the objects of a cluster.
+// Forget drops the records of all applied objects of the WampCluster with the UID owner.
 func (a *Applier) Forget(owner types.UID) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -206,8 +208,8 @@ func controlledBy(object metav1.Object, owner client.Object, key objectKey) erro
 	}
 }
 
-// resourceVersion reads the version that the API server answered with: apply configurations have
-// it in a field that no interface gives.
+// resourceVersion returns the resourceVersion that the API server's response has stored in applied. It goes through JSON,
+// because apply configurations have no getter for that field.
 func resourceVersion(applied Object) (string, error) {
 	data, err := json.Marshal(applied)
 	if err != nil {

@@ -5,14 +5,14 @@ import (
 	"fmt"
 )
 
-// Field owners of server-side apply.
+// The operator's field managers for server-side apply: one for owned objects, and one for statuses.
 const (
 	FieldOwner       = "wamp-operator"
 	StatusFieldOwner = "wamp-operator-status"
 )
 
-// Convert turns a value of an API type into its apply configuration T: the two have the same
-// JSON. It panics where they have not, which only a mistake in the program can bring about.
+// Convert converts in to a T through JSON, typically from an API type to its apply configuration. It panics if the types are
+// incompatible, which is a programming error.
 func Convert[T any](in any) *T {
 	data, err := json.Marshal(in)
 	if err == nil {

@@ -1,5 +1,5 @@
-// Package ssa writes objects by server-side apply: one field owner for what the operator wants,
-// another for status, and nothing written that is not different.
+// Package ssa writes objects with server-side apply, and skips writes that would change nothing. Owned objects and statuses
+// have separate field managers.
 //
 // This package is not a public API. Its released names keep working.
 package ssa

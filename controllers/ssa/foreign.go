@@ -16,10 +16,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// KindMissingError says that the Kubernetes cluster does not know a kind.
+// KindMissingError reports that the API server does not serve a kind, because its CRD is not installed.
 type KindMissingError struct {
 	Kind schema.GroupVersionKind
-	// Again is after how long it is looked for again.
+	// Again is the time until the next check of whether the kind has been installed.
 	Again time.Duration
 }
 
@@ -27,15 +27,14 @@ func (e *KindMissingError) Error() string {
 	return fmt.Sprintf("the API server does not have the kind %s of %s", e.Kind.Kind, e.Kind.GroupVersion())
 }
 
-// Foreign writes objects of kinds that other projects define and that need not be installed. Such
-// kinds cannot be watched, since a watch on a kind that is missing keeps a manager from starting:
-// objects are looked at now and then instead, and so is whether a missing kind is there by now. It is
+// Foreign applies objects of third-party kinds whose CRDs may not be installed, such as Certificate and PodMonitor. It polls
+// the objects, and polls for missing CRDs, because a watch on a missing kind would keep the manager from starting. It is
 // safe for concurrent use.
 type Foreign struct {
-	// Client writes and knows the kinds; Live reads from the API server.
+	// Client writes objects and provides the RESTMapper. Live reads directly from the API server.
 	Client client.Client
 	Live   client.Reader
-	// Every is how often a missing kind is looked for.
+	// Every is the interval between checks of whether a missing CRD has been installed.
 	Every time.Duration
 	Now   func() time.Time
 
@@ -49,7 +48,8 @@ type foreignKey struct {
 	name types.NamespacedName
 }
 
-// sighting is what was applied, or that nothing shall be there, and what was seen then.
+// lastApplied records the last Apply or Remove of an object: the hash of the desired state, the object that the API server
+// returned, and the time. After a Remove, desired is zero.
 type sighting struct {
 	owner   types.UID
 	desired [sha256.Size]byte
@@ -57,12 +57,13 @@ type sighting struct {
 	at      time.Time
 }
 
-// unsure is the sum of no object: what was applied last is not known.
+// unknownHash is stored as lastApplied.desired while the outcome of a write is unknown. It matches no object's hash, so the
+// next call does not skip its request.
 var unsure = sha256.Sum256(nil)
 
-// Apply makes the object that owner controls look as desired says, and returns it as it was seen last,
-// with its status, less than maxAge ago. It returns a *KindMissingError where there is no such kind, and
-// a *NameTakenError where the object belongs to somebody else.
+// Apply applies desired, an object that owner controls, and returns the stored object with its status. If desired is
+// unchanged, the result may be cached for up to maxAge. Apply returns a *KindMissingError if the CRD is not installed, and a
+// *NameTakenError if owner does not control the existing object.
 func (f *Foreign) Apply(ctx context.Context, owner client.Object, desired *unstructured.Unstructured, maxAge time.Duration) (*unstructured.Unstructured, error) {
 	key := foreignKey{kind: desired.GroupVersionKind(), name: client.ObjectKeyFromObject(desired)}
 	data, err := json.Marshal(desired)
@@ -89,10 +90,11 @@ func (f *Foreign) Apply(ctx context.Context, owner client.Object, desired *unstr
 	}
 	if !same || current == nil || current.GetResourceVersion() != last.object.GetResourceVersion() {
 		current = desired.DeepCopy()
-		f.remember(key, sighting{owner: next.owner, at: next.at, desired: unsure}) // a write that fails may have been done all the same
+		// A write that returns an error may still have been stored.
+		f.remember(key, sighting{owner: next.owner, at: next.at, desired: unsure})
 		err := f.Client.Apply(ctx, client.ApplyConfigurationFromUnstructured(current), client.FieldOwner(FieldOwner), client.ForceOwnership)
 		if apierrors.IsNotFound(err) {
-			return nil, f.lacks(key.kind) // it was removed since: a patch makes what is not there
+			return nil, f.lacks(key.kind) // an apply creates a missing object, so NotFound means that the CRD is gone
 		}
 		if err != nil {
 			return nil, fmt.Errorf("applying %s %s: %w", key.kind.Kind, key.name, err)
@@ -103,8 +105,8 @@ func (f *Foreign) Apply(ctx context.Context, owner client.Object, desired *unstr
 	return current, nil
 }
 
-// Remove deletes the object of that name if owner controls it. That it is gone is looked at once for
-// an owner: nobody else makes it anew.
+// Remove deletes the named object if owner controls it. Repeated calls for the same owner send no request, because only the
+// operator would recreate the object.
 func (f *Foreign) Remove(ctx context.Context, owner client.Object, kind schema.GroupVersionKind, name types.NamespacedName) error {
 	key := foreignKey{kind: kind, name: name}
 	if last := f.remembered(key); last.owner == owner.GetUID() && last.desired == [sha256.Size]byte{} {
@@ -126,7 +128,7 @@ func (f *Foreign) Remove(ctx context.Context, owner client.Object, kind schema.G
 	return nil
 }
 
-// Forget drops what is remembered of the objects of a cluster.
+// Forget drops the records of all applied objects of the WampCluster with the UID owner.
 func (f *Foreign) Forget(owner types.UID) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -137,7 +139,7 @@ func (f *Foreign) Forget(owner types.UID) {
 	}
 }
 
-// known returns a *KindMissingError when there is no such kind.
+// checkInstalled returns a *KindMissingError if the API server does not serve kind. That result is cached for f.Every.
 func (f *Foreign) known(kind schema.GroupVersionKind) error {
 	f.mu.Lock()
 	since, missing := f.missing[kind]
@@ -164,13 +166,13 @@ func (f *Foreign) lacks(kind schema.GroupVersionKind) error {
 	f.missing[kind] = f.Now()
 	for key := range f.seen {
 		if key.kind == kind {
-			delete(f.seen, key) // its objects went with it
+			delete(f.seen, key) // deleting a CRD deletes its objects
 		}
 	}
 	return &KindMissingError{Kind: kind, Again: f.Every}
 }
 
-// read returns the object as the API server has it, nil when there is none.
+// read returns the object from the API server, or nil if it does not exist.
 func (f *Foreign) read(ctx context.Context, key foreignKey) (*unstructured.Unstructured, error) {
 	object := &unstructured.Unstructured{}
 	object.SetGroupVersionKind(key.kind)

@@ -11,9 +11,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/apiutil"
 )
 
-// Remove deletes the object of that name if owner controls it; one of somebody else stays. current is
-// an empty object of its type. An object that the cache does not hold yet is found as soon as it
-// does: whoever calls Remove has to watch objects of that type.
+// Remove deletes the named object if owner controls it. current must be an empty object of the same type. Remove looks only
+// in the cache, so the caller must watch that type and call Remove again when the object appears.
 func (a *Applier) Remove(ctx context.Context, owner client.Object, name types.NamespacedName, current client.Object) error {
 	gvk, err := apiutil.GVKForObject(current, a.Client.Scheme())
 	if err != nil {
@@ -29,7 +28,7 @@ func (a *Applier) Remove(ctx context.Context, owner client.Object, name types.Na
 	return remove(ctx, a.Client, owner, current, gvk.Kind)
 }
 
-// remove deletes an object that owner controls, and no other that has taken its name since.
+// remove deletes object if owner controls it. A UID precondition protects a newer object with the same name.
 func remove(ctx context.Context, c client.Client, owner, object client.Object, kind string) error {
 	if !metav1.IsControlledBy(object, owner) || !object.GetDeletionTimestamp().IsZero() {
 		return nil

@@ -1,5 +1,6 @@
-// Package attachment has what realms, procedures and services have in common as things attached to a
-// cluster: how it is found out what became of them, and what wakes their reconcilers.
+// Package attachment contains the code that the reconcilers of WampRealm, WampProcedure and WampService share. These objects
+// are attached to a WampCluster by spec.clusterRef. The package looks up whether an object was accepted and has reached the
+// routers, and enqueues the object when that changes.
 //
 // This package is not a public API. Its released names keep working.
 package attachment
@@ -31,25 +32,26 @@ const (
 	ReasonNotHeardYet   = "NotHeardYet"
 )
 
-// CacheLag is how long to wait after a conflict, until the cache has the latest status.
+// CacheLag is the delay before a reconcile is repeated after a write conflict, so that the cache can catch up.
 const CacheLag = 50 * time.Millisecond
 
-// Facts are what is known about an attached object.
+// Facts holds the inputs for the status of a WampRealm, WampProcedure or WampService: whether its WampCluster has accepted
+// it, and how many routers have loaded it.
 type Facts struct {
 	Cluster  types.NamespacedName
 	Accepted conditions.State
-	// ResolvedRefs is set for accepted objects.
+	// ResolvedRefs is the state of the ResolvedRefs condition. It is set only for accepted objects.
 	ResolvedRefs conditions.State
 	Reachability routerstate.Reachability
-	// Serving is the number of routers that clients may be connected to, Current how many of
-	// them serve this generation.
+	// Serving is the number of ready routers. Current is how many of them have loaded the object's current generation.
 	Serving, Current int
-	// Decided is when the cluster's reconciler last decided about anything anew.
+	// Decided is the last time at which compiling the WampCluster's snapshot changed the result for any attached object.
 	Decided time.Time
-	// Service is the name of the WampService that an accepted procedure belongs to, and ServiceInvoke its policy.
+	// Service is the name of the WampService that an accepted procedure belongs to, and ServiceInvoke is that service's
+	// invocation policy.
 	Service       string
 	ServiceInvoke v1alpha1.InvocationPolicy
-	// ServiceScalesToZero is spec.scalesToZero of that WampService.
+	// ServiceScalesToZero is spec.scalesToZero of the WampService named in Service.
 	ServiceScalesToZero bool
 
 	// Deprecated: Use Reachability. Find copies it here.
@@ -59,9 +61,9 @@ type Facts struct {
 // UsualDelay is how long routers usually take to serve a new snapshot.
 const UsualDelay = time.Second
 
-// DelayStatus returns how long to delay the status of an object, so that it is written once, when all
-// routers serve the object. observed is the generation in the present status. Until then that is the
-// old one, which shows that a change is in progress.
+// DelayStatus returns how long to postpone an object's status update, so that the status is written only once, when all
+// routers have loaded the object. observed is status.observedGeneration. It keeps its old value during the delay, which
+// shows that a change is in progress.
 func (f Facts) DelayStatus(observed, generation int64, now time.Time) time.Duration {
 	if observed >= generation || !f.Accepted.IsTrue() || f.Reachability != routerstate.Reachable || f.Current >= f.Serving {
 		return 0
@@ -69,24 +71,25 @@ func (f Facts) DelayStatus(observed, generation int64, now time.Time) time.Durat
 	return max(0, UsualDelay-now.Sub(f.Decided))
 }
 
-// Resolver finds the Facts about realms, procedures and services.
+// Resolver looks up whether a WampRealm, WampProcedure or WampService is accepted, and how many routers have loaded it.
 type Resolver struct {
 	Client    client.Reader
 	Snapshots *snapshot.Store
 	Watcher   *routerstate.Watcher
-	// Watches reports whether the operator looks at a namespace at all.
+	// Watches reports whether a namespace is among the operator's watched namespaces.
 	Watches func(namespace string) bool
-	// Namespaces knows which namespaces belong to other operators.
+	// Namespaces tracks which namespaces are managed by other operator installations.
 	Namespaces *ownership.Namespaces
-	// Services reads WampServices. Without it there are none.
+	// Services reads WampServices. If it is nil, WampServices are ignored.
 	Services *servicekind.Gate
 
 	// Deprecated: Use Snapshots.
 	Book *snapshot.Store
 }
 
-// Resolve returns the facts about an object; false when they are not known yet, in which case the
-// reconciler is woken as soon as they are, or when its namespace belongs to another operator.
+// Resolve returns the Facts about an object. It reports false if another operator manages the object's namespace, or if the
+// object's generation has not been compiled into a snapshot yet. In the latter case, Source enqueues the object after the
+// compilation.
 func (r *Resolver) Resolve(ctx context.Context, object client.Object, key snapshot.ObjectKey, ref v1alpha1.ClusterReference) (Facts, bool, error) {
 	facts := Facts{Cluster: ref.Key(object.GetNamespace())}
 	if owner, err := r.Namespaces.Owner(ctx, object.GetNamespace()); err != nil || owner != "" {
@@ -128,8 +131,8 @@ func (r *Resolver) Resolve(ctx context.Context, object client.Object, key snapsh
 	return facts, true, nil
 }
 
-// Programmed decides the condition of that name. The message names no router and no number: one
-// sentence for all objects of a cluster, written once and not once a router.
+// Programmed returns the Programmed condition, which is True if all ready routers have loaded the object. The message omits
+// the names and the number of routers, so that the status is not rewritten for each router that catches up.
 func (f Facts) Programmed() conditions.State {
 	switch {
 	case !f.Accepted.IsTrue():
@@ -145,16 +148,17 @@ func (f Facts) Programmed() conditions.State {
 	return f.Silent()
 }
 
-// Stalled returns why a user must act, or nil.
+// Stalled returns the cause for the Stalled condition, which is the Accepted state of a rejected object. It returns nil for
+// any other object.
 func (f Facts) Stalled() *conditions.State { return conditions.IfFalse(f.Accepted) }
 
-// NoRouters says that there is no router to serve anything.
+// NoRouters returns the False condition state for a WampCluster without a ready router.
 func (f Facts) NoRouters() conditions.State {
 	return conditions.False(ReasonNoRouters, fmt.Sprintf(
 		"No router is ready: see the conditions of WampCluster %s.", f.Cluster))
 }
 
-// Silent says that the operator hears no router.
+// Silent returns the Unknown condition state for a WampCluster from whose routers the operator receives no state.
 func (f Facts) Silent() conditions.State {
 	if f.Reachability == routerstate.Unknown {
 		return conditions.Unknown(ReasonNotHeardYet, "The routers have not reported their state yet.")

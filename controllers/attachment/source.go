@@ -21,8 +21,9 @@ import (
 // Lister returns the names of the objects of one kind that refer to a cluster.
 type Lister func(ctx context.Context, cluster types.NamespacedName) []types.NamespacedName
 
-// Source wakes the reconciler of a kind for the objects that a decision or a change of the
-// routers is about, and for no others. extra, when not nil, gives more of them for a change.
+// Source returns an event source that enqueues only the affected objects of a kind when a snapshot is compiled, the routers'
+// state changes, or a namespace changes its owner. extra may be nil. It returns further objects to enqueue for a change of
+// the routers' state.
 func (r *Resolver) Source(kind string, all Lister, extra func(context.Context, routerstate.Change) []types.NamespacedName) source.Source {
 	return source.Func(func(ctx context.Context, queue workqueue.TypedRateLimitingInterface[ctrl.Request]) error {
 		wake := func(names ...types.NamespacedName) {
@@ -55,7 +56,7 @@ func (r *Resolver) Source(kind string, all Lister, extra func(context.Context, r
 	})
 }
 
-// concerned returns the objects of a kind in a namespace, and those that refer to a cluster there.
+// affectedByNamespace returns the objects of a kind that are in namespace or refer to a WampCluster in namespace.
 func (r *Resolver) concerned(ctx context.Context, kind, namespace string, all Lister) (out []types.NamespacedName) {
 	clusters := &v1alpha1.WampClusterList{}
 	objects, err := r.list(ctx, kind, namespace)
@@ -89,8 +90,8 @@ func (r *Resolver) list(ctx context.Context, kind, namespace string) (client.Obj
 	return list, r.Client.List(ctx, list, client.InNamespace(namespace), client.UnsafeDisableDeepCopy)
 }
 
-// ClusterGone lets only the creation and the deletion of a WampCluster pass: whatever is between
-// comes as a decision.
+// ClusterGone is a predicate that accepts only create and delete events of a WampCluster. The effects of an update reach the
+// attached objects through Resolver.Source, once the snapshot has been compiled.
 var ClusterGone = predicate.TypedFuncs[client.Object]{
 	UpdateFunc:  func(event.UpdateEvent) bool { return false },
 	GenericFunc: func(event.GenericEvent) bool { return false },

@@ -16,9 +16,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/internal/oldcrd"
 )
 
-// Write writes the status of a realm or a procedure, and tells of what changed in its conditions. desired has
-// the version that the status was decided from: a transition that was written already is not one any more, so
-// that nothing is told twice.
+// Write applies the status of a WampRealm, WampProcedure or WampService, and emits events for the conditions that differ
+// between before and after. desired must carry the resourceVersion from which the status was computed. A stale cache then
+// causes a conflict instead of duplicate events.
 func Write(ctx context.Context, c client.Client, recorder events.EventRecorder, kind string, object client.Object, desired runtime.ApplyConfiguration, before, after []metav1.Condition) (ctrl.Result, error) {
 	err := oldcrd.ApplyStatus(ctx, c, desired)
 	switch {

@@ -1,5 +1,6 @@
-// Package conditions builds the conditions of a status. A condition is decided by a pure function
-// and put in here; only a change of its status moves its time of transition.
+// Package conditions builds the conditions of a status, and emits Kubernetes events when they change. Reconcilers compute
+// each condition's State with a pure function and pass it to Merge. lastTransitionTime changes only when the condition's
+// status does.
 //
 // This package is not a public API. Its released names keep working.
 package conditions
@@ -11,20 +12,20 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// State is what a condition says: its status, a reason in one word, and a sentence for people
-// that, unless all is well, says what to do.
+// State is the status, reason and message of a condition. If something is wrong, the message should tell the user what to
+// do.
 type State struct {
 	Status  metav1.ConditionStatus
 	Reason  string
 	Message string
 }
 
-// True, False and Unknown give a State.
+// True, False and Unknown each return a State with the status of that name.
 func True(reason, message string) State    { return State{metav1.ConditionTrue, reason, message} }
 func False(reason, message string) State   { return State{metav1.ConditionFalse, reason, message} }
 func Unknown(reason, message string) State { return State{metav1.ConditionUnknown, reason, message} }
 
-// IsTrue reports whether the condition holds.
+// IsTrue reports whether the status is True.
 func (s State) IsTrue() bool { return s.Status == metav1.ConditionTrue }
 
 // Typed is a State with the type of its condition.
@@ -33,9 +34,9 @@ type Typed struct {
 	State
 }
 
-// Merge returns the conditions of an object in the order of states, for that generation. The times
-// of transition are kept from existing where the status stays; conditions of other types are not
-// taken over, because they belong to other owners.
+// Merge converts states into conditions, in the same order and with generation as their observedGeneration. A condition
+// whose status is unchanged keeps its lastTransitionTime from existing. Existing conditions of other types are omitted,
+// because they belong to other field managers.
 func Merge(existing []metav1.Condition, generation int64, now time.Time, states ...Typed) []metav1.Condition {
 	out := make([]metav1.Condition, 0, len(states))
 	for _, s := range states {
@@ -55,8 +56,8 @@ func Merge(existing []metav1.Condition, generation int64, now time.Time, states 
 	return out
 }
 
-// FirstNot returns the first state that does not hold, in the order given, or all when every one
-// does: a summary condition repeats the reason of what it waits for.
+// FirstNot returns the first of states that is not True. If every state is True, it returns the argument all. A summary
+// condition such as Ready thereby repeats the reason of its first unmet part.
 func FirstNot(all State, states ...State) State {
 	for _, s := range states {
 		if !s.IsTrue() {

@@ -14,24 +14,25 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// Reasons of conditions that are bad for a moment in the ordinary course of things.
+// Reasons for which a condition is briefly False during normal operation. Their events are not Warnings.
 const (
 	ReasonPending    = "Pending"    // the latest snapshot is on its way to the routers
 	ReasonRollingOut = "RollingOut" // routers start, stop or are replaced
 )
 
-// Event is what an event says.
+// Event is the content of a Kubernetes event.
 type Event struct {
-	// Type is Warning when something turned bad, and Normal when it turned good or is not as it should be
-	// only because somebody has just changed something.
+	// Type is Warning if a condition has become unhealthy. It is Normal if the condition has recovered, or is only briefly
+	// unmet after a user's change.
 	Type string
-	// Reason is that of the condition, Action a verb.
+	// Reason is the condition's reason. Action is the verb for the event's action field.
 	Reason, Action string
 	// Note is the message of the condition.
 	Note string
 }
 
-// told are the conditions that events tell of, in that order, with the action of the event.
+// eventConditions lists the condition types whose transitions cause events, each with the event's action. Events are emitted
+// in this order.
 var told = []struct{ kind, action string }{
 	{v1alpha1.ConditionReady, "Observe"},
 	{v1alpha1.ConditionStalled, "Stall"},
@@ -43,13 +44,15 @@ var told = []struct{ kind, action string }{
 	{v1alpha1.ConditionResourcesSufficient, "Observe"},
 }
 
-// Events returns the events of a change of the conditions of one object. Only a change of a status is
-// one; another reason or message is not.
+// Events returns the Kubernetes events for an object whose conditions have changed from before to after. Only a change of a
+// condition's status causes an event, not a new reason or message.
 //
-// They do not repeat themselves: what turned good together with Ready is told by that event alone, and
-// conditions that are bad for one reason, also one after the other, make one event. Of a new object it is
-// told that it is ready, and what does not become good by itself; that the rest takes its time needs no
-// event. That something is not known is told of Ready alone.
+// Redundant events are omitted:
+//
+//   - Conditions that recover together with Ready get no event besides Ready's.
+//   - Conditions that become unhealthy for the same reason share one event, even if they do so at different times.
+//   - A new object gets events only for becoming ready, and for problems that need a user's action.
+//   - A change to Unknown causes an event only for Ready.
 func Events(before, after []metav1.Condition) (out []Event) {
 	readyNow := false
 	for _, t := range told {
@@ -87,7 +90,7 @@ func Events(before, after []metav1.Condition) (out []Event) {
 	return out
 }
 
-// severity is the type of an event about something that turned bad for a reason.
+// severity returns the event type, Normal or Warning, for a condition that has become unhealthy with reason.
 func severity(reason string) string {
 	if reason == ReasonPending || reason == ReasonRollingOut || reason == view.ScaledToZero {
 		return corev1.EventTypeNormal
@@ -95,7 +98,7 @@ func severity(reason string) string {
 	return corev1.EventTypeWarning
 }
 
-// known reports whether something that is told of was bad for that reason already.
+// alreadyReported reports whether one of the eventConditions was already unhealthy with the same reason in before.
 func known(before []metav1.Condition, reason string) bool {
 	return slices.ContainsFunc(before, func(c metav1.Condition) bool {
 		return c.Reason == reason && quality(before, c.Type) == bad &&
@@ -103,7 +106,7 @@ func known(before []metav1.Condition, reason string) bool {
 	})
 }
 
-// standsStill reports whether a condition of a new object that is bad stays so until somebody does something.
+// needsUserAction reports whether an unhealthy condition of this type on a new object stays unhealthy until a user acts.
 func standsStill(kind string) bool {
 	return kind == v1alpha1.ConditionStalled || kind == v1alpha1.ConditionAccepted || kind == v1alpha1.ConditionResolvedRefs
 }
@@ -117,7 +120,8 @@ const (
 	bad
 )
 
-// quality classifies a condition of the list. True is good and False is bad, except for Stalled, where it is the reverse.
+// healthOf classifies the condition of type kind in list. True is good and False is bad, except for Stalled, where it is the
+// reverse.
 func quality(list []metav1.Condition, kind string) qualityOf {
 	c := meta.FindStatusCondition(list, kind)
 	switch {
@@ -131,10 +135,10 @@ func quality(list []metav1.Condition, kind string) qualityOf {
 	return bad
 }
 
-// maxNote is what the API lets a note be long, in bytes.
+// maxNote is the length in bytes to which an event's note is truncated, so that the API server accepts it.
 const maxNote = 1023
 
-// Emit records an event about an object. related, when not nil, is the other object that it is about.
+// Emit records a Kubernetes event for object. related is a second object that the event concerns, or nil.
 func Emit(recorder events.EventRecorder, object, related runtime.Object, e Event) {
 	note := e.Note
 	if len(note) > maxNote {
@@ -144,7 +148,8 @@ func Emit(recorder events.EventRecorder, object, related runtime.Object, e Event
 	recorder.Eventf(object, related, e.Type, e.Reason, e.Action, "%s", note)
 }
 
-// EmitChanges records the events of a change of conditions. It is called after the change was written.
+// EmitChanges records the events for the conditions that differ between before and after. Call it after the status has been
+// written.
 func EmitChanges(recorder events.EventRecorder, object runtime.Object, before, after []metav1.Condition) {
 	for _, e := range Events(before, after) {
 		Emit(recorder, object, nil, e)

@@ -15,12 +15,12 @@ import (
 	"k8s.io/client-go/tools/events"
 )
 
-// lastEvents is how long the events of an operator that ends may take to be written.
+// flushTimeout is how long pending events may take to be written when the operator shuts down.
 const lastEvents = 5 * time.Second
 
-// NewWriter returns a recorder that writes events to the API server until ctx is done. client-go counts an event
-// as a repetition when object, type, reason and action are those of an earlier one, and drops its note. Here the
-// note has to be the same too: another one is another event.
+// NewWriter returns a recorder that writes events to the API server until ctx is done. client-go merges events with the same
+// object, type, reason and action into one series, and drops their notes. This recorder merges events only if their notes
+// are equal too.
 func NewWriter(ctx context.Context, config *rest.Config, c *http.Client, scheme *runtime.Scheme, reporter string) (events.EventRecorder, error) {
 	api, err := typedeventsv1.NewForConfigAndClient(config, c)
 	if err != nil {
@@ -37,13 +37,14 @@ func newWriter(ctx context.Context, to events.EventSink, scheme *runtime.Scheme,
 		return nil, err
 	}
 	context.AfterFunc(ctx, func() {
-		broadcaster.Shutdown() // passes on what has been recorded
+		broadcaster.Shutdown() // flushes the queued events
 		time.AfterFunc(lastEvents, cancel)
 	})
 	return marked{broadcaster.NewRecorder(scheme, reporter)}, nil
 }
 
-// marked writes a sum of the note into the reference to the object, which client-go compares.
+// noteHashRecorder stores a hash of an event's note in the FieldPath of its object reference. client-go compares these
+// references, so it does not merge events with different notes.
 type marked struct{ events.EventRecorder }
 
 func (m marked) Eventf(regarding, related runtime.Object, kind, reason, action, note string, args ...any) {
@@ -57,7 +58,8 @@ func (m marked) Eventf(regarding, related runtime.Object, kind, reason, action, 
 	m.EventRecorder.Eventf(regarding, related, kind, reason, action, note, args...)
 }
 
-// unmarked takes the sum out again before the event is written. A patch has only the count.
+// noteHashRemover removes the hash that noteHashRecorder has added, before an event is created. Patches need no such step,
+// because they only update the count of a series.
 type unmarked struct{ events.EventSink }
 
 func (u unmarked) Create(ctx context.Context, event *eventsv1.Event) (*eventsv1.Event, error) {

@@ -20,51 +20,52 @@ import (
 )
 
 const (
-	// Burst is how many events about the realms and procedures of one cluster are written at once; half of
-	// them is kept for Warnings.
+	// Burst is the size of the token bucket for events about the realms, procedures and services of one WampCluster. Half of
+	// it is reserved for Warnings.
 	Burst = 100
-	// PerSecond is how many are written when that many have been.
+	// PerSecond is the number of events per second that are written once Burst is used up.
 	PerSecond = 1
-	// gathering is how long nothing has to be left out before it is told what was, and gatherAtMost how
-	// long that may take.
+	// A summary of dropped events is emitted once no event has been dropped for summaryDelay, and at the latest
+	// maxSummaryDelay after the first one was dropped.
 	gathering, gatherAtMost = 5 * time.Second, time.Minute
 )
 
-// ReasonEventsLeftOut is the reason of the event that stands for others.
+// ReasonEventsLeftOut is the reason of the event that summarizes the events dropped by the rate limit.
 const ReasonEventsLeftOut = "EventsLeftOut"
 
-// Recorder bounds the events that are written. The recorder of client-go, which it writes through, makes a
-// request of each, all of them at once: thousands of procedures that lose their routers in one moment would
-// keep an API server as busy with events as with statuses. Of the events about what is attached to one
-// cluster a burst is written, and a trickle after that; the rest is counted, and one event about the cluster
-// stands for it. Events about a cluster itself are few and are all written.
+// Recorder rate-limits Kubernetes events. client-go's recorder sends one request per event, all concurrently. If thousands
+// of procedures lost their routers at once, their events would load the API server as much as their status updates.
 //
-// It also lets the same event about the same object, which comes again within minutes, be one event with a
-// count: client-go compares the references to the objects, and these would differ by a resource version.
+// Events about the realms, procedures and services of one WampCluster share a token bucket. Excess events are dropped and
+// counted, and one event on the WampCluster summarizes them. Events about a WampCluster itself are few, and are never
+// dropped.
 //
-// It is safe for concurrent use.
+// Recorder also removes the resourceVersion from object references. client-go compares these references, and can then merge
+// an event that recurs within minutes into one event with a count.
+//
+// A Recorder is safe for concurrent use.
 type Recorder struct {
-	// To writes the events.
+	// To is the underlying recorder, which receives the events that pass the rate limit.
 	To events.EventRecorder
-	// Scheme knows the kinds that events are about.
+	// Scheme is used to build references to the events' objects.
 	Scheme *runtime.Scheme
 	// Clusters reads WampClusters.
 	Clusters client.Reader
-	// Now is the clock.
+	// Now returns the current time.
 	Now func() time.Time
 
 	mu       sync.Mutex
 	clusters map[types.NamespacedName]*allowance
 }
 
-// allowance is what is left to write about one cluster, and what was left out.
+// eventBucket is the token bucket for the events of one WampCluster, with counts of the dropped events.
 type allowance struct {
 	events float64
 	at     time.Time
 
 	leftOut int
-	// untold are those left out of which no event told, by reason, since a time, and bad when one of them
-	// is a Warning.
+	// unreported maps each reason to the number of events dropped since the last summary. hasWarning is true if one of them
+	// was a Warning. since and last are the times of the first and the latest of them.
 	untold      map[string]int
 	bad         bool
 	since, last time.Time
@@ -91,21 +92,21 @@ func attachedTo(object runtime.Object) (types.NamespacedName, bool) {
 	return types.NamespacedName{}, false
 }
 
-// reference returns the reference to an object, whatever version of it is at hand.
+// reference returns an ObjectReference to object without its resourceVersion.
 func (r *Recorder) reference(object runtime.Object) runtime.Object {
 	if object == nil {
 		return nil
 	}
 	to, err := reference.GetReference(r.Scheme, object)
 	if err != nil {
-		return object // the recorder says what is wrong with it
+		return object // the underlying recorder logs the error
 	}
 	to = to.DeepCopy()
 	to.ResourceVersion = ""
 	return to
 }
 
-// admit reports whether one more event may be written, and counts it when not.
+// admit reports whether the cluster's rate limit allows another event. If not, it counts the event as dropped.
 func (r *Recorder) admit(cluster types.NamespacedName, kind, reason string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -138,7 +139,7 @@ func (a *allowance) refill(now time.Time) {
 	a.at = now
 }
 
-// LeftOut is how many events about the realms and procedures of a cluster were not written.
+// LeftOut returns how many events about the realms, procedures and services of a WampCluster the rate limit has dropped.
 func (r *Recorder) LeftOut(cluster types.NamespacedName) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -148,7 +149,7 @@ func (r *Recorder) LeftOut(cluster types.NamespacedName) int {
 	return 0
 }
 
-// Start tells now and then what was left out, until ctx is done.
+// Start periodically emits the summaries of dropped events, until ctx is done.
 func (r *Recorder) Start(ctx context.Context) error {
 	ticker := time.NewTicker(gathering)
 	defer ticker.Stop()
@@ -164,14 +165,14 @@ func (r *Recorder) Start(ctx context.Context) error {
 	}
 }
 
-// due returns the events that stand for those left out, by cluster.
+// dueSummaries returns the summary of dropped events for each WampCluster whose summary is due, and resets its counts.
 func (r *Recorder) due() map[types.NamespacedName]Event {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	now, out := r.Now(), map[types.NamespacedName]Event{}
 	for cluster, a := range r.clusters {
 		if a.refill(now); a.events == Burst && a.leftOut == 0 {
-			delete(r.clusters, cluster) // as good as a new one
+			delete(r.clusters, cluster) // a full bucket without drops is the same as a new one
 		}
 		if len(a.untold) > 0 && (now.Sub(a.last) >= gathering || now.Sub(a.since) >= gatherAtMost) {
 			out[cluster] = a.summary()
@@ -200,7 +201,7 @@ func (a *allowance) summary() Event {
 	return e
 }
 
-// tell records an event about a cluster, and forgets one that is gone.
+// emitSummary records e on the named WampCluster. If the WampCluster no longer exists, it deletes its token bucket instead.
 func (r *Recorder) tell(ctx context.Context, name types.NamespacedName, e Event) {
 	cluster := &v1alpha1.WampCluster{}
 	switch err := r.Clusters.Get(ctx, name, cluster); {

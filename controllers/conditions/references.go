@@ -11,16 +11,17 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// ReferenceTimeout is how long a missing reference counts as progress. Tools apply objects in any order, and Flux
-// fails a release at the first Stalled=True. The timeout is shorter than the five minutes that Flux and Helm wait,
-// so that a reference that never arrives is reported with its cause.
+// ReferenceTimeout is how long a referenced object may be missing before Stalled becomes True. Tools apply objects in any
+// order, and Flux fails a release as soon as it sees Stalled=True. The timeout is shorter than the five minutes that Flux
+// and Helm wait, so that they report the cause if the object never appears.
 const ReferenceTimeout = 2 * time.Minute
 
-// ReasonWaitingForReference is the reason of Stalled=False during ReferenceTimeout.
+// ReasonWaitingForReference is the reason of Stalled=False while a referenced object has been missing for less than
+// ReferenceTimeout.
 const ReasonWaitingForReference = "WaitingForReference"
 
-// referenceReasons are the reasons of Stalled that end when another object is created or changed. The packages that
-// define them import this one.
+// referenceReasons are the reasons of Stalled that end when another object is created or changed. They are string literals,
+// because importing their constants would be an import cycle.
 var referenceReasons = []string{
 	"ClusterNotFound", "NamespaceNotAllowed", "RealmNotDeclared",
 	"SecretNotFound", "KeyNotFound", "HostNotAllowed", "RefNotPermitted", "MajorityRequired",
@@ -31,7 +32,7 @@ var referenceReasons = []string{
 // ReferenceTimeout. previous holds the stored conditions. It returns the remaining time, after which the status must be
 // computed again, or 0.
 //
-// The start of the wait is a transition time in the status, so it survives a restart of the operator.
+// The wait is measured from a lastTransitionTime in the status, so it survives a restart of the operator.
 func AwaitReferences(previous, next []metav1.Condition, now time.Time) time.Duration {
 	stalled := meta.FindStatusCondition(next, v1alpha1.ConditionStalled)
 	if stalled == nil || stalled.Status != metav1.ConditionTrue || !slices.Contains(referenceReasons, stalled.Reason) {
@@ -55,8 +56,8 @@ func AwaitReferences(previous, next []metav1.Condition, now time.Time) time.Dura
 	return remaining
 }
 
-// missingSince returns the latest transition of Ready and of the conditions with the reason. Ready alone may have been
-// False for longer, for another reason.
+// missingSince estimates when a referenced object went missing. It returns the latest lastTransitionTime among Ready and the
+// conditions with the given reason. Ready alone is not enough, because it may have been False earlier for another reason.
 func missingSince(list []metav1.Condition, reason string) time.Time {
 	var since time.Time
 	for _, c := range list {

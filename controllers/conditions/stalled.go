@@ -2,11 +2,11 @@ package conditions
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// ReasonNotStalled is the reason of the condition Stalled when it does not hold.
+// ReasonNotStalled is the reason of the Stalled condition when it is False.
 const ReasonNotStalled = "NotStalled"
 
-// Stalled returns the condition of that name: it holds with the first of the states that is there, which
-// are what does not go on until somebody changes something.
+// Stalled returns the Stalled condition. Each non-nil state is a problem that needs a user's action. The condition is True
+// with the reason and message of the first, or False if all are nil.
 func Stalled(states ...*State) State {
 	for _, s := range states {
 		if s != nil {
@@ -16,7 +16,7 @@ func Stalled(states ...*State) State {
 	return False(ReasonNotStalled, "No user action is required.")
 }
 
-// IfFalse returns a state that does not hold, and nil otherwise.
+// IfFalse returns a pointer to s if its status is False, and otherwise nil.
 func IfFalse(s State) *State {
 	if s.Status == metav1.ConditionFalse {
 		return &s

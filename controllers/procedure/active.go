@@ -13,21 +13,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 )
 
-// Reasons of events.
+// Reasons of the Kubernetes events for WampProcedures and WampServices.
 const (
 	ReasonActiveChanged = "ActiveCalleeChanged"
 )
 
-// sameChange is how far apart the times of one change can be in the reports of two routers.
+// sameChangeTolerance is how far the timestamps may differ when two routers report the same change of the active callee.
 const sameChange = 2 * time.Second
 
-// unplanned are the causes that make a Warning.
+// unplanned lists the causes for which a change of the active callee is reported as a Warning event.
 var unplanned = []v1alpha1.ActiveCause{
 	v1alpha1.CauseRouterLost, v1alpha1.CauseUnreachable, v1alpha1.CauseEjected, v1alpha1.CauseNotReturned,
 }
 
-// newChanges returns the changes of the active callee that came after the one in a status. The status is the
-// only record of what was reported, so a new operator repeats no event.
+// newChanges returns the changes of the active callee that are later than status.LastActiveChange. The status is the only
+// record of which changes have had an event, so a restarted operator repeats no event.
 func newChanges(status *v1alpha1.WampProcedureStatus, changes []v1alpha1.RouterActiveChange) []v1alpha1.RouterActiveChange {
 	last := status.LastActiveChange
 	if last == nil {
@@ -48,7 +48,7 @@ func newChanges(status *v1alpha1.WampProcedureStatus, changes []v1alpha1.RouterA
 	if known >= 0 {
 		return changes[known+1:]
 	}
-	// A router that started later reports the callee that was active then as a change.
+	// A newly started router reports the callee that was already active as a change. Skip such entries.
 	first := slices.IndexFunc(changes, func(c v1alpha1.RouterActiveChange) bool {
 		return c.At >= last.Time.UnixMicro() && (c.To != last.To || status.Callees == 0)
 	})
@@ -58,13 +58,14 @@ func newChanges(status *v1alpha1.WampProcedureStatus, changes []v1alpha1.RouterA
 	return changes[first:]
 }
 
-// activeChange returns a change as a status has it, to the second.
+// activeChange converts a router's report of a new active callee to its form in the status. The time is truncated to
+// seconds.
 func activeChange(c v1alpha1.RouterActiveChange) *v1alpha1.ActiveChange {
 	return &v1alpha1.ActiveChange{Time: metav1.Unix(time.UnixMicro(c.At).Unix(), 0), From: c.From, To: c.To, Cause: c.Cause}
 }
 
-// activeEvents returns the events for the changes since a status. The very first callee has none: the
-// procedure becomes Ready then.
+// activeEvents returns an event for each change of the active callee since status was written. The very first callee gets
+// none, because the Ready condition has its own event then.
 func activeEvents(status *v1alpha1.WampProcedureStatus, changes []v1alpha1.RouterActiveChange) (events []conditions.Event) {
 	for i, c := range newChanges(status, changes) {
 		if i == 0 && c.From == "" && status.LastActiveChange == nil {

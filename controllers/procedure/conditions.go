@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// Reasons of conditions.
+// Reasons of the conditions of WampProcedures and WampServices.
 const (
 	ReasonCalleeRegistered   = "CalleeRegistered"
 	ReasonNoCallee           = "NoCallee"
@@ -28,11 +28,11 @@ const (
 	ReasonReady              = "Ready"
 )
 
-// ReasonCalleeEjected is the reason of an event; see ejection.
+// ReasonCalleeEjected is the reason of the event for a callee that routers skip after several failed calls in a row.
 const ReasonCalleeEjected = "CalleeEjected"
 
-// programmed returns whether every router that is ready serves this generation, and the callees have
-// the declared policy.
+// programmed returns the Programmed condition, which is True if every ready router serves the current generation and
+// supports its fields, and the callees use the declared invocation policy.
 func programmed(o observation) conditions.State {
 	state := o.Programmed()
 	if !state.IsTrue() {
@@ -64,7 +64,8 @@ func programmed(o observation) conditions.State {
 	return state
 }
 
-// resolvedRefs returns whether the Secrets of an HTTP service exist and its host is allowed.
+// resolvedRefs returns the ResolvedRefs condition, which is True if the Secrets that spec.http refers to exist and its host
+// is allowed.
 func resolvedRefs(o observation) conditions.State {
 	switch {
 	case o.procedure.Spec.HTTP == nil:
@@ -75,7 +76,7 @@ func resolvedRefs(o observation) conditions.State {
 	return o.ResolvedRefs
 }
 
-// available returns whether a callee is registered and reachable.
+// available returns the Available condition, which is True if a callee is registered and reachable.
 func available(o observation) conditions.State {
 	switch {
 	case !o.Accepted.IsTrue():
@@ -109,8 +110,8 @@ func available(o observation) conditions.State {
 	return conditions.True(ReasonCalleeRegistered, "A callee is registered.")
 }
 
-// matchOption returns the option that a callee must set besides the invocation policy. It is empty for
-// exact, the default of REGISTER.
+// matchOption returns the words "match: POLICY and " for the message that tells users how to register. It returns "" for
+// exact matching, which is the default of REGISTER.
 func matchOption(p *v1alpha1.WampProcedure) string {
 	if match := snapshot.ProcedureKeyOf(p).Match; match != v1alpha1.MatchExact {
 		return fmt.Sprintf("match: %s and ", match)
@@ -118,8 +119,8 @@ func matchOption(p *v1alpha1.WampProcedure) string {
 	return ""
 }
 
-// stalled returns whether only a change by the user helps: the procedure is not accepted, a
-// reference is not resolved, its callees keep another policy, or exclusive lacks its partition policy.
+// stalled returns the Stalled condition, which is True if a user must act: the procedure is not accepted, a reference is
+// unresolved, the callees use another invocation policy, or failover.exclusive is set without partitionPolicy Majority.
 func stalled(accepted, resolved, programmed conditions.State) conditions.State {
 	var differs *conditions.State
 	if programmed.Reason == ReasonPolicyDiffers || programmed.Reason == ReasonMajorityRequired {
@@ -128,7 +129,8 @@ func stalled(accepted, resolved, programmed conditions.State) conditions.State {
 	return conditions.Stalled(conditions.IfFalse(accepted), conditions.IfFalse(resolved), differs)
 }
 
-// ready returns the first of the conditions that does not hold, or that the procedure is ready.
+// ready returns the Ready condition. It repeats the first of Accepted, ResolvedRefs, Programmed and Available that is not
+// True. Available is ignored if scalesToZero allows having no callee.
 func ready(o observation, resolved, programmed, available conditions.State) conditions.State {
 	if available.Reason == view.ScaledToZero {
 		return conditions.FirstNot(conditions.True(available.Reason, available.Message), o.Accepted, resolved, programmed)

@@ -34,16 +34,16 @@ type Reconciler struct {
 	Resolver *attachment.Resolver
 	Watcher  *routerstate.Watcher
 	Events   events.EventRecorder
-	// Pods knows the nodes of callees. It may be nil.
+	// Pods provides the pod and node of each callee. It may be nil.
 	Pods *calleepods.Reconciler
-	// Now is the clock.
+	// Now returns the current time.
 	Now func() time.Time
 
 	// Deprecated: Use Resolver.
 	Finder *attachment.Resolver
 }
 
-// Reconcile writes the status of one procedure if it is different.
+// Reconcile computes the status of one WampProcedure, and writes it if it has changed.
 func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
 	p := &v1alpha1.WampProcedure{}
 	if err := r.Client.Get(ctx, request.NamespacedName, p); err != nil {
@@ -85,7 +85,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	return result, nil
 }
 
-// observeCluster adds what the cluster and its routers support to the observation of an accepted declaration.
+// observeCluster fills in the fields of o that depend on the WampCluster: the features that its routers lack, refused
+// registrations, the lookups of callee pods, and the partition policy. It does nothing if the object is not accepted.
 func (r *Reconciler) observeCluster(ctx context.Context, o *observation) error {
 	if !o.Accepted.IsTrue() {
 		return nil
@@ -114,18 +115,18 @@ func (r *Reconciler) observeCluster(ctx context.Context, o *observation) error {
 	return nil
 }
 
-// clusterChanged passes the creation and the deletion of a WampCluster, and a change of its partition policy.
+// clusterChanged is a predicate that accepts the creation and deletion of a WampCluster, and changes of its partitionPolicy.
 var clusterChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 	return e.ObjectOld.(*v1alpha1.WampCluster).Spec.PartitionPolicy != e.ObjectNew.(*v1alpha1.WampCluster).Spec.PartitionPolicy
 }}
 
-// SetupWithManager wires what wakes the reconciler.
+// SetupWithManager registers the WampProcedure controller and its watches with mgr.
 func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Options) error {
 	return ctrl.NewControllerManagedBy(mgr).
 		Named("wampprocedure").
 		WithOptions(options).
-		// Its own writes wake it, too: what it decided from a status that was not the last one, because the
-		// cache lags, is decided again.
+		// There is no predicate, so the controller's own status writes trigger it too. A reconcile that saw an outdated
+		// status in the cache is thereby repeated.
 		For(&v1alpha1.WampProcedure{}).
 		Watches(&v1alpha1.WampCluster{}, ofCluster(r.all), builder.WithPredicates(clusterChanged)).
 		WatchesRawSource(r.resolver().Source(v1alpha1.KindWampProcedure, r.all, r.registered)).
@@ -133,7 +134,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Optio
 		Complete(r)
 }
 
-// ofCluster returns a handler that wakes the reconciler for all objects of a WampCluster.
+// enqueueAttached returns a handler for WampCluster events that enqueues every object that all lists for the cluster.
 func ofCluster(all attachment.Lister) handler.EventHandler {
 	return handler.EnqueueRequestsFromMapFunc(func(ctx context.Context, cluster client.Object) (out []ctrl.Request) {
 		for _, name := range all(ctx, client.ObjectKeyFromObject(cluster)) {
@@ -143,12 +144,12 @@ func ofCluster(all attachment.Lister) handler.EventHandler {
 	})
 }
 
-// all returns the procedures of a cluster.
+// listForCluster returns the names of the WampProcedures that refer to cluster.
 func (r *Reconciler) all(ctx context.Context, cluster types.NamespacedName) []types.NamespacedName {
 	return r.list(ctx, client.MatchingFields{index.Cluster: index.ByCluster(cluster)})
 }
 
-// registered returns the declared procedures whose callees changed.
+// changedProcedures returns the names of the WampProcedures whose callees have changed.
 func (r *Reconciler) registered(ctx context.Context, change routerstate.Change) (out []types.NamespacedName) {
 	for _, key := range change.Procedures {
 		out = append(out, r.list(ctx, client.MatchingFields{index.Procedure: index.ByProcedure(change.Cluster, key)})...)

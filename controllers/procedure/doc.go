@@ -3,9 +3,9 @@
 //
 // This package is not a public API. Its released names keep working.
 //
-// Both kinds have the same conditions and events. A service is observed as one procedure whose callees are its
-// instances (asProcedure); service_status.go adds what only a service has.
+// Both kinds have the same conditions and events. To share the code, a WampService is converted to a WampProcedure whose
+// callees are the service's instances (asProcedure). service_status.go adds the status fields that only a service has.
 //
-// The status is written when something in it changes, never for a call. A change of one procedure
-// wakes no other.
+// A status is written only when it changes, never per call. A change of one procedure does not cause other procedures to be
+// reconciled.
 package procedure

@@ -12,10 +12,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/instances"
 )
 
-// ReasonRoutersOutdated is the reason of Programmed while a router ignores a part of the declaration.
+// ReasonRoutersOutdated is the reason of the Programmed condition while a router is too old to support a field in the spec.
 const ReasonRoutersOutdated = "RoutersOutdated"
 
-// outdated returns the condition Programmed if a serving router lacks a feature that the declaration uses, or nil.
+// checkRouterFeatures returns a False Programmed condition if a serving router lacks a feature that the spec uses, and
+// otherwise nil.
 func outdated(o observation) *conditions.State {
 	spec := &o.procedure.Spec
 	var failover v1alpha1.Failover
@@ -56,12 +57,12 @@ func outdated(o observation) *conditions.State {
 	return nil
 }
 
-// skipsWait reports whether a value of duringHandover differs from the default.
+// skipsWait reports whether duringHandover is set to something other than its default, Wait.
 func skipsWait(policy v1alpha1.HandoverPolicy) bool {
 	return policy != "" && policy != v1alpha1.HandoverWait
 }
 
-// sharesTime reports whether a declaration has queue.share: Time for any procedure. service may be nil.
+// sharesTime reports whether spec, or any procedure of service, sets queue.share to Time. service may be nil.
 func sharesTime(spec *v1alpha1.WampProcedureSpec, service *v1alpha1.WampServiceSpec) bool {
 	queues := []*v1alpha1.CallQueue{spec.Queue}
 	if service != nil {
@@ -72,7 +73,8 @@ func sharesTime(spec *v1alpha1.WampProcedureSpec, service *v1alpha1.WampServiceS
 	return slices.ContainsFunc(queues, func(q *v1alpha1.CallQueue) bool { return q != nil && q.Share == v1alpha1.ShareTime })
 }
 
-// usedPoolFields returns the sorted names of the fields of FeaturePools that a declaration sets. service may be nil.
+// usedPoolFields returns the sorted names of the fields in spec and service that are set and require routers with
+// FeaturePools. service may be nil.
 func usedPoolFields(spec *v1alpha1.WampProcedureSpec, service *v1alpha1.WampServiceSpec) []string {
 	var used []string
 	add := func(queue *v1alpha1.CallQueue, reroute bool, outliers *v1alpha1.OutlierDetection) {

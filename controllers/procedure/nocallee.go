@@ -11,7 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
-// latestRefusal returns the latest registration for a declaration that a router has refused, or nil.
+// latestRefusal returns the most recent registration for the observed procedure or service that any router has refused, or
+// nil.
 func latestRefusal(routers routerstate.View, o *observation) (latest *v1alpha1.RouterRefusedRegistration) {
 	key := snapshot.ProcedureKeyOf(o.procedure)
 	concerns := func(r *v1alpha1.RouterRefusedRegistration) bool {
@@ -34,7 +35,8 @@ func latestRefusal(routers routerstate.View, o *observation) (latest *v1alpha1.R
 	return latest
 }
 
-// noCalleeHints returns the likely causes why a declaration has no callee, each after a space.
+// noCalleeHints returns sentences for the status with the likely reasons why no callee is registered. Each starts with a
+// space.
 func noCalleeHints(o observation) (hints string) {
 	if r := o.refusal; r != nil {
 		hints += fmt.Sprintf(" A registration of %s was refused at %s: %s.", r.URI, time.Unix(r.At, 0).UTC().Format(time.RFC3339), strings.TrimRight(r.Reason, "."))

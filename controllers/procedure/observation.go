@@ -9,39 +9,41 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// observation is what the status is decided from.
+// observation holds the inputs from which the status of a WampProcedure or WampService is computed.
 type observation struct {
 	attachment.Facts
-	// procedure is the WampProcedure, or the result of asProcedure for a WampService.
+	// procedure is the observed WampProcedure. For a WampService, it is the equivalent WampProcedure that asProcedure
+	// builds.
 	procedure *v1alpha1.WampProcedure
 	live      routerstate.Procedure
-	// service is set for a WampService only. live is then its Procedure.
+	// service is the routers' report of a WampService, and nil for a WampProcedure. If it is set, live equals
+	// service.Procedure.
 	service *routerstate.Service
-	// serviceSpec is nil for a WampProcedure.
+	// serviceSpec is the spec of a WampService, and nil for a WampProcedure.
 	serviceSpec *v1alpha1.WampServiceSpec
-	// serviceID is the ID of a WampService, and entryURIs are those of its spec.procedures.
+	// serviceID is the ID of a WampService, and entryURIs are the URIs in its spec.procedures.
 	serviceID string
 	entryURIs []string
-	// refusal is the latest refused registration for the declaration, or nil.
+	// refusal is the most recent registration for this procedure or service that a router has refused, or nil.
 	refusal *v1alpha1.RouterRefusedRegistration
-	// hasOptional reports that an entry of a WampService's procedures is optional.
+	// hasOptional is true if an entry in a WampService's spec.procedures is optional.
 	hasOptional bool
-	// entrySkipsWait reports that such an entry sets duringHandover to Overlap or End.
+	// entrySkipsWait is true if an entry in a WampService's spec.procedures sets duringHandover to Overlap or End.
 	entrySkipsWait bool
-	// These are set for a declaration with spec.failover: a router does not know that field, and the cluster
-	// has partitionPolicy Majority.
+	// failoverIgnored is true if a router does not support spec.failover. majority is true if the WampCluster has
+	// partitionPolicy Majority. Both are set only if the object has spec.failover.
 	failoverIgnored, majority bool
-	// missingFeatures are those that a serving router lacks.
+	// missingFeatures lists the features that at least one serving router does not support.
 	missingFeatures []v1alpha1.RouterFeature
 	// nodeOf returns the node of a callee's pod, or "" if that is not known. It may be nil.
 	nodeOf func(*v1alpha1.RouterCalleeState) string
-	// podOf does the same for the name of that pod.
+	// podOf returns the name of a callee's pod, or "" if that is not known. It may be nil.
 	podOf func(*v1alpha1.RouterCalleeState) string
-	// isRefused reports whether the readiness gate of that pod is closed. It may be nil.
+	// isGateClosed reports whether the readiness gate of a callee's pod is False. It may be nil.
 	isRefused func(*v1alpha1.RouterCalleeState) bool
 }
 
-// awaitsReport reports whether no router has reported yet, so that the last status stays.
+// awaitsReport reports whether the object is accepted and no router has reported yet. The previous status is kept meanwhile.
 func (o observation) awaitsReport() bool {
 	return o.Reachability == routerstate.Unknown && o.Accepted.IsTrue()
 }
@@ -51,7 +53,7 @@ func (o observation) lacks(feature v1alpha1.RouterFeature) bool {
 	return slices.Contains(o.missingFeatures, feature)
 }
 
-// needsNoCallee reports whether the declaration is healthy without callees.
+// needsNoCallee reports whether the procedure or service is healthy without callees, because it may scale to zero.
 func (o observation) needsNoCallee() bool {
 	return view.NeedsNoCallee(&o.procedure.Spec) || o.ServiceScalesToZero
 }
@@ -73,7 +75,7 @@ func (o observation) activePod() string {
 	return o.podOf(active)
 }
 
-// refusedStandby returns the pod of a service's standby whose readiness gate is closed, or "".
+// gatedStandby returns the name of a pod that runs a standby of the service and whose readiness gate is False, or "".
 func (o observation) refusedStandby() string {
 	for i := range o.service.Instances {
 		instance := &o.service.Instances[i].RouterCalleeState
@@ -84,7 +86,7 @@ func (o observation) refusedStandby() string {
 	return ""
 }
 
-// roster divides the callees by what they can do.
+// roster groups the callees by their state, such as usable, ejected or drained.
 func (o observation) roster() *view.Roster {
 	if o.service != nil {
 		return view.RosterOf(o.service.Instances)
@@ -92,7 +94,7 @@ func (o observation) roster() *view.Roster {
 	return view.RosterOfCallees(o.live.Callees)
 }
 
-// calleeList returns the field of the status that lists the callees.
+// calleeList returns the path of the status field that lists the callees, for use in messages.
 func (o observation) calleeList() string {
 	if o.service != nil {
 		return "status.instanceList"

@@ -8,15 +8,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// Reasons of Redundant for standbys that exist and can be lost together with the active callee. The status is True:
-// which router a callee reaches is chance, and a script that waits for the condition must not depend on it.
+// Reasons of the Redundant condition if all standbys share a node or a router with the active callee. The condition is still
+// True, because a callee's router is chosen at random, and a script that waits for the condition must not depend on chance.
 const (
 	ReasonSharedNode   = "SharedNode"
 	ReasonSharedRouter = "SharedRouter"
 )
 
-// redundant returns whether there are as many standbys as declared. With invoke: single there can be
-// none, so standbys is ignored.
+// redundant returns the Redundant condition, which is True if there are at least spec.standbys usable standbys. With invoke:
+// single there can be none, so spec.standbys is ignored.
 func redundant(o observation) conditions.State {
 	if state := available(o); !state.IsTrue() {
 		return state
@@ -49,8 +49,8 @@ func redundant(o observation) conditions.State {
 		"%d of %d callees are registered: start %d more.", registered, wanted, wanted-registered))
 }
 
-// placement returns the condition Redundant for enough callees. It says so if the active callee and all standbys
-// depend on one node, or on one of several routers.
+// placement returns the True Redundant condition for a procedure with enough callees. Its reason warns if the active callee
+// and all standbys share one node, or share one router although there are several.
 func placement(o observation, usable []v1alpha1.RouterCalleeState) conditions.State {
 	if o.live.Invoke.HasActiveCallee() && len(usable) > 1 {
 		node := shared(usable, o.nodeOf)
@@ -70,7 +70,7 @@ func placement(o observation, usable []v1alpha1.RouterCalleeState) conditions.St
 	return conditions.True(ReasonStandbysThere, "If a callee fails, another one takes over.")
 }
 
-// shared returns the place of all callees if it is the same, or "".
+// sharedLocation returns the result of locationOf, such as a node name, if it is the same for all callees, and otherwise "".
 func shared(callees []v1alpha1.RouterCalleeState, placeOf func(*v1alpha1.RouterCalleeState) string) string {
 	if placeOf == nil {
 		return ""

@@ -43,7 +43,7 @@ func (r *Reconciler) SetupServicesWithManager(mgr ctrl.Manager, options controll
 		Complete(services)
 }
 
-// Reconcile writes the status of one service if it is different.
+// Reconcile computes the status of one WampService, and writes it if it has changed.
 func (r serviceReconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
 	service, err := r.resolver().Services.Get(ctx, request.NamespacedName)
 	if err != nil {
@@ -95,7 +95,7 @@ func (r serviceReconciler) Reconcile(ctx context.Context, request ctrl.Request) 
 	return result, nil
 }
 
-// all returns the services of a cluster.
+// servicesOfCluster returns the names of the WampServices that refer to cluster.
 func (r serviceReconciler) all(ctx context.Context, cluster types.NamespacedName) (names []types.NamespacedName) {
 	services, err := r.resolver().Services.OfCluster(ctx, cluster)
 	if err != nil {

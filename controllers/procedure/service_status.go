@@ -17,11 +17,12 @@ const (
 	ReasonLimited           = "Limited"
 )
 
-// namedInMessage is how many missing procedures a condition names.
+// maxListedProcedures is the most missing procedures that a condition's message names.
 const namedInMessage = 3
 
-// asProcedure returns a service as a procedure whose callees are the instances. The result is exclusive only if the
-// spec says so, since the default needs nothing that the cluster lacks.
+// asProcedure converts a WampService to a WampProcedure whose callees are the service's instances, so that both kinds share
+// the status code. The result has failover.exclusive only if the spec sets it explicitly. The default follows the cluster's
+// partitionPolicy, and so can never conflict with it.
 func asProcedure(service *v1alpha1.WampService) *v1alpha1.WampProcedure {
 	procedure := &v1alpha1.WampProcedure{
 		ObjectMeta: service.ObjectMeta,
@@ -42,7 +43,7 @@ func asProcedure(service *v1alpha1.WampService) *v1alpha1.WampProcedure {
 	return procedure
 }
 
-// serviceStatus returns the status of a service for what was observed, and the events for its changes since before.
+// serviceStatus computes the status of a WampService, and the events for its changes. before is the stored status.
 func serviceStatus(o observation, before *v1alpha1.WampServiceStatus, now time.Time) (v1alpha1.WampServiceStatus, []conditions.Event) {
 	common := status(o, now)
 	if o.awaitsReport() {
@@ -66,7 +67,7 @@ func serviceStatus(o observation, before *v1alpha1.WampServiceStatus, now time.T
 	if !o.service.Invoke.HasActiveCallee() {
 		out.Term = int64(o.service.Term)
 	}
-	common.EjectedCallees = 0 // as in asProcedure, only listed instances count
+	common.EjectedCallees = 0 // recount from the listed instances only, to match asProcedure
 	for i, callee := range common.CalleeList {
 		out.InstanceList = append(out.InstanceList, v1alpha1.InstanceStatus{
 			CalleeStatus:     callee,
@@ -81,7 +82,8 @@ func serviceStatus(o observation, before *v1alpha1.WampServiceStatus, now time.T
 	return out, statusEvents(o, &common)
 }
 
-// serviceAvailable returns whether all procedures are served, for a service that has usable instances.
+// serviceAvailable returns the Available condition of a WampService that has usable instances. It is True if all the
+// service's procedures are served.
 func serviceAvailable(o observation) conditions.State {
 	service := o.service
 	hasActive := service.Invoke.HasActiveCallee()

@@ -15,7 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
 )
 
-// status returns the status of a procedure for what was observed.
+// status computes the status of a WampProcedure from an observation.
 func status(o observation, now time.Time) v1alpha1.WampProcedureStatus {
 	p := o.procedure
 	out := v1alpha1.WampProcedureStatus{ObservedGeneration: p.Generation, ActiveCallee: "none"}
@@ -93,20 +93,21 @@ func listCallees(out *v1alpha1.WampProcedureStatus, o observation) {
 	}
 }
 
-// statusEvents returns the events for a new status, apart from those for its conditions.
+// statusEvents returns the events for ejected callees and for changes of the active callee. The events for conditions are
+// emitted elsewhere.
 func statusEvents(o observation, next *v1alpha1.WampProcedureStatus) (all []conditions.Event) {
 	if e := ejection(&o.procedure.Status, next); e != nil {
 		e.Note = strings.Replace(e.Note, "status.calleeList", o.calleeList(), 1)
 		all = append(all, *e)
 	}
 	if o.Service != "" {
-		return all // the WampService has one event for the change of all its procedures
+		return all // the WampService reports a new active instance once for all its procedures
 	}
 	return append(all, activeEvents(&o.procedure.Status, o.live.ActiveChanges)...)
 }
 
-// ejection returns the event for a procedure that has ejected callees since the last status, or nil. Its
-// note is always the same, so that a callee that is ejected again and again makes one event with a count.
+// ejectionEvent returns a Warning event if after has ejected callees and before has none, and otherwise nil. The note is
+// constant, so that repeated ejections are merged into one event with a count.
 func ejection(before, after *v1alpha1.WampProcedureStatus) *conditions.Event {
 	if before.EjectedCallees > 0 || after.EjectedCallees == 0 {
 		return nil
@@ -117,7 +118,8 @@ func ejection(before, after *v1alpha1.WampProcedureStatus) *conditions.Event {
 	}
 }
 
-// keep returns the condition as it is, or otherwise where there is none yet.
+// storedCondition returns the condition of type kind from p's status. It returns fallback if the condition is missing or
+// refers to another generation.
 func keep(p *v1alpha1.WampProcedure, kind string, otherwise conditions.State) conditions.State {
 	have := meta.FindStatusCondition(p.Status.Conditions, kind)
 	if have == nil || have.ObservedGeneration != p.Generation {

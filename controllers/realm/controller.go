@@ -29,14 +29,14 @@ type Reconciler struct {
 	Client   client.Client
 	Resolver *attachment.Resolver
 	Events   events.EventRecorder
-	// Now is the clock.
+	// Now returns the current time.
 	Now func() time.Time
 
 	// Deprecated: Use Resolver.
 	Finder *attachment.Resolver
 }
 
-// Reconcile writes the status of one realm if it is different.
+// Reconcile computes the status of one WampRealm, and writes it if it has changed.
 func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
 	realm := &v1alpha1.WampRealm{}
 	if err := r.Client.Get(ctx, request.NamespacedName, realm); err != nil {
@@ -64,13 +64,13 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	return attachment.Write(ctx, r.Client, r.Events, v1alpha1.KindWampRealm, realm, desired, realm.Status.Conditions, next.Conditions)
 }
 
-// SetupWithManager wires what wakes the reconciler.
+// SetupWithManager registers the WampRealm controller and its watches with mgr.
 func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Options) error {
 	return ctrl.NewControllerManagedBy(mgr).
 		Named("wamprealm").
 		WithOptions(options).
-		// Its own writes wake it, too: what it decided from a status that was not the last one, because the
-		// cache lags, is decided again.
+		// There is no predicate, so the controller's own status writes trigger it too. A reconcile that saw an outdated
+		// status in the cache is thereby repeated.
 		For(&v1alpha1.WampRealm{}).
 		Watches(&v1alpha1.WampCluster{}, handler.EnqueueRequestsFromMapFunc(r.ofCluster), builder.WithPredicates(attachment.ClusterGone)).
 		WatchesRawSource(r.resolver().Source(v1alpha1.KindWampRealm, r.all, nil)).
@@ -84,7 +84,7 @@ func (r *Reconciler) ofCluster(ctx context.Context, cluster client.Object) (out 
 	return out
 }
 
-// all returns the realms of a cluster.
+// listForCluster returns the names of the WampRealms that refer to cluster.
 func (r *Reconciler) all(ctx context.Context, cluster types.NamespacedName) (out []types.NamespacedName) {
 	var realms v1alpha1.WampRealmList
 	if err := r.Client.List(ctx, &realms, client.MatchingFields{index.Cluster: index.ByCluster(cluster)}, client.UnsafeDisableDeepCopy); err != nil {

@@ -11,14 +11,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 )
 
-// ReasonReady is the reason of the condition Ready when it holds.
+// ReasonReady is the reason of the Ready condition when it is True.
 const ReasonReady = "Ready"
 
-// status is the status of a realm as observed; a pure function.
+// status computes the status of a WampRealm from facts. It has no side effects.
 func status(realm *v1alpha1.WampRealm, facts attachment.Facts, now time.Time) v1alpha1.WampRealmStatus {
 	programmed := facts.Programmed()
 	if facts.Reachability == routerstate.Unknown && facts.Accepted.IsTrue() {
-		// Nothing is known yet, and what was known before is the best there is.
+		// No router has reported yet, so keep the stored Programmed condition.
 		have := meta.FindStatusCondition(realm.Status.Conditions, v1alpha1.ConditionProgrammed)
 		if have != nil && have.ObservedGeneration == realm.Generation {
 			programmed = conditions.State{Status: have.Status, Reason: have.Reason, Message: have.Message}

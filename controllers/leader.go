@@ -12,21 +12,21 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 )
 
-// LeaseName is the name of the lease of the operator that works.
+// LeaseName is the name of the Lease that the operator's pods use for leader election.
 const LeaseName = "wamp-operator.wamp-operator.io"
 
-// How one of several operators becomes the one that works. The others ask every leaseRetry, or up to
-// 2.2 times as long, whether the lease is free. One that is stopped gives it back; one that crashed, or
-// lost its node, keeps it for leaseDuration. One that cannot renew its lease for renewDeadline ends, and
-// is started anew: within it the API server may be away.
+// Timing of the leader election. Standby pods try to acquire the Lease every leaseRetry, or up to 2.2 times that with
+// jitter. A leader that shuts down releases the Lease. After a crash or the loss of its node, the Lease stays held for
+// leaseDuration. A leader that cannot renew the Lease within renewDeadline exits and is restarted, so it survives only
+// shorter outages of the API server.
 const (
 	leaseDuration = 15 * time.Second
 	renewDeadline = 10 * time.Second
 	leaseRetry    = time.Second
 )
 
-// ElectLeader lets one of several operators work. The manager's process has to end when the manager
-// does: another one works from then on.
+// ElectLeader enables leader election in options, with the Lease in namespace. The process must exit when the manager stops,
+// because the Lease is released then and another pod becomes the leader.
 func ElectLeader(options *ctrl.Options, namespace string) {
 	options.LeaderElection = true
 	options.LeaderElectionID = LeaseName
@@ -35,9 +35,9 @@ func ElectLeader(options *ctrl.Options, namespace string) {
 	options.LeaseDuration, options.RenewDeadline, options.RetryPeriod = ptr.To(leaseDuration), ptr.To(renewDeadline), ptr.To(leaseRetry)
 }
 
-// NameLeader lets the operator that works be called as its pod, after ElectLeader. One that crashed and is
-// started anew in the same pod has its lease at once, instead of waiting until that of its former life is
-// over. Nothing changes without the name of a pod.
+// NameLeader makes the pod's name the identity in the leader election. Call it after ElectLeader. A leader that crashes and
+// restarts in the same pod then regains the Lease at once, without waiting for it to expire. NameLeader does nothing if pod
+// is empty.
 func NameLeader(options *ctrl.Options, config *rest.Config, pod string) error {
 	if pod == "" {
 		return nil
@@ -66,8 +66,9 @@ func podNamespace() (string, error) {
 	return strings.TrimSpace(string(own)), err
 }
 
-// OperatorName returns the name by which an operator owns namespaces: that of the namespace with the lease of its
-// replicas, which an upgrade does not change. Outside of a pod it is the name of the machine.
+// OperatorName returns the name under which this operator installation claims namespaces (see package ownership). The name
+// is the namespace of the leader election Lease, which an upgrade does not change. Outside of a pod it defaults to the host
+// name.
 func OperatorName(options *ctrl.Options) string {
 	own, _ := podNamespace()
 	host, _ := os.Hostname()

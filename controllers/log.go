@@ -8,8 +8,8 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 )
 
-// logOf makes the loggers of a controller: that of a pass names the object, and what the controller says of
-// itself (one line for each kind that it watches) is for debugging.
+// logConstructor returns the LogConstructor for the controller of a kind. The logger of a reconcile includes the object's
+// name. The controller's own messages, such as one line for each watched kind, are logged at debug level.
 func logOf(logger logr.Logger, kind string) func(*ctrl.Request) logr.Logger {
 	logger = logger.WithValues("controller", strings.ToLower(kind))
 	return func(request *ctrl.Request) logr.Logger {

@@ -16,7 +16,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// cached are the kinds that the reconcilers read from the cache.
+// cachedKinds returns an empty object of each kind that the reconcilers read from the cache.
 func cached() []client.Object {
 	namespaces := &metav1.PartialObjectMetadata{}
 	namespaces.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("Namespace"))
@@ -27,8 +27,8 @@ func cached() []client.Object {
 	}
 }
 
-// Ready is the check that an operator can work at once, the one that waits for its turn as well: it has
-// seen all that there is.
+// Ready returns a readiness check that succeeds once all informer caches have synced. It also applies to a standby operator
+// pod, which can then take over without delay.
 func Ready(caches cache.Cache) healthz.Checker {
 	return func(request *http.Request) error {
 		for _, kind := range cached() {

@@ -1,12 +1,12 @@
-// Package controllers wires the reconcilers of all kinds into one manager. A reader starts with
-// the packages cluster, realm and procedure; resource and snapshot are the pure functions that
-// they rest on, routerstate is what they hear from the routers.
+// Package controllers adds the reconcilers of all kinds to one manager. Start reading with the packages cluster, realm and
+// procedure, which contain the reconcilers. The packages resource and snapshot are pure functions that build the desired
+// objects and the routers' documents. Package routerstate reads the state that routers report.
 //
 // This package is not a public API. Its released names keep working.
 //
-// In memory the operator has the objects of its own kinds, its own objects of other kinds, the metadata of namespaces,
-// and the callees that routers report. Several replicas can run, of which one is the leader (leader.go). An operator
-// that lacks a permission is not ready (package rights).
+// The operator caches its custom resources, the Kubernetes objects that it has created, the metadata of namespaces, and the
+// callees that routers report. Several operator pods can run, of which one is the leader (leader.go). An operator that lacks
+// a permission is not ready (package rights).
 package controllers
 
 import (
@@ -56,53 +56,54 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
-// Options of all reconcilers.
+// Options configures the reconcilers that SetupWithManager adds.
 type Options struct {
-	// RouterImage of clusters that name none.
+	// RouterImage is the router image for WampClusters without spec.image.
 	RouterImage string
-	// RouterImagePullSecrets are the pull Secrets of clusters that name none. Each cluster's namespace must have them.
+	// RouterImagePullSecrets are the pull Secrets for WampClusters without spec.imagePullSecrets. They must exist in each
+	// WampCluster's namespace.
 	RouterImagePullSecrets []string
-	// Namespaces to look at; all when empty.
+	// Namespaces lists the namespaces to watch. If it is empty, all are watched.
 	Namespaces []string
-	// Name by which this operator owns namespaces, the same for all its replicas. Default "wamp-operator".
+	// Name identifies this operator installation when it claims namespaces. All its pods use the same name. Default
+	// "wamp-operator".
 	Name string
-	// Node on which this replica runs, if that is known.
+	// Node is the node on which this operator pod runs, or "" if unknown.
 	Node string
-	// Ownership is how long a namespace stays with an operator that is gone. Default ownership.Duration.
+	// Ownership is how long an operator's claim on a namespace lasts without renewal. Default ownership.Duration.
 	Ownership time.Duration
-	// Routers says how routers are reached.
+	// Routers configures the connections to the routers' admin ports.
 	Routers routerstate.Options
-	// Resync is how often clusters are looked at when nothing happens. Default one minute.
+	// Resync is the interval at which a WampCluster is reconciled if nothing changes. Default one minute.
 	Resync time.Duration
-	// Retry bounds the time between two tries of what fails: when an API server that was away is back,
-	// all is right soon after. Default 15 seconds.
+	// Retry is the longest back-off after a failed reconcile. It is short, so that the operator catches up soon after an
+	// outage of the API server. Default 15 seconds.
 	Retry time.Duration
-	// Metrics is where the metrics of clusters are registered. Default: where controller-runtime has its own.
+	// Metrics is the registry for the metrics about WampClusters. The default is controller-runtime's registry.
 	Metrics prometheus.Registerer
-	// LocalIssuers lets token issuers have addresses of this machine, as in tests.
+	// LocalIssuers allows token issuers at loopback and link-local addresses, for tests.
 	LocalIssuers bool
 	// ReadIssuers is how often the keys of token issuers are read. Default one minute.
 	ReadIssuers time.Duration
-	// Scaler is where KEDA asks for the calls of procedures.
+	// Scaler configures the external scaler, from which KEDA reads the number of open calls.
 	Scaler scaler.Options
 	// SkipNameValidation lets tests run several managers in one process.
 	SkipNameValidation bool
 }
 
-// reconcileTimeout bounds one pass, so that an API server that hangs holds up nobody for long.
+// reconcileTimeout limits one reconcile, so that a hanging request to the API server does not block a worker for long.
 const reconcileTimeout = 30 * time.Second
 
-// reporter is who events say they come from.
+// reporter is the reportingController of the operator's Kubernetes events.
 const reporter = "wamp-operator"
 
-// What fails is tried again after firstRetry, and then after twice as long each time, up to maxRetry or
-// Options.Retry.
+// A failed reconcile is retried after firstRetry. The delay doubles with each failure, up to maxRetry or Options.Retry.
 const (
 	firstRetry = 5 * time.Millisecond
 	maxRetry   = 15 * time.Second
 )
 
-// NewScheme knows the kinds of Kubernetes and those of this operator.
+// NewScheme returns a scheme with the built-in Kubernetes kinds and the operator's custom resources.
 func NewScheme() *runtime.Scheme {
 	scheme := runtime.NewScheme()
 	utilruntime.Must(clientgoscheme.AddToScheme(scheme))
@@ -110,8 +111,8 @@ func NewScheme() *runtime.Scheme {
 	return scheme
 }
 
-// CacheOptions keeps in memory only what the operator works with: of the kinds of Kubernetes its
-// own objects, and of all objects nothing that it never reads.
+// CacheOptions returns the manager's cache options, which save memory. For the built-in kinds that the operator creates,
+// only objects with its label are cached. Managed fields and the unused fields of nodes are stripped.
 func CacheOptions(namespaces []string) cache.Options {
 	owned := cache.ByObject{Label: resource.ManagedSelector()}
 	options := cache.Options{
@@ -136,13 +137,14 @@ func CacheOptions(namespaces []string) cache.Options {
 	return options
 }
 
-// ClientOptions never reads a Secret through the cache, which would hold every Secret there is.
+// ClientOptions returns the manager's client options. They disable the cache for Secrets, because it would hold every Secret
+// in the watched namespaces.
 func ClientOptions() client.Options {
 	return client.Options{Cache: &client.CacheOptions{DisableFor: []client.Object{&corev1.Secret{}}}}
 }
 
-// WrapTransport is for the rest.Config of the manager. Without it, one object with a value that cannot be
-// decoded stops the reconciliation of all.
+// WrapTransport wraps the transport of the manager's rest.Config, to remove undecodable values from API responses. Without
+// it, one object with such a value would stop the reconciliation of all objects.
 func WrapTransport(next http.RoundTripper) http.RoundTripper {
 	return undecodable.Transport{Next: next}
 }
@@ -222,7 +224,7 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, options Options) er
 			MaxConcurrentReconciles: n,
 			ReconciliationTimeout:   reconcileTimeout,
 			SkipNameValidation:      &options.SkipNameValidation,
-			EnableWarmup:            ptr.To(true), // an operator that waits for its turn knows all when it comes
+			EnableWarmup:            ptr.To(true), // a standby pod fills its caches before it becomes the leader
 			RateLimiter: workqueue.NewTypedItemExponentialFailureRateLimiter[ctrl.Request](
 				firstRetry, cmp.Or(options.Retry, maxRetry)),
 		}
@@ -241,7 +243,8 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, options Options) er
 			}).SetupWithManager(mgr, concurrency(v1alpha1.KindWampCluster, 4))
 		}},
 		{"lost routers", func() error {
-			// A probe waits for silent routers, and one node can have routers of many WampClusters.
+			// Use many workers: a reconcile blocks while it probes unresponsive routers, and one failed node can affect many
+			// WampClusters.
 			return (&lostrouters.Reconciler{
 				Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Namespaces: namespaces, Routers: options.Routers, Node: options.Node,
 			}).SetupWithManager(mgr, concurrency(v1alpha1.KindWampCluster, 64))

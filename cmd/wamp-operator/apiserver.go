@@ -14,16 +14,17 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/rights"
 )
 
-// apiServerRetry is how often an API server is asked that does not answer.
+// apiServerRetry is the pause between attempts to reach the API server at startup.
 const apiServerRetry = time.Second
 
-// rightsRetry is how often an operator without rights reviews them.
+// rightsRetry is the pause between checks of the operator's RBAC permissions while some are missing at startup.
 const rightsRetry = 5 * time.Second
 
-// waitForAPIServer returns when the API server answers, or ctx ends. An operator that cannot renew its
-// lease ends and is started anew; while the API server is away it would end at each start, and the kubelet would
-// let it wait ever longer, up to five minutes. Meanwhile the liveness probe is answered, and the
-// readiness probe names what is waited for.
+// waitForAPIServer blocks until the API server responds or ctx is done. Without this wait, the operator would exit at each
+// start while the API server is down, and the kubelet's restart back-off would grow to five minutes. Such starts are common,
+// because an operator exits when it cannot renew its Lease.
+//
+// During the wait, the liveness probe succeeds, and the readiness probe fails with the reason for the wait.
 func waitForAPIServer(ctx context.Context, log logr.Logger, config *rest.Config, probes string) error {
 	asking := rest.CopyConfig(config)
 	asking.Timeout = 5 * time.Second
@@ -53,9 +54,9 @@ func waitForAPIServer(ctx context.Context, log logr.Logger, config *rest.Config,
 	}
 }
 
-// waitForRights returns the namespaces in which the operator may work, none when it may work in all, as soon as
-// there is one. Without rights its caches would not fill, and the operator would end at each start. Meanwhile the
-// readiness probe names the rights that are missing.
+// waitForRights blocks until the operator has its RBAC permissions in at least one namespace. It returns the permitted
+// namespaces, or an empty list if the operator watches all namespaces. Without permissions the caches would not sync, and
+// the operator would exit at each start. During the wait, the readiness probe lists the missing permissions.
 func waitForRights(ctx context.Context, log logr.Logger, watch *rights.Watch, probes string) ([]string, error) {
 	stop := func() {}
 	for {
@@ -74,7 +75,7 @@ func waitForRights(ctx context.Context, log logr.Logger, watch *rights.Watch, pr
 	}
 }
 
-// answerProbes answers the probes until stop is called: alive, and not ready for the given reason.
+// answerProbes serves the health probes at address until stop is called. /healthz succeeds, and /readyz fails with reason.
 func answerProbes(log logr.Logger, address, reason string) (stop func()) {
 	listener, err := net.Listen("tcp", address)
 	if err != nil {

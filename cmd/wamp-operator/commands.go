@@ -19,10 +19,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/installation"
 )
 
-// command is a short program beside the operator, for the chart's Job and test.
+// command is a subcommand of wamp-operator. The Helm chart runs these subcommands in its hook Job and in its test.
 type command struct {
 	name, about string
-	// flag has the object that the command is about, as NAMESPACE/NAME.
+	// flag is the name of the flag that selects the command's object as NAMESPACE/NAME, and flagUsage is its help text.
 	flag, flagAbout string
 	timeout         time.Duration
 	run             func(ctx context.Context, c client.Client, object types.NamespacedName, say func(string)) error
@@ -63,11 +63,11 @@ func (k command) parse(args []string) (object types.NamespacedName, timeout time
 	return object, timeout, nil
 }
 
-// refusedStatus is the exit status for what trying again cannot help; the chart's Job knows it.
+// refusedStatus is the exit status for an error that a retry cannot fix. The chart's Job depends on this value.
 const refusedStatus = 3
 
-// main runs the command and gives the status to end with: 2 for arguments that cannot be meant, 3 for what
-// trying again cannot help.
+// main runs the command and returns the exit status: 2 for invalid arguments, 3 for an error that a retry cannot fix, and 1
+// for any other error.
 func (k command) main(args []string) int {
 	object, timeout, err := k.parse(args)
 	if errors.Is(err, pflag.ErrHelp) {
@@ -77,7 +77,7 @@ func (k command) main(args []string) int {
 		fmt.Fprintf(os.Stderr, "wamp-operator %s: %v\n", k.name, err)
 		return 2
 	}
-	ctrl.SetLogger(logr.Discard()) // what is to be said is said here
+	ctrl.SetLogger(logr.Discard()) // the command prints its own progress and errors
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	ctx, cancel := context.WithTimeout(ctx, timeout)

@@ -47,7 +47,7 @@ func main() {
 	logger := slog.New(slog.NewJSONHandler(os.Stderr, &slog.HandlerOptions{Level: options.level()}))
 	slog.SetDefault(logger)
 	ctrl.SetLogger(logr.FromSlogHandler(logger.Handler()))
-	klog.SetLogger(ctrl.Log) // leader election and client speak through it
+	klog.SetLogger(ctrl.Log) // leader election and client-go log through klog
 	config, err := ctrl.GetConfig()
 	if err == nil {
 		err = run(config, options)
@@ -66,8 +66,8 @@ func run(config *rest.Config, o options) error {
 	ctx := ctrl.SetupSignalHandler()
 	boundMemory(ctx, ctrl.Log)
 	config.UserAgent = "wamp-operator/" + versionString()
-	// Status of thousands of procedures is written after a restart of all routers. There are never more
-	// requests at once than reconcilers, so the API server's own fairness is the limit, and no rate here.
+	// Disable client-side rate limiting, because thousands of procedure statuses are written after all routers restart. The
+	// number of reconcilers bounds the concurrent requests, and API Priority and Fairness limits their rate.
 	config.QPS = -1
 
 	served := metricsserver.Options{BindAddress: o.metricsAddress, SecureServing: o.metricsSecure}

@@ -9,9 +9,9 @@ import (
 	"github.com/go-logr/logr"
 )
 
-// boundMemory makes the garbage collector work harder from nine tenths of the container's memory limit on, so
-// that the kernel does not end the operator for garbage. It follows a limit that is changed while the pod runs.
-// Without a limit, or with GOMEMLIMIT in the environment, it changes nothing.
+// setMemoryLimit sets the Go runtime's soft memory limit to 90% of the container's limit, so that uncollected garbage does
+// not get the operator OOM-killed. It follows changes of the container's limit while the pod runs. It does nothing if the
+// container has no limit or GOMEMLIMIT is set.
 func boundMemory(ctx context.Context, log logr.Logger, options ...memlimit.Option) {
 	limit, err := memlimit.Set(append(options, memlimit.WithRefreshInterval(ctx, time.Minute))...)
 	switch {

@@ -13,10 +13,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/scaler"
 )
 
-// routerRepository is where the router images of released versions are. A release sets it with -ldflags to its own registry.
+// routerRepository is the repository of the default router image. Release builds override it with -ldflags.
 var routerRepository = "ghcr.io/wamp-operator/wamp-router"
 
-// options are the flags.
+// options holds the values of the operator's command-line flags.
 type options struct {
 	routerImage             string
 	routerImagePullSecrets  []string

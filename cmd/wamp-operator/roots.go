@@ -1,4 +1,4 @@
 package main
 
-// The released image has no certificates of public authorities. These are used where the system has none.
+// The released image contains no root CA certificates. This import embeds a set, which is used if the system has none.
 import _ "golang.org/x/crypto/x509roots/fallback"

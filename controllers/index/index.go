@@ -1,4 +1,4 @@
-// Package index declares the fields by which the cache finds objects.
+// Package index defines the field indexes of the manager's cache.
 //
 // This package is not a public API. Its released names keep working.
 package index
@@ -14,13 +14,13 @@ import (
 )
 
 const (
-	// Cluster finds realms and procedures by the WampCluster that they refer to.
+	// Cluster indexes WampRealms and WampProcedures by the WampCluster that they refer to.
 	Cluster = "cluster"
-	// Procedure finds procedures by cluster, realm, URI and match.
+	// Procedure indexes WampProcedures by WampCluster, realm, URI and match policy.
 	Procedure = "procedure"
 )
 
-// Add declares all indexes.
+// Add registers the indexes Cluster and Procedure with indexer.
 func Add(ctx context.Context, indexer client.FieldIndexer) error {
 	if err := indexer.IndexField(ctx, &v1alpha1.WampRealm{}, Cluster, func(o client.Object) []string {
 		return []string{ByCluster(o.(*v1alpha1.WampRealm).Spec.ClusterRef.Key(o.GetNamespace()))}
@@ -38,10 +38,11 @@ func Add(ctx context.Context, indexer client.FieldIndexer) error {
 	})
 }
 
-// ByCluster is the value of the index Cluster.
+// ByCluster returns the key of a WampCluster in the index Cluster.
 func ByCluster(cluster types.NamespacedName) string { return cluster.String() }
 
-// ByProcedure is the value of the index Procedure. No part of a key contains white space.
+// ByProcedure returns the key of a procedure in the index Procedure. Spaces are safe separators, because no part contains
+// white space.
 func ByProcedure(cluster types.NamespacedName, key snapshot.ProcedureKey) string {
 	return cluster.String() + " " + key.Realm + " " + key.URI + " " + string(key.Match)
 }

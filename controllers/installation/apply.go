@@ -24,26 +24,26 @@ import (
 )
 
 const (
-	// LabelAppliedFrom has the name of the ConfigMap that an object was applied from.
+	// LabelAppliedFrom is the label whose value names the ConfigMap from which an object was applied.
 	LabelAppliedFrom = "wamp-operator.io/applied-from"
-	// fieldOwner of what Apply sets. A field that the manifests leave out is anybody's, for example
-	// spec.replicas for an autoscaler.
+	// fieldOwner is Apply's field manager. Other clients may manage the fields that the manifests omit, such as an
+	// autoscaler with spec.replicas.
 	fieldOwner = client.FieldOwner("wamp-operator-apply")
 )
 
-// kinds that Apply takes, in the order in which it applies them.
+// kinds lists the kinds that Apply accepts, in the order in which it applies them.
 var kinds = []string{"WampCluster", "WampRealm", "WampService", "WampProcedure"}
 
-// ManifestsKey is the key of the ConfigMap that has all manifests. They are one value, since helm leaves
-// keys in a ConfigMap that came with an upgrade that failed.
+// ManifestsKey is the ConfigMap key that holds all manifests. They share one key, because Helm does not remove the keys that
+// a failed upgrade has added to a ConfigMap.
 const ManifestsKey = "manifests.yaml"
 
-// Apply creates or updates the objects whose manifests are in a ConfigMap, in the ConfigMap's namespace. It deletes
-// the objects of an earlier version of the ConfigMap that are no longer listed. The ConfigMap becomes the owner of the
-// objects and of the Job with the same name, so Kubernetes deletes them with the ConfigMap.
-// Apply calls say with a line of progress for each object.
+// Apply creates or updates the objects whose manifests are in a ConfigMap, in the ConfigMap's namespace. It deletes the
+// objects of an earlier version of the ConfigMap that are no longer listed. The ConfigMap becomes the owner of the objects
+// and of the Job with the same name, so Kubernetes deletes them with the ConfigMap. Apply calls progress with one line for
+// each object.
 //
-// It waits, until the context ends, for the kinds to be served.
+// Apply waits for the CRDs to be served, until ctx is done.
 func Apply(ctx context.Context, c client.Client, name types.NamespacedName, say func(string)) error {
 	owner := &corev1.ConfigMap{}
 	if err := until(ctx, func(ctx context.Context) error { return c.Get(ctx, name, owner) }); err != nil {
@@ -63,20 +63,20 @@ func Apply(ctx context.Context, c client.Client, name types.NamespacedName, say 
 		}
 		say(what + " applied")
 	}
-	// Last, so that a procedure that got another name is declared at every moment.
+	// Prune last, so that a procedure stays declared while its WampProcedure is being renamed.
 	return prune(ctx, c, owner, wanted, say)
 }
 
-// ownJob makes the ConfigMap the owner of the Job that has its name, the one of the chart that Apply runs in.
-// helm deletes a hook that failed only before it runs the same hook again, which a rollback to a release
-// without that hook never does.
+// ownJob makes the ConfigMap the owner of the Job with the same name, which is the Helm hook that runs Apply. Helm deletes a
+// failed hook only before it runs the same hook again. Without an owner, the Job would remain after a rollback to a release
+// without that hook.
 func ownJob(ctx context.Context, c client.Client, owner *corev1.ConfigMap) error {
 	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"ownerReferences": ownerReferences(owner)}})
 	if err != nil {
 		return err
 	}
 	job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: owner.Namespace, Name: owner.Name}}
-	// Strategic: references that others have set are kept.
+	// A strategic merge patch keeps the Job's other owner references.
 	return client.IgnoreNotFound(c.Patch(ctx, job, client.RawPatch(types.StrategicMergePatchType, patch)))
 }
 
@@ -84,7 +84,7 @@ func ownerReferences(owner *corev1.ConfigMap) []metav1.OwnerReference {
 	return []metav1.OwnerReference{{APIVersion: "v1", Kind: "ConfigMap", Name: owner.Name, UID: owner.UID}}
 }
 
-// manifests reads and checks what is in the ConfigMap.
+// manifests parses and validates the objects in the ConfigMap, and returns them in the order of kinds.
 func manifests(owner *corev1.ConfigMap) ([]*unstructured.Unstructured, error) {
 	var objects []*unstructured.Unstructured
 	reader := utilyaml.NewYAMLReader(bufio.NewReader(strings.NewReader(owner.Data[ManifestsKey])))
@@ -123,7 +123,8 @@ func manifests(owner *corev1.ConfigMap) ([]*unstructured.Unstructured, error) {
 	return objects, nil
 }
 
-// apply never takes an object over that somebody else made: that one would be deleted with the release.
+// apply applies object with the ConfigMap as its owner. It refuses to take over an object that someone else has created,
+// because uninstalling the Helm release would then delete that object.
 func apply(ctx context.Context, c client.Client, owner *corev1.ConfigMap, object *unstructured.Unstructured) error {
 	there := &unstructured.Unstructured{}
 	there.SetGroupVersionKind(object.GroupVersionKind())
@@ -148,8 +149,9 @@ func owned(object *unstructured.Unstructured, owner *corev1.ConfigMap) bool {
 	return slices.ContainsFunc(object.GetOwnerReferences(), func(r metav1.OwnerReference) bool { return r.UID == owner.UID })
 }
 
-// prune deletes what the ConfigMap owns and no longer names. An object of the label alone is left: it
-// belongs to a ConfigMap of the same name that is no more, and Kubernetes deletes it.
+// prune deletes the objects that the ConfigMap owns and that are not in wanted. It skips objects that have LabelAppliedFrom
+// but no owner reference to this ConfigMap. They belong to a deleted ConfigMap of the same name, and will be garbage
+// collected.
 func prune(ctx context.Context, c client.Client, owner *corev1.ConfigMap, wanted []*unstructured.Unstructured, say func(string)) error {
 	for _, kind := range kinds {
 		list := &unstructured.UnstructuredList{}
@@ -157,7 +159,7 @@ func prune(ctx context.Context, c client.Client, owner *corev1.ConfigMap, wanted
 		err := until(ctx, func(ctx context.Context) error {
 			err := c.List(ctx, list, client.InNamespace(owner.Namespace), client.MatchingLabels{LabelAppliedFrom: owner.Name})
 			if kind == v1alpha1.KindWampService && meta.IsNoMatchError(err) {
-				return nil // CRDs that are managed apart from the chart may be those of an earlier release
+				return nil // separately managed CRDs may be from a release without WampService
 			}
 			return err
 		})

@@ -14,10 +14,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// Check returns nil as soon as the API server takes the four kinds and the operator works: all
-// replicas of the Deployment are of its newest template and ready, and one of them holds the lease, in
-// the Deployment's namespace, that lets it work. It makes nothing. When the context ends first it says
-// what was missing.
+// Check waits until the API server accepts all four custom resources and the operator is running: all replicas of the
+// Deployment are updated and available, and the named Lease in the Deployment's namespace has a holder. It creates no
+// objects. If ctx is done first, the error says which check has failed.
 func Check(ctx context.Context, c client.Client, deployment types.NamespacedName, lease string, say func(string)) error {
 	steps := []struct {
 		what string
@@ -38,8 +37,8 @@ func Check(ctx context.Context, c client.Client, deployment types.NamespacedName
 	return nil
 }
 
-// served asks for an object of each kind to be made, as a dry run: that goes through the definition's
-// schema and rules, which a look at the list of kinds would not.
+// checkKindsServed creates an object of each custom resource kind in a dry run. Unlike API discovery, that also exercises
+// the CRD's schema and validation rules.
 func served(ctx context.Context, c client.Client, namespace string) error {
 	meta := metav1.ObjectMeta{Name: "wamp-operator-check", Namespace: namespace}
 	reference := v1alpha1.ClusterReference{Name: meta.Name}
@@ -80,7 +79,7 @@ func ready(ctx context.Context, c client.Client, name types.NamespacedName) erro
 	return nil
 }
 
-// held reports whether an operator has renewed the lease within the time that it is given for.
+// checkLeaseHeld returns an error unless the Lease has a holder and was renewed within its duration.
 func held(ctx context.Context, c client.Client, name types.NamespacedName, now time.Time) error {
 	l := &coordinationv1.Lease{}
 	if err := c.Get(ctx, name, l); err != nil {

@@ -1,6 +1,6 @@
-// Package installation has what the chart runs besides the operator: Apply makes the WampCluster,
-// WampRealms and WampProcedures of the chart's values, Check is what `helm test` asks. Both are short
-// programs against the API server; neither takes part in what the operator does afterwards.
+// Package installation implements the two subcommands that the Helm chart runs. Apply creates the custom resources from the
+// chart's values, and Check verifies the installation for `helm test`. Both are short-lived clients of the API server, and
+// are independent of the running operator.
 //
 // This package is not a public API. Its released names keep working.
 package installation
@@ -19,10 +19,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
-// pause is how long to wait before looking again.
+// pollInterval is the pause before a failed request or check is retried.
 const pause = 500 * time.Millisecond
 
-// Name reads NAMESPACE/NAME.
+// Name parses text of the form NAMESPACE/NAME.
 func Name(text string) (types.NamespacedName, error) {
 	namespace, name, ok := strings.Cut(text, "/")
 	if !ok || namespace == "" || name == "" || strings.Contains(name, "/") {
@@ -31,21 +31,20 @@ func Name(text string) (types.NamespacedName, error) {
 	return types.NamespacedName{Namespace: namespace, Name: name}, nil
 }
 
-// refusal is an error that no waiting mends.
+// permanentError is an error that a retry cannot fix.
 type refusal string
 
 func (r refusal) Error() string { return string(r) }
 
-// Refused reports whether trying again cannot help: somebody has to write something else first.
+// Refused reports whether err is permanent: a retry cannot succeed until a user changes the manifests or another object.
 func Refused(err error) bool {
 	var refused refusal
 	kind := apierror.Classify(err)
 	return errors.As(err, &refused) || ssa.Refused(err) != nil || kind == apierror.BadRequest || kind == apierror.DryRunUnsupported
 }
 
-// until tries again what fails, as definitions and rights take a moment to be in force after they
-// were made. It ends early for what the API server will never take, and otherwise gives the last
-// error when the context ends.
+// retryUntilDone calls try until it succeeds, because new CRDs and RBAC rules take a moment to come into effect. It returns
+// a permanent error (see Refused) at once. When ctx is done, it returns the last error.
 func until(ctx context.Context, try func(context.Context) error) error {
 	var last error
 	err := wait.PollUntilContextCancel(ctx, pause, true, func(ctx context.Context) (bool, error) {
@@ -57,7 +56,7 @@ func until(ctx context.Context, try func(context.Context) error) error {
 			return false, err
 		}
 		if ctx.Err() == nil || last == nil {
-			last = err // not the one that says only that time was up
+			last = err // keep a real error rather than the context's timeout
 		}
 		return false, nil
 	})

@@ -13,9 +13,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// anyAddress is the widest egress. Like that of routers it excludes loopback, link-local and multicast
-// addresses and the metadata services of clouds. Private addresses stay allowed: Keycloak and Dex often run
-// in the cluster, and the Kubernetes API is an issuer too.
+// anyAddress is the most permissive egress policy. As for routers, it still excludes loopback, link-local and multicast
+// addresses and cloud metadata services. Private addresses are allowed, because Keycloak and Dex often run in the cluster,
+// and the Kubernetes API is an issuer too.
 var anyAddress = &v1alpha1.Egress{Allow: []v1alpha1.EgressRule{{Host: "0.0.0.0/0"}, {Host: "::/0"}}}
 
 // checkAddress returns an error for an address that the author of a WampRealm must not reach through the operator.
@@ -26,7 +26,8 @@ func checkAddress(ip netip.Addr) error {
 	return nil
 }
 
-// refuseLocal is the Control of a dialer. It gets the address that is connected to, whatever DNS answered.
+// refuseLocal is a net.Dialer.Control function that applies checkAddress. It sees the resolved IP address, so DNS cannot be
+// used to bypass the check.
 func refuseLocal(_, address string, _ syscall.RawConn) error {
 	at, err := netip.ParseAddrPort(address)
 	if err != nil {

@@ -23,7 +23,7 @@ import (
 
 const (
 	readTimeout = 10 * time.Second
-	// maxAnswer is the size of the largest answer of an issuer that is read, in bytes.
+	// maxResponseBytes is the size limit for an issuer's HTTP response.
 	maxAnswer = 1 << 20
 	maxHops   = 5
 
@@ -33,11 +33,11 @@ const (
 // Keys are the public keys of an issuer.
 type Keys struct {
 	Issuer string
-	// Set are its keys for signatures, each as JSON, in a fixed order.
+	// Set holds the issuer's signing keys as JSON Web Keys, in sorted order.
 	Set []json.RawMessage
 }
 
-// same reports whether two issuers have the same keys.
+// equal reports whether other has the same issuer and the same keys. other may be nil.
 func (k *Keys) same(other *Keys) bool {
 	return other != nil && k.Issuer == other.Issuer &&
 		slices.EqualFunc(k.Set, other.Set, func(a, b json.RawMessage) bool { return bytes.Equal(a, b) })
@@ -106,8 +106,8 @@ func readKubernetes(ctx context.Context, api rest.Interface) (*Keys, error) {
 	return parseKeys(configuration.Issuer, set)
 }
 
-// parseKeys returns the public keys for signatures of a JSON Web Key Set. Others, and those of unknown
-// kinds, are left out.
+// parseKeys returns the public signing keys in a JSON Web Key Set. It skips all other keys, including those of unknown
+// types.
 func parseKeys(issuer string, set []byte) (*Keys, error) {
 	var all struct {
 		Keys []json.RawMessage `json:"keys"`
@@ -136,7 +136,7 @@ func parseKeys(issuer string, set []byte) (*Keys, error) {
 	return found, nil
 }
 
-// client returns the client for the requests to one issuer.
+// client returns an HTTP client for one issuer. authority holds additional CA certificates to trust, in PEM, or is "".
 func (w *Watcher) client(authority string) (*http.Client, error) {
 	trusted, err := x509.SystemCertPool()
 	if err != nil {
@@ -169,8 +169,8 @@ var redirections = []int{
 	http.StatusMovedPermanently, http.StatusFound, http.StatusSeeOther, http.StatusTemporaryRedirect, http.StatusPermanentRedirect,
 }
 
-// limited bounds the answers, and hides the content of those that are neither a document nor a
-// redirection: errors would include it, and it could be that of any server.
+// limitedTransport limits the size of responses, and discards any response that is neither a 200 nor a redirect. Error
+// messages could otherwise reveal the response body of an arbitrary server.
 type limited struct{ *http.Transport }
 
 // RoundTrip implements http.RoundTripper.

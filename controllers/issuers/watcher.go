@@ -13,28 +13,30 @@ import (
 )
 
 const (
-	// readEvery is the default of Watcher.Every.
+	// readEvery is the default interval at which an issuer's keys are fetched.
 	readEvery = time.Minute
-	// retry is the first pause after a failure. It doubles up to Watcher.Every.
+	// retry is the first back-off after a failed fetch of an issuer's keys. It doubles up to Watcher.Every.
 	retry = time.Second
-	// refreshPause is the least time between a read and one that Refresh asks for. Any client can cause those.
+	// refreshPause is the minimum time between a fetch of an issuer's keys and a further fetch that Refresh requests. It is
+	// needed because any client can trigger a Refresh.
 	refreshPause = 5 * time.Second
 )
 
-// Source is where keys are read.
+// Source identifies a token issuer, and says how to fetch its public keys.
 type Source struct {
 	// Issuer is the URL of an OpenID Connect issuer. It is empty for the API server, which signs the
 	// tokens of ServiceAccounts.
 	Issuer string
-	// CertificateAuthority has further certificates to trust, in PEM.
+	// CertificateAuthority holds additional CA certificates to trust, in PEM.
 	CertificateAuthority string
-	// DiscoveryURL is that of the discovery document, if it is not below Issuer.
+	// DiscoveryURL is the URL of the OpenID Connect discovery document. If it is empty, the well-known path under Issuer is
+	// used.
 	DiscoveryURL string
 }
 
-// Watcher reads the keys of the issuers that clusters need. It is safe for concurrent use.
+// Watcher periodically fetches the public keys of the token issuers that WampClusters use. It is safe for concurrent use.
 type Watcher struct {
-	// API is the API server.
+	// API is the client with which the API server's keys for ServiceAccount tokens are read.
 	API rest.Interface
 	Log logr.Logger
 	// AllowLocal permits issuers with loopback and link-local addresses, as in tests.
@@ -43,22 +45,23 @@ type Watcher struct {
 	Every time.Duration
 
 	mu          sync.Mutex
-	ctx         context.Context // of Start, while it runs
+	ctx         context.Context // the context of Start, or nil while Start is not running
 	readers     sync.WaitGroup
 	watched     map[Source]*reader
 	subscribers []func(cluster types.NamespacedName)
 }
 
-// reader reads the keys of one issuer.
+// reader is the state of the goroutine that fetches one issuer's keys: its last result, and the WampClusters that use the
+// issuer.
 type reader struct {
 	cancel   context.CancelFunc
 	clusters map[types.NamespacedName]struct{}
-	refresh  chan struct{} // holds one request
+	refresh  chan struct{} // buffers one pending request from Refresh
 	keys     *Keys
-	err      error // of the last attempt
+	err      error // the error of the last fetch, or nil
 }
 
-// Start reads keys until ctx ends.
+// Start fetches the keys of the watched issuers periodically, until ctx is done.
 func (w *Watcher) Start(ctx context.Context) error {
 	w.mu.Lock()
 	w.ctx = ctx
@@ -68,21 +71,21 @@ func (w *Watcher) Start(ctx context.Context) error {
 	w.mu.Unlock()
 	<-ctx.Done()
 	w.mu.Lock()
-	w.ctx = nil // no reader begins while the others are awaited
+	w.ctx = nil // keeps new readers from starting during readers.Wait
 	w.mu.Unlock()
 	w.readers.Wait()
 	return nil
 }
 
-// Subscribe calls f for each cluster that needs other keys from now on, and when reading them begins or
-// ceases to fail. f must not block and must not call the Watcher.
+// Subscribe registers f to be called for each cluster that uses an issuer when the issuer's keys change, and when fetching
+// them starts or stops failing. f must not block and must not call the Watcher.
 func (w *Watcher) Subscribe(f func(cluster types.NamespacedName)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.subscribers = append(w.subscribers, f)
 }
 
-// Watch reads the keys of exactly these sources for a cluster.
+// Watch sets the issuers whose keys are fetched for cluster, replacing the previous set.
 func (w *Watcher) Watch(cluster types.NamespacedName, sources map[Source]bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -110,7 +113,7 @@ func (w *Watcher) Watch(cluster types.NamespacedName, sources map[Source]bool) {
 	}
 }
 
-// Keys returns the last keys of a source, or nil, and why the last attempt to read them failed.
+// Keys returns the last fetched keys of an issuer, or nil, and the error of the last fetch. Both can be non-nil.
 func (w *Watcher) Keys(s Source) (*Keys, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -125,7 +128,7 @@ func (w *Watcher) Refresh(cluster types.NamespacedName, issuer string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for s, r := range w.watched {
-		// The name of the API server as an issuer is known only from its keys.
+		// For the API server, Source.Issuer is empty, so compare the issuer name that came with its keys.
 		if _, needed := r.clusters[cluster]; needed && (s.Issuer == issuer || r.keys != nil && r.keys.Issuer == issuer) {
 			select {
 			case r.refresh <- struct{}{}:
@@ -135,7 +138,7 @@ func (w *Watcher) Refresh(cluster types.NamespacedName, issuer string) {
 	}
 }
 
-// begin starts to read. mu must be held.
+// startReader starts the goroutine that fetches the keys of s. It does nothing unless Start is running. w.mu must be held.
 func (w *Watcher) begin(s Source, r *reader) {
 	if w.ctx == nil {
 		return
@@ -166,7 +169,8 @@ func (w *Watcher) run(ctx context.Context, s Source, r *reader) {
 	}
 }
 
-// wait waits for d, or for a refresh once refreshPause is over. It reports false when ctx ends.
+// wait blocks for d. A request from Refresh ends the wait early, but not before refreshPause. wait reports false if ctx is
+// done.
 func (r *reader) wait(ctx context.Context, d time.Duration) bool {
 	due, paused := time.After(d), time.After(refreshPause)
 	var refresh <-chan struct{}
@@ -193,7 +197,8 @@ func (w *Watcher) read(ctx context.Context, s Source) (*Keys, error) {
 	return w.readIssuer(ctx, s)
 }
 
-// store records the result of an attempt, and notifies the clusters when something has changed for them.
+// store records the result of a fetch. It notifies the subscribers if the keys have changed, or if fetching has started or
+// stopped failing.
 func (w *Watcher) store(s Source, r *reader, keys *Keys, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -15,9 +15,10 @@ import (
 )
 
 const (
-	// maxNamed bounds the series of one metric that name declarations, for each cluster.
+	// maxObjectSeries is the most series per metric and WampCluster that are labeled with an individual WampProcedure or
+	// WampService.
 	maxNamed = 50
-	// takeoverWindow is the time in which take-overs are counted.
+	// takeoverWindow is the period over which the metric recent_takeovers counts losses of an active callee.
 	takeoverWindow = 15 * time.Minute
 )
 
@@ -50,7 +51,7 @@ func (c *Collector) readAttached(ctx context.Context) attachedObjects {
 		cluster := p.Spec.ClusterRef.Key(p.Namespace)
 		all.procedures.count(cluster, p.Generation, p.Status.Conditions)
 		if p.Status.Service != "" {
-			continue // the series of its service cover the procedure
+			continue // the procedure's take-overs are counted for its WampService
 		}
 		key := snapshot.ProcedureObjectKey(client.ObjectKeyFromObject(p))
 		if changedSince(p.Status.LastActiveChange, since) {
@@ -77,13 +78,13 @@ func changedSince(last *v1alpha1.ActiveChange, since time.Time) bool {
 	return last != nil && last.Time.After(since)
 }
 
-// lossCauses are the causes of changes that nobody asked for. CalleeLeft is among them because a crash has that
-// cause. A rollout has it too, but once.
+// lossCauses are the causes of unplanned changes of the active callee. CalleeLeft is included because a crash has that
+// cause. A rollout has it too, but only once.
 var lossCauses = []v1alpha1.ActiveCause{
 	v1alpha1.CauseCalleeLeft, v1alpha1.CauseRouterLost, v1alpha1.CauseUnreachable, v1alpha1.CauseEjected, v1alpha1.CauseNotReturned,
 }
 
-// takeovers counts how often an active callee was lost after a time.
+// takeovers counts the changes later than since in which an active callee was lost.
 func takeovers(changes []v1alpha1.RouterActiveChange, since time.Time) (count int) {
 	for _, change := range changes {
 		if change.At > since.UnixMicro() && change.From != "" && slices.Contains(lossCauses, change.Cause) {
@@ -93,7 +94,7 @@ func takeovers(changes []v1alpha1.RouterActiveChange, since time.Time) (count in
 	return count
 }
 
-// named has the declarations of each cluster for which a metric is not 0.
+// objectValues maps each WampCluster to the non-zero values of one metric for its WampProcedures and WampServices.
 type named map[types.NamespacedName][]namedValue
 
 type namedValue struct {
@@ -107,7 +108,8 @@ func (n named) add(cluster types.NamespacedName, key snapshot.ObjectKey, value i
 	}
 }
 
-// emit writes the series of a cluster: the largest values first, then services before procedures, then by name.
+// emit writes at most maxObjectSeries series of metric for a cluster. It prefers larger values, then services over
+// procedures, and then sorts by name.
 func (n named) emit(s series, metric *prometheus.Desc, cluster types.NamespacedName) {
 	values := n[cluster]
 	slices.SortFunc(values, func(a, b namedValue) int {

@@ -9,7 +9,7 @@ import (
 var buildDesc = prometheus.NewDesc("wamp_operator_build_info",
 	"The version of the operator and of the Go that it was built with; always 1.", []string{"version", "goversion"}, nil)
 
-// Build tells which version runs; every operator does, also one that waits for the lease.
+// Build is the Prometheus collector for wamp_operator_build_info. Every operator pod exports it, including standbys.
 type Build struct{ Version string }
 
 // Describe implements prometheus.Collector.

@@ -1,11 +1,11 @@
-// Package metrics shows to Prometheus what the operator knows of its clusters, besides what
-// controller-runtime shows of every controller.
+// Package metrics exports Prometheus metrics about WampClusters, in addition to controller-runtime's generic controller
+// metrics.
 //
 // This package is not a public API. Its released names keep working.
 //
-// What must hold: the number of series of a cluster has a bound that neither its procedures nor its
-// routers move; the series of a deleted cluster go with it; and collecting them costs the API server
-// nothing. So nothing is counted beside the work: everything is looked up when it is asked for.
+// Three invariants hold. The number of series per cluster is bounded, however many procedures and routers it has. A deleted
+// cluster's series disappear. A scrape causes no request to the API server. So reconcilers update no metrics: all values are
+// read from memory at scrape time.
 package metrics
 
 import (
@@ -27,22 +27,23 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
-// patience bounds a collection.
+// collectTimeout limits how long one scrape may wait for the cache.
 const patience = 5 * time.Second
 
-// Collector collects the metrics of all clusters.
+// Collector is the Prometheus collector for the metrics of all WampClusters.
 type Collector struct {
 	// Client reads from the cache.
 	Client    client.Reader
 	Snapshots *snapshot.Store
 	Watcher   *routerstate.Watcher
 	Events    *conditions.Recorder
-	// Namespaces knows which namespaces belong to other operators: those have the metrics of the clusters there.
+	// Namespaces tracks which namespaces are managed by other operators. WampClusters there are skipped, because those
+	// operators export their metrics.
 	Namespaces *ownership.Namespaces
-	// Services reads WampServices. Without it there are none.
+	// Services reads WampServices. If it is nil, WampServices are ignored.
 	Services *servicekind.Gate
-	// Elected is closed when this operator is the one that works. Before that it shows nothing: the
-	// sums over several operators are right.
+	// Elected is closed when this pod becomes the leader. Until then the Collector exports nothing, so that sums over all
+	// operator pods count each cluster once.
 	Elected <-chan struct{}
 
 	// Deprecated: Use Snapshots.
@@ -100,7 +101,7 @@ func (c *Collector) Collect(out chan<- prometheus.Metric) {
 	defer cancel()
 	var clusters v1alpha1.WampClusterList
 	if err := c.Client.List(ctx, &clusters, client.UnsafeDisableDeepCopy); err != nil {
-		// The caches are not filled yet; an operator whose caches break ends.
+		// The cache has not synced yet. A permanent failure of the cache would make the operator exit.
 		return
 	}
 	elsewhere := c.Namespaces.Elsewhere()
@@ -175,7 +176,7 @@ func (t tally) count(cluster types.NamespacedName, generation int64, conditions 
 	of[ready.Status]++
 }
 
-// series are those of one cluster.
+// series writes metrics to out with the namespace and name of one WampCluster as labels.
 type series struct {
 	out             chan<- prometheus.Metric
 	namespace, name string

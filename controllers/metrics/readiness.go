@@ -9,10 +9,11 @@ var (
 		"Watched namespaces in which the operator lacks its permissions, because its role or the namespace is gone; always 1.", []string{"namespace"}, nil)
 )
 
-// Readiness collects whether an operator can work, of those that wait for the lease too.
+// Readiness is the Prometheus collector for the operator's readiness and missing permissions. Every operator pod exports it,
+// including standbys.
 type Readiness struct {
 	Ready func() bool
-	// Lacking returns the namespaces in which the operator may not work.
+	// Lacking returns the namespaces in which the operator lacks its RBAC permissions.
 	Lacking func() []string
 }
 

@@ -1,9 +1,9 @@
-// Package ownership keeps two operators out of one namespace.
+// Package ownership prevents two operator installations from managing the same namespace.
 //
 // This package is not a public API. Its released names keep working.
 //
-// What must hold: at any time at most one operator writes to a namespace. Each namespace has a Lease that
-// names its operator, which renews it. An operator that finds the Lease of another one writes nothing there
-// until that Lease has run out. The replicas of one operator share a name; leader election decides which of
-// them works.
+// The invariant is that at most one operator writes to a namespace at any time. Each namespace has a Lease, which its
+// operator holds and renews. An operator that finds another operator's Lease writes nothing in that namespace until the
+// Lease has expired. All pods of one installation use the same holder name, and leader election decides which of them is
+// active.
 package ownership

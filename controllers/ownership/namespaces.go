@@ -24,31 +24,33 @@ import (
 // +kubebuilder:rbac:groups=coordination.k8s.io,resources=leases,verbs=create
 // +kubebuilder:rbac:groups=coordination.k8s.io,resources=leases,resourceNames=owner.wamp-operator.io,verbs=get;patch
 
-// LeaseName is the name of the Lease in each namespace that an operator works in.
+// LeaseName is the name of the Lease with which an operator claims a namespace.
 const LeaseName = "owner.wamp-operator.io"
 
 const (
-	// Duration is how long a namespace stays with an operator that does not renew its Lease. It is longer than
-	// the restart of an operator takes.
+	// Duration is how long a namespace's Lease stays valid without renewal. It is longer than a restart of the operator
+	// takes.
 	Duration = time.Minute
-	// renewals is how often a Lease is renewed, or that of another operator read, within its duration.
+	// renewals is how many times per lease duration the operator renews its own Leases and reads those of other operators.
 	renewals = 4
-	// stale is the age at which a Lease has run out whatever the difference between the clocks of two nodes.
+	// maxLeaseAge is the age of a renewTime at which a Lease is treated as expired on sight. It exceeds any plausible clock
+	// skew between nodes.
 	stale = 5 * time.Minute
 )
 
-// Namespaces knows which namespaces are this operator's. Its methods may be called from several goroutines.
+// Namespaces claims namespaces for this operator with Leases, and tracks which are held by other operators. It is safe for
+// concurrent use.
 type Namespaces struct {
 	// Client writes Leases, Live reads them from the API server.
 	Client client.Client
 	Live   client.Reader
-	// Name of this operator, the same for all its replicas and after a restart.
+	// Name is this operator's holder identity in the Leases. It is the same for all its pods, and after a restart.
 	Name string
-	// Watched are the namespaces that the operator was given by name. It claims them at its start, and others
-	// when there is something to do.
+	// Watched lists the namespaces that the operator was explicitly configured to watch. They are claimed at startup. Any
+	// other namespace is claimed when Owner is first called for it.
 	Watched []string
 	Log     logr.Logger
-	// Duration of the Leases; default Duration.
+	// Duration is the duration of the Leases. If it is zero, the constant Duration is used.
 	Duration time.Duration
 
 	mu          sync.Mutex
@@ -56,21 +58,22 @@ type Namespaces struct {
 	subscribers []func(namespace string)
 }
 
-// claim is what is known of one namespace. The fields are written under Namespaces.mu by whoever holds asking.
+// claim caches the state of one namespace's Lease. Writing any field requires requestMu. owner and checked are also guarded
+// by Namespaces.mu.
 type claim struct {
-	// asking is held during a request about the Lease.
+	// requestMu serializes the API requests for this namespace's Lease.
 	asking sync.Mutex
-	// held is the Lease as this operator wrote it last, nil when it is not known to be this operator's.
+	// held is the Lease as this operator last wrote it, or nil if this operator is not known to hold it.
 	held *coordinationv1.Lease
-	// owner is the other operator that has the namespace; empty when it is this one's. checked is when that
-	// was so, zero when it is not known.
+	// owner is the name of the other operator that holds the namespace, or "" if this operator does. checked is when that
+	// was last confirmed, or zero if never.
 	owner   string
 	checked time.Time
-	// renewed is the last renewal by another operator, and seen is when it was first seen: the clocks of two
-	// nodes are not compared.
+	// renewed is the renewTime in another operator's Lease, and seen is the local time at which that value was first read.
+	// Expiry is measured from seen, so that clock skew between nodes does not matter.
 	renewed time.Time
 	seen    time.Time
-	// given is when the Lease was first seen to name this operator while another one worked there.
+	// transferredAt is when this operator first saw that a user had transferred another operator's Lease to it.
 	given time.Time
 }
 
@@ -95,8 +98,8 @@ func (n *Namespaces) claim(namespace string) *claim {
 	return c
 }
 
-// Owner returns the name of the other operator that a namespace belongs to, empty when it is this operator's.
-// A namespace without an owner becomes this operator's.
+// Owner returns the name of the other operator that holds namespace, or "" if this operator does. It claims a namespace that
+// no operator holds.
 func (n *Namespaces) Owner(ctx context.Context, namespace string) (string, error) {
 	c := n.claim(namespace)
 	if owner, fresh := n.known(c); fresh {
@@ -110,19 +113,20 @@ func (n *Namespaces) Owner(ctx context.Context, namespace string) (string, error
 	return n.ask(ctx, namespace, c)
 }
 
-// known returns the owner as it was found last, and whether that still counts: a Lease that could not be
-// renewed is given up before another operator takes it.
+// cachedOwner returns the namespace's last known owner, and reports whether that is still fresh. It goes stale before the
+// Lease expires, so that an operator that cannot renew stops writing before another takes over.
 func (n *Namespaces) known(c *claim) (owner string, fresh bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return c.owner, !c.checked.IsZero() && time.Since(c.checked) < n.duration()*(renewals-1)/renewals
 }
 
-// ask writes or renews the Lease, and notes whose it is. The caller holds c.asking.
+// refresh acquires or renews the namespace's Lease, records its owner in c, and notifies the subscribers of a change. It
+// returns the other operator that holds the Lease, or "". c.requestMu must be held.
 func (n *Namespaces) ask(ctx context.Context, namespace string, c *claim) (string, error) {
-	now := time.Now() // before the request: the Lease is not taken for younger than it is
+	now := time.Now() // before the request, so that the Lease's age is never underestimated
 	owner, err := n.take(ctx, namespace, c, now)
-	if apierrors.IsNotFound(err) { // the namespace is gone; when it is made again it is claimed anew
+	if apierrors.IsNotFound(err) { // the namespace is gone, and will be claimed again if it is recreated
 		n.mu.Lock()
 		delete(n.claims, namespace)
 		n.mu.Unlock()
@@ -152,8 +156,8 @@ func (n *Namespaces) ask(ctx context.Context, namespace string, c *claim) (strin
 	return owner, nil
 }
 
-// take returns the other operator whose Lease runs, or writes this one's. The error is NotFound when there is no
-// such namespace.
+// acquireOrRenew writes this operator's name to the Lease and returns "". If another operator holds a valid Lease, it
+// returns that operator's name instead. The error is NotFound if the namespace does not exist.
 func (n *Namespaces) take(ctx context.Context, namespace string, c *claim, now time.Time) (string, error) {
 	spec := coordinationv1.LeaseSpec{
 		HolderIdentity:       &n.Name,
@@ -198,7 +202,7 @@ func (n *Namespaces) take(ctx context.Context, namespace string, c *claim, now t
 	return without(c, n.write(ctx, c, lease, spec))
 }
 
-// write replaces the Lease if it still is as it was read.
+// write sets the spec of the Lease. It fails with a conflict if the Lease has changed since it was read.
 func (n *Namespaces) write(ctx context.Context, c *claim, read *coordinationv1.Lease, spec coordinationv1.LeaseSpec) error {
 	c.held = nil
 	lease := read.DeepCopy()
@@ -210,9 +214,9 @@ func (n *Namespaces) write(ctx context.Context, c *claim, read *coordinationv1.L
 	return err
 }
 
-// without returns who owns a namespace after a request that may have failed because there can be no Lease: the
-// namespace is being deleted, admission refuses Leases, or the operator's role is that of a release without such Leases.
-// The operator then works as that release did.
+// ignoreRefusal returns the last known owner instead of err if err means that no Lease can be written: the namespace is
+// terminating, admission refuses Leases, or the operator has the RBAC role of a release without these Leases. The operator
+// then works without a Lease.
 func without(c *claim, err error) (string, error) {
 	refused := apierror.Classify(err).IsRefusal()
 	if refused || apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) {
@@ -221,8 +225,8 @@ func without(c *claim, err error) (string, error) {
 	return "", err
 }
 
-// runs reports whether the Lease of another operator still counts: it was renewed within its duration, as this
-// operator saw it.
+// isUnexpired reports whether another operator's Lease is still valid: by the local clock, its renewTime has changed within
+// its duration.
 func (c *claim) runs(lease coordinationv1.LeaseSpec, now time.Time) bool {
 	if lease.RenewTime == nil || now.Sub(lease.RenewTime.Time) > stale {
 		return false
@@ -233,8 +237,8 @@ func (c *claim) runs(lease coordinationv1.LeaseSpec, now time.Time) bool {
 	return now.Sub(c.seen) < time.Duration(ptr.Deref(lease.LeaseDurationSeconds, 0))*time.Second
 }
 
-// left reports whether the former owner has had the time to read the Lease since somebody wrote this operator's
-// name into it.
+// transferComplete reports whether one renewal interval has passed since a user wrote this operator's name into the Lease.
+// By then the former owner has read the Lease and stopped.
 func (c *claim) left(now time.Time, renewal time.Duration) bool {
 	if c.given.IsZero() {
 		c.given = now
@@ -246,14 +250,14 @@ func (c *claim) left(now time.Time, renewal time.Duration) bool {
 	return true
 }
 
-// Subscribe has f called when a namespace got another owner. f must not block.
+// Subscribe registers f to be called when a namespace changes its owner. f must not block.
 func (n *Namespaces) Subscribe(f func(namespace string)) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.subscribers = append(n.subscribers, f)
 }
 
-// Elsewhere returns the namespaces that other operators have, with the names of these.
+// Elsewhere maps each namespace that another operator holds to that operator's name.
 func (n *Namespaces) Elsewhere() map[string]string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -266,8 +270,8 @@ func (n *Namespaces) Elsewhere() map[string]string {
 	return out
 }
 
-// Start claims the namespaces in Watched, renews the Leases of this operator and reads those of others, until ctx
-// ends. Leases are not given back: a restarted operator finds its namespaces as it left them.
+// Start claims the namespaces in Watched, and then periodically renews this operator's Leases and reads those of other
+// operators, until ctx is done. It does not release the Leases, so that a restarted operator keeps its namespaces.
 func (n *Namespaces) Start(ctx context.Context) error {
 	ticker := time.NewTicker(n.duration() / renewals)
 	defer ticker.Stop()
@@ -283,7 +287,7 @@ func (n *Namespaces) Start(ctx context.Context) error {
 			c.asking.Lock()
 			_, err := n.ask(ctx, namespace, c)
 			c.asking.Unlock()
-			lost := apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) // another operator was faster
+			lost := apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) // another operator wrote the Lease first
 			if err != nil && !lost && ctx.Err() == nil {
 				n.Log.Error(err, "renewing the Lease of a namespace", "namespace", namespace)
 			}

@@ -1,4 +1,5 @@
-// Package rights finds out whether the operator may work: its role can go, with a namespace or with another release.
+// Package rights checks that the operator has its RBAC permissions. Its role can disappear at run time, when a namespace or
+// another Helm release is deleted.
 //
 // This package is not a public API. Its released names keep working.
 package rights
@@ -14,16 +15,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 )
 
-// needed are rights without which no WampCluster can be served. The operator's role has more. A role that was
-// narrowed by hand, for example to some Secrets, still does for what it gives.
+// needed lists the permissions without which no WampCluster can be reconciled. The role's other permissions are not checked,
+// so that users can narrow it, for example to certain Secrets.
 var needed = []authorizationv1.ResourceAttributes{
 	{Verb: "list", Group: v1alpha1.GroupVersion.Group, Resource: "wampclusters"},
 	{Verb: "patch", Group: v1alpha1.GroupVersion.Group, Resource: "wampclusters", Subresource: "status"},
 	{Verb: "patch", Group: "apps", Resource: "statefulsets"},
 }
 
-// Missing returns which of the needed rights the operator lacks in a namespace, or in all when it is empty, like
-// "patch statefulsets.apps".
+// Missing returns the essential permissions that the operator lacks in namespace, in the form "patch statefulsets.apps". An
+// empty namespace means all namespaces.
 func Missing(ctx context.Context, c client.Client, namespace string) ([]string, error) {
 	var missing []string
 	for _, right := range needed {
@@ -31,7 +32,7 @@ func Missing(ctx context.Context, c client.Client, namespace string) ([]string, 
 		review := &authorizationv1.SelfSubjectAccessReview{Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: &right}}
 		err := c.Create(ctx, review)
 		if apierror.Classify(err) == apierror.Forbidden {
-			return nil, nil // reviews are not granted to everyone here: take the role for complete
+			return nil, nil // access reviews are forbidden, so assume that the role is complete
 		}
 		if err != nil {
 			return nil, fmt.Errorf("reviewing the permission to %s: %w", describe(right), err)

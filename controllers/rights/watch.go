@@ -14,32 +14,32 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// Every is how often the rights are reviewed.
+// Every is the default interval between checks of the operator's permissions.
 const Every = 15 * time.Second
 
-// ErrNamespaceBack ends an operator that got its rights in a namespace that it started without. It has to be
-// started anew: caches are made for a fixed list of namespaces.
+// ErrNamespaceBack is returned when the operator gains its permissions in a namespace that it had to skip at startup. The
+// operator must then restart, because its cache covers a fixed list of namespaces.
 var ErrNamespaceBack = errors.New("permissions in another watched namespace were granted")
 
-// Watch follows what the operator may do.
+// Watch periodically checks the operator's RBAC permissions in the watched namespaces.
 type Watch struct {
 	Client client.Client
 	Log    logr.Logger
-	// Namespaces to work in; all when empty.
+	// Namespaces lists the namespaces to check. If it is empty, cluster-wide permissions are checked.
 	Namespaces []string
-	// Every is how often to review the rights; default Every.
+	// Every is the interval between checks. If it is zero, the constant Every is used.
 	Every time.Duration
 
 	mu sync.Mutex
-	// missing are the rights that the operator lacks, by namespace; "" stands for all.
+	// missing maps each namespace to the permissions that the operator lacks there. The key "" means all namespaces.
 	missing map[string][]string
-	// without are the namespaces that the operator started without.
+	// skipped lists the namespaces that are not watched, because permissions were missing there at startup.
 	without []string
 }
 
-// Begin reviews the rights for the first time. It returns the namespaces to start with, those in which the
-// operator may work; the error is that there are none. A namespace that is gone, and the operator's role with
-// it, does not keep the operator from the others.
+// Begin makes the first check, and returns the entries of w.Namespaces in which the operator has its permissions. It returns
+// an error if the operator has them nowhere. So a deleted namespace or role does not keep the operator from managing the
+// other namespaces.
 func (w *Watch) Begin(ctx context.Context) ([]string, error) {
 	if err := w.review(ctx); err != nil {
 		return nil, err
@@ -61,7 +61,8 @@ func (w *Watch) Begin(ctx context.Context) ([]string, error) {
 	return with, nil
 }
 
-// review finds the missing rights of every namespace, and logs what changed.
+// review updates w.missing with SelfSubjectAccessReviews, and logs each namespace in which permissions were lost or
+// restored.
 func (w *Watch) review(ctx context.Context) error {
 	namespaces := w.Namespaces
 	if len(namespaces) == 0 {
@@ -91,8 +92,8 @@ func (w *Watch) review(ctx context.Context) error {
 	return nil
 }
 
-// Start reviews the rights until ctx ends. It returns ErrNamespaceBack when there are rights in a namespace that
-// the operator started without.
+// Start checks the permissions periodically until ctx is done. It returns ErrNamespaceBack if they are granted in a
+// namespace that was skipped at startup.
 func (w *Watch) Start(ctx context.Context) error {
 	every := w.Every
 	if every == 0 {
@@ -119,10 +120,10 @@ func (w *Watch) Start(ctx context.Context) error {
 	}
 }
 
-// NeedLeaderElection is false: operators that wait for the lease review their rights too.
+// NeedLeaderElection returns false, so that standby operator pods check their permissions too.
 func (w *Watch) NeedLeaderElection() bool { return false }
 
-// Ready is the readiness check that there is a namespace in which the operator may work.
+// Ready is a readiness check that succeeds if the operator has its permissions in at least one namespace.
 func (w *Watch) Ready(*http.Request) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -141,7 +142,7 @@ func (w *Watch) Ready(*http.Request) error {
 	return fmt.Errorf("missing permissions %s", strings.Join(reasons, "; "))
 }
 
-// Lacking returns the namespaces in which the operator may not work; "" stands for all.
+// Lacking returns the namespaces in which the operator lacks permissions. The entry "" means all namespaces.
 func (w *Watch) Lacking() (out []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -18,7 +18,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
-// declaration is what the scaler needs of a WampProcedure or a WampService.
+// declaration holds the fields of a WampProcedure or WampService that the scaler uses.
 type declaration struct {
 	object     client.Object
 	clusterRef v1alpha1.ClusterReference
@@ -30,7 +30,7 @@ func (d *declaration) cluster() types.NamespacedName {
 	return d.clusterRef.Key(d.object.GetNamespace())
 }
 
-// get reads a declaration from the cache.
+// get reads the WampProcedure or WampService with the given key from the cache.
 func (s *Server) get(ctx context.Context, key snapshot.ObjectKey) (*declaration, error) {
 	if key.Kind == v1alpha1.KindWampService {
 		service, err := s.Resolver.Services.Get(ctx, key.NamespacedName)
@@ -47,10 +47,12 @@ func (s *Server) get(ctx context.Context, key snapshot.ObjectKey) (*declaration,
 	return &declaration{procedure, procedure.Spec.ClusterRef, ptr.Deref(procedure.Spec.Concurrency, 0)}, nil
 }
 
-// find returns the accepted declaration of a trigger. The error is for the author of the ScaledObject.
+// find returns the accepted WampProcedure or WampService that a trigger refers to. Its errors are gRPC statuses, worded for
+// the author of the ScaledObject.
 func (s *Server) find(ctx context.Context, t trigger) (*declaration, error) {
 	namespace := t.declaration.Namespace
-	// One answer for both cases: whether a declaration exists elsewhere is for those who are admitted.
+	// A missing object and a disallowed namespace get the same error, so that the response does not reveal which objects
+	// exist in other namespaces.
 	hidden := status.Errorf(codes.NotFound,
 		"ScaledObject %s: there is no %s, or its WampCluster does not allow the namespace %s (spec.allowedNamespaces)",
 		t.scaledObject, t.subject(), t.scaledObject.Namespace)
@@ -91,7 +93,7 @@ func (s *Server) find(ctx context.Context, t trigger) (*declaration, error) {
 	return d, nil
 }
 
-// loadOf returns the calls of a declaration, as routerstate.Loads does.
+// loadOf returns the open calls of a WampProcedure or WampService, and a channel that is closed when they may have changed.
 func (s *Server) loadOf(d *declaration) (routerstate.Load, <-chan struct{}, error) {
 	if service, isService := d.object.(*v1alpha1.WampService); isService {
 		return s.Loads.ServiceLoad(d.cluster(), service.ID())

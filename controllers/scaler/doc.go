@@ -3,12 +3,11 @@
 //
 // This package is not a public API. Its released names keep working.
 //
-// The operator that leads serves it, since that one has the state of the routers. It names itself in
-// the EndpointSlice of the scaler's Service (endpoint.go), so KEDA reaches the leader whatever other
-// replicas of the operator run. When the leader stops, it ends the streams without an error; KEDA then
-// opens them again within two seconds.
+// Only the leading operator pod serves the scaler, because only it has the routers' state. It writes its own address to the
+// EndpointSlice of the scaler's Service (endpoint.go), so KEDA never reaches a standby pod. When the leader stops, it ends
+// the gRPC streams without an error, and KEDA reopens them within two seconds.
 //
-// externalscaler has the protocol. After a change of its .proto file:
+// Package externalscaler contains the generated gRPC code. After changing its .proto file, run:
 //
 //	protoc -I controllers/scaler/externalscaler externalscaler.proto \
 //	  --go_out=. --go_opt=module=github.com/wamp-operator/wamp-operator \

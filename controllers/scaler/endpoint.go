@@ -18,13 +18,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// Endpoint is the one address behind the scaler's Service. The Service has no selector: Kubernetes would
-// add every replica of the operator, and only the leader can answer. So the leader writes the
-// EndpointSlice, with itself in it.
+// Endpoint makes the leading operator pod the only endpoint of the scaler's Service, by writing the EndpointSlice. The
+// Service has no selector, because a selector would match standby pods too, and only the leader can answer.
 type Endpoint struct {
-	// Service is the Service. Nothing is written if its name is empty.
+	// Service names the scaler's Service. If the name is empty, no EndpointSlice is written.
 	Service types.NamespacedName
-	// PodName and PodIP are those of this replica, and Port is where it serves.
+	// PodName and PodIP identify this operator pod, and Port is the scaler's port on it.
 	PodName, PodIP string
 	Port           int32
 
@@ -40,7 +39,7 @@ const (
 	endpointRefresh = 30 * time.Second
 )
 
-// publish makes the Service lead to this replica until ctx ends.
+// publish periodically writes this pod's address to the EndpointSlice of the scaler's Service, until ctx is done.
 func (e *Endpoint) publish(ctx context.Context) {
 	if e.Service.Name == "" {
 		return
@@ -63,8 +62,8 @@ func (e *Endpoint) publish(ctx context.Context) {
 	}
 }
 
-// withdraw removes this replica from the Service. Clients are refused at once then, and do not wait for
-// the address of a pod that is gone. The patch fails if the next leader has written its own address.
+// withdraw removes this pod from the EndpointSlice, so that clients are refused at once instead of timing out on a dead
+// address. It changes nothing if the next leader has already written its own address.
 func (e *Endpoint) withdraw() {
 	if e.Service.Name == "" {
 		return
@@ -77,7 +76,7 @@ func (e *Endpoint) withdraw() {
 		{"op": "remove", "path": "/endpoints/0"}]`, e.PodName, e.PodIP)
 	slice := &discoveryv1.EndpointSlice{ObjectMeta: metav1.ObjectMeta{Namespace: e.Service.Namespace, Name: e.Service.Name}}
 	err := e.client.Patch(ctx, slice, client.RawPatch(types.JSONPatchType, patch), client.FieldOwner(endpointOwner))
-	if client.IgnoreNotFound(err) != nil && !apierrors.IsInvalid(err) { // a failed test is reported as invalid
+	if client.IgnoreNotFound(err) != nil && !apierrors.IsInvalid(err) { // Invalid means that a "test" operation failed
 		e.log.Info("the Service of the scaler still leads here", "service", e.Service, "reason", err.Error())
 	}
 }

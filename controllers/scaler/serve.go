@@ -23,16 +23,17 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/scaler/externalscaler"
 )
 
-// Options configure the port of the scaler.
+// Options configures the scaler's gRPC listener.
 type Options struct {
-	// Address to listen on. Nothing is served if it is empty or 0.
+	// Address is the address to listen on. If it is "" or "0", the scaler is disabled.
 	Address string
-	// CertificateDir has tls.crt and tls.key. They are read again when they change. Without it the port
-	// has no TLS.
+	// CertificateDir is the directory with tls.crt and tls.key, which are reloaded when they change. If it is empty, TLS is
+	// off.
 	CertificateDir string
-	// ClientCA is a file with the authorities of client certificates. With it a client needs one.
+	// ClientCA is the path of a file with CA certificates. If it is set, clients must present a certificate signed by one of
+	// them.
 	ClientCA string
-	// Endpoint is where clients find the operator that leads.
+	// Endpoint configures the Service through which KEDA reaches the leading operator pod.
 	Endpoint Endpoint
 	// Listener is used instead of Address if it is set.
 	Listener net.Listener
@@ -40,7 +41,8 @@ type Options struct {
 
 func (o *Options) enabled() bool { return o.Listener != nil || o.Address != "" && o.Address != "0" }
 
-// Locate sets the place of this replica in the network, for the Service of the scaler.
+// Locate fills in o.Endpoint with this pod's namespace, name, IP address and scaler port. It does nothing if the scaler is
+// disabled or has no Service.
 func (o *Options) Locate(podNamespace, podName, podIP string) error {
 	e := &o.Endpoint
 	if !o.enabled() || e.Service.Name == "" {
@@ -61,7 +63,7 @@ func (o *Options) Locate(podNamespace, podName, podIP string) error {
 	return nil
 }
 
-// stopTimeout bounds the time that requests have to end.
+// stopTimeout limits each step of the scaler's shutdown: removing the endpoint, and waiting for open requests.
 const stopTimeout = 2 * time.Second
 
 // Add adds the scaler to a manager if it is enabled.
@@ -96,7 +98,7 @@ func Add(mgr ctrl.Manager, o Options, resolver *attachment.Resolver, watcher *ro
 	return mgr.Add(p)
 }
 
-// port serves a Server. It is a manager.Runnable.
+// grpcRunnable is the manager.Runnable that serves a Server over gRPC.
 type port struct {
 	options     Options
 	server      *Server
@@ -106,7 +108,7 @@ type port struct {
 // NeedLeaderElection implements manager.LeaderElectionRunnable.
 func (p *port) NeedLeaderElection() bool { return true }
 
-// Start serves until ctx ends.
+// Start serves the scaler and publishes its endpoint, until ctx is done.
 func (p *port) Start(ctx context.Context) error {
 	ln := p.options.Listener
 	if ln == nil {
@@ -116,7 +118,7 @@ func (p *port) Start(ctx context.Context) error {
 		}
 	}
 	options := []grpc.ServerOption{
-		// A client that is gone is noticed, and one that asks often whether the server is there is not cut off.
+		// Detect dead clients with keepalive pings, and do not disconnect clients that ping frequently.
 		grpc.KeepaliveParams(keepalive.ServerParameters{Time: 30 * time.Second, Timeout: 10 * time.Second}),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}),
 	}
@@ -153,7 +155,7 @@ func (p *port) tls() *tls.Config {
 	if p.options.ClientCA == "" {
 		return c
 	}
-	// The file is read for each connection, since its authorities can be replaced.
+	// Read the client CA file for each connection, so that it can be replaced without a restart.
 	return &tls.Config{MinVersion: tls.VersionTLS12, GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
 		authorities, err := p.clientAuthorities()
 		if err != nil {

@@ -16,16 +16,16 @@ import (
 )
 
 const (
-	// patience is how long a request waits for routers that have not reported yet.
+	// reportTimeout is how long a request from KEDA waits for routers that have not reported yet.
 	patience = 2 * time.Second
-	// lookEvery is how often a stream looks for changes that nothing reports.
+	// pollInterval is how often a gRPC stream checks for changes that trigger no notification.
 	lookEvery = 5 * time.Second
-	// repeatActive is how often a stream repeats that the workload is active. KEDA may not have been
-	// ready for the first time, and counts the cooldown period from the last one.
+	// repeatActive is how often StreamIsActive repeats that the workload is active. KEDA may have missed the first message,
+	// and measures its cooldown period from the last one.
 	repeatActive = 5 * time.Second
 )
 
-// Server answers KEDA. It implements externalscaler.ExternalScalerServer.
+// Server answers KEDA's gRPC requests with the number of open calls. It implements externalscaler.ExternalScalerServer.
 type Server struct {
 	externalscaler.UnimplementedExternalScalerServer
 	Resolver *attachment.Resolver
@@ -49,7 +49,8 @@ func (s *Server) IsActive(ctx context.Context, ref *externalscaler.ScaledObjectR
 	return &externalscaler.IsActiveResponse{Result: isOld(err) || t.isActive(load)}, nil
 }
 
-// isActive reports whether the workload needs a pod. A threshold above 0 is compared with open calls only.
+// isActive reports whether the workload needs at least one pod, which it does if its open calls exceed activationCalls. If
+// activationCalls is 0, a recently answered call is enough too.
 func (t trigger) isActive(load routerstate.Load) bool {
 	return load.Calls() > t.activationCalls || load.Answered && t.activationCalls == 0
 }
@@ -81,8 +82,8 @@ func (s *Server) GetMetricSpec(ctx context.Context, ref *externalscaler.ScaledOb
 	}}}, nil
 }
 
-// StreamMetricSpec implements externalscaler.ExternalScalerServer. The target changes with the
-// concurrency of the procedure.
+// StreamMetricSpec implements externalscaler.ExternalScalerServer. It sends a new target value when the declared concurrency
+// changes.
 func (s *Server) StreamMetricSpec(ref *externalscaler.ScaledObjectRef, stream externalscaler.ExternalScaler_StreamMetricSpecServer) error {
 	if _, err := parseTrigger(ref); err != nil {
 		return err
@@ -123,8 +124,8 @@ func (s *Server) GetMetrics(ctx context.Context, request *externalscaler.GetMetr
 	}}}, nil
 }
 
-// StreamIsActive implements externalscaler.ExternalScalerServer. A stream outlives problems that
-// can pass, so that the first call starts a callee as soon as they have.
+// StreamIsActive implements externalscaler.ExternalScalerServer. The stream stays open during transient errors, so that a
+// waiting call can start a callee as soon as the error ends.
 func (s *Server) StreamIsActive(ref *externalscaler.ScaledObjectRef, stream externalscaler.ExternalScaler_StreamIsActiveServer) error {
 	t, err := parseTrigger(ref)
 	if err != nil {
@@ -163,8 +164,8 @@ func (s *Server) StreamIsActive(ref *externalscaler.ScaledObjectRef, stream exte
 	}
 }
 
-// load returns the calls of a trigger's procedure, and a channel that is closed when they may have
-// changed. The channel is nil if the procedure was not found.
+// load returns the open calls of the trigger's procedure or service, and a channel that is closed when they may have
+// changed. The channel is nil if the object was not found.
 func (s *Server) load(ctx context.Context, t trigger) (routerstate.Load, <-chan struct{}, error) {
 	d, err := s.find(ctx, t)
 	if err != nil {
@@ -182,13 +183,13 @@ func (s *Server) load(ctx context.Context, t trigger) (routerstate.Load, <-chan 
 	return load, changed, err
 }
 
-// awaitLoad is like load, and waits shortly for routers that have not reported yet.
+// awaitLoad is like load, but waits up to reportTimeout for routers that have not reported yet.
 func (s *Server) awaitLoad(ctx context.Context, t trigger) (routerstate.Load, error) {
 	return await(ctx, func() (routerstate.Load, <-chan struct{}, error) { return s.load(ctx, t) })
 }
 
-// await repeats a request while something is not available yet, for as long as patience. The request
-// returns a channel that is closed when it may succeed, or nil.
+// await retries request for up to reportTimeout while it fails with codes.Unavailable. request may return a channel that is
+// closed when a retry could succeed.
 func await[T any](ctx context.Context, request func() (T, <-chan struct{}, error)) (T, error) {
 	end := time.NewTimer(patience)
 	defer end.Stop()
@@ -208,14 +209,14 @@ func await[T any](ctx context.Context, request func() (T, <-chan struct{}, error
 	}
 }
 
-// oldRouter is the error for a cluster with a router that does not report calls. The workload then
-// counts as active, since calls may be waiting, and its number of replicas stays: the
-// HorizontalPodAutoscaler removes none without a metric.
+// oldRouterError is the error for a cluster with a router that is too old to report its open calls. The workload is then
+// reported as active, because calls may be waiting. It keeps its replicas, because the HorizontalPodAutoscaler does not
+// scale down without a metric.
 type oldRouter struct{ reason *status.Status }
 
 func (e *oldRouter) Error() string { return e.reason.Err().Error() }
 
-// GRPCStatus returns the status that KEDA gets.
+// GRPCStatus returns the gRPC status that is sent to KEDA for this error.
 func (e *oldRouter) GRPCStatus() *status.Status { return e.reason }
 
 func isOld(err error) bool {

@@ -17,7 +17,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
-// Keys of the trigger's metadata.
+// Keys in the metadata of a ScaledObject's trigger.
 const (
 	keyProcedure       = "procedure"
 	keyService         = "service"
@@ -26,27 +26,30 @@ const (
 	keyActivationCalls = "activationCalls"
 )
 
-// keysOfKEDA are the keys that KEDA itself reads. It passes them on.
+// keysOfKEDA are the trigger metadata keys that configure KEDA itself. KEDA sends them to the scaler too, which must not
+// reject them as unknown.
 var keysOfKEDA = []string{"scalerAddress", "enableTLS", "unsafeSsl", "caCert", "tlsCertFile", "tlsClientCert", "tlsClientKey"}
 
-// trigger is the trigger of a ScaledObject.
+// trigger holds the parsed metadata of a KEDA ScaledObject's trigger.
 type trigger struct {
-	// scaledObject is the object that has the trigger.
+	// scaledObject is the name of the ScaledObject that contains the trigger.
 	scaledObject types.NamespacedName
 	// declaration is the WampProcedure or WampService whose calls are counted.
 	declaration snapshot.ObjectKey
-	// targetCalls is the number of calls for each callee pod, or 0 for the concurrency of the declaration.
+	// targetCalls is the desired number of open calls per callee pod. If it is 0, the concurrency of the WampProcedure or
+	// WampService is used.
 	targetCalls float64
-	// activationCalls is the number of calls that need no replica.
+	// activationCalls is the number of open calls above which the workload is scaled up from zero.
 	activationCalls int
 }
 
-// subject returns the kind and the name of the declaration, for messages.
+// subject returns the kind and name of the trigger's WampProcedure or WampService, for messages.
 func (t trigger) subject() string {
 	return t.declaration.Kind + " " + t.declaration.String()
 }
 
-// parseTrigger reads the trigger of a request. The errors are for the author of the ScaledObject.
+// parseTrigger parses and validates the trigger metadata in a request from KEDA. Its errors are worded for the author of the
+// ScaledObject.
 func parseTrigger(ref *externalscaler.ScaledObjectRef) (trigger, error) {
 	t := trigger{scaledObject: types.NamespacedName{Namespace: ref.GetNamespace(), Name: ref.GetName()}}
 	given := ref.GetScalerMetadata()

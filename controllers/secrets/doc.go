@@ -1,9 +1,9 @@
-// Package secrets watches the Secrets that realms refer to, each by its name: the operator sees no
-// other Secret, keeps none in a cache, and of those that it watches it gets the metadata only. What
-// is in one is read when it is needed.
+// Package secrets watches individual Secrets by name, such as those that realms refer to. The operator therefore sees no
+// other Secrets, and needs no informer cache for them. The watches deliver only metadata, and callers read a Secret's data
+// when they need it.
 //
 // This package is not a public API. Its released names keep working.
 //
-// What must hold: whatever happens to a Secret that is watched is told after it happened, also what
-// happened while a watch was broken. It may be told more than once.
+// Every change of a watched Secret is followed by at least one notification, even if the change happens while the watch is
+// broken. Notifications may be duplicated.
 package secrets

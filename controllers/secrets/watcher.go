@@ -36,19 +36,19 @@ type Watcher struct {
 	subscribers []func(cluster types.NamespacedName, change Change)
 }
 
-// Change says that a Secret may be another one than before.
+// Change is a notification that a Secret may have changed.
 type Change struct {
 	Secret types.NamespacedName
-	// Version is the resource version that it has now; empty when it is gone, or when it is not
-	// known what it is now.
+	// Version is the Secret's current resourceVersion. It is empty if the Secret was deleted or its version is unknown.
 	Version string
 }
 
-// stream is the watch of one Secret, and the clusters that it is for.
+// stream is the watch of one Secret, with the set of WampClusters that use the Secret.
 type stream struct {
 	cancel   context.CancelFunc
 	clusters map[types.NamespacedName]struct{}
-	// last is the latest change. A cluster that joins needs its version to recognize the next one as new.
+	// last is the latest notification. It is replayed to a cluster that starts to use the Secret, which needs the current
+	// version to recognize the next one as a change.
 	last Change
 }
 
@@ -58,7 +58,7 @@ func New(c client.WithWatch, log logr.Logger) *Watcher {
 	return &Watcher{client: c, log: log, ctx: ctx, stop: stop, watched: map[types.NamespacedName]*stream{}}
 }
 
-// Start waits for the end of ctx, then ends every watch and waits until all have ended.
+// Start blocks until ctx is done. It then cancels all watches and waits for their goroutines.
 func (w *Watcher) Start(ctx context.Context) error {
 	<-ctx.Done()
 	w.mu.Lock()
@@ -75,8 +75,8 @@ func (w *Watcher) Subscribe(f func(cluster types.NamespacedName, change Change))
 	w.subscribers = append(w.subscribers, f)
 }
 
-// Watch watches exactly these Secrets for a cluster. Every Secret that is new is told once when its
-// watch has begun: what happened to it between somebody's reading it and that is not lost.
+// Watch sets the Secrets that are watched for cluster, replacing the previous set. Subscribers are notified once when a new
+// watch has started, so that a change between the caller's read and the start of the watch is not lost.
 func (w *Watcher) Watch(cluster types.NamespacedName, secrets map[types.NamespacedName][]string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -105,7 +105,7 @@ func (w *Watcher) Watch(cluster types.NamespacedName, secrets map[types.Namespac
 	}
 }
 
-// Forget ends what is watched for a cluster.
+// Forget stops watching Secrets on behalf of cluster.
 func (w *Watcher) Forget(cluster types.NamespacedName) { w.Watch(cluster, nil) }
 
 func (w *Watcher) begin(name types.NamespacedName) *stream {
@@ -119,7 +119,7 @@ func (w *Watcher) begin(name types.NamespacedName) *stream {
 	return s
 }
 
-// run keeps a watch open until ctx is done.
+// run watches the named Secret until ctx is done, and reopens a broken watch with back-off.
 func (w *Watcher) run(ctx context.Context, name types.NamespacedName) {
 	pause := retry
 	for ctx.Err() == nil {
@@ -142,8 +142,8 @@ func (w *Watcher) run(ctx context.Context, name types.NamespacedName) {
 	}
 }
 
-// follow watches until the API server ends it, which it does now and then. A Secret that cannot be
-// watched is told at every attempt, so that it is at least looked at again.
+// watchOnce watches the named Secret until the API server closes the watch. It notifies the subscribers at the start of
+// every attempt, even a failed one, so that a Secret that cannot be watched is at least read again.
 func (w *Watcher) follow(ctx context.Context, name types.NamespacedName) error {
 	list := &metav1.PartialObjectMetadataList{}
 	list.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("SecretList"))
@@ -181,7 +181,7 @@ func (w *Watcher) tell(ctx context.Context, change Change) {
 	}
 }
 
-// notify calls the subscribers. The caller holds mu.
+// notify passes change to all subscribers. w.mu must be held.
 func (w *Watcher) notify(cluster types.NamespacedName, change Change) {
 	for _, f := range w.subscribers {
 		f(cluster, change)

@@ -1,4 +1,4 @@
-// Package build knows how a program was built.
+// Package build determines the version that a program prints.
 package build
 
 import (
@@ -6,14 +6,14 @@ import (
 	"runtime/debug"
 )
 
-// source is the release that this source leads to. It is the appVersion of the chart.
+// sourceVersion is the version under which this source tree is, or will be, released. It equals the Helm chart's appVersion.
 const source = "v0.13.0"
 
-// pseudoVersion matches the version that Go gives to a commit without a tag. Its group is the commit.
+// pseudoVersion matches the version that Go assigns to an untagged commit. The capture group is the commit hash.
 var pseudoVersion = regexp.MustCompile(`[-.]\d{14}-([0-9a-f]{12}(?:\+dirty)?)$`)
 
-// Version returns the version of this program: set, which comes from -ldflags "-X main.version=…", or else that of the
-// module that it was built from, as go install has it.
+// Version returns the version of this program. It returns set, which comes from -ldflags "-X main.version=…", unless set is
+// empty. Otherwise it uses the main module's version from the build information, as recorded by go install.
 func Version(set string) string {
 	if set != "" {
 		return set
@@ -25,8 +25,8 @@ func Version(set string) string {
 	return moduleVersion(info.Main.Version)
 }
 
-// moduleVersion returns the version to print for a version of the module. A pseudo-version begins with the last tag,
-// or with v0.0.0, and so would name a release that is older than the program.
+// moduleVersion converts the main module's version to the version to print. It replaces a pseudo-version, which begins with
+// the last tag or with v0.0.0, and so would name a release that is older than the program.
 func moduleVersion(version string) string {
 	if version == "" || version == "(devel)" {
 		return "dev"

@@ -1,4 +1,5 @@
-// Package connection has where a command connects, and as whom: what its flags choose, and the log-in that is made of it.
+// Package connection turns a command's flags and environment variables into the configuration of a WAMP client: router
+// addresses, realm, TLS and credentials.
 package connection
 
 import (
@@ -20,14 +21,16 @@ import (
 )
 
 const (
-	// DefaultAddress and DefaultRealm are those of a router on the same machine.
+	// DefaultAddress and DefaultRealm apply if the user specifies no address or realm. They suit a router on the same
+	// machine.
 	DefaultAddress = "ws://localhost:8080/ws"
 	DefaultRealm   = "realm1"
-	// admission is how long a router may take to admit the client.
+	// dialTimeout limits the time for connecting to a router and logging in.
 	admission = 15 * time.Second
 )
 
-// Place is where to connect, and as whom. Secrets are in files of their own.
+// Target holds the routers and realm to connect to, and the identity to log in with. It contains no secrets, only the paths
+// of the files that hold them.
 type Place struct {
 	Addresses     []string `yaml:"addresses,omitempty" json:"addresses,omitempty"`
 	Realm         string   `yaml:"realm,omitempty" json:"realm,omitempty"`
@@ -39,17 +42,18 @@ type Place struct {
 	CertFile      string   `yaml:"certFile,omitempty" json:"certFile,omitempty"`
 	KeyFile       string   `yaml:"keyFile,omitempty" json:"keyFile,omitempty"`
 	Serialization string   `yaml:"serialization,omitempty" json:"serialization,omitempty"`
-	// Spread tries the addresses in a random order.
+	// Spread is true if the addresses are tried in a random order.
 	Spread bool `yaml:"spread,omitempty" json:"spread,omitempty"`
-	// Admin are the administration addresses of the routers, and AdminTokenFile has their token.
+	// Admin lists the addresses of the routers' admin ports. AdminTokenFile is the file with the bearer token for those
+	// ports.
 	Admin          []string `yaml:"admin,omitempty" json:"admin,omitempty"`
 	AdminTokenFile string   `yaml:"adminTokenFile,omitempty" json:"adminTokenFile,omitempty"`
 }
 
-// Methods are the ways to log in.
+// Methods lists the authentication methods that --method accepts.
 var Methods = []string{"anonymous", "ticket", "wampcra", "scram", "cryptosign", "tls"}
 
-// Flags adds those that choose a place to cmd and the commands below it.
+// Flags adds the connection and log-in flags to cmd and its subcommands, and binds them to p.
 func (p *Place) Flags(cmd *cobra.Command) {
 	f := cmd.PersistentFlags()
 	f.StringArrayVar(&p.Addresses, "address", nil, "address of a router: ws, wss, tcp, tcps or unix; several are separated by commas (default "+DefaultAddress+")")
@@ -62,7 +66,7 @@ func (p *Place) Flags(cmd *cobra.Command) {
 	p.LoginFlags(cmd)
 }
 
-// LoginFlags adds those that choose who logs in.
+// LoginFlags adds the flags for the authentication method and credentials to cmd and its subcommands, and binds them to p.
 func (p *Place) LoginFlags(cmd *cobra.Command) {
 	f := cmd.PersistentFlags()
 	f.StringVar(&p.Method, "method", "", "authentication method: anonymous, ticket, wampcra, scram, cryptosign or tls")
@@ -73,7 +77,7 @@ func (p *Place) LoginFlags(cmd *cobra.Command) {
 	verbs.CompleteFlag(cmd, "method", Methods...)
 }
 
-// Over returns a place that has what another one says wherever p says nothing.
+// WithDefaults returns a copy of p in which each unset field is filled in from the argument.
 func (p Place) Over(below Place) Place {
 	if len(p.Addresses) == 0 {
 		p.Addresses = below.Addresses
@@ -94,7 +98,7 @@ func (p Place) Over(below Place) Place {
 	return p
 }
 
-// Config returns how a client connects to the place. ask returns the secret where no file is named.
+// Config returns the client configuration for the target. It calls ask if a secret is needed and SecretFile is empty.
 func (p *Place) Config(ask func() (string, error)) (cfg client.Config, err error) {
 	cfg = client.Config{Realm: p.Realm, Addresses: p.urls()}
 	if p.Serialization != "" {
@@ -110,7 +114,7 @@ func (p *Place) Config(ask func() (string, error)) (cfg client.Config, err error
 	return cfg, err
 }
 
-// urls returns the addresses as a client takes them.
+// urls splits p.Addresses at commas, and returns each address as a URL for client.Config.
 func (p *Place) urls() (urls []string) {
 	for _, address := range redact.Split(strings.Join(p.Addresses, ",")) {
 		if address = strings.TrimSpace(address); address != "" {
@@ -133,7 +137,7 @@ func withScheme(address string) string {
 	return "ws://" + address + "/ws"
 }
 
-// Dial connects a command.
+// Dial connects and logs in within dialTimeout. It wraps any error in a clientcmd.UnreachableError.
 func Dial(cmd *cobra.Command, cfg client.Config) (*client.Client, error) {
 	ctx, cancel := context.WithTimeout(cmd.Context(), admission)
 	defer cancel()
@@ -167,12 +171,13 @@ func (p *Place) tls() (*tls.Config, error) {
 		if current := certificate(); request.SupportsCertificate(current) == nil {
 			return current, nil
 		}
-		return &tls.Certificate{}, nil // the router may admit the client without one
+		// Send no certificate: the router may not require one.
+		return &tls.Certificate{}, nil
 	}
 	return cfg, nil
 }
 
-// CheckAuthID returns an error for an authid without a method, with which the client would join anonymously.
+// CheckAuthID returns an error if AuthID is set but Method is not, because the client would then join anonymously.
 func (p *Place) CheckAuthID() error {
 	if p.Method == "" && p.AuthID != "" {
 		return errors.New("--authid needs a --method: " + strings.Join(Methods[1:], ", "))
@@ -180,7 +185,8 @@ func (p *Place) CheckAuthID() error {
 	return nil
 }
 
-// Login makes the log-in. ask returns the secret where no file is named.
+// Login returns the credentials for p.Method, or nil for an anonymous log-in. It calls ask if a secret is needed and
+// SecretFile is empty.
 func (p *Place) Login(ask func() (string, error)) (*client.Login, error) {
 	if err := p.CheckAuthID(); err != nil {
 		return nil, err
@@ -192,7 +198,8 @@ func (p *Place) Login(ask func() (string, error)) (*client.Login, error) {
 	case "tls":
 		return client.Certificate(p.AuthID), nil
 	case "ticket":
-		if p.SecretFile != "" { // it may change: tokens of Kubernetes do
+		// Read the file at each log-in, because Kubernetes rotates service account tokens.
+		if p.SecretFile != "" {
 			return client.TicketFunc(p.AuthID, func() (string, error) {
 				ticket, err := readToken(p.SecretFile)
 				return bom.TrimJWT(p.AuthID, ticket), err
@@ -231,7 +238,7 @@ func (p *Place) Login(ask func() (string, error)) (*client.Login, error) {
 	return client.LoginFunc(func() (*client.Login, error) { return current(), nil })
 }
 
-// Secret returns what is in the file of the secret, or what ask returns where none is named.
+// Secret returns the content of SecretFile, or the result of ask if SecretFile is empty.
 func (p *Place) Secret(ask func() (string, error)) (string, error) {
 	if p.SecretFile != "" {
 		return readSecret(p.SecretFile)
@@ -239,7 +246,8 @@ func (p *Place) Secret(ask func() (string, error)) (string, error) {
 	return ask()
 }
 
-// AdminToken returns a function for the current token of the administration ports, or nil if no file is named.
+// AdminToken returns a function that returns the current content of file, the bearer token for the routers' admin ports. It
+// returns nil if file is "".
 func AdminToken(file string) (func() string, error) {
 	if file == "" {
 		return nil, nil

@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/redact"
 )
 
-// FromEnvironment returns what the variables choose. Those for log-in and TLS are the ones that the packages for
-// services read.
+// FromEnvironment returns the Target that the WAMP_* environment variables describe. The Python and JavaScript packages
+// wamp-service read the same variables for log-in and TLS.
 func FromEnvironment() (Place, error) {
 	p := Place{
 		Addresses:      listIn("WAMP_ADDRESS"),
@@ -44,8 +44,8 @@ func FromEnvironment() (Place, error) {
 	return p, nil
 }
 
-// WithoutLogin returns what is left of the environment's settings beside a context that has its own log-in. The context's
-// settings for TLS belong to that log-in.
+// WithoutLogin returns p, the settings from the environment, without its credentials, so that the log-in of the saved
+// context applies. The context's TLS settings belong to its log-in, so they override those of p too.
 func (p Place) WithoutLogin(saved *Place) Place {
 	p.Method = ""
 	p.AuthID = ""
@@ -59,7 +59,7 @@ func (p Place) WithoutLogin(saved *Place) Place {
 	return p
 }
 
-// IsApartFrom reports whether both places have addresses, and none in common.
+// HasDisjointAddresses reports whether p and other both have addresses, and none in common.
 func (p *Place) IsApartFrom(other *Place) bool {
 	ours := p.urls()
 	theirs := other.urls()
@@ -71,7 +71,7 @@ func listIn(variable string) []string {
 	return redact.Fields(os.Getenv(variable))
 }
 
-// Files returns the fields that name files.
+// Files returns pointers to the fields that hold file paths.
 func (p *Place) Files() []*string {
 	return []*string{&p.SecretFile, &p.CAFile, &p.CertFile, &p.KeyFile, &p.AdminTokenFile}
 }

@@ -14,7 +14,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// UseProxy makes cfg follow WAMP_PROXY, or else HTTPS_PROXY for wss, HTTP_PROXY for ws, and NO_PROXY, as net/http does.
+// UseProxy makes cfg connect through the proxy in the environment variable WAMP_PROXY. If that is unset, HTTPS_PROXY (for
+// wss), HTTP_PROXY (for ws) and NO_PROXY apply, as in net/http.
 func UseProxy(cfg *client.Config) error {
 	cfg.Proxy = os.Getenv(tunnel.Variable)
 	if cfg.Proxy != "" {
@@ -26,7 +27,7 @@ func UseProxy(cfg *client.Config) error {
 	for _, address := range cfg.Addresses {
 		u, err := url.Parse(address)
 		if err != nil || u.Scheme != "ws" && u.Scheme != "wss" {
-			continue // dialing reports an invalid address
+			continue // an invalid address is reported later, by the dial
 		}
 		u.Scheme = "http" + u.Scheme[len("ws"):]
 		if proxies[tunnel.HostPort(u)], err = proxyFor(u); err != nil {

@@ -32,19 +32,20 @@ func readSecret(file string) (string, error) {
 	return secret, nil
 }
 
-// readToken reads a ticket or token without the white space around it, as routers and the packages for services do.
+// readToken reads a ticket or token from file and trims surrounding white space, as routers and the wamp-service packages
+// do.
 func readToken(file string) (string, error) {
 	token, err := readSecret(file)
 	return strings.TrimSpace(token), err
 }
 
-// Terminal reports whether somebody can be asked for a secret.
+// StdinIsTerminal reports whether standard input is a terminal, so that the user can be prompted for a secret.
 func Terminal(cmd *cobra.Command) bool {
 	f, ok := cmd.InOrStdin().(*os.File)
 	return ok && term.IsTerminal(int(f.Fd()))
 }
 
-// Typed asks the terminal for a secret without showing it.
+// PromptForSecret prompts for the secret of authID, without echo. It returns an error if standard input is not a terminal.
 func Typed(cmd *cobra.Command, authID string) (string, error) {
 	if !Terminal(cmd) {
 		return "", errors.New("there is no terminal to ask for the secret: write --secret-file FILE")
@@ -72,7 +73,7 @@ func Prompt(cmd *cobra.Command, prompt string) (string, error) {
 	return string(secret), nil
 }
 
-// FirstLine reads a secret that is piped to a command.
+// FirstLine reads a secret from the first line of standard input.
 func FirstLine(cmd *cobra.Command) (string, error) {
 	line, err := verbs.Interruptible(cmd.Context(), func() (string, error) { return bufio.NewReader(cmd.InOrStdin()).ReadString('\n') })
 	if err != nil && !errors.Is(err, io.EOF) {
@@ -84,7 +85,8 @@ func FirstLine(cmd *cobra.Command) (string, error) {
 	return line, nil
 }
 
-// parseKey reads a key for cryptosign: 32 bytes in hex, as Autobahn has them, or PKCS #8 in PEM, as openssl writes it.
+// parseKey parses a private key for cryptosign: either 32 bytes in hex (Autobahn's format) or PKCS #8 in PEM (OpenSSL's
+// format).
 func parseKey(text string) (ed25519.PrivateKey, error) {
 	text = bom.Trim(text)
 	if seed, err := hex.DecodeString(strings.TrimSpace(text)); err == nil && len(seed) == ed25519.SeedSize {

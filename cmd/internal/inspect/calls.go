@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// Calls is what the flags of a command calls choose.
+// Calls holds the flags of the "calls" command.
 type Calls struct {
 	output       Output
 	limit        int
@@ -46,7 +46,8 @@ lines with one cause and declaration, the others come last.
 	c.output.Flag(cmd)
 }
 
-// Print asks the routers and prints their calls. An empty realm selects all.
+// Print fetches the open calls from the routers, or with --failed or --slow the ended calls, and prints those whose URI
+// contains text. An empty realm selects all realms.
 func (c *Calls) Print(cmd *cobra.Command, readers routers.Readers, realm, text string, now time.Time) error {
 	if c.limit < 1 || c.limit > view.MaxOpenCalls {
 		return fmt.Errorf("--limit %d: write a number from 1 to %d", c.limit, view.MaxOpenCalls)

@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 )
 
-// Check is the flag --check of a command status.
+// Check is the value of the "status" command's flag --check.
 type Check bool
 
 // Flag adds --check to cmd.
@@ -18,7 +18,7 @@ func (c *Check) Flag(cmd *cobra.Command) {
 	cmd.Flags().BoolVar((*bool)(c), "check", false, "exit with code 1 if something needs attention")
 }
 
-// Verdict returns an error if the flag is set and one of the clusters needs attention.
+// Err returns an error if --check is set and any of the clusters needs attention.
 func (c *Check) Verdict(all ...*render.Status) error {
 	var names []string
 	for _, status := range all {

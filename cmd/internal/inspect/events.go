@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 )
 
-// Events is what the flags of a command events choose.
+// Events holds the flags of the "events" command.
 type Events struct {
 	output Output
 	filter render.EventFilter
@@ -33,7 +33,8 @@ stops. Procedures that are not declared are not recorded.`
 	e.output.Flag(cmd)
 }
 
-// Print asks the routers and prints their history. An empty realm or name selects all.
+// Print fetches the routers' histories and prints the incidents in them. realm and name filter the incidents, unless they
+// are empty.
 func (e *Events) Print(cmd *cobra.Command, readers routers.Readers, realm, name string, now time.Time) error {
 	if e.filter.Within < 0 {
 		return fmt.Errorf("--since %v: write a duration above 0", e.filter.Within)

@@ -1,5 +1,5 @@
-// Package inspect has the parts of status, events, callees, calls and ui that wamp and kubectl wamp share. How a
-// program finds the routers is its own concern.
+// Package inspect implements the parts of the commands status, events, callees, calls and ui that wamp and kubectl wamp
+// share. Each program locates the routers itself.
 package inspect
 
 import (
@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 )
 
-// Output is the format that -o chooses.
+// Output is the value of the flag -o: table, text, json or yaml.
 type Output string
 
 // Flag adds -o to a command that prints a report.
@@ -30,7 +30,7 @@ func (o *Output) Flag(cmd *cobra.Command) {
 	}
 }
 
-// Report is what commands print.
+// Report is the result of a command. Write prints it as text; for -o json and -o yaml, the value itself is marshaled.
 type Report interface{ Write(w io.Writer) error }
 
 // Print writes a report in the chosen format.

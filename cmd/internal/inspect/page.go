@@ -18,19 +18,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/ui"
 )
 
-// Page is what the flags of a command ui choose.
+// Page holds the flags of the "ui" command, which serves the web UI.
 type Page struct {
 	port    uint16
 	browser bool
 }
 
-// Flags adds the flags to cmd.
+// Flags adds --port and --browser to cmd.
 func (p *Page) Flags(cmd *cobra.Command) {
 	cmd.Flags().Uint16Var(&p.port, "port", 0, "port on 127.0.0.1; default: a free one")
 	cmd.Flags().BoolVar(&p.browser, "browser", true, "open the page in the browser")
 }
 
-// Serve serves the page until the command is interrupted.
+// Serve serves the web UI on 127.0.0.1 until the command is interrupted.
 func (p *Page) Serve(cmd *cobra.Command, source ui.Source) error {
 	listener, err := (&net.ListenConfig{}).Listen(cmd.Context(), "tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(int(p.port))))
 	if err != nil {
@@ -58,7 +58,7 @@ func (p *Page) Serve(cmd *cobra.Command, source ui.Source) error {
 	return nil
 }
 
-// openBrowser starts the browser that the user has chosen for the system.
+// openBrowser opens address in the system's default browser.
 func openBrowser(address string) error {
 	command := []string{"xdg-open"}
 	switch runtime.GOOS {
@@ -79,7 +79,7 @@ func openBrowser(address string) error {
 	return nil
 }
 
-// GivenFlags returns those of the named flags that the user has set, as arguments for another command.
+// GivenFlags returns "--name", "value" for each of the named flags that the user has set, for passing on to another command.
 func GivenFlags(cmd *cobra.Command, names ...string) []string {
 	var arguments []string
 	for _, name := range names {

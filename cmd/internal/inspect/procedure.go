@@ -16,7 +16,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// CalleesHelp describes the command callees.
+// CalleesHelp is the help text of the "callees" command.
 const CalleesHelp = `Lists the callees of a procedure in the order in which the routers use them, and the problems
 of the procedure. With the name of a WampService it lists the instances.
 
@@ -32,7 +32,7 @@ A warning names each entry that applies to no callee.
 
 The realm and the kind of match can be omitted if only one procedure matches.`
 
-// Pattern is the kind of match that --pattern chooses.
+// Pattern is the value of the flag --pattern: exact, prefix, wildcard or empty.
 type Pattern string
 
 // Flag adds --pattern to cmd.
@@ -41,7 +41,7 @@ func (p *Pattern) Flag(cmd *cobra.Command) {
 	verbs.CompleteFlag(cmd, "pattern", "exact", "prefix", "wildcard")
 }
 
-// Match returns the chosen match, which is empty if any will do.
+// Match validates --pattern and returns it as a match policy. An empty result selects any policy.
 func (p *Pattern) Match() (v1alpha1.MatchPolicy, error) {
 	switch match := v1alpha1.MatchPolicy(*p); match {
 	case "", v1alpha1.MatchExact, v1alpha1.MatchPrefix, v1alpha1.MatchWildcard:
@@ -50,8 +50,8 @@ func (p *Pattern) Match() (v1alpha1.MatchPolicy, error) {
 	return "", fmt.Errorf("--pattern %q: write exact, prefix or wildcard", string(*p))
 }
 
-// Callees asks the routers about the procedure with a URI, or else about the WampService with that name. Realm and match
-// may be empty.
+// Callees fetches the callees of the procedure whose URI is name, or else the instances of the WampService called name. An
+// empty realm or match selects any.
 func Callees(ctx context.Context, c *routers.Cluster, readers routers.Readers, realm, name string, match v1alpha1.MatchPolicy, now time.Time) (*render.Callees, error) {
 	readers.Find(ctx, c, name)
 	key, notFound := render.Choose(c, realm, name, match)
@@ -69,10 +69,10 @@ func Callees(ctx context.Context, c *routers.Cluster, readers routers.Readers, r
 	return instances, nil
 }
 
-// addAuthRoles looks up the roles of a service's instances. Routers report roles only with the callees of a procedure, so it
-// asks for one procedure of each instance whose role is still unknown. Usually the first answer has them all.
+// addAuthRoles fills in the authrole of a service's instances. Routers report roles only with the callees of a procedure, so
+// it queries one procedure of each instance whose role is still unknown. Usually the first response covers all instances.
 func addAuthRoles(ctx context.Context, c *routers.Cluster, readers routers.Readers, instances *render.Callees) {
-	procedures := map[uint64]view.ProcedureKey{} // by session
+	procedures := map[uint64]view.ProcedureKey{} // maps a session ID to one of its procedures
 	for key, procedure := range c.Registered() {
 		for _, callee := range procedure.Callees {
 			procedures[callee.Session] = key

@@ -8,9 +8,8 @@ import (
 	"unicode/utf8"
 )
 
-// JSON writes JSON with escapes for the characters that JSON may leave as they are and that cannot be
-// seen: names that clients choose must not turn around or hide what stands beside them in a log or on a
-// terminal. What the JSON stands for stays the same.
+// JSON is a writer that escapes the unprintable characters that JSON allows unescaped. Otherwise a name chosen by a client
+// could reverse or hide nearby text in a log or terminal. The decoded JSON value does not change.
 type JSON struct{ To io.Writer }
 
 func unseen(r rune) bool { return r >= 0x7f && !unicode.IsPrint(r) }
@@ -25,7 +24,7 @@ func (v JSON) Write(line []byte) (int, error) {
 		switch {
 		case !unseen(r):
 			out = utf8.AppendRune(out, r)
-		case r > 0xffff: // two halves (RFC 8259, section 7)
+		case r > 0xffff: // needs a surrogate pair (RFC 8259, section 7)
 			r -= 0x10000
 			out = fmt.Appendf(out, `\u%04x\u%04x`, 0xd800+r>>10, 0xdc00+r&0x3ff)
 		default:

@@ -1,4 +1,4 @@
-// Package printable prepares texts of other clients for a terminal.
+// Package printable escapes untrusted text, such as names chosen by WAMP clients, so that it is safe to print on a terminal.
 package printable
 
 import (
@@ -11,8 +11,8 @@ import (
 	"golang.org/x/term"
 )
 
-// Text returns the text with escapes in place of what does not print, but for the characters in keep. URIs and names are
-// chosen by clients, and must not move the cursor of the reader.
+// Text returns text with all unprintable characters escaped, except those in keep. Clients choose URIs and names, so these
+// must not be able to move the terminal's cursor.
 func Text(text, keep string) string {
 	unprintable := func(r rune) bool { return !unicode.IsPrint(r) && !strings.ContainsRune(keep, r) }
 	if !strings.ContainsFunc(text, unprintable) {
@@ -29,7 +29,7 @@ func Text(text, keep string) string {
 	return b.String()
 }
 
-// IsTerminal reports whether w is a terminal. Files and pipes get the texts of clients unchanged.
+// IsTerminal reports whether w is a terminal. Callers use it to leave text unescaped in files and pipes.
 func IsTerminal(w io.Writer) bool {
 	f, ok := w.(*os.File)
 	return ok && term.IsTerminal(int(f.Fd()))

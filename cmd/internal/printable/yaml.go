@@ -8,8 +8,8 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// YAML is yaml.Marshal for a value that may contain any text. That function reads the JSON of the value as YAML, and
-// fails at control characters that JSON need not escape.
+// YAML is like yaml.Marshal, but accepts strings with any characters. yaml.Marshal parses the value's JSON as YAML, and
+// fails on the control characters that JSON leaves unescaped.
 func YAML(value any) ([]byte, error) {
 	text, err := json.Marshal(value)
 	if err != nil {
@@ -17,7 +17,8 @@ func YAML(value any) ([]byte, error) {
 	}
 	escaped := make([]byte, 0, len(text))
 	for _, r := range string(text) {
-		if unseen(r) && r <= 0xffff { // YAML accepts all others as they are, and no pairs of escapes
+		// YAML accepts characters above U+FFFF unescaped, and rejects escaped surrogate pairs.
+		if unseen(r) && r <= 0xffff {
 			escaped = fmt.Appendf(escaped, `\u%04x`, r)
 		} else {
 			escaped = utf8.AppendRune(escaped, r)

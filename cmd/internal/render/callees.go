@@ -13,51 +13,54 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// Callees is the list of one procedure or, without URI and Match, of the instances of a service.
+// Callees is the output of the "callees" command. It lists the callees of one procedure or, if URI and Match are empty, the
+// instances of a service.
 type Callees struct {
 	Realm        string                    `json:"realm"`
 	URI          string                    `json:"uri"`
 	Match        v1alpha1.MatchPolicy      `json:"match"`
 	Policy       v1alpha1.InvocationPolicy `json:"policy"`
 	Registration uint64                    `json:"registration,omitempty"`
-	// Declared is the WampProcedure, as namespace/name.
+	// Declared is the namespace/name of the WampProcedure that declares the procedure, if any.
 	Declared string `json:"declared,omitempty"`
-	// Service is the name of the WampService that the procedure belongs to. Declared is then that service.
+	// Service is the name of the WampService that the procedure belongs to. If it is set, Declared names the WampService
+	// too.
 	Service string `json:"service,omitempty"`
-	// Term is that of the active callee of a procedure with failover.
+	// Term grows with each change of the active callee. It is set only for a procedure with failover.
 	Term uint64 `json:"term,omitempty"`
-	// Dealer is the replica that deals the turns of a rotation; empty when there is none, or it was not
-	// heard.
+	// RotationOwner is the router that picks the callee for each round-robin call. It is empty if there is no such router,
+	// or if that router did not respond.
 	Dealer string   `json:"dealer,omitempty"`
 	Items  []Callee `json:"items"`
-	// Traffic is empty without spec.traffic.
+	// Traffic holds call statistics for each entry of the declaration's spec.traffic.
 	Traffic []TrafficEntry `json:"traffic,omitempty"`
 	Notes   []string       `json:"notes,omitempty"`
 
 	now time.Time
 }
 
-// Callee is one, in the order of the list.
+// Callee is one row of the "callees" command's table.
 type Callee struct {
 	Place    int    `json:"place"`
 	Replica  string `json:"replica"`
 	Session  uint64 `json:"session"`
 	AuthID   string `json:"authid,omitempty"`
 	AuthRole string `json:"authrole,omitempty"`
-	// Instance is the name of the callee, if it has one, and Address where it connected from.
+	// Instance is the callee's instance name, if any. Address is the network address that it connected from.
 	Instance string `json:"instance,omitempty"`
 	Address  string `json:"address,omitempty"`
-	// Registered is about when it did.
+	// Registered is the approximate time of the registration.
 	Registered time.Time `json:"registered"`
-	// Calls is active (it gets all of them), standby, next (the next turn is its), in turn, any, ejected,
-	// unreachable, or away (its place is kept).
+	// Calls is the text of the CALLS column, which says which calls the callee receives. Examples are "active" (all calls),
+	// "standby", "next" (the next round-robin call), "in turn", "any", "ejected", "unreachable" and "away" (disconnected,
+	// but its position in the list is reserved).
 	Calls string `json:"calls"`
 	// EjectedUntil is when an ejected callee gets calls again.
 	EjectedUntil *time.Time `json:"ejectedUntil,omitempty"`
 }
 
-// Choose finds the procedure that is meant: of a realm and a match that may be left empty where only one
-// fits.
+// FindProcedure returns the key of the registered or declared procedure with this URI. An empty realm or match selects any.
+// It returns an error unless exactly one procedure matches.
 func Choose(c *routers.Cluster, realm, uri string, match v1alpha1.MatchPolicy) (view.ProcedureKey, error) {
 	var fit, alike []string
 	var key view.ProcedureKey
@@ -90,7 +93,7 @@ func Choose(c *routers.Cluster, realm, uri string, match v1alpha1.MatchPolicy) (
 	return key, fmt.Errorf("%s matches several procedures: choose one with %s", uri, strings.Join(fit, "; or "))
 }
 
-// NewCallees puts together what the routers say of a procedure; details are their answers, by replica.
+// NewCallees builds the list of a procedure's callees. details maps each router's name to its /v1/callees response.
 func NewCallees(c *routers.Cluster, key view.ProcedureKey, details map[string]*v1alpha1.RouterCallees, now time.Time) *Callees {
 	live, declared := c.Registered()[key], declarations(c)[key]
 	p := newProcedure(key, live, declared)
@@ -129,7 +132,8 @@ func NewCallees(c *routers.Cluster, key view.ProcedureKey, details map[string]*v
 	}
 	selection := selectionOf(declared)
 	ownRotation := declared != nil && declared.Spec.Rotation == v1alpha1.RotationReplica || selection != ""
-	divided := len(TrafficOf(c, key)) > 0 // each group has a rotation of its own
+	// With spec.traffic, each entry has its own rotation, so no single callee is next.
+	divided := len(TrafficOf(c, key)) > 0
 	next := nextTurn(live.Callees, lastTurn)
 	active := cmp.Or(live.Active(), &v1alpha1.RouterCalleeState{})
 	for i, callee := range live.Callees {
@@ -167,7 +171,7 @@ func NewCallees(c *routers.Cluster, key view.ProcedureKey, details map[string]*v
 	}
 	if live.Invoke == v1alpha1.InvokeRoundRobin && len(live.Callees) > 0 {
 		switch {
-		case selection != "": // CALLS shows it
+		case selection != "": // no note: the CALLS column shows the selection rule
 		case ownRotation:
 			out.Notes = append(out.Notes, "Each router rotates by itself (rotation: Replica): no callee is next for the whole cluster.")
 		case out.Dealer == "":
@@ -177,7 +181,7 @@ func NewCallees(c *routers.Cluster, key view.ProcedureKey, details map[string]*v
 	return out
 }
 
-// CalleeSessions returns the sessions that the routers' answers about a procedure describe, by id.
+// CalleeSessions maps the session ID of each callee in the routers' /v1/callees responses to the details of that session.
 func CalleeSessions(details map[string]*v1alpha1.RouterCallees) map[uint64]v1alpha1.RouterSessionState {
 	sessions := map[uint64]v1alpha1.RouterSessionState{}
 	for _, d := range details {
@@ -190,7 +194,7 @@ func CalleeSessions(details map[string]*v1alpha1.RouterCallees) map[uint64]v1alp
 	return sessions
 }
 
-// selectionOf returns the rule by which callees are chosen; empty where invoke alone decides.
+// selectionOf returns the declaration's spec.selection.by, or "" if the invocation policy alone selects the callee.
 func selectionOf(declared *v1alpha1.WampProcedure) v1alpha1.SelectionRule {
 	if declared == nil || declared.Spec.Selection == nil {
 		return ""
@@ -198,8 +202,8 @@ func selectionOf(declared *v1alpha1.WampProcedure) v1alpha1.SelectionRule {
 	return declared.Spec.Selection.By
 }
 
-// nextTurn is the place of the first callee with a larger stamp than the last turn's, else the first. Ejected
-// callees have no turn.
+// nextTurn returns the index of the callee that gets the next round-robin call. last is the stamp (registration order
+// number) of the previous call's callee. The rotation wraps around, and skips unhealthy callees, such as ejected ones.
 func nextTurn(callees []v1alpha1.RouterCalleeState, last uint64) int {
 	takes := func(c v1alpha1.RouterCalleeState) bool { return view.IsHealthy(&c) }
 	at := slices.IndexFunc(callees, func(c v1alpha1.RouterCalleeState) bool { return c.Stamp > last && takes(c) })
@@ -209,7 +213,7 @@ func nextTurn(callees []v1alpha1.RouterCalleeState, last uint64) int {
 	return max(at, 0)
 }
 
-// Write prints them for people.
+// Write prints the callees as a table, followed by the traffic statistics and notes.
 func (c *Callees) Write(w io.Writer) error {
 	c.writeTitle(w)
 	if len(c.Items) > 0 {

@@ -9,15 +9,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 )
 
-// Calls are those that run or wait, the oldest first.
+// Calls is the output of the "calls" command: the running and waiting calls, oldest first.
 type Calls struct {
 	Items []routers.OpenCall `json:"items"`
-	// Omitted is the number of younger calls.
+	// Omitted is the number of newer calls that were cut off by the limit.
 	Omitted int      `json:"omitted,omitempty"`
 	Notes   []string `json:"notes,omitempty"`
 }
 
-// NewCalls lists calls; trouble has the routers that did not answer.
+// NewCalls builds the list of open calls. failures maps each router that did not respond to its error.
 func NewCalls(calls []routers.OpenCall, omitted int, trouble map[string]string) *Calls {
 	out := &Calls{Items: append([]routers.OpenCall{}, calls...), Omitted: omitted}
 	for _, router := range slices.Sorted(maps.Keys(trouble)) {
@@ -26,7 +26,7 @@ func NewCalls(calls []routers.OpenCall, omitted int, trouble map[string]string) 
 	return out
 }
 
-// Write prints them for people.
+// Write prints the calls as a table.
 func (c *Calls) Write(w io.Writer) error {
 	var rows [][]string
 	for _, call := range c.Items {

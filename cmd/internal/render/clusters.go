@@ -12,16 +12,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// Clusters are several WampClusters, a line each.
+// Clusters is an overview of several WampClusters, with one row for each.
 type Clusters struct {
 	Items []ClusterLine `json:"items"`
-	// Notes name the namespaces in which no operator works.
+	// Notes holds a warning for each namespace without an active operator.
 	Notes []string `json:"notes,omitempty"`
 
 	now time.Time
 }
 
-// ClusterLine is what the status of one says.
+// ClusterLine summarizes the status of one WampCluster.
 type ClusterLine struct {
 	Namespace     string      `json:"namespace"`
 	Name          string      `json:"name"`
@@ -36,8 +36,8 @@ type ClusterLine struct {
 	message string
 }
 
-// NewClusters lists them in the order given. unattended has, by namespace, when an operator last worked there, zero
-// where one does.
+// NewClusters builds the overview of items, in the given order. operatorLastSeen maps a namespace to the time at which an
+// operator was last active there, or to the zero time if an operator is active now.
 func NewClusters(items []v1alpha1.WampCluster, unattended map[string]time.Time, now time.Time) *Clusters {
 	out := &Clusters{Items: []ClusterLine{}, now: now}
 	for i := range items {
@@ -64,7 +64,7 @@ func NewClusters(items []v1alpha1.WampCluster, unattended map[string]time.Time, 
 	return out
 }
 
-// Write prints them for people.
+// Write prints the clusters as a table.
 func (c *Clusters) Write(w io.Writer) error {
 	var rows [][]string
 	for _, l := range c.Items {

@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// Condition is one that is not as it should be.
+// Condition is a status condition that indicates a problem, such as Ready=False or Stalled=True.
 type Condition struct {
 	Type    string    `json:"type"`
 	Status  string    `json:"status"`
@@ -19,15 +19,16 @@ type Condition struct {
 	Message string    `json:"message"`
 }
 
-// order is which condition to see to first: what it says is what the later ones wait for.
+// conditionOrder lists the condition types in the order in which a user should fix them: later conditions depend on earlier
+// ones.
 var order = []string{
 	v1alpha1.ConditionStalled, v1alpha1.ConditionAccepted, v1alpha1.ConditionResolvedRefs, v1alpha1.ConditionAvailable,
 	v1alpha1.ConditionConsistent, v1alpha1.ConditionProgrammed, v1alpha1.ConditionProgressing, v1alpha1.ConditionRedundant,
 	v1alpha1.ConditionResourcesSufficient, v1alpha1.ConditionReady,
 }
 
-// notGood returns the conditions that are not as they should be, the one to see to first at the beginning.
-// Those that repeat the message of an earlier one, as Ready does, are left out.
+// unhealthyConditions returns the conditions that indicate a problem, sorted by conditionOrder. It omits a condition that
+// repeats the message of an earlier one, as Ready does.
 func notGood(all []metav1.Condition) []Condition {
 	var out []Condition
 	said := map[string]bool{}
@@ -42,7 +43,7 @@ func notGood(all []metav1.Condition) []Condition {
 	return out
 }
 
-// wanted is the status of a condition when all is well.
+// healthyStatus returns the status that a condition of this type has on a healthy resource.
 func wanted(kind string) metav1.ConditionStatus {
 	if kind == v1alpha1.ConditionStalled || kind == v1alpha1.ConditionProgressing {
 		return metav1.ConditionFalse
@@ -50,13 +51,13 @@ func wanted(kind string) metav1.ConditionStatus {
 	return metav1.ConditionTrue
 }
 
-// isReady reports whether Ready holds and speaks of the latest generation.
+// isReady reports whether the Ready condition is True and was observed at the given generation.
 func isReady(all []metav1.Condition, generation int64) bool {
 	c := meta.FindStatusCondition(all, v1alpha1.ConditionReady)
 	return c != nil && c.Status == metav1.ConditionTrue && c.ObservedGeneration == generation
 }
 
-// write puts a condition in a line and its message below.
+// format returns a line with the condition's type, status, reason and age, followed by its indented message.
 func (c *Condition) write(now time.Time) string {
 	head := c.Type + "=" + c.Status + " (" + c.Reason + ")"
 	if since := ago(now, c.Since); since != "" {

@@ -1,3 +1,3 @@
-// Package render puts into words and tables what was seen of a WampCluster. Nothing in it reads
-// anything: what it says depends on what it is given, and on the time that it is given.
+// Package render formats the observed state of a WampCluster as text and tables. It fetches no data and reads no clock: the
+// output depends only on the arguments, which include the current time.
 package render

@@ -11,9 +11,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// EndedCalls are recent failed or slow calls, in groups.
+// EndedCalls is the output of "calls --failed" and "calls --slow": recent calls, grouped by cause, URI and error.
 type EndedCalls struct {
-	// Items are the groups, in the order of view.EndedCalls.Sort. Omitted is the number of further ones.
+	// Items holds the call groups, sorted by view.EndedCalls.Sort. Omitted is the number of groups cut off by the limit.
 	Items   []view.CallGroup `json:"items"`
 	Omitted int              `json:"omitted,omitempty"`
 	// Totals counts the calls of all realms by cause, since each router started.
@@ -23,7 +23,7 @@ type EndedCalls struct {
 	now time.Time
 }
 
-// NewEndedCalls lists groups; trouble has the routers that did not answer.
+// NewEndedCalls builds the list of failed or slow calls. failures maps each router that did not respond to its error.
 func NewEndedCalls(ended *view.EndedCalls, omitted int, trouble map[string]string, now time.Time) *EndedCalls {
 	out := &EndedCalls{Items: ended.Groups, Omitted: omitted, Totals: ended.Totals, now: now}
 	for _, router := range slices.SortedFunc(maps.Keys(trouble), routers.CompareNames) {
@@ -32,7 +32,7 @@ func NewEndedCalls(ended *view.EndedCalls, omitted int, trouble map[string]strin
 	return out
 }
 
-// Write prints the latest call of each group for people.
+// Write prints a table with one row for each group of calls, showing the group's latest call.
 func (e *EndedCalls) Write(w io.Writer) error {
 	var rows [][]string
 	var notes []string

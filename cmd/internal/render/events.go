@@ -14,9 +14,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// Events is what has happened in a cluster.
+// Events is the output of the "events" command: a cluster's incidents, such as failovers and router restarts.
 type Events struct {
-	// Since is when the router that has run longest began to record.
+	// Since is the start of the recorded history: the time at which the longest-running router began to record.
 	Since time.Time `json:"since,omitzero"`
 	// Items are the incidents, the oldest first.
 	Items []incidents.Incident `json:"items"`
@@ -26,13 +26,14 @@ type Events struct {
 	now     time.Time
 }
 
-// EventFilter chooses what Events has and prints.
+// EventFilter selects the incidents that the "events" command lists, and the level of detail.
 type EventFilter struct {
-	// Name is a service, a procedure, an instance or a router. Empty selects all, and so does an empty Realm.
+	// Name selects the incidents of one service, procedure, instance or router, and Realm those of one realm. An empty value
+	// does not filter.
 	Name, Realm string
-	// Within is how long ago an incident may have ended; 0 for any time.
+	// Within excludes incidents that ended longer ago than this duration. 0 means no limit.
 	Within time.Duration
-	// Details prints the events of each incident.
+	// Details is true if the individual events of each incident are printed too.
 	Details bool
 }
 
@@ -49,7 +50,8 @@ func (f *EventFilter) selects(incident *incidents.Incident, now time.Time) bool 
 	return f.Name == "" || slices.ContainsFunc(incident.Subjects, named) || slices.ContainsFunc(incident.Events, involved)
 }
 
-// NewEvents merges the histories of the routers. Trouble has the routers that did not answer, with the reason.
+// NewEvents merges the routers' histories into one list of incidents. failures maps each router that did not respond to its
+// error.
 func NewEvents(answers map[string]*incidents.History, trouble map[string]string, filter EventFilter, now time.Time) *Events {
 	histories := slices.Collect(maps.Values(answers))
 	out := &Events{Since: incidents.Since(histories), Items: []incidents.Incident{}, details: filter.Details, now: now}
@@ -64,8 +66,8 @@ func NewEvents(answers map[string]*incidents.History, trouble map[string]string,
 	return out
 }
 
-// ReferToServices adds a note for each service that has a procedure with the filter's name as its URI. Routers record a
-// service as a whole, so that name selects none of its incidents.
+// ReferToServices adds a note that points to the WampService if filter.Name is the URI of one of its procedures. Routers
+// record incidents for a service as a whole, so filtering by such a URI finds nothing.
 func (e *Events) ReferToServices(declared []v1alpha1.WampService, filter EventFilter) {
 	for i := range declared {
 		service := declared[i].DeepCopy()
@@ -80,7 +82,7 @@ func (e *Events) ReferToServices(declared []v1alpha1.WampService, filter EventFi
 	}
 }
 
-// Write prints them for people.
+// Write prints the incidents as a table.
 func (e *Events) Write(w io.Writer) error {
 	var rows [][]string
 	for i := range e.Items {

@@ -15,9 +15,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// Explanation walks from the WampCluster to the callees of one WampProcedure or WampService.
+// Explanation is the output of the "explain" command: a checklist for one WampProcedure or WampService, which begins with
+// its WampCluster and ends with its callees.
 type Explanation struct {
-	// Kind is empty for a WampProcedure.
+	// Kind is "WampService", or empty for a WampProcedure.
 	Kind      string `json:"kind,omitempty"`
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
@@ -25,21 +26,21 @@ type Explanation struct {
 	URI       string `json:"uri"`
 	Ready     bool   `json:"ready"`
 	Steps     []Step `json:"steps"`
-	// Calls is empty unless the declaration is accepted.
+	// Calls holds the effective call settings of the declared URIs. It is empty unless the resource's Accepted condition is
+	// True.
 	Calls []CallSettings `json:"calls,omitempty"`
 }
 
-// Step is one thing that has to hold.
+// Step is one check in the output of the "explain" command.
 type Step struct {
-	// What has to hold, in a few words.
+	// Requirement says briefly what is checked, such as "the WampCluster exists".
 	What string `json:"what"`
-	// Holds is yes, no or unknown.
+	// Result says whether the check passed: "yes", "no" or "unknown".
 	Holds string `json:"holds"`
 	Says  string `json:"says"`
 }
 
-// NewExplanation explains a WampProcedure; missing is why its cluster cannot be looked at, nil when it
-// was.
+// NewExplanation builds the checklist for a WampProcedure. clusterErr is the error from reading its WampCluster, or nil.
 func NewExplanation(p *v1alpha1.WampProcedure, c *routers.Cluster, missing error) *Explanation {
 	e := &Explanation{
 		Namespace: p.Namespace, Name: p.Name, Realm: p.Spec.Realm, URI: p.Spec.URI,
@@ -54,7 +55,8 @@ func NewExplanation(p *v1alpha1.WampProcedure, c *routers.Cluster, missing error
 	return e
 }
 
-// declared adds the steps from the cluster to the routers, and reports whether the cluster could be read.
+// addDeclarationSteps adds the checks that the WampCluster and WampRealm are Ready, that p is accepted, and that the routers
+// have loaded p. It reports whether the WampCluster could be read.
 func (e *Explanation) declared(p *v1alpha1.WampProcedure, c *routers.Cluster, missing error) bool {
 	if missing != nil {
 		e.add("the WampCluster exists", "no", missing.Error()+".")
@@ -106,7 +108,7 @@ func (e *Explanation) realm(p *v1alpha1.WampProcedure, c *routers.Cluster) {
 	e.condition("WampRealm "+found.Namespace+"/"+found.Name+" is Ready", found.Status.Conditions, v1alpha1.ConditionReady, found.Generation)
 }
 
-// served compares what the routers say with what they should serve.
+// addServedStep adds the check that all routers have loaded the latest snapshot.
 func (e *Explanation) served(p *v1alpha1.WampProcedure, c *routers.Cluster) {
 	const what = "the routers serve it"
 	if len(c.States) == 0 {
@@ -162,7 +164,8 @@ func (e *Explanation) callees(p *v1alpha1.WampProcedure, c *routers.Cluster) {
 	}
 }
 
-// elsewhere names registrations that may be meant: the same URI in another realm, or matched otherwise.
+// similarRegistrations returns a sentence that lists the registrations of p's URI in another realm or with another match
+// policy, or "" if there are none.
 func elsewhere(c *routers.Cluster, p *v1alpha1.WampProcedure) string {
 	var near []string
 	for key := range c.Registered() {
@@ -177,7 +180,7 @@ func elsewhere(c *routers.Cluster, p *v1alpha1.WampProcedure) string {
 	return "Registered instead: " + some(near, 3) + "."
 }
 
-// Write prints it for people.
+// Write prints the checklist and the call settings as text.
 func (e *Explanation) Write(w io.Writer) error {
 	state := "is Ready"
 	if !e.Ready {

@@ -14,12 +14,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// maxCallGroups is how many different settings an explanation lists.
+// maxCallGroups is the maximum number of CallSettings entries in the text output of "explain".
 const maxCallGroups = 20
 
-// CallSettings are the settings that calls of some URIs have with the current registrations.
+// CallSettings holds the effective settings for calls to a group of URIs, given the current registrations.
 type CallSettings struct {
-	// URIs are as declared. A pattern stands for the calls that nothing more specific matches.
+	// URIs lists the URIs as they are declared. For a pattern, the settings apply to the calls that match nothing more
+	// specific.
 	URIs       []string `json:"uris"`
 	Idempotent bool     `json:"idempotent"`
 	Hold       string   `json:"hold"`
@@ -81,7 +82,7 @@ func acceptedDeclarations(c *routers.Cluster) map[string][]callsettings.Declarat
 	return callsettings.Declarations(services, procedures)
 }
 
-// registrations are those of one realm.
+// registrations indexes the registered procedures of one realm, for lookup by a called URI.
 type registrations struct {
 	exact    map[string]*callsettings.Name
 	patterns pattern.Index[*callsettings.Name]
@@ -102,7 +103,7 @@ func registrationsOf(c *routers.Cluster, realm string) *registrations {
 	return all
 }
 
-// serving returns the registration that gets a call of the URI, or nil.
+// lookup returns the registration to which a call of uri is routed, or nil.
 func (r *registrations) serving(uri string) *callsettings.Name {
 	best, _ := r.patterns.Best(uri)
 	return cmp.Or(r.exact[uri], best)

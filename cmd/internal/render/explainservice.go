@@ -22,7 +22,7 @@ func NewServiceExplanation(service *v1alpha1.WampService, c *routers.Cluster, mi
 		uris = append(uris, entry.URI)
 	}
 	e.URI = some(uris, 3)
-	// These steps read only the realm and the conditions.
+	// Reuse the checks for a WampProcedure. Of spec and status, they read only the realm and the conditions.
 	declaration := &v1alpha1.WampProcedure{
 		ObjectMeta: service.ObjectMeta,
 		Spec:       v1alpha1.WampProcedureSpec{Realm: service.Spec.Realm},

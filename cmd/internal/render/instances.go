@@ -10,11 +10,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// namesService reports whether name is the WampService.ID of a service, or its name without the namespace.
+// namesService reports whether name refers to the WampService with this ID, either as namespace/name or without the
+// namespace.
 func namesService(id, name string) bool { return id == name || strings.HasSuffix(id, "/"+name) }
 
-// NewInstances lists the instances of the WampService with a name, in the way that NewCallees lists callees. It returns
-// nil if there is no such service. An empty realm selects any.
+// NewInstances lists the instances of the WampService called name, in the same format as NewCallees. It returns nil if there
+// is no such service. An empty realm selects any realm.
 func NewInstances(c *routers.Cluster, realm, name string, now time.Time) (*Callees, error) {
 	var ids []string
 	var declared *v1alpha1.WampService

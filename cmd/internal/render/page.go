@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/ui"
 )
 
-// Problems returns the conditions of a cluster that need attention, the most important one first, and what makes them
-// unknown. What the routers report is not in it.
+// Problems returns a WampCluster's unhealthy conditions for the web UI, the most important first, followed by any reasons
+// why the data is stale or incomplete. It omits the problems that routers report.
 func Problems(c *routers.Cluster, now time.Time) []ui.Problem {
 	var out []ui.Problem
 	for _, condition := range notGood(c.Object.Status.Conditions) {
@@ -37,7 +37,7 @@ func Declarations(c *routers.Cluster) []ui.Declaration {
 	return out
 }
 
-// Absence returns why the router of a pod may not be there; empty when its pod runs.
+// NotRunningReason returns why a router pod is not running, such as "CrashLoopBackOff", or "" if it is running.
 func Absence(pod *corev1.Pod) string {
 	switch state := podState(pod); state {
 	case "ready", "not ready":

@@ -16,55 +16,57 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// Filter chooses procedures; what is empty chooses all.
+// Filter selects the procedures to list. The zero value selects all.
 type Filter struct {
 	Realm string
-	// Text has to be in the URI.
+	// Text is a substring that the URI must contain.
 	Text string
-	// Problems leaves those out of which nothing has to be said.
+	// Problems is true if only procedures with a warning in Procedure.Notes are selected.
 	Problems bool
 }
 
-// Procedures are those that have callees and those that are declared.
+// Procedures is the output of the "procedures" command: the procedures that are registered, declared or both.
 type Procedures struct {
 	Items []Procedure `json:"items"`
-	// Notes say what may be missing.
+	// Notes holds warnings that the list may be incomplete or inconsistent.
 	Notes []string `json:"notes,omitempty"`
 }
 
-// Procedure is one, as the routers have it.
+// Procedure is one row of the "procedures" command. It combines the routers' reports with the procedure's declaration.
 type Procedure struct {
 	Realm string               `json:"realm"`
 	URI   string               `json:"uri"`
 	Match v1alpha1.MatchPolicy `json:"match"`
-	// Policy is the one in force; that of the declaration when there is no callee.
+	// Policy is the invocation policy of the current registration, or the declared policy if there is no callee.
 	Policy  v1alpha1.InvocationPolicy `json:"policy"`
 	Callees int                       `json:"callees"`
-	// Ejected is how many of them are ejected because they failed.
+	// Ejected is the number of callees that routers skip because of repeated failures.
 	Ejected int `json:"ejected,omitempty"`
-	// Active is the callee that gets the calls, as replica/session; all where they are shared; none.
+	// Active identifies the callee that gets the calls, as replica/session. It is "all" if the callees share the calls, and
+	// "none" if there is no callee.
 	Active string `json:"active"`
-	// ActiveInstance names that callee: its instance, else authid@address.
+	// ActiveInstance is the instance name of the active callee, or authid@address if it has none.
 	ActiveInstance string `json:"activeInstance,omitempty"`
 	// Unreachable is the number of callees whose host does not acknowledge TCP.
 	Unreachable int `json:"unreachable,omitempty"`
-	// Hosts are the replicas that callees are connected to.
+	// Routers lists the routers that the procedure's callees are connected to.
 	Hosts []Host `json:"hosts,omitempty"`
-	// Declared is the WampProcedure, as namespace/name.
+	// Declared is the namespace/name of the WampProcedure that declares the procedure, if any.
 	Declared string `json:"declared,omitempty"`
-	// Service is the name of the WampService that the procedure belongs to. Declared is then that service.
+	// Service is the name of the WampService that the procedure belongs to. If it is set, Declared names the WampService
+	// too.
 	Service string `json:"service,omitempty"`
-	// Notes are what has to be said of it.
+	// Notes holds short warnings about the procedure, such as "no callee" or "not declared".
 	Notes []string `json:"notes,omitempty"`
 }
 
-// Host is a replica and how many callees it has.
+// RouterCalleeCount is the number of a procedure's callees that are connected to one router.
 type Host struct {
 	Replica string `json:"replica"`
 	Callees int    `json:"callees"`
 }
 
-// NewProcedures lists them by realm, URI and match.
+// NewProcedures lists the registered and declared procedures that pass filter, sorted by realm, URI and match policy.
 func NewProcedures(c *routers.Cluster, filter Filter) *Procedures {
 	registered, declared := c.Registered(), declarations(c)
 	keys := map[view.ProcedureKey]struct{}{}
@@ -98,8 +100,8 @@ func NewProcedures(c *routers.Cluster, filter Filter) *Procedures {
 	return out
 }
 
-// declarations returns the WampProcedure that counts for each key: the one that was accepted, else the oldest.
-// For the procedures of a WampService, see serviceDeclarations.
+// declarations maps each declared procedure to its WampProcedure. Among duplicates it picks the accepted resource, or else
+// the oldest. The procedures of a WampService get synthetic WampProcedures from serviceDeclarations.
 func declarations(c *routers.Cluster) map[view.ProcedureKey]*v1alpha1.WampProcedure {
 	out := map[view.ProcedureKey]*v1alpha1.WampProcedure{}
 	for i := range c.Procedures {
@@ -159,7 +161,8 @@ func newProcedure(key view.ProcedureKey, live view.Procedure, declared *v1alpha1
 	}
 	kinds := []string{v1alpha1.ConditionAccepted, v1alpha1.ConditionProgrammed, v1alpha1.ConditionRedundant}
 	if p.Callees == 0 {
-		kinds = kinds[:2] // that is said
+		// Skip Redundant: it would only repeat that there is no callee.
+		kinds = kinds[:2]
 	}
 	if note := unmet(declared, kinds...); note != "" {
 		p.Notes = append(p.Notes, note)
@@ -167,12 +170,13 @@ func newProcedure(key view.ProcedureKey, live view.Procedure, declared *v1alpha1
 	return p
 }
 
-// ejections is the note about ejected callees.
+// ejectedNote returns a note such as "1 of 3 callees ejected".
 func (p *Procedure) ejections() string {
 	return fmt.Sprintf("%d of %s ejected", p.Ejected, plural(p.Callees, "callee"))
 }
 
-// unmet returns the first of these conditions that is not met, for people; empty when all are.
+// unmetCondition describes the first condition among kinds that is not True, as "not Type (Reason)", or returns "". It
+// ignores absent conditions and the reason ScaledToZero.
 func unmet(declared *v1alpha1.WampProcedure, kinds ...string) string {
 	for _, kind := range kinds {
 		condition := meta.FindStatusCondition(declared.Status.Conditions, kind)
@@ -183,7 +187,8 @@ func unmet(declared *v1alpha1.WampProcedure, kinds ...string) string {
 	return ""
 }
 
-// active is the callee that gets the calls, in the words of the status of a WampProcedure.
+// activeCallee returns the callee that gets the calls, in the format of a WampProcedure's status: replica/session, "all" or
+// "none".
 func active(p view.Procedure) string {
 	if len(p.Callees) == 0 {
 		return "none"
@@ -198,7 +203,7 @@ func (f Filter) takes(p *Procedure) bool {
 	return (f.Realm == "" || p.Realm == f.Realm) && strings.Contains(p.URI, f.Text) && (!f.Problems || len(p.Notes) > 0)
 }
 
-// Write prints them for people.
+// Write prints the procedures as a table.
 func (p *Procedures) Write(w io.Writer) error {
 	var rows [][]string
 	for _, one := range p.Items {
@@ -224,7 +229,7 @@ func (p *Procedures) Write(w io.Writer) error {
 	return nil
 }
 
-// hosts writes demo-0,demo-1(2): two callees at demo-1.
+// formatRouters returns a list such as "demo-0,demo-1(2)", which means one callee at demo-0 and two at demo-1.
 func hosts(all []Host) string {
 	var out []string
 	for _, h := range all {

@@ -9,9 +9,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// serviceDeclarations returns a WampProcedure in place of the accepted WampService for each of its procedures that is
-// registered, declared or named exactly. It has the settings of the procedure and the conditions of the service, and
-// its Status.Service is the name of the service.
+// serviceDeclarations returns a synthetic WampProcedure for each known procedure of the accepted WampServices. A procedure
+// is known if it is registered, is in declared, or has an exact-match entry in the service. Each result carries the
+// procedure's settings and the service's conditions, and names the service in Status.Service.
 func serviceDeclarations(c *routers.Cluster, declared map[view.ProcedureKey]*v1alpha1.WampProcedure) map[view.ProcedureKey]*v1alpha1.WampProcedure {
 	var served []*v1alpha1.WampService
 	keys := map[view.ProcedureKey]bool{}

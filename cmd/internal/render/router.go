@@ -18,25 +18,29 @@ import (
 // routerContainer is the name of the router's container in its pod.
 const routerContainer = "router"
 
-// Router is one replica: its pod, and what it says of itself.
+// Router is one row of the router table in "status". It combines the pod's state with the router's own report.
 type Router struct {
 	Pod   string `json:"pod"`
 	Node  string `json:"node,omitempty"`
 	Image string `json:"image,omitempty"`
-	// Address is the administration address of a router that was found without Kubernetes. Pod is then its name.
+	// Address is the router's admin address. It is set only without Kubernetes; Pod then holds the router's name.
 	Address string `json:"address,omitempty"`
-	// State is ready, not ready, draining, minority, or why the pod does not run.
+	// State is "ready", "not ready", "draining", "minority", or the reason why the pod is not running.
 	State    string `json:"state"`
 	Restarts int32  `json:"restarts"`
-	// Heard: the rest is what it said. Trouble is why it was not heard.
-	Heard         bool     `json:"heard"`
-	Trouble       string   `json:"trouble,omitempty"`
-	Version       string   `json:"version,omitempty"`
-	Sessions      int      `json:"sessions"`
-	Registrations int      `json:"registrations"`
-	Snapshot      string   `json:"snapshot,omitempty"` // served, older or refused; without Kubernetes its hash, or refused
-	Members       []string `json:"members,omitempty"`
-	// Links are the replicas that it can send calls to; nil when its version does not tell.
+	// Responded is true if the router reported its state, from which the fields from Version on are filled. Otherwise Error
+	// says why it did not.
+	Heard         bool   `json:"heard"`
+	Trouble       string `json:"trouble,omitempty"`
+	Version       string `json:"version,omitempty"`
+	Sessions      int    `json:"sessions"`
+	Registrations int    `json:"registrations"`
+	// Snapshot is "served" if the router has loaded the latest snapshot, or else "older" or "refused". Without Kubernetes it
+	// is the snapshot's hash, or "refused".
+	Snapshot string   `json:"snapshot,omitempty"`
+	Members  []string `json:"members,omitempty"`
+	// Links lists the routers to which this router has a working connection for calls. It is nil if the router's release
+	// does not report links.
 	Links    []string `json:"links,omitempty"`
 	ListHash string   `json:"listHash,omitempty"`
 	Keys     []string `json:"keys,omitempty"`
@@ -69,7 +73,8 @@ func newRouter(c *routers.Cluster, pod *corev1.Pod) Router {
 	return withState(c, r)
 }
 
-// withState returns r with what the router has reported.
+// withState returns r with the fields filled in from the router's state in c. It returns r unchanged if the router did not
+// respond.
 func withState(c *routers.Cluster, r Router) Router {
 	line := c.States[r.Pod]
 	if line == nil {
@@ -109,7 +114,8 @@ func withState(c *routers.Cluster, r Router) Router {
 	return r
 }
 
-// routerState is what a router says, unless Kubernetes knows that it is going.
+// routerState returns the text of the STATE column from the router's own report. If the pod's state is "stopping", that
+// overrides every state but "draining".
 func routerState(self *v1alpha1.RouterReplicaState, pod string) string {
 	switch {
 	case self.Draining:
@@ -124,7 +130,8 @@ func routerState(self *v1alpha1.RouterReplicaState, pod string) string {
 	return "not ready"
 }
 
-// podState is why the router of a pod may not be there, in the words of Kubernetes.
+// podState returns "ready", "not ready", "stopping", or Kubernetes' reason why the pod is not running, such as
+// "CrashLoopBackOff".
 func podState(pod *corev1.Pod) string {
 	if pod.DeletionTimestamp != nil {
 		return "stopping"
@@ -151,7 +158,7 @@ func podState(pod *corev1.Pod) string {
 	return string(pod.Status.Phase)
 }
 
-// row is a line of the table. What was not heard is unknown, and not none.
+// row returns the router's cells in the status table. Values that the router did not report are shown as "?", not as zero.
 func (r *Router) row(replicas int) []string {
 	image := path.Base(r.Image)
 	if name, digest, found := strings.Cut(image, "@sha256:"); found && len(digest) > 12 {
@@ -174,8 +181,8 @@ func (r *Router) row(replicas int) []string {
 
 func short(hash string) string { return hash[:min(len(hash), 8)] }
 
-// findings are what a router says that somebody should see, beside the conditions: those are what the
-// operator makes of it, and the operator may be away.
+// findings describes the routers that did not respond, and the problems in the reports of the others. The operator derives
+// the WampCluster's conditions from the same reports, but it may not be running.
 func findings(c *routers.Cluster, all []Router, now time.Time) []string {
 	out := unheard(all)
 	states := map[string]*v1alpha1.RouterReplicaState{}
@@ -201,7 +208,8 @@ func findings(c *routers.Cluster, all []Router, now time.Time) []string {
 	return out
 }
 
-// unheard says of the routers that were not heard why, once where it is the same of several.
+// noResponseFindings returns sentences that say which routers did not respond, and why. Routers with the same error share a
+// sentence.
 func unheard(all []Router) []string {
 	var reasons []string
 	pods := map[string][]string{}

@@ -8,13 +8,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// isScaledToZero reports whether the operator has found that a declaration has no callee and needs none.
+// isScaledToZero reports whether the Available condition says that a procedure or service has no callee and needs none.
 func isScaledToZero(conditions []metav1.Condition) bool {
 	available := meta.FindStatusCondition(conditions, v1alpha1.ConditionAvailable)
 	return available != nil && available.Reason == view.ScaledToZero
 }
 
-// scaledToZero adds the last step for such a declaration, and reports whether it is one.
+// addScaledToZeroStep adds the final check "it needs no callee" if the conditions say that the callees are scaled to zero.
+// It reports whether it added the check.
 func (e *Explanation) scaledToZero(conditions []metav1.Condition) bool {
 	if !isScaledToZero(conditions) {
 		return false

@@ -14,9 +14,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// Service is a WampService as the routers have it.
+// Service is one row of the service table in "status": a WampService with the state that the routers report for it.
 type Service struct {
-	// Service is the WampService.ID.
+	// Service identifies the WampService, as returned by WampService.ID.
 	Service    string                    `json:"service"`
 	Realm      string                    `json:"realm"`
 	Policy     v1alpha1.InvocationPolicy `json:"policy"`
@@ -28,7 +28,7 @@ type Service struct {
 	Lease  v1alpha1.LeaseState `json:"lease,omitempty"`
 }
 
-// newServices lists the declared services.
+// newServices returns a table row for each WampService of the cluster, sorted by ID.
 func newServices(c *routers.Cluster) []Service {
 	reports := view.ServiceReports(c.States)
 	var out []Service
@@ -50,8 +50,9 @@ func newServices(c *routers.Cluster) []Service {
 	return out
 }
 
-// refusedServices describes the services that are not accepted. Routers never get those, so they report no problem.
-// A service outside the cluster's namespace is only a notice, so that one tenant's mistake does not fail the checks of all.
+// refusedServices describes the WampServices whose Accepted condition is False. Routers never receive these services, so
+// they cannot report them. Services in the cluster's namespace are returned in own. Others are only notices, so that one
+// tenant's mistake does not make "status --check" fail for everyone.
 func refusedServices(c *routers.Cluster) (own []string, notices []view.Problem) {
 	for i := range c.Services {
 		service := &c.Services[i]

@@ -15,38 +15,44 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// Status is a WampCluster on one screen.
+// Status is the output of the "status" command for one cluster.
 type Status struct {
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
-	// Ready is that of the condition, and false when the status speaks of an older generation.
+	// Ready is true if the WampCluster's Ready condition is True for its current generation. Without Kubernetes, it is
+	// derived from the routers' reports.
 	Ready bool `json:"ready"`
-	// NeedsAttention is what --check reports.
+	// NeedsAttention is true if the cluster has a problem that makes "status --check" fail.
 	NeedsAttention bool `json:"needsAttention"`
-	// OperatorSeen is when an operator last worked in the namespace, if none does: Ready and the conditions are as
-	// old.
+	// OperatorSeen is set only if no operator is active in the namespace. It is the time at which an operator was last
+	// active; Ready and Conditions have not been updated since.
 	OperatorSeen *time.Time `json:"operatorSeen,omitempty"`
 	Replicas     int32      `json:"replicas"`
-	// Conditions are those that are not as they should be, the one to see to first at the beginning.
+	// Conditions holds the conditions that indicate a problem, in the order in which a user should fix them.
 	Conditions []Condition `json:"conditions,omitempty"`
-	// Findings are what was seen beside them.
+	// Findings describes problems that the command found itself, apart from the conditions, such as a router that did not
+	// respond.
 	Findings []string `json:"findings,omitempty"`
-	// Problems are those of procedures and services, the most severe first, and MoreProblems the number of further ones.
+	// Problems lists the problems of procedures and services, the most severe first. MoreProblems is the number of problems
+	// omitted from the list.
 	Problems     []view.Problem `json:"problems,omitempty"`
 	MoreProblems int            `json:"moreProblems,omitempty"`
-	// Notices are overloads, and recent errors that need no attention, such as calls of mistyped URIs and failed log-ins.
+	// Notices lists observations that do not set NeedsAttention, such as overloads, calls of mistyped URIs and failed
+	// log-ins.
 	Notices []view.Problem `json:"notices,omitempty"`
-	// Risks are surplus routers, and the services and clients that depend on one router. They need no attention by themselves.
+	// Risks warns of surplus routers, and of services and clients that depend on a single router. Risks do not set
+	// NeedsAttention.
 	Risks   []view.Problem `json:"risks,omitempty"`
 	Routers []Router       `json:"routers,omitempty"`
-	// Lists is same, differ, or unknown when no router was heard.
+	// CalleeLists says whether the ready routers agree on the registered callees: "same", "differ", or "unknown" if no ready
+	// router responded.
 	Lists      string `json:"lists"`
 	Realms     Count  `json:"realms"`
 	Procedures Count  `json:"procedures"`
 	// Services are the declared WampServices.
 	Services []Service `json:"services,omitempty"`
-	// Registered is how many procedures have callees, and Undeclared how many of these no WampProcedure
-	// declares.
+	// Registered is the number of procedures with callees. Undeclared is the number of those that no WampProcedure or
+	// WampService declares.
 	Registered int `json:"registered"`
 	Undeclared int `json:"undeclared"`
 
@@ -55,14 +61,14 @@ type Status struct {
 	now        time.Time
 }
 
-// Count counts objects.
+// Count holds the number of resources of one kind, and the names of those that are not Ready.
 type Count struct {
 	Total int `json:"total"`
-	// NotReady are the names of those that are not Ready, as namespace/name, sorted.
+	// NotReady lists the resources that are not Ready, as namespace/name, sorted.
 	NotReady []string `json:"notReady,omitempty"`
 }
 
-// NewStatus sums up what was seen.
+// NewStatus summarizes the cluster's resources and the routers' reports.
 func NewStatus(c *routers.Cluster, now time.Time) *Status {
 	object := &c.Object
 	s := &Status{
@@ -99,7 +105,8 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 	}
 	var ejected, unreachable []string
 	for _, p := range NewProcedures(c, Filter{}).Items {
-		judged := p.Declared != "" && len(c.Problems) > 0 // Problems has it
+		// The routers report the problems of declared procedures themselves, so s.Problems already covers them.
+		judged := p.Declared != "" && len(c.Problems) > 0
 		if p.Ejected > 0 && !judged {
 			ejected = append(ejected, fmt.Sprintf("%s (%d of %d)", clean(p.URI), p.Ejected, p.Callees))
 		}
@@ -124,7 +131,8 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 		s.countUndeclared(c)
 	}
 	s.Notices = append(view.OverloadNotices(reported.Overloads), view.Notices(view.MergeEndedCalls(c.Ended), now)...)
-	s.Notices = append(view.KeptPlaceNotices(reported.KeptPlaces), s.Notices...) // they may explain an overload
+	// List the positions reserved for disconnected callees before the overloads, which they may explain.
+	s.Notices = append(view.KeptPlaceNotices(reported.KeptPlaces), s.Notices...)
 	s.Notices = append(s.Notices, view.ReadingNotices(reported.Readings, now)...)
 	s.Notices = append(view.LinkNotices(reported.Links, now), s.Notices...)
 	s.Notices = append(view.VacancyNotices(reported.Vacancies), s.Notices...)
@@ -135,7 +143,7 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 	return s
 }
 
-// countUndeclared counts the undeclared procedures that the routers have left out of their states.
+// countUndeclared adds to s.Registered and s.Undeclared the undeclared procedures, for which the routers sent only a count.
 func (s *Status) countUndeclared(c *routers.Cluster) {
 	undeclared := 0
 	for name, totals := range c.Totals {
@@ -148,7 +156,7 @@ func (s *Status) countUndeclared(c *routers.Cluster) {
 }
 
 func (s *Status) needsAttention(c *routers.Cluster) bool {
-	// Partial describes the permissions of the reader, and not the cluster.
+	// Ignore the finding made from c.IncompleteReason: it is about the user's permissions, not the cluster's health.
 	finding := slices.ContainsFunc(s.Findings, func(text string) bool { return text != c.Partial+"." })
 	return !s.Ready || finding || len(s.Conditions) > 0 || len(s.Problems) > 0 || len(s.Realms.NotReady) > 0 || len(s.Procedures.NotReady) > 0
 }
@@ -177,7 +185,8 @@ func (s *Status) countReady(c *routers.Cluster) {
 	}
 }
 
-// judgeStandalone does for routers without Kubernetes what the operator's conditions do for a WampCluster.
+// evaluateStandalone derives s.Ready and findings from the routers' reports. Without Kubernetes, there are no conditions to
+// take them from.
 func (s *Status) judgeStandalone(c *routers.Cluster) {
 	s.standalone = true
 	s.Realms.Total = len(c.Realms)
@@ -197,7 +206,8 @@ func (s *Status) judgeStandalone(c *routers.Cluster) {
 	s.message = fmt.Sprintf("%d of %s responded.", len(c.States), plural(int(s.Replicas), "router"))
 }
 
-// outdated returns what makes the conditions, or the state of the routers, unknown.
+// stalenessWarnings returns a sentence for each reason why the WampCluster's conditions are stale or the routers' state is
+// unknown.
 func outdated(c *routers.Cluster, replicas int32, now time.Time) []string {
 	var out []string
 	if !c.Renewed.IsZero() {
@@ -213,8 +223,8 @@ func outdated(c *routers.Cluster, replicas int32, now time.Time) []string {
 	return out
 }
 
-// unattended returns the lines for a namespace without a working operator: the age of the conditions, and the number of
-// routers that are ready.
+// noOperatorWarning returns the warning for a namespace without an active operator. It states the age of the conditions and
+// the number of ready routers.
 func unattended(c *routers.Cluster, replicas int32, now time.Time) string {
 	text := fmt.Sprintf("No operator has been active in namespace %s for %s: the conditions are that old, and changes have no "+
 		"effect. See kubectl wamp version.", c.Object.Namespace, ago(now, c.Renewed))
@@ -254,7 +264,7 @@ func (c *Count) add(name string, conditions []metav1.Condition, generation int64
 	}
 }
 
-// Write prints it for people.
+// Write prints the status as text and tables.
 func (s *Status) Write(w io.Writer) error {
 	state := "Ready"
 	if !s.Ready {
@@ -295,7 +305,8 @@ func (s *Status) Write(w io.Writer) error {
 	return writeServices(w, s.Services)
 }
 
-// shownProblems is how many problems fit on the screen beside the routers.
+// shownProblems is the maximum number of problems printed under one heading, so that the router table still fits on the
+// screen.
 const shownProblems = 10
 
 func writeProblems(w io.Writer, heading string, all []view.Problem, omitted int) {

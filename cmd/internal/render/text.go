@@ -13,11 +13,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 )
 
-// width is where sentences are broken.
+// width is the column at which text is wrapped.
 const width = 100
 
-// table writes lines of cells in columns, as kubectl does. A cell that is empty is a dash, so that
-// columns stay columns for awk.
+// table writes rows in aligned columns, as kubectl does. An empty cell is printed as a dash, so that awk sees the same
+// number of fields in each row.
 func table(w io.Writer, head []string, rows [][]string) error {
 	t := tabwriter.NewWriter(w, 0, 0, 3, ' ', 0)
 	for _, row := range append([][]string{head}, rows...) {
@@ -32,8 +32,7 @@ func table(w io.Writer, head []string, rows [][]string) error {
 	return t.Flush()
 }
 
-// wrapped breaks a sentence into lines, the first of which begins with first and the others with as
-// much space.
+// wrapped wraps sentence into lines. The first line begins with prefix, and the others are indented by the length of prefix.
 func wrapped(first, sentence string) string {
 	var b strings.Builder
 	indent := strings.Repeat(" ", len(first))
@@ -53,11 +52,11 @@ func wrapped(first, sentence string) string {
 	return b.String() + line + "\n"
 }
 
-// clean shows what would not print: URIs and names are what clients choose, and must not move the cursor
-// of whoever looks at them.
+// sanitize escapes unprintable characters. Clients choose URIs and names, so these must not be able to move the terminal's
+// cursor.
 func clean(text string) string { return printable.Text(text, "") }
 
-// plural writes a number of things.
+// plural returns a count with its noun, such as "1 callee" or "2 callees".
 func plural(n int, one string) string {
 	if n == 1 {
 		return "1 " + one
@@ -65,7 +64,7 @@ func plural(n int, one string) string {
 	return fmt.Sprintf("%d %ss", n, one)
 }
 
-// ago is how long something has been so, in the words of kubectl; empty when that is not known.
+// ago returns the time from since to now in the format of kubectl's AGE column, or "" if since is zero.
 func ago(now, since time.Time) string {
 	if since.IsZero() {
 		return ""
@@ -73,7 +72,7 @@ func ago(now, since time.Time) string {
 	return duration.HumanDuration(max(0, now.Sub(since)))
 }
 
-// some joins the first names of many.
+// joinAtMost joins up to limit names with commas, and appends "and N more" for the rest.
 func some(names []string, most int) string {
 	if len(names) <= most {
 		return strings.Join(names, ", ")
@@ -81,7 +80,7 @@ func some(names []string, most int) string {
 	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
 }
 
-// program is the command that the reader has used.
+// program returns the name of the program that the user is running, for hints in the output.
 func program(c *routers.Cluster) string {
 	if c.Standalone() {
 		return "wamp"

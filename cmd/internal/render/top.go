@@ -15,13 +15,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/admin/times"
 )
 
-// Top is what the routers did in the last seconds: for each declared procedure, or for each callee of
-// one.
+// Top is the output of the "top" command: recent call rates and latencies of each declared procedure, or of one procedure
+// and its callees.
 type Top struct {
-	// Seconds is the time that the rates and durations are about.
+	// Seconds is the length of the period over which rates and latencies were measured.
 	Seconds    float64        `json:"seconds"`
 	Procedures []TopProcedure `json:"procedures"`
-	// Callees are those of the procedure that was named, the slowest first.
+	// Callees holds the statistics of each callee, the slowest first. It is set only if the user named a procedure.
 	Callees []TopCallee `json:"callees,omitempty"`
 	// Overloads are the procedures whose calls wait for busy callees, or were recently refused.
 	Overloads []view.Overload `json:"overloads,omitempty"`
@@ -30,56 +30,59 @@ type Top struct {
 	named bool
 }
 
-// TopProcedure is one declared procedure.
+// TopProcedure holds the recent call statistics of one declared procedure, summed over all routers.
 type TopProcedure struct {
 	Realm string               `json:"realm"`
 	URI   string               `json:"uri"`
 	Match v1alpha1.MatchPolicy `json:"match"`
-	// Outcomes are calls a second, by how they ended.
+	// Outcomes maps each way in which a call can end to its rate, in calls per second.
 	Outcomes map[string]float64 `json:"outcomesPerSecond"`
 	TopCalls `json:",inline"`
 }
 
-// TopCallee is one callee.
+// TopCallee holds the recent call statistics of one callee.
 type TopCallee struct {
 	Router  string `json:"router"`
 	Session uint64 `json:"session"`
 	AuthID  string `json:"authid,omitempty"`
 	// Instance is the name of the callee, if it has one.
 	Instance string `json:"instance,omitempty"`
-	// Address is that of the callee, as the router sees it: the IP address of a pod, if no proxy is between.
+	// Address is the callee's network address as the router sees it. Without a proxy in between, that is the pod's IP
+	// address.
 	Address  string `json:"address,omitempty"`
 	TopCalls `json:",inline"`
 	Note     string `json:"note,omitempty"`
 }
 
-// TopCalls are the calls of a procedure, or at a callee.
+// TopCalls holds the call rates, open calls and latencies of a procedure or a callee.
 type TopCalls struct {
 	Calls    float64 `json:"callsPerSecond"`
-	Errors   float64 `json:"errorsPerSecond"` // see view.Tally
+	Errors   float64 `json:"errorsPerSecond"` // view.Tally defines which calls are errors
 	InFlight int     `json:"inFlight"`
 	Waiting  int     `json:"waiting"`
-	// P50 and P99 are in milliseconds; absent without calls.
+	// P50 and P99 are latency percentiles in milliseconds. They are nil if there were no calls.
 	P50 *float64 `json:"p50ms,omitempty"`
 	P99 *float64 `json:"p99ms,omitempty"`
 
 	times v1alpha1.RouterTimes
 }
 
-// TopSample is what the routers answered at one time, by pod.
+// TopSample holds the routers' call counters at one point in time. Both maps are keyed by router name.
 type TopSample struct {
 	At      time.Time
 	Figures map[string]*v1alpha1.RouterFigures
 	Trouble map[string]string
 }
 
-// topWindow is the time that rates and durations are about, once a command has run for that long.
+// topWindow is the period over which "top" computes rates and latencies, once it has run for that long.
 const topWindow = 30 * time.Second
 
-// TopWindow keeps the samples of the last topWindow. The zero value is empty.
+// TopWindow keeps the samples of the last 30 seconds (topWindow), from which "top" computes rates. The zero value is ready
+// to use.
 type TopWindow struct{ samples view.Window[*TopSample] }
 
-// Add adds a sample, and returns the calls since the oldest one. It returns nil for the first sample.
+// Add records a sample, and returns the call statistics since the oldest sample in the window. It returns nil for the first
+// sample.
 func (w *TopWindow) Add(now *TopSample, of *view.ProcedureKey) *Top {
 	w.samples = w.samples.Add(now.At, now, topWindow)
 	if len(w.samples) == 1 {
@@ -88,17 +91,19 @@ func (w *TopWindow) Add(now *TopSample, of *view.ProcedureKey) *Top {
 	return NewTop(w.samples.First(), now, of)
 }
 
-// slowFactor is how many times as long as the others a callee takes that is called slow.
+// slowFactor marks a callee as slow if its median latency is at least this multiple of the other callees' median.
 const slowFactor = 3
 
-// NewTop compares two samples. Of is the procedure whose callees are in them, or nil.
+// NewTop computes call statistics from the difference between two samples. of is the single procedure that was sampled with
+// its callees, or nil if all procedures were sampled.
 func NewTop(before, now *TopSample, of *view.ProcedureKey) *Top {
 	t := &Top{Seconds: now.At.Sub(before.At).Seconds(), Procedures: []TopProcedure{}, named: of != nil}
 	all := map[view.ProcedureKey]*TopProcedure{}
 	for _, pod := range slices.Sorted(maps.Keys(now.Figures)) {
 		last := map[view.ProcedureKey]*v1alpha1.RouterProcedureFigures{}
 		old := before.Figures[pod]
-		if before.Trouble[pod] != "" { // its totals would count as the calls of these seconds
+		// Without an earlier sample from this router, its lifetime totals would be counted as recent calls.
+		if before.Trouble[pod] != "" {
 			old = now.Figures[pod]
 			t.Notes = append(t.Notes, fmt.Sprintf("The calls at %s are missing: %s.", pod, before.Trouble[pod]))
 		}
@@ -136,7 +141,8 @@ func keyOf(p *v1alpha1.RouterProcedureFigures) view.ProcedureKey {
 	return view.ProcedureKey{Realm: p.Realm, URI: p.URI, Match: p.Match}
 }
 
-// add adds what one router had since the last sample, which is nil if there was none.
+// add adds one router's calls between the samples last and now to the procedure's statistics, and appends that router's
+// callees to t. last is nil if there is no earlier sample.
 func (t *Top) add(to *TopProcedure, pod string, last, now *v1alpha1.RouterProcedureFigures) {
 	if last == nil || last.Times.Count > now.Times.Count { // the router was restarted
 		last = &v1alpha1.RouterProcedureFigures{}
@@ -181,7 +187,7 @@ func (c *TopCalls) finish() {
 	}
 }
 
-// NameInstances fills in the instances of the callees from the routers' details of the procedure.
+// NameInstances fills in the callees' instance names from the routers' /v1/callees responses.
 func (t *Top) NameInstances(details map[string]*v1alpha1.RouterCallees) {
 	instances := map[uint64]string{}
 	for _, answer := range details {
@@ -194,16 +200,16 @@ func (t *Top) NameInstances(details map[string]*v1alpha1.RouterCallees) {
 	}
 }
 
-// Only keeps the procedures of a realm.
+// FilterRealm removes the procedures and overloads of all other realms.
 func (t *Top) Only(realm string) {
 	t.Procedures = slices.DeleteFunc(t.Procedures, func(p TopProcedure) bool { return p.Realm != realm })
 	t.Overloads = slices.DeleteFunc(t.Overloads, func(o view.Overload) bool { return o.Realm != realm })
 }
 
-// Declared reports whether a WampProcedure declares a procedure.
+// Declared reports whether a WampProcedure or WampService declares the procedure.
 func Declared(c *routers.Cluster, key view.ProcedureKey) bool { return declarations(c)[key] != nil }
 
-// judge sorts the callees and marks those that are slow.
+// rankCallees sorts the callees, the slowest first, and adds a note to each one that is slow or has not answered.
 func (t *Top) judge() {
 	var all v1alpha1.RouterTimes
 	for i := range t.Callees {
@@ -224,7 +230,8 @@ func (t *Top) judge() {
 	slices.SortStableFunc(t.Callees, func(a, b TopCallee) int { return cmp.Compare(b.slowness(), a.slowness()) })
 }
 
-// slowness orders callees: first those that do not answer, then by the time that they take.
+// slowness returns the callee's sort key: its median latency, a very high value if it has open calls but has answered none,
+// or -1 if it is idle.
 func (c *TopCallee) slowness() float64 {
 	switch {
 	case c.P50 != nil:
@@ -235,7 +242,7 @@ func (c *TopCallee) slowness() float64 {
 	return -1
 }
 
-// Write prints it for people.
+// Write prints the call statistics as tables.
 func (t *Top) Write(w io.Writer) error {
 	var rows [][]string
 	for _, p := range t.Procedures {

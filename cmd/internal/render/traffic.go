@@ -13,9 +13,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/admin/times"
 )
 
-// TrafficEntry is an entry of spec.traffic with the calls that its callees have had since it was declared.
+// TrafficEntry is an entry of spec.traffic, with statistics of the calls to its callees since the entry was declared.
 type TrafficEntry struct {
-	// Instances is empty for the callees that match no entry. Their Percent is the rest.
+	// Instances is the entry's pattern of instance names. It is empty in the row for the callees that match no entry, which
+	// get the remaining percentage.
 	Instances string `json:"instances"`
 	Percent   int32  `json:"percent"`
 	Calls     uint64 `json:"calls"`
@@ -33,8 +34,8 @@ func TrafficOf(c *routers.Cluster, key view.ProcedureKey) []v1alpha1.TrafficShar
 	return nil
 }
 
-// unusedTraffic returns a note for each entry of traffic that applies to none of the callees, which is how a
-// mistyped instance name shows. Without callees there is nothing to compare the entries with.
+// unusedTraffic returns a warning for each entry of spec.traffic that applies to no callee, which reveals a mistyped
+// instance name. It returns nil if there are no callees.
 func unusedTraffic(shares []v1alpha1.TrafficShare, callees []v1alpha1.RouterCalleeState) []string {
 	if len(callees) == 0 {
 		return nil
@@ -58,7 +59,8 @@ func unusedTraffic(shares []v1alpha1.TrafficShare, callees []v1alpha1.RouterCall
 	return notes
 }
 
-// NewTraffic sums the routers' figures of one procedure by entry.
+// NewTraffic sums the routers' call statistics of one procedure for each entry of spec.traffic. A final row covers the
+// callees that match no entry.
 func NewTraffic(shares []v1alpha1.TrafficShare, figures map[string]*v1alpha1.RouterFigures) []TrafficEntry {
 	sums := map[string]v1alpha1.RouterTrafficFigures{}
 	for _, answer := range figures {

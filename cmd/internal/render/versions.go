@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/versions"
 )
 
-// Versions are those of everything that is part of it.
+// Versions is the output of the "version" command: the versions of the plugin, the operators and the routers.
 type Versions struct {
 	Client    string     `json:"client"`
 	Operators []Operator `json:"operators,omitempty"`
@@ -27,14 +27,15 @@ type Operator struct {
 	Replicas  int32  `json:"replicas"`
 }
 
-// Routers counts the versions of the routers of a WampCluster; those that were not heard are under "?".
+// RouterVersions holds the number of a WampCluster's routers that run each version. Routers that did not respond are counted
+// under "?".
 type Routers struct {
 	Namespace string         `json:"namespace"`
 	Name      string         `json:"name"`
 	Versions  map[string]int `json:"versions"`
 }
 
-// NewRouters counts the versions that routers say they have.
+// NewRouterVersions counts the cluster's routers by the version that they report.
 func NewRouters(c *routers.Cluster) Routers {
 	out := Routers{Namespace: c.Object.Namespace, Name: c.Object.Name, Versions: map[string]int{}}
 	for _, r := range newRouters(c) {
@@ -47,7 +48,7 @@ func NewRouters(c *routers.Cluster) Routers {
 	return out
 }
 
-// Write prints them for people.
+// Write prints the versions as a table.
 func (v *Versions) Write(w io.Writer) error {
 	rows := [][]string{{"client", "kubectl-wamp", v.Client, ""}}
 	for _, o := range v.Operators {

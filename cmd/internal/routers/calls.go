@@ -10,16 +10,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// OpenCall is a call that runs or waits.
+// OpenCall is a call that is running at a callee or waiting for one.
 type OpenCall struct {
 	Realm string `json:"realm"`
-	// Procedure is empty for a call that waits and has no declaration.
+	// Procedure is the procedure's URI. It is empty for a waiting call of an undeclared procedure.
 	Procedure  string  `json:"procedure"`
 	Running    bool    `json:"running"`
 	AgeSeconds float64 `json:"ageSeconds"`
 	Caller     string  `json:"caller"`
 	Session    uint64  `json:"session"`
-	// Router is that of the caller. Instance and CalleeRouter are empty while no callee is chosen.
+	// Router is the caller's router. Instance and CalleeRouter identify the callee, and are empty until a callee is chosen.
 	Router       string `json:"router"`
 	Instance     string `json:"instance,omitempty"`
 	CalleeRouter string `json:"calleeRouter,omitempty"`
@@ -27,8 +27,8 @@ type OpenCall struct {
 	at view.OpenCall
 }
 
-// OpenCalls returns at most limit calls whose procedure contains text, the oldest first, the number of further
-// ones, and the routers that did not answer. An empty realm selects all.
+// OpenCalls returns at most limit open calls whose URI contains text, the oldest first. It also returns the number of calls
+// cut off, and the error of each router that did not respond. An empty realm selects all realms.
 func (all Readers) OpenCalls(ctx context.Context, realm, text string, limit int) (calls []OpenCall, omitted int, trouble map[string]string) {
 	list := func() (map[string]*view.OpenCalls, map[string]string) {
 		return ask(all, func(r *Reader) (*view.OpenCalls, error) {
@@ -48,7 +48,8 @@ func (all Readers) OpenCalls(ctx context.Context, realm, text string, limit int)
 	calls = calls[:min(len(calls), view.MaxOpenCalls)]
 	all.findCallees(ctx, calls)
 
-	// No callee has a call that has ended meanwhile either, so only those that are still open count as waiting.
+	// A call that was found at no callee is either waiting or has ended meanwhile. List the calls again to drop the ended
+	// ones.
 	answers, _ = list()
 	open := map[string]bool{}
 	for _, answer := range answers {
@@ -64,7 +65,8 @@ func (all Readers) OpenCalls(ctx context.Context, realm, text string, limit int)
 	return calls[:min(len(calls), limit)], omitted, trouble
 }
 
-// findCallees asks all routers which of the calls their callees have.
+// findCallees asks all routers which of the calls have been delivered to their callees, and fills in the callee's details in
+// calls.
 func (all Readers) findCallees(ctx context.Context, calls []OpenCall) {
 	query := url.Values{}
 	for i := range calls {

@@ -1,5 +1,5 @@
-// Package routers reads what the routers of a cluster report on their administration ports, for wamp and
-// kubectl wamp. It imports no Kubernetes client, which keeps wamp small.
+// Package routers reads the state of a cluster's routers from their admin ports, for wamp and kubectl wamp. It imports no
+// Kubernetes client, which keeps the wamp binary small.
 package routers
 
 import (
@@ -13,40 +13,42 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// Cluster is a WampCluster as it was seen once.
+// Cluster holds a WampCluster, its related resources and its routers' reports, as read at one point in time.
 type Cluster struct {
 	Object v1alpha1.WampCluster
-	// Addresses is set for routers that were found without Kubernetes, and has the administration address of each,
-	// by its name. There are no pods and no conditions then, and the objects are those that the routers serve.
+	// Addresses maps each router's name to its admin address. It is set only without Kubernetes. In that case there are no
+	// pods or real conditions, and Realms, Procedures and Services are read from a router.
 	Addresses map[string]string
-	// Pods are its router pods, by name.
+	// Pods holds the router pods, sorted by name.
 	Pods []corev1.Pod
-	// States are what routers said, by the names of their pods, Links with whom they are linked (those
-	// of a version that does not tell are not in it), and Trouble why a router was not heard.
+	// States, Links and Errors are keyed by router name. States holds each router's reported state, and Links its
+	// connections to other routers, if its release reports them. Errors says why a router did not respond.
 	States  map[string]*v1alpha1.RouterState
 	Links   map[string]*v1alpha1.RouterLinks
 	Trouble map[string]string
-	// Problems are those of procedures and services, by router. Routers before 0.4.0 are not in it.
+	// Problems maps each router to the problems that it reports for procedures and services. Routers before 0.4.0 have no
+	// entry.
 	Problems map[string]*view.Problems
-	// Ended has the failed and slow calls, by router. Routers before 0.6.0 are not in it.
+	// Ended maps each router to its recent failed and slow calls. Routers before 0.6.0 have no entry.
 	Ended map[string]*view.EndedCalls
-	// Totals counts the undeclared procedures, by router. It is nil if a router is older than 0.6.0.
+	// Totals maps each router to its counts of registrations and undeclared procedures. It is nil if any router is older
+	// than 0.6.0.
 	Totals map[string]*view.Totals
-	// ListsUndeclared reports that States has every undeclared procedure, so that Totals adds none.
+	// ListsUndeclared is true if States includes every undeclared procedure, so that the counts in Totals must not be added.
 	ListsUndeclared bool
-	// ListsKeepChanging reports that the callee lists of all routers changed between all reads. Routers answer at different
-	// moments, so their hashes can then differ although they are healthy.
+	// ListsKeepChanging is true if every router's callee lists changed between each two consecutive reads. Routers respond
+	// at different moments, so their list hashes can then differ even in a healthy cluster.
 	ListsKeepChanging bool
-	// Silence is why no router could be asked at all; empty when they were.
+	// QueryError says why none of the routers could be queried. It is empty if they were queried.
 	Silence string
-	// Realms, Procedures and Services refer to the cluster.
+	// Realms, Procedures and Services hold the resources whose clusterRef names this cluster.
 	Realms     []v1alpha1.WampRealm
 	Procedures []v1alpha1.WampProcedure
 	Services   []v1alpha1.WampService
-	// Partial says which of them may be missing; empty when none are.
+	// IncompleteReason explains why Realms, Procedures or Services may lack entries. It is empty if they are complete.
 	Partial string
-	// Renewed is when an operator last renewed its Lease of the namespace, if that has run out: the statuses are as
-	// old. Zero when an operator works there, or it is not known.
+	// OperatorLastSeen is the last renewal of the operator's Lease for the namespace, if that Lease has expired. No status
+	// has been updated since. It is zero if an operator is active, or if that is unknown.
 	Renewed time.Time
 }
 
@@ -56,7 +58,7 @@ func (c *Cluster) Standalone() bool { return c.Addresses != nil }
 // Replicas returns how many routers there should be.
 func (c *Cluster) Replicas() int32 { return ptr.Deref(c.Object.Spec.Replicas, 3) }
 
-// Agree reports whether the routers that are ready and were heard have the same lists of callees.
+// CalleeListsAgree reports whether all ready routers that responded have the same lists of callees.
 func (c *Cluster) Agree() bool {
 	hash := ""
 	for _, state := range c.States {
@@ -73,12 +75,12 @@ func (c *Cluster) Agree() bool {
 	return true
 }
 
-// Registered are the procedures that have callees, as the routers know them.
+// Registered returns the procedures that have callees, merged from the routers' reports.
 func (c *Cluster) Registered() map[view.ProcedureKey]view.Procedure {
 	return view.AllProcedures(c.States)
 }
 
-// CompareNames orders demo-2 before demo-10.
+// CompareNames compares router names by length and then alphabetically, so that demo-2 sorts before demo-10.
 func CompareNames(a, b string) int {
 	if d := len(a) - len(b); d != 0 {
 		return d

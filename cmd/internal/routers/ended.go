@@ -12,8 +12,8 @@ func (r *Reader) ended(ctx context.Context) (*view.EndedCalls, error) {
 	return out, r.get(ctx, "/v1/ended", nil, out)
 }
 
-// EndedCalls returns at most limit groups of failed or slow calls that selects reports true for, in the order of
-// view.EndedCalls.Sort. It also returns the number of further groups, and the routers that did not answer.
+// EndedCalls returns at most limit groups of failed or slow calls, filtered by selects and sorted by view.EndedCalls.Sort.
+// It also returns the number of groups cut off, and the error of each router that did not respond.
 func (all Readers) EndedCalls(ctx context.Context, selects func(*view.CallGroup) bool, limit int) (ended *view.EndedCalls, omitted int, trouble map[string]string) {
 	answers, trouble := ask(all, func(r *Reader) (*view.EndedCalls, error) { return r.ended(ctx) })
 	ended = view.MergeEndedCalls(answers)
@@ -21,7 +21,8 @@ func (all Readers) EndedCalls(ctx context.Context, selects func(*view.CallGroup)
 	omitted = max(0, len(ended.Groups)-limit)
 	ended.Groups = ended.Groups[:len(ended.Groups)-omitted]
 	query := view.DeliveriesQuery(ended.Groups)
-	deliveries, _ := ask(all, func(r *Reader) (*view.Deliveries, error) { // without an answer the instance stays empty
+	// Errors are ignored: they only leave the callee's instance name empty.
+	deliveries, _ := ask(all, func(r *Reader) (*view.Deliveries, error) {
 		answer := &view.Deliveries{}
 		return answer, r.get(ctx, "/v1/deliveries", query, answer)
 	})

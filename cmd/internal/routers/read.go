@@ -15,36 +15,36 @@ import (
 )
 
 const (
-	// patience is how long one router may take to answer.
+	// requestTimeout limits each request to a router's admin port.
 	patience = 10 * time.Second
 )
 
 var errPatience = fmt.Errorf("no answer within %s", patience)
 
-// errUnknownPath: the router is of a version that does not serve this.
+// errUnknownPath means that the router answered 404, because its release does not have the requested endpoint.
 var errUnknownPath = errors.New("this router is older than the command")
 
-// Port is the administration port of a router.
+// Port describes how to reach a router's admin port.
 type Port struct {
-	// URL has the scheme and the host.
+	// URL is the base URL, such as http://router-0:9090.
 	URL string
-	// Dial connects to the port. Nil connects to the host of the URL.
+	// Dial opens a connection to the admin port. If it is nil, the host in URL is dialed.
 	Dial func(context.Context) (net.Conn, error)
-	// Token returns the bearer token for a request; nil sends none.
+	// Token returns the bearer token for a request. If it is nil, no token is sent.
 	Token func() string
-	// Rejected is the error for a request that the router does not authorize.
+	// UnauthorizedMessage is the text of the error to return when the router answers 401.
 	Rejected string
 }
 
-// Reader reads the administration port of one router, and keeps its connection.
+// Reader is an HTTP client for one router's admin port. It reuses its connection between requests.
 type Reader struct {
 	port   Port
 	client http.Client
-	// timedOut is when a request last got no answer in time, or nil.
+	// timedOut is the time at which a request last timed out, or nil.
 	timedOut atomic.Pointer[time.Time]
 }
 
-// NewReader returns a reader of a port. Close it.
+// NewReader returns a Reader for an admin port. The caller must close it.
 func NewReader(port Port) *Reader {
 	transport := &http.Transport{}
 	if port.Dial != nil {
@@ -53,7 +53,7 @@ func NewReader(port Port) *Reader {
 	return &Reader{port: port, client: http.Client{Transport: transport}}
 }
 
-// Request requests a path with its query.
+// Request sends a GET request with the bearer token to the admin port. path may include a query string.
 func (r *Reader) Request(ctx context.Context, path string) (*http.Response, error) {
 	token := ""
 	if r.port.Token != nil {
@@ -62,7 +62,7 @@ func (r *Reader) Request(ctx context.Context, path string) (*http.Response, erro
 	return view.PortAt(&r.client, r.port.URL, token)(ctx, path)
 }
 
-// Close ends the connection.
+// Close closes the idle connections to the admin port.
 func (r *Reader) Close() { r.client.CloseIdleConnections() }
 
 func (r *Reader) links(ctx context.Context) (*v1alpha1.RouterLinks, error) {
@@ -88,8 +88,8 @@ func (r *Reader) figures(ctx context.Context, of *view.ProcedureKey) (*v1alpha1.
 	return out, r.get(ctx, "/v1/figures", query, out)
 }
 
-// get reads the answer to a request into out. After a timeout it fails at once for a while: a command makes
-// several requests, and would otherwise wait for a frozen router in each of them.
+// get requests path and decodes the response into out. After a timeout, further calls fail immediately for requestTimeout. A
+// command makes several requests, and would otherwise wait for a frozen router in each of them.
 func (r *Reader) get(ctx context.Context, path string, query url.Values, out any) error {
 	if at := r.timedOut.Load(); at != nil && time.Since(*at) < patience {
 		return errPatience

@@ -11,26 +11,26 @@ import (
 )
 
 const (
-	// together is how many routers are asked at once.
+	// maxConcurrentRequests is the maximum number of routers that are queried at once.
 	together = 16
-	// looks is how often lists are read that differ, and again the pause in between: callees that come
-	// and go make them differ for a moment.
+	// While the routers' callee lists differ, they are read up to maxReads times, rereadDelay apart. The lists differ
+	// briefly whenever a callee registers or leaves.
 	looks = 3
 	again = 400 * time.Millisecond
 )
 
-// Readers are those of the routers of a cluster, by the names of the routers.
+// Readers maps the name of each router in a cluster to its Reader.
 type Readers map[string]*Reader
 
-// Close ends the connections.
+// Close closes all readers.
 func (all Readers) Close() {
 	for _, r := range all {
 		r.Close()
 	}
 }
 
-// Look reads the state of the routers into c, with the undeclared procedures that are selected. It reads again while
-// their callee lists differ.
+// ReadCluster reads the routers' states, links, problems and ended calls into c. selection says which undeclared procedures
+// to include. It reads the states up to maxReads times while the routers' callee lists differ.
 func (all Readers) Look(ctx context.Context, c *Cluster, selection view.Selection) {
 	changes := 0
 	for look := 1; ; look++ {
@@ -59,7 +59,7 @@ func allListsChanged(before, after map[string]*v1alpha1.RouterState) bool {
 	return true
 }
 
-// pause waits, and reports false if ctx ends first.
+// pause sleeps for d. It returns false if ctx is done first.
 func pause(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-ctx.Done():
@@ -69,20 +69,21 @@ func pause(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// Callees asks the routers of c that responded about one procedure.
+// Callees fetches the callees of one procedure from each router in c.States. It returns the responses by router name, and
+// ignores errors.
 func (all Readers) Callees(ctx context.Context, c *Cluster, key view.ProcedureKey) map[string]*v1alpha1.RouterCallees {
 	answers, _ := ask(all.heard(c), func(r *Reader) (*v1alpha1.RouterCallees, error) { return r.callees(ctx, key) })
 	return answers
 }
 
-// Figures returns the figures of all declared procedures, or of one with its callees, by router. The second
-// result has the routers that did not answer, with the reason.
+// Figures fetches each router's call statistics: for all declared procedures if of is nil, or else for that procedure and
+// its callees. The second result maps each router that did not respond to its error.
 func (all Readers) Figures(ctx context.Context, of *view.ProcedureKey) (map[string]*v1alpha1.RouterFigures, map[string]string) {
 	return ask(all, func(r *Reader) (*v1alpha1.RouterFigures, error) { return r.figures(ctx, of) })
 }
 
-// Histories returns what the routers have recorded, by router. The second result has the routers that did not
-// answer, with the reason.
+// Histories fetches each router's recorded history of cluster changes. The second result maps each router that did not
+// respond to its error.
 func (all Readers) Histories(ctx context.Context) (map[string]*incidents.History, map[string]string) {
 	return ask(all, func(r *Reader) (*incidents.History, error) {
 		history := &incidents.History{}
@@ -90,7 +91,7 @@ func (all Readers) Histories(ctx context.Context) (map[string]*incidents.History
 	})
 }
 
-// heard returns the readers of the routers whose state c has.
+// responding returns the readers of the routers that have an entry in c.States.
 func (all Readers) heard(c *Cluster) Readers {
 	heard := Readers{}
 	for name, r := range all {
@@ -101,8 +102,8 @@ func (all Readers) heard(c *Cluster) Readers {
 	return heard
 }
 
-// askHeard asks the routers whose state c has for something that older routers may not serve. A router
-// that fails in another way counts as not heard.
+// queryResponding calls read for each router in c.States, and returns the responses. It skips a router that is too old to
+// have the endpoint. On any other error, it moves the router from c.States to c.Errors.
 func askHeard[T any](all Readers, c *Cluster, read func(*Reader) (*T, error)) map[string]*T {
 	answers, trouble := ask(all.heard(c), func(r *Reader) (*T, error) {
 		answer, err := read(r)
@@ -118,7 +119,8 @@ func askHeard[T any](all Readers, c *Cluster, read func(*Reader) (*T, error)) ma
 	return answers
 }
 
-// ask calls read for every router, some at a time. It returns the answers that are not nil, and the errors.
+// queryAll calls read for every router, with limited concurrency. It returns the non-nil responses and the error texts, both
+// by router name.
 func ask[T any](all Readers, read func(*Reader) (*T, error)) (map[string]*T, map[string]string) {
 	answers, failures := view.AskAll(all, together, read)
 	trouble := map[string]string{}

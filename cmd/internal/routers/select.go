@@ -9,16 +9,17 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// fewNames is the size of a page that serves as a list of suggestions.
+// maxSuggestions is the maximum number of procedures fetched for shell completion or for suggesting similar URIs.
 const fewNames = 1000
 
-// Everything selects all procedures. A selection with its Limit is read to the last page.
+// Everything selects all procedures. Its Limit also serves as a marker: with this Limit, all pages are fetched, not only the
+// first.
 var Everything = view.Selection{Limit: view.MaxPage}
 
-// Suggestions selects the first procedures whose URI contains a text.
+// Suggestions returns a selection of the first maxSuggestions procedures whose URI contains text.
 func Suggestions(text string) view.Selection { return view.Selection{Limit: fewNames, Text: text} }
 
-// state reads the services and the declared procedures of a router, and those undeclared ones that are selected.
+// state fetches a router's state: its services, its declared procedures, and the undeclared procedures that match selection.
 func (r *Reader) state(ctx context.Context, selection view.Selection) (*view.State, error) {
 	var all *view.State
 	for {
@@ -42,8 +43,8 @@ func (r *Reader) state(ctx context.Context, selection view.Selection) (*view.Sta
 	}
 }
 
-// readStates reads the states into c. A router before 0.6.0 answers with all procedures. The others must do so too then,
-// since a callee counts only if its own router lists it.
+// readStates reads each router's state into c. A router before 0.6.0 ignores selection and returns all procedures. All
+// procedures are then fetched from the other routers too, because merging drops a callee that its own router does not list.
 func (all Readers) readStates(ctx context.Context, c *Cluster, selection view.Selection) {
 	states, trouble := ask(all, func(r *Reader) (*view.State, error) { return r.state(ctx, selection) })
 	c.States = map[string]*v1alpha1.RouterState{}
@@ -64,8 +65,8 @@ func (all Readers) readStates(ctx context.Context, c *Cluster, selection view.Se
 	}
 }
 
-// Find adds the procedures with a URI to c, which has only the declared ones. If neither such a procedure nor a service
-// of that name exists, it adds some whose URI contains the text.
+// Find adds the undeclared procedures with this URI to c, which so far holds only declared procedures. If uri names neither
+// a procedure nor a service, Find adds procedures whose URI contains uri, as suggestions.
 func (all Readers) Find(ctx context.Context, c *Cluster, uri string) {
 	if c.Totals == nil {
 		return
@@ -81,7 +82,7 @@ func (all Readers) Find(ctx context.Context, c *Cluster, uri string) {
 	}
 }
 
-// knows reports whether a procedure has a URI, or a service has a name.
+// hasProcedureOrService reports whether name is the URI of a procedure in c, or the name or ID of a service.
 func (c *Cluster) knows(name string) bool {
 	for _, state := range c.States {
 		if slices.ContainsFunc(state.Procedures, func(p v1alpha1.RouterProcedureState) bool { return p.URI == name }) {

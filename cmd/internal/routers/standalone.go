@@ -18,18 +18,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// Standalone are routers that are known by their administration addresses. It is safe for concurrent use.
+// Standalone reads routers without Kubernetes, through a fixed list of admin addresses. It is safe for concurrent use.
 type Standalone struct {
-	// byAddress has the addresses without their passwords, because they are printed.
+	// byAddress maps each admin address to its Reader. Passwords are redacted in the keys, because the keys are printed.
 	byAddress Readers
 
 	mu sync.Mutex
-	// names has the name that each address last answered with, so that a router keeps it while it is down.
+	// names maps each admin address to the router name last reported there, so that a router keeps its name while it is
+	// down.
 	names map[string]string
 }
 
-// NewStandalone returns the routers at these addresses, each HOST:PORT or an HTTP URL. Each request has the token that
-// tokenFile then holds, unless that name is empty. Close it.
+// NewStandalone returns a Standalone for these admin addresses, each HOST:PORT or an HTTP URL. Unless tokenFile is "", each
+// request carries that file's current content as its bearer token. The caller must close the result.
 func NewStandalone(addresses []string, tokenFile string) (*Standalone, error) {
 	token, err := connection.AdminToken(tokenFile)
 	if err != nil {
@@ -57,17 +58,18 @@ func NewStandalone(addresses []string, tokenFile string) (*Standalone, error) {
 // rejoinPasswords joins the entries that --admin has split at a comma in a password.
 func rejoinPasswords(addresses []string) []string {
 	if slices.ContainsFunc(addresses, func(address string) bool { return strings.Contains(address, ",") }) {
-		return addresses // the commas were quoted
+		// An entry with a comma must have been quoted, so the flag parser has not split it.
+		return addresses
 	}
 	return redact.Split(strings.Join(addresses, ","))
 }
 
-// Close ends the connections.
+// Close closes the connections to the admin ports.
 func (s *Standalone) Close() { s.byAddress.Close() }
 
-// Outline asks the routers for their names. It returns their readers, and a cluster with their addresses and
-// their states without procedures. A router that has never answered is named by its address. The error is that no
-// router answers.
+// Discover fetches the routers' names. It returns a Cluster with their addresses and their states without procedures, and a
+// Reader for each name. A router that has never responded is named by its address. Discover fails only if no router
+// responds.
 func (s *Standalone) Outline(ctx context.Context) (*Cluster, Readers, error) {
 	states, trouble := ask(s.byAddress, func(r *Reader) (*v1alpha1.RouterState, error) {
 		state := &v1alpha1.RouterState{}
@@ -110,12 +112,13 @@ func (s *Standalone) Outline(ctx context.Context) (*Cluster, Readers, error) {
 	return c, readers, nil
 }
 
-// StandaloneProblems returns what view.JudgeStandalone finds in a cluster without Kubernetes.
+// StandaloneProblems returns the cluster-wide problems of routers that run without Kubernetes; see view.JudgeStandalone.
 func (c *Cluster) StandaloneProblems() []view.Problem {
 	return view.JudgeStandalone(c.States, int(c.Replicas())-len(c.Addresses))
 }
 
-// Look reads the state of the routers, with the undeclared procedures that are selected.
+// ReadCluster discovers the routers, and reads their states and declarations. selection says which undeclared procedures to
+// include.
 func (s *Standalone) Look(ctx context.Context, selection view.Selection) (*Cluster, Readers, error) {
 	c, readers, err := s.Outline(ctx)
 	if err != nil {
@@ -126,7 +129,7 @@ func (s *Standalone) Look(ctx context.Context, selection view.Selection) (*Clust
 	return c, readers, nil
 }
 
-// Attach reads into c the realms, procedures and services of the first router that reports them.
+// ReadDeclarations reads into c the declared realms, procedures and services from the first router that reports them.
 func (all Readers) Attach(ctx context.Context, c *Cluster) {
 	accepted := []metav1.Condition{{Type: v1alpha1.ConditionAccepted, Status: metav1.ConditionTrue}}
 	for _, name := range slices.SortedFunc(maps.Keys(all), CompareNames) {

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// ShowUsage adds to errors about the arguments of a command, and of those below it, how it is written.
+// ShowUsage makes cmd and its subcommands append their usage line to errors about their arguments.
 func ShowUsage(cmd *cobra.Command) {
 	for _, below := range cmd.Commands() {
 		ShowUsage(below)

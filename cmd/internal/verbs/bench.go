@@ -16,13 +16,13 @@ import (
 // minRate and maxRate bound --rate, in calls a second.
 const minRate, maxRate = 0.001, 1e6
 
-// bench measures calls.
+// bench holds the flags and the load generator of the "bench" command.
 type bench struct {
 	callers, callees, inFlight, size int
 	duration, every                  time.Duration
 	rate                             float64
 
-	uri       string // of the procedure that it registers
+	uri       string // registered by the benchmark's own callees
 	procedure string
 	args      []any
 	load      loadgen.Generator
@@ -123,7 +123,7 @@ func (b *bench) run(t *tool, cmd *cobra.Command) error {
 	}
 	began := time.Now()
 	b.start(t, cmd, callers)
-	// Not after report, which blocks while its output does.
+	// Stop the load as soon as ctx is done, not after b.report returns: report can block on writing its output.
 	stopped := make(chan struct{})
 	context.AfterFunc(ctx, func() {
 		b.load.Stop()
@@ -136,7 +136,7 @@ func (b *bench) run(t *tool, cmd *cobra.Command) error {
 	return (&printer{cmd: cmd, output: t.output}).total(&f)
 }
 
-// start begins the calls.
+// start starts the load: a fixed number of calls in flight for each caller or, with --rate, calls at a fixed rate.
 func (b *bench) start(t *tool, cmd *cobra.Command, callers []*client.Client) {
 	if b.rate == 0 {
 		for _, c := range callers {
@@ -146,7 +146,7 @@ func (b *bench) start(t *tool, cmd *cobra.Command, callers []*client.Client) {
 		}
 		return
 	}
-	// The flag's default must not replace the procedure's declared timeout.
+	// Send --timeout only if the user set it: its default must not override the procedure's declared timeout.
 	if cmd.Flags().Changed("timeout") {
 		b.args = append(b.args, client.Options{"timeout": t.timeout})
 	}
@@ -156,7 +156,7 @@ func (b *bench) start(t *tool, cmd *cobra.Command, callers []*client.Client) {
 	})
 }
 
-// report prints a line every now and then, until ctx ends.
+// report prints a line of statistics at the interval b.every, until ctx is done.
 func (b *bench) report(t *tool, cmd *cobra.Command, ctx context.Context) {
 	p := printer{cmd: cmd, output: t.output}
 	p.head()
@@ -177,7 +177,8 @@ func (b *bench) report(t *tool, cmd *cobra.Command, ctx context.Context) {
 	}
 }
 
-// figures returns the figures of the calls in h, with the failures since the start.
+// stats returns the rate and latencies of the calls in h, which were made during d. The count of failures covers the whole
+// run.
 func (b *bench) figures(h *loadgen.Histogram, d time.Duration) figures {
 	ms := func(q float64) float64 { return float64(h.Quantile(q).Microseconds()) / 1000 }
 	f := figures{

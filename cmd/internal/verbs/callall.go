@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// outcome is the answer of one worker as it is printed for scripts.
+// outcome is one worker's result or error in the JSON or YAML output of "call --all".
 type outcome struct {
 	Instance string `json:"instance"`
 	Session  uint64 `json:"session"`
@@ -27,9 +27,10 @@ type outcomeFailure struct {
 	NotExecuted bool `json:"not_executed"`
 }
 
-// callAll calls each worker of a pool, and prints their answers by name.
+// callAll calls each worker of a pool, and prints the answers sorted by instance name.
 func (t *tool) callAll(cmd *cobra.Command, c *client.Client, procedure string, args []any) error {
-	// With a Timeout, unlike with a deadline, the router reports whether a worker that is late has got the call.
+	// Use the call option Timeout, not a context deadline: the router then reports whether a worker that timed out had
+	// received the call.
 	answers, err := c.CallAll(cmd.Context(), procedure, append(args, client.CallOptions{Timeout: t.timeout})...)
 	if err != nil {
 		return err
@@ -78,7 +79,7 @@ func (t *tool) showOutcomes(cmd *cobra.Command, outcomes []outcome) error {
 	return table(cmd.OutOrStdout(), []string{"INSTANCE", "SESSION", "STATUS", "ANSWER"}, rows)
 }
 
-// describe returns the cells of an outcome, each on one line.
+// describe returns the table cells STATUS and ANSWER for a worker's outcome.
 func (o *outcome) describe() (status, answer string) {
 	switch {
 	case o.Failure != nil && o.Failure.NotExecuted:
@@ -96,7 +97,7 @@ func (o *outcome) describe() (status, answer string) {
 	return "ok", strings.Join(values, "  ")
 }
 
-// oneLine is readable without indentation.
+// oneLine formats a JSON value for a table cell: a string without its quotes, and anything else as compact JSON.
 func oneLine(raw json.RawMessage) string {
 	if raw[0] == '"' {
 		return readable(raw)

@@ -11,10 +11,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// CompletionTimeout is how long somebody waits who has pressed the tabulator.
+// CompletionTimeout limits the lookups for shell completion.
 const CompletionTimeout = 3 * time.Second
 
-// Completions returns names as a shell gets them: sorted, and without those that a shell would interpret.
+// Completions returns names as shell completions: sorted, without duplicates, and without names that contain shell
+// metacharacters.
 func Completions(names []string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	names = slices.DeleteFunc(names, func(name string) bool { return !shellwords.IsPlainName(name) })
 	slices.Sort(names)
@@ -34,16 +35,16 @@ func FirstArgument(complete cobra.CompletionFunc) cobra.CompletionFunc {
 // CompleteFlagWith sets the completion of a flag.
 func CompleteFlagWith(cmd *cobra.Command, flag string, complete cobra.CompletionFunc) {
 	if err := cmd.RegisterFlagCompletionFunc(flag, complete); err != nil {
-		panic(err) // the flag is not there, or has completions already
+		panic(err) // the flag does not exist, or already has a completion
 	}
 }
 
-// CompleteFlag offers words as values of a flag.
+// CompleteFlag sets a fixed list of words as the shell completions of a flag.
 func CompleteFlag(cmd *cobra.Command, flag string, words ...cobra.Completion) {
 	CompleteFlagWith(cmd, flag, cobra.FixedCompletions(words, cobra.ShellCompDirectiveNoFileComp))
 }
 
-// fromRealm returns a completion with the names that find reads from the realm.
+// completeFromRealm returns a completion function that joins the realm and offers the names that find returns.
 func (t *tool) fromRealm(find func(context.Context, *client.Client) []string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		c, err := t.quiet(cmd)

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// figures are what is printed of a time.
+// benchStats holds the call rate and latencies that "bench" prints for one interval, or for the whole run.
 type figures struct {
 	Seconds float64 `json:"seconds"`
 	Calls   uint64  `json:"calls"`
@@ -19,12 +19,12 @@ type figures struct {
 	P999    float64 `json:"p999ms"`
 	Max     float64 `json:"maxms"`
 	Failed  uint64  `json:"failed"`
-	// Total is there in the last ones, which are of all calls, and Errors why calls failed.
+	// Total is true in the final record, which covers the whole run. Errors then maps each error to its number of calls.
 	Total  bool              `json:"total,omitempty"`
 	Errors map[string]uint64 `json:"errors,omitempty"`
 }
 
-// printer prints figures, in the format of -o.
+// printer prints benchmark statistics in the format that -o selects.
 type printer struct {
 	cmd    *cobra.Command
 	output format
@@ -38,7 +38,7 @@ func (p *printer) head() {
 	}
 }
 
-// line prints figures of the last moment. at is how long ago the first call was.
+// line prints the statistics of one interval. at is the time since the benchmark started.
 func (p *printer) line(f *figures, at time.Duration) { p.print(f, at.Round(time.Second).String()) }
 
 func (p *printer) print(f *figures, at string) {
@@ -49,7 +49,7 @@ func (p *printer) print(f *figures, at string) {
 	fmt.Fprintf(p.cmd.OutOrStdout(), benchLine, at, fmt.Sprintf("%.0f", f.Rate), millis(f.P50), millis(f.P90), millis(f.P99), millis(f.P999), millis(f.Max), fmt.Sprint(f.Failed))
 }
 
-// total prints the last figures. It returns an error when calls failed.
+// total prints the statistics of the whole run. It returns an error if any call failed.
 func (p *printer) total(f *figures) error {
 	p.print(f, "all")
 	if !p.output.forScripts() {
@@ -74,7 +74,7 @@ func millis(ms float64) string {
 	return fmt.Sprintf("%.0f ms", ms)
 }
 
-// Relay prints what a bench elsewhere prints with -o json, in the way that this one is asked for.
+// Relay reads the output of a remote "bench -o json", and prints it in the local command's output format.
 type Relay struct {
 	p     printer
 	since time.Duration
@@ -83,12 +83,13 @@ type Relay struct {
 	err   error
 }
 
-// NewRelay returns a Relay that writes where cmd does. output is the value of -o.
+// NewRelay returns a Relay that writes to the output streams of cmd. output is the value of -o.
 func NewRelay(cmd *cobra.Command, output string) *Relay {
 	return &Relay{p: printer{cmd: cmd, output: format(output)}}
 }
 
-// Line takes one line. What has no figures goes to standard error.
+// Line processes one line of the remote benchmark's output. A line that is not a statistics record is copied to standard
+// error.
 func (r *Relay) Line(line string) {
 	var f figures
 	if json.Unmarshal([]byte(line), &f) != nil || f.Seconds <= 0 {
@@ -107,5 +108,5 @@ func (r *Relay) Line(line string) {
 	r.p.line(&f, r.since)
 }
 
-// Ended reports whether the last figures have come. The error is that calls failed.
+// Ended reports whether the benchmark's final record has arrived. The error is non-nil if that record includes failed calls.
 func (r *Relay) Ended() (bool, error) { return r.ended, r.err }

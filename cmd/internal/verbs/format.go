@@ -24,10 +24,10 @@ func (f format) check() error {
 	return fmt.Errorf("-o %q: write text, json or yaml", f)
 }
 
-// forScripts reports whether the format is JSON or YAML.
+// isStructured reports whether the format is JSON or YAML.
 func (f format) forScripts() bool { return f == "json" || f == "yaml" }
 
-// print writes one value in a format for scripts.
+// print writes v as YAML if f is "yaml", and otherwise as JSON.
 func (f format) print(w io.Writer, v any) error {
 	if f == "yaml" {
 		return printYAML(w, v)
@@ -35,7 +35,7 @@ func (f format) print(w io.Writer, v any) error {
 	return printJSON(w, v)
 }
 
-// printJSON writes one line.
+// printJSON writes v as one line of JSON.
 func printJSON(w io.Writer, v any) error {
 	if printable.IsTerminal(w) {
 		w = printable.JSON{To: w}
@@ -69,8 +69,8 @@ func printYAML(w io.Writer, v any) error {
 	return printLine(w, string(bytes.TrimSuffix(out.Bytes(), []byte("\n"))))
 }
 
-// yamlNode converts the next JSON value. yaml.JSONToYAML would round long numbers, and refuses escapes that other
-// clients send, such as the surrogate pairs of Python.
+// yamlNode converts the next JSON value in tokens to a YAML node. yaml.JSONToYAML is not used, because it rounds long
+// numbers and rejects escapes that clients send, such as Python's surrogate pairs.
 func yamlNode(tokens *json.Decoder) (*yaml.Node, error) {
 	token, err := tokens.Token()
 	if err != nil {
@@ -94,7 +94,7 @@ func yamlNode(tokens *json.Decoder) (*yaml.Node, error) {
 	case json.Number:
 		node.Value = yamlNumber(value)
 	case string:
-		// In quotes unless it is plainly a word: a text must not be read back as a number, a boolean or a merge key.
+		// Quote every string but a plain word, so that it cannot be parsed back as a number, a boolean or a merge key.
 		node.SetString(value)
 		if !plainWord.MatchString(value) || yamlKeyword.MatchString(value) {
 			node.Style = yaml.DoubleQuotedStyle
@@ -107,7 +107,8 @@ func yamlNode(tokens *json.Decoder) (*yaml.Node, error) {
 	return node, err
 }
 
-// yamlNumber returns a number with all its digits. YAML 1.1, which Python reads, takes 1e5 for text, and needs 1.0e+5.
+// yamlNumber formats n for YAML without losing digits. It writes 1e5 as 1.0e+5, because YAML 1.1, which Python uses, parses
+// 1e5 as a string.
 func yamlNumber(n json.Number) string {
 	mantissa, exponent, found := strings.Cut(strings.ToLower(n.String()), "e")
 	if !found {

@@ -19,7 +19,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// argumentsHelp is the same for all commands that take arguments.
+// argumentsHelp is the help text on WAMP arguments that "call" and "publish" share.
 const argumentsHelp = `An argument is a JSON value if it is valid JSON, else text: 2 is a number, '"2"' and two are
 text. A single - stands for standard input, or with --lines for each of its lines in turn.
 -k NAME=VALUE is a keyword argument, and --option NAME=VALUE an option of the WAMP message.`
@@ -30,11 +30,11 @@ const (
 	byteOrderMark = "\ufeff"
 )
 
-// arguments are the flags for what goes with a message.
+// messageFlags holds the flags --kwarg, --option and --lines, which determine the content of a WAMP message.
 type arguments struct {
 	kwargs, options []string
 	lines           bool
-	// splitJSON makes input in JSON Lines several messages even without --lines.
+	// splitJSON is true if input in the JSON Lines format is sent as one message per line even without --lines.
 	splitJSON bool
 }
 
@@ -48,16 +48,17 @@ func (a *arguments) optionFlag(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&a.options, "option", nil, "option of the message, NAME=VALUE; may be repeated")
 }
 
-// message is what the command line puts into a call or an event.
+// message holds the arguments and options of a call or publication, parsed from the command line.
 type message struct {
 	args    []any
 	kwargs  client.Kwargs
 	options client.Options
-	// fill sets the value that - stands for. It is nil without a -.
+	// fill stores a value read from standard input in the message, in place of the argument "-". It is nil if the message
+	// does not use standard input.
 	fill func(any)
 }
 
-// list returns the arguments for a method of the client.
+// list returns the message as the variadic arguments of Client.Call or Client.Publish.
 func (m *message) list() []any {
 	all := append(slices.Clone(m.args), m.options)
 	if len(m.kwargs) > 0 {
@@ -128,7 +129,8 @@ func (a *arguments) bindingOptions(cmd *cobra.Command, uri, match string) (clien
 	return m.options, nil
 }
 
-// each calls send for each value that standard input puts into m, or once if m takes none.
+// sendEach stores each value from standard input in m, and calls send after each. If m does not use standard input, it calls
+// send once.
 func (a *arguments) each(cmd *cobra.Command, m *message, send func() error) error {
 	if m.fill == nil {
 		return send()
@@ -188,7 +190,7 @@ func eachLine(cmd *cobra.Command, in io.Reader, m *message, send func() error) e
 	}
 }
 
-// lineError is the failure of the message for one line of standard input.
+// lineError is an error in sending one line of standard input, with the line's number.
 type lineError struct {
 	line int
 	err  error
@@ -223,7 +225,7 @@ func completeLines(data []byte, atEOF bool) (advance int, line []byte, err error
 	return bufio.ScanLines(data, atEOF)
 }
 
-// piped reports whether in is the output of another program.
+// piped reports whether in is a pipe.
 func piped(in io.Reader) bool {
 	file, ok := in.(*os.File)
 	if !ok {
@@ -264,7 +266,8 @@ func Interruptible[T any](ctx context.Context, read func() (T, error)) (T, error
 	}
 }
 
-// plain returns a JSON value, else text, else bytes.
+// parseArgument returns text as a JSON wamp.Value if it is valid JSON, as a string if it is other valid UTF-8, and otherwise
+// as bytes.
 func plain(text string) any {
 	if !utf8.ValidString(text) {
 		return []byte(text)
@@ -275,8 +278,9 @@ func plain(text string) any {
 	return text
 }
 
-// unquoted returns a text in JSON as a string, and any other result of plain unchanged. The client reads some options
-// itself, and recognizes only strings. A leading NUL marks binary data.
+// unquoted converts v to a Go string if it is a JSON string, and otherwise returns it unchanged. The client interprets some
+// options itself, and recognizes only Go strings. A JSON string that begins with NUL encodes binary data, and is not
+// converted.
 func unquoted(v any) any {
 	var text string
 	value, isJSON := v.(wamp.Value)
@@ -286,10 +290,11 @@ func unquoted(v any) any {
 	return v
 }
 
-// jsonError is stricter than json.Valid: it refuses numbers that overflow, such as the id 123e4567.
+// jsonError returns an error if text is not valid JSON. Unlike json.Valid, it rejects numbers that overflow, so that an ID
+// such as 123e4567 is not taken for a number.
 func jsonError(text string) error { return json.Unmarshal([]byte(text), new(any)) }
 
-// checked is plain, with a warning for text that was probably meant to be JSON.
+// parseArgumentWithWarning calls parseArgument, and prints a warning if text looks like JSON but is invalid.
 func checked(cmd *cobra.Command, text string) any {
 	v := plain(text)
 	if _, isText := v.(string); isText && strings.IndexAny(strings.TrimSpace(text), "{[") == 0 {

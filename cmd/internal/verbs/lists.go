@@ -17,10 +17,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// askers is how many questions are on their way to the router at once.
+// maxConcurrentMetaCalls is the maximum number of meta API calls in flight at once.
 const askers = 64
 
-// procedure is a registration as the meta API has it.
+// procedure is a result of wamp.registration.get, plus the number of callees.
 type procedure struct {
 	ID      uint64 `json:"id"`
 	URI     string `json:"uri"`
@@ -30,7 +30,7 @@ type procedure struct {
 	Callees int    `json:"callees"`
 }
 
-// session is one as the meta API has it.
+// session is a result of wamp.session.get.
 type session struct {
 	ID         uint64 `json:"session"`
 	AuthID     string `json:"authid"`
@@ -40,7 +40,7 @@ type session struct {
 	Transport  any    `json:"transport,omitempty"`
 }
 
-// ask calls a procedure of the router for one value.
+// callMeta calls a procedure of the router's meta API, and decodes its single result into the pointer into.
 func ask(ctx context.Context, c *client.Client, into any, procedure string, args ...any) error {
 	result, err := c.Call(ctx, procedure, args...)
 	if err == nil {
@@ -52,7 +52,7 @@ func ask(ctx context.Context, c *client.Client, into any, procedure string, args
 	return nil
 }
 
-// each asks for all ids, several at once. What is gone meanwhile is left out.
+// getAll calls get for all ids concurrently. It skips registrations and sessions that no longer exist.
 func each[T any](ids []uint64, get func(id uint64) (T, error)) ([]T, error) {
 	var all []T
 	var failed error
@@ -108,14 +108,14 @@ func procedures(ctx context.Context, c *client.Client) ([]procedure, error) {
 	return all, err
 }
 
-// list is a command that prints what there is in the realm: in JSON, or as a table.
+// list implements a command that fetches entries from the realm, such as sessions, and prints them as a table, JSON or YAML.
 type list[T any] struct {
 	get  func(ctx context.Context, c *client.Client, args []string) ([]T, error)
 	head []string
 	row  func(c *client.Client, entry T) []string
 }
 
-// command returns cmd with what it does.
+// command sets cmd.RunE to fetch and print the list, adds --timeout, and returns cmd.
 func (l list[T]) command(t *tool, cmd *cobra.Command) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		c, err := t.quiet(cmd)
@@ -167,7 +167,7 @@ permission to call wamp.registration.`,
 	})
 }
 
-// since returns how long ago a moment was, about.
+// formatAge returns the rounded age of an RFC 3339 timestamp, such as "5m ago", or "" if the timestamp is invalid.
 func since(moment string) string {
 	at, err := time.Parse(time.RFC3339, moment)
 	if err != nil {
@@ -185,7 +185,7 @@ func since(moment string) string {
 	return fmt.Sprintf("%.0fd ago", d.Hours()/24)
 }
 
-// sessions returns those of the realm, sorted.
+// sessions returns the sessions of the realm, sorted by authid and ID.
 func sessions(ctx context.Context, c *client.Client, _ []string) ([]session, error) {
 	var ids []uint64
 	if err := ask(ctx, c, &ids, "wamp.session.list"); err != nil {
@@ -222,7 +222,7 @@ wamp.session.`,
 	})
 }
 
-// peer returns the address of the client, where the router says it.
+// peer returns the client's network address, or "" if the router does not report it.
 func (s *session) peer() string {
 	details, _ := s.Transport.(map[string]any)
 	text, _ := details["peer"].(string)

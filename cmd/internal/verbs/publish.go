@@ -56,7 +56,7 @@ value on each line is one event for each line.
 	return cmd
 }
 
-// event is one as it is printed for scripts.
+// event is an event in the JSON or YAML output of "subscribe".
 type event struct {
 	Topic       string `json:"topic"`
 	Publication uint64 `json:"publication"`
@@ -162,7 +162,8 @@ func (t *tool) event(cmd *cobra.Command, e *client.Event) error {
 	return printLine(cmd.OutOrStdout(), time.Now().Format(time.TimeOnly)+"  "+clean(e.Topic)+"  "+strings.Join(c.inLine(), "  "))
 }
 
-// inLine returns each argument in JSON, so that all are in one line and can be told apart.
+// compactArguments returns each argument as compact JSON, so that the arguments stay distinguishable when printed on one
+// line.
 func (c *content) inLine() []string {
 	words := make([]string, 0, len(c.Args)+len(c.Kwargs))
 	for _, a := range c.Args {

@@ -12,14 +12,15 @@ import (
 )
 
 const (
-	// returnWait is how long clients may take to connect again.
+	// reconnectTimeout is how long "rebalance" waits for disconnected clients to reconnect.
 	returnWait = 15 * time.Second
-	// Rebalancing ends after maxIdleRounds without gain, with at least maxIdleMoves for each router. Fewer clients
-	// can all return to full routers by chance.
+	// Rebalancing gives up after maxIdleRounds rounds without improvement, once those rounds have moved at least
+	// maxIdleMoves clients per router. With fewer moves, all clients could have returned to full routers by chance.
 	maxIdleRounds, maxIdleMoves = 5, 20
 )
 
-// spread is the answer of wamp.session.rebalance.
+// distribution is the result of wamp.session.rebalance: the number of sessions on each router, and the number of clients
+// that were asked to move.
 type spread struct {
 	Sessions map[string]int `json:"sessions"`
 	Asked    int            `json:"asked"`
@@ -32,7 +33,7 @@ func (s spread) total() (n int) {
 	return n
 }
 
-// excess returns how many sessions are more than 5 % above the mean of the routers.
+// excess returns the total number of sessions by which routers exceed 105 % of the mean session count.
 func (s spread) excess() (n int) {
 	for _, sessions := range s.Sessions {
 		mean := (s.total() + len(s.Sessions) - 1) / len(s.Sessions)
@@ -95,13 +96,14 @@ if clients do not connect again. The role needs the permission to call wamp.sess
 	return cmd
 }
 
-// rebalance works in rounds, since a load balancer sends some clients back to where they were.
+// rebalance moves up to rate clients per round until the sessions are spread evenly. It needs several rounds, because a load
+// balancer sends some clients back to their old router.
 func rebalance(ctx context.Context, rate int, move func(limit int) (spread, error), show func(spread) error) error {
 	now, err := move(0)
 	if err != nil {
 		return err
 	}
-	fewest := now.total() - now.total()/20 // some clients leave anyway
+	fewest := now.total() - now.total()/20 // allow for 5 % of the clients leaving for other reasons
 	var before spread
 	for best, idle, moves := now.excess(), 0, 0; ; idle, moves = idle+1, moves+before.Asked {
 		if err := show(now); err != nil || now.excess() == 0 {

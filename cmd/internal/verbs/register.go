@@ -23,18 +23,18 @@ import (
 )
 
 const (
-	// farewell is how long calls that have come may take after the command was interrupted.
+	// shutdownTimeout is how long running calls may take to finish after the command is interrupted.
 	farewell = 10 * time.Second
-	// sameStop is how long further signals count as part of the first one. timeout(1) signals its child and
-	// then its process group, so one stop arrives twice.
+	// duplicateSignalWindow is how long further signals are ignored after the first. timeout(1) signals its child and then
+	// its process group, so the same signal arrives twice.
 	sameStop = 500 * time.Millisecond
-	// mostOutput is how many bytes of what a program prints are the result of a call.
+	// maxOutputBytes limits the standard output of a program that answers a call. More output makes the call fail.
 	mostOutput = 16 << 20
-	// errorText is how many bytes of what a program writes to standard error reach the caller.
+	// maxStderrBytes is how much of the end of a failed program's standard error is sent to the caller.
 	errorText = 1024
 )
 
-// answering is how the command register answers.
+// responder holds the state of the "register" command, and answers its calls.
 type answering struct {
 	t        *tool
 	cmd      *cobra.Command
@@ -48,7 +48,7 @@ type answering struct {
 	seen  int
 	most  int
 	done  chan struct{}
-	// unwritable gets the first error of the standard output.
+	// stdoutErr receives the first broken-pipe error from standard output.
 	unwritable chan error
 }
 
@@ -128,7 +128,8 @@ func (a *answering) run(procedure string, options client.Options) error {
 	if err != nil {
 		return err
 	}
-	deliverSignal := deferFatalSignals(c.Close) // which cancels the calls, and so kills their programs
+	// Closing the client cancels the running calls, which kills their child processes.
+	deliverSignal := deferFatalSignals(c.Close)
 	defer deliverSignal()
 	defer a.awaitPrograms()
 	defer c.Close()
@@ -176,14 +177,14 @@ func (a *answering) cancelOnSecondSignal(ctx context.Context, cancel context.Can
 	cancel()
 }
 
-// awaitPrograms waits until the programs of canceled calls have been killed, so that none outlives the command.
+// awaitPrograms waits until the child processes of canceled calls have exited, so that none outlives the command.
 func (a *answering) awaitPrograms() {
 	for range cap(a.parallel) {
 		a.parallel <- struct{}{}
 	}
 }
 
-// call is one as it is printed in JSON, and as programs get it.
+// call is an invocation as "register" prints it in JSON, and as the answering program receives it on standard input.
 type call struct {
 	Procedure string `json:"procedure"`
 	content
@@ -210,7 +211,7 @@ func (a *answering) answer(ctx context.Context, i *client.Invocation) (any, erro
 	return result, err
 }
 
-// note prints a call.
+// recordCall prints an answered call unless --quiet is set, and closes a.done when --count is reached.
 func (a *answering) note(c *call) {
 	a.print.Lock()
 	defer a.print.Unlock()
@@ -232,7 +233,7 @@ func (a *answering) note(c *call) {
 	}
 }
 
-// execute runs the program for a call. The end of the call ends it.
+// execute runs the user's program to answer a call. The program is killed if the call is canceled.
 func (a *answering) execute(ctx context.Context, c call) (any, error) {
 	select {
 	case a.parallel <- struct{}{}:
@@ -277,7 +278,7 @@ func (a *answering) execute(ctx context.Context, c call) (any, error) {
 	return plain(text), nil
 }
 
-// limited keeps the first or the last bytes that are written to it.
+// limitedBuffer is a writer that keeps at most limit bytes: the first ones, or the last ones if keepTail is set.
 type limited struct {
 	b    []byte
 	most int

@@ -11,16 +11,16 @@ import (
 // fatalSignals end a Go program at once. Interrupts and SIGTERM end the commands gracefully, and are not among them.
 var fatalSignals = []os.Signal{syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGABRT, syscall.SIGILL, syscall.SIGTRAP}
 
-// deferFatalSignals calls stop at a signal that would end the process. The returned function lets that signal take
-// effect, so whatever runs before it can clean up.
+// deferFatalSignals intercepts the signals that would end the process, and calls stop when one arrives. The returned
+// function raises that signal again, so the caller can clean up before calling it.
 //
-// Until then a write to a closed standard output returns an error, and does not end the process either.
+// Until deliver is called, a write to a closed standard output returns an error instead of ending the process with SIGPIPE.
 func deferFatalSignals(stop func()) (deliver func()) {
-	brokenPipes := make(chan os.Signal, 1) // never read: sockets cause this signal too
+	brokenPipes := make(chan os.Signal, 1) // never read, because writes to sockets raise SIGPIPE too
 	signal.Notify(brokenPipes, syscall.SIGPIPE)
 	signals := make(chan os.Signal, 1)
 	for _, fatal := range fatalSignals {
-		if !signal.Ignored(fatal) { // as under nohup
+		if !signal.Ignored(fatal) { // an ignored signal, such as SIGHUP under nohup, stays ignored
 			signal.Notify(signals, fatal)
 		}
 	}
@@ -42,7 +42,8 @@ func deferFatalSignals(stop func()) (deliver func()) {
 		}
 		self, err := os.FindProcess(os.Getpid())
 		if err == nil && self.Signal(received) == nil {
-			time.Sleep(time.Second) // another thread may get the signal
+			// Wait for the process to die: the signal may be delivered to another thread.
+			time.Sleep(time.Second)
 		}
 	}
 }

@@ -57,7 +57,7 @@ The role needs permission to call ` + switchoverURI + `.`,
 			}
 			if to != "" {
 				request["to"] = to
-			} else if cmd.Flags().Changed("to") { // an unset shell variable must not choose some standby
+			} else if cmd.Flags().Changed("to") { // An empty --to probably comes from an unset shell variable, and must not select an arbitrary standby.
 				return errors.New("--to is empty")
 			}
 			if cmd.Flags().Changed("timeout") {
@@ -71,7 +71,7 @@ The role needs permission to call ` + switchoverURI + `.`,
 				return err
 			}
 			defer c.Close()
-			// The router enforces the timeout, and its answer says which callee is active.
+			// Wait longer than the timeout, which the router enforces: the router's answer says which callee is active.
 			ctx, cancel := context.WithTimeout(cmd.Context(), wait+30*time.Second)
 			defer cancel()
 			var result json.RawMessage
@@ -119,7 +119,8 @@ func printSwitched(cmd *cobra.Command, result json.RawMessage) error {
 	return printLine(cmd.OutOrStdout(), clean(line))
 }
 
-// reportActive prints each change between active and standby. Policies that share calls have none.
+// reportActive prints a line whenever the callee becomes active or standby. It prints nothing under policies that share the
+// calls, such as roundrobin.
 func reportActive(ctx context.Context, cmd *cobra.Command, r *client.Registration, instance string) {
 	last := ""
 	err := r.OnActive(ctx, func(a client.Activation) {

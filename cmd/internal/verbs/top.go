@@ -18,10 +18,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// screen is how many lines each part of top has.
+// maxTopRows is the maximum number of rows in the topic table and the procedure table of "top".
 const screen = 15
 
-// topic is what was seen of one.
+// topic holds the event count and rate that "top" has observed for one topic.
 type topic struct {
 	URI    string  `json:"topic"`
 	Rate   float64 `json:"eventsPerSecond"`
@@ -30,33 +30,33 @@ type topic struct {
 	before uint64
 }
 
-// WatchCalls begins to count the calls of a realm for top; with a URI, those of that procedure and its callees. It
-// returns nil if the program does not know where to read them.
+// WatchCalls starts to sample call statistics for "top": of the whole realm or, if uri is set, of that procedure and its
+// callees. It returns nil if no admin addresses are configured.
 type WatchCalls func(cmd *cobra.Command, uri string) (CallWatch, error)
 
-// CallWatch counts calls.
+// CallWatch samples call statistics from the routers' admin ports.
 type CallWatch interface {
-	// Next returns the recent calls. They can also be printed as JSON.
+	// Next takes a sample and returns the statistics of recent calls. The result can also be marshaled as JSON.
 	Next(ctx context.Context) Table
 	Close()
 }
 
-// Table is a part of the screen of top.
+// Table is a section of the output of "top" that can print itself as text.
 type Table interface{ Write(w io.Writer) error }
 
-// view is one look at a realm.
+// realmView holds the data that one refresh of "top" shows.
 type view struct {
 	Sessions   int         `json:"sessions"`
 	Answer     float64     `json:"answerms"`
 	Procedures []procedure `json:"procedures"`
 	Topics     []topic     `json:"topics"`
-	// Calls is nil without administration addresses.
+	// Calls holds the call statistics. It is nil if no admin addresses are configured.
 	Calls Table `json:"calls,omitempty"`
-	// Blind is the reason for which no events are shown; empty when they are.
+	// Note says why no topics are shown. It is empty if they are shown.
 	Blind string `json:"note,omitempty"`
 }
 
-// callsView is the screen of top when the administration ports can be read but the realm cannot.
+// callsView is the output of "top" when it can read the admin ports but cannot join or query the realm.
 type callsView struct {
 	Calls Table `json:"calls"`
 	// Note is the reason why sessions, topics and callees are missing.
@@ -73,11 +73,12 @@ func (v *callsView) Write(w io.Writer) error {
 	return v.Calls.Write(w)
 }
 
-// watch counts events by topic.
+// eventCounter counts events by topic.
 type watch struct {
 	mu     sync.Mutex
 	topics map[string]*topic
-	// since is when the current rates began. A slow router or terminal delays a refresh beyond its interval.
+	// since is the start of the current measuring period. Rates use the elapsed time, because a slow router or terminal can
+	// delay a refresh beyond its interval.
 	since time.Time
 }
 
@@ -154,7 +155,8 @@ func (t *tool) watchCalls(cmd *cobra.Command, uri string) (CallWatch, error) {
 	return nil, nil
 }
 
-// refresh prints what look returns at an interval, so many times or, with 0, until the command is interrupted.
+// refresh calls fetch periodically and prints the result. It stops after the given number of times or, if times is 0, when
+// the command is interrupted.
 func (t *tool) refresh(cmd *cobra.Command, every time.Duration, times int, look func() (Table, error)) error {
 	out := cmd.OutOrStdout()
 	tick := time.NewTicker(every)
@@ -185,7 +187,7 @@ func (t *tool) refresh(cmd *cobra.Command, every time.Duration, times int, look 
 	return nil
 }
 
-// begin subscribes to all topics. It returns why that is not possible.
+// subscribe subscribes to all topics. It returns a note for the user if that fails, and otherwise "".
 func (w *watch) begin(ctx context.Context, c *client.Client, timeout time.Duration) string {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -197,7 +199,7 @@ func (w *watch) begin(ctx context.Context, c *client.Client, timeout time.Durati
 }
 
 func (w *watch) event(e *client.Event) {
-	if strings.HasPrefix(e.Topic, "wamp.") { // what the router says of sessions and registrations
+	if strings.HasPrefix(e.Topic, "wamp.") { // skip the router's meta events
 		return
 	}
 	w.mu.Lock()
@@ -210,7 +212,8 @@ func (w *watch) event(e *client.Event) {
 	t.Events++
 }
 
-// rates returns the topics with events since the last time, the busiest first. It forgets the others.
+// rates returns the topics that had events since the previous call, the busiest first. It drops the counters of all other
+// topics.
 func (w *watch) rates() []topic {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -247,7 +250,7 @@ func (t *tool) look(cmd *cobra.Command, c *client.Client) (*view, error) {
 	return &v, nil
 }
 
-// clear moves to the beginning of an empty screen.
+// clearScreen is the ANSI sequence that clears the terminal and moves the cursor to the top left.
 const clear = "\x1b[H\x1b[2J"
 
 // Write implements Table.

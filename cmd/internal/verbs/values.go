@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// content is what a message has, in JSON.
+// content holds the positional and keyword arguments of a WAMP message, each as JSON.
 type content struct {
 	Args   []json.RawMessage          `json:"args,omitempty"`
 	Kwargs map[string]json.RawMessage `json:"kwargs,omitempty"`
@@ -27,7 +27,7 @@ func contentOf(m *client.Message) (c content, err error) {
 	return c, err
 }
 
-// lines returns each argument as people read it: text as it is, all else in JSON.
+// lines formats each argument for text output: strings without quotes, and everything else as JSON.
 func (c *content) lines() []string {
 	lines := make([]string, 0, len(c.Args)+len(c.Kwargs))
 	for _, a := range c.Args {
@@ -48,7 +48,7 @@ func sortedKeys[V any](m map[string]V) []string {
 	return names
 }
 
-// short is how long a list or dictionary in one line may be.
+// maxInlineJSON is the length in bytes above which a list or dictionary is printed indented, on several lines.
 const short = 100
 
 func readable(raw json.RawMessage) string {
@@ -63,8 +63,8 @@ func readable(raw json.RawMessage) string {
 	return string(raw)
 }
 
-// printLine writes a line of payload. Files and pipes get it unchanged. A terminal gets escapes for
-// control characters, except for the spaces and joiners that ordinary writing needs.
+// printLine writes a line of a message's payload. On a terminal it escapes unprintable characters, except for line breaks,
+// tabs, and the Unicode spaces and joiners of ordinary text. Files and pipes get the line unchanged.
 func printLine(w io.Writer, line string) error {
 	if printable.IsTerminal(w) {
 		line = printable.Text(strings.ReplaceAll(line, "\r\n", "\n"), "\n\t\u00a0\u202f\u3000\u200c\u200d")
@@ -73,7 +73,7 @@ func printLine(w io.Writer, line string) error {
 	return err
 }
 
-// table writes lines of cells in columns, as kubectl does. An empty cell is a dash.
+// table writes rows in aligned columns, as kubectl does. An empty cell is printed as a dash.
 func table(w io.Writer, head []string, rows [][]string) error {
 	t := tabwriter.NewWriter(w, 0, 0, 3, ' ', 0)
 	for _, row := range append([][]string{head}, rows...) {
@@ -88,8 +88,8 @@ func table(w io.Writer, head []string, rows [][]string) error {
 	return t.Flush()
 }
 
-// clean returns a text as one line, with escapes for what would not print. Texts come from other clients, and
-// must neither move the reader's cursor nor pass for further lines of the command.
+// sanitize escapes line breaks and unprintable characters. The text comes from other clients, and must not be able to move
+// the terminal's cursor or forge lines of output.
 func clean(text string) string { return printable.Text(strings.ReplaceAll(text, "\n", `\n`), "") }
 
 // compact returns JSON without the line breaks and other white space that its sender put between values.
@@ -101,7 +101,7 @@ func compact(raw json.RawMessage) string {
 	return b.String()
 }
 
-// plural writes a number of things.
+// plural returns a count with its noun, such as "1 client" or "2 clients".
 func plural(n int, one string) string {
 	if n == 1 {
 		return "1 " + one

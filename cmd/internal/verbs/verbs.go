@@ -1,5 +1,5 @@
-// Package verbs has the commands that do something in a realm: call, register, publish, subscribe, and those that list
-// and measure. How they connect is for the program that they are in.
+// Package clientcmd implements the commands that act as a WAMP client, such as call, register, publish, subscribe, sessions
+// and bench. The program that includes them supplies the function that connects to a router.
 package verbs
 
 import (
@@ -19,20 +19,22 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Connect connects a command to the realm that its flags choose. change may set the functions of the configuration.
+// Connect connects to the realm that the flags of cmd select. It must call configure before dialing, so that the command can
+// set callbacks in the client's configuration.
 type Connect func(cmd *cobra.Command, change func(*client.Config)) (*client.Client, error)
 
-// tool is what all commands share.
+// commandEnv holds the connect function and the flag values that all client commands share.
 type tool struct {
 	connect  Connect
 	calls    WatchCalls // may be nil
 	output   format
 	timeout  time.Duration
 	instance string
-	behind   int // arguments that are the program's own
+	// leadingArgs is the number of positional arguments that precede the command's own; see LeadingArg.
+	behind int
 }
 
-// Add adds the commands to root. name is how people call that.
+// Add adds all client commands to root. name is the program's name in help texts, such as "wamp".
 func Add(root *cobra.Command, name string, connect Connect, calls WatchCalls) {
 	t := &tool{connect: connect, calls: calls}
 	for _, cmd := range t.commands(name) {
@@ -40,15 +42,15 @@ func Add(root *cobra.Command, name string, connect Connect, calls WatchCalls) {
 	}
 }
 
-// First is an argument that stands before those of a command and is for the program that it is in, such as the name of a
-// cluster. Connect finds it with cmd.Flags().Arg(0).
+// LeadingArg describes a positional argument that a program inserts before each command's own arguments, such as the cluster
+// name in kubectl wamp. Connect reads its value with cmd.Flags().Arg(0).
 type First struct {
-	// Word is what the usage has for it, and Example what the examples have.
+	// Placeholder is the argument's name in usage lines, such as CLUSTER. Example is its value in examples.
 	Word, Example string
 	Complete      cobra.CompletionFunc
 }
 
-// Some returns the commands with these names for a program that people call name. first may be nil.
+// Commands returns the client commands listed in names. name is the program's name in help texts. first may be nil.
 func Some(name string, first *First, connect Connect, names ...string) []*cobra.Command {
 	t := &tool{connect: connect}
 	chosen := slices.DeleteFunc(t.commands(name), func(cmd *cobra.Command) bool { return !slices.Contains(names, cmd.Name()) })
@@ -96,23 +98,23 @@ func (t *tool) commands(name string) []*cobra.Command {
 			}
 			return check(cmd, args)
 		}
-		if cmd.Name() != "bench" { // its last line has the errors
+		if cmd.Name() != "bench" { // bench prints its errors in its final record
 			t.printFailures(cmd)
 		}
 	}
 	return all
 }
 
-// failure is an error as it is printed for scripts.
+// failure is an error in JSON or YAML output.
 type failure struct {
-	// Error is the URI, if a router or a callee answered.
+	// Error is the WAMP error URI. It is empty unless the error came from a router or callee.
 	Error   string          `json:"error,omitempty"`
 	Message string          `json:"message"`
 	Args    json.RawMessage `json:"args,omitempty"`
 	Kwargs  json.RawMessage `json:"kwargs,omitempty"`
 }
 
-// printFailures makes cmd print its error to standard output too, if that is for scripts.
+// printFailures makes cmd also print its error to standard output if the output format is JSON or YAML.
 func (t *tool) printFailures(cmd *cobra.Command) {
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -120,10 +122,10 @@ func (t *tool) printFailures(cmd *cobra.Command) {
 		if err == nil || !t.output.forScripts() || cmd.Context().Err() != nil {
 			return err
 		}
-		if errors.As(err, new(*failedError)) { // the output has each error already
+		if errors.As(err, new(*failedError)) { // the command has already printed each call's error
 			return err
 		}
-		_ = t.output.print(cmd.OutOrStdout(), failureOf(err)) // err is the more useful one
+		_ = t.output.print(cmd.OutOrStdout(), failureOf(err)) // err matters more than a failure to print it
 		return err
 	}
 }
@@ -139,22 +141,24 @@ func failureOf(err error) failure {
 	return out
 }
 
-// timeoutFlag adds --timeout, for what a command waits for.
+// timeoutFlag adds --timeout, which limits the wait for each answer from the router.
 func (t *tool) timeoutFlag(cmd *cobra.Command) {
 	cmd.Flags().DurationVar(&t.timeout, "timeout", 30*time.Second, "how long to wait for the answer")
 }
 
-// within returns the context of a command that ends with --timeout.
+// withTimeout derives a context from that of cmd, which expires after --timeout.
 func (t *tool) within(cmd *cobra.Command) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(cmd.Context(), t.timeout)
 }
 
-// quiet connects a command that ends soon: nothing goes on after its connection was lost.
+// connectShortLived connects a command that exits after its requests. It prints no messages about connection losses or
+// reconnects.
 func (t *tool) quiet(cmd *cobra.Command) (*client.Client, error) {
 	return t.connect(cmd, func(*client.Config) {})
 }
 
-// lasting connects a command that goes on until it is interrupted, and reports when the connection was lost and is back.
+// connectLongLived connects a command that runs until it is interrupted. It reports connection losses and reconnects on
+// standard error.
 func (t *tool) lasting(cmd *cobra.Command) (*client.Client, error) {
 	lost := false
 	return t.connect(cmd, func(cfg *client.Config) {
@@ -174,31 +178,31 @@ func (t *tool) lasting(cmd *cobra.Command) (*client.Client, error) {
 
 // Exit codes, for scripts.
 const (
-	// Refused is the answer of a callee or a router that is an error, or a cluster that needs attention.
+	// ExitRefused means that a callee or router answered with an error, or that "status --check" found a problem.
 	Refused = 1
-	// Usage is a command that makes no sense, and anything that is not told apart.
+	// ExitUsage means an invalid command line, or any error without an exit code of its own.
 	Usage = 2
-	// Unreachable is a router that cannot be reached, or does not admit the client.
+	// ExitUnreachable means that the client could not connect or log in, or lost its connection.
 	Unreachable = 3
-	// Late is an answer that did not come in time.
+	// ExitTimeout means that an answer did not arrive in time.
 	Late = 4
 )
 
-// ErrNeedsAttention is the end of status --check for a cluster with a problem.
+// ErrNeedsAttention is returned by "status --check" for a cluster with a problem.
 var ErrNeedsAttention = errors.New("the cluster needs attention")
 
-// UnreachableError is what Connect returns when the client cannot connect.
+// UnreachableError wraps an error in connecting or logging in to a router.
 type UnreachableError struct{ Err error }
 
 func (e *UnreachableError) Error() string { return e.Err.Error() }
 func (e *UnreachableError) Unwrap() error { return e.Err }
 
-// failedError is the end of a command of whose calls some failed.
+// callsFailedError is returned by "bench" and "call --all" if some of their calls failed.
 type failedError struct{ failed, calls uint64 }
 
 func (e *failedError) Error() string { return fmt.Sprintf("%d of %d calls failed", e.failed, e.calls) }
 
-// ExitCode returns what a program ends with because of an error.
+// ExitCode returns the process's exit code for err.
 func ExitCode(err error) int {
 	var unreachable *UnreachableError
 	var refused *client.Error
@@ -216,13 +220,14 @@ func ExitCode(err error) int {
 	return Usage
 }
 
-// Explained returns the text of an error for people. Only the program's own errors may have several lines.
+// FormatError returns the text of err for a terminal. It escapes line breaks in errors from routers and callees, so only the
+// program's own errors can span several lines.
 func Explained(err error) string {
 	var joined interface {
 		error
 		Unwrap() []error
 	}
-	// errors.Join has a line for each address that was tried.
+	// A failed dial joins the errors of all addresses. Keep each on its own line.
 	if errors.As(err, &joined) && ExitCode(err) != Late && joined.Error() == errors.Join(joined.Unwrap()...).Error() {
 		var lines []string
 		for _, one := range joined.Unwrap() {

@@ -13,7 +13,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 )
 
-// names completes with what find gives; with nothing when that fails.
+// completeWith connects to Kubernetes and returns the names from find as shell completions. It offers nothing if it cannot
+// connect.
 func (p *plugin) names(cmd *cobra.Command, find func(context.Context, *session) []string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	s, err := p.connect(p)
 	if err != nil {
@@ -56,7 +57,8 @@ func (p *plugin) completeProcedures(cmd *cobra.Command, args []string, _ string)
 	})
 }
 
-// completeInstances offers a WampService or WampProcedure, and then the instances in its status.
+// completeInstances completes the first argument with WampServices and WampProcedures, and the second with the instances in
+// that resource's status.
 func (p *plugin) completeInstances(cmd *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	if len(args) != 1 {
 		return p.completeProcedures(cmd, args, word)
@@ -78,7 +80,7 @@ func (p *plugin) completeInstances(cmd *cobra.Command, args []string, word strin
 	})
 }
 
-// completeURIs offers a cluster, and then the procedures that its routers have.
+// completeURIs completes the first argument with WampClusters, and the second with the URIs of that cluster's procedures.
 func (p *plugin) completeURIs(cmd *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	if len(args) != 1 {
 		return p.completeClusters(cmd, args, word)
@@ -127,6 +129,6 @@ func (p *plugin) completeRealms(cmd *cobra.Command, _ []string, _ string) ([]cob
 func (p *plugin) realmFlag(cmd *cobra.Command, into *string, usage string) {
 	cmd.Flags().StringVar(into, "realm", "", usage)
 	if err := cmd.RegisterFlagCompletionFunc("realm", p.completeRealms); err != nil {
-		panic(err) // the flag has just been added
+		panic(err) // cannot happen: the flag has just been added
 	}
 }

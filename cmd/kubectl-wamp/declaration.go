@@ -34,8 +34,8 @@ func (d declaration) String() string {
 	return kind + " " + client.ObjectKeyFromObject(d.object()).String()
 }
 
-// declarations returns the WampProcedure and the WampService of the namespace that an argument names, in that order.
-// The argument is a name, or KIND/NAME as kubectl takes it. It returns an error if there is neither.
+// declarations returns the WampProcedure and the WampService that argument names in the current namespace, in that order.
+// argument is NAME or, as in kubectl, KIND/NAME. It returns an error if neither exists.
 func (s *session) declarations(ctx context.Context, argument string) ([]declaration, error) {
 	procedure := declaration{procedure: &v1alpha1.WampProcedure{}}
 	service := declaration{service: &v1alpha1.WampService{}}
@@ -55,7 +55,7 @@ func (s *session) declarations(ctx context.Context, argument string) ([]declarat
 	var found []declaration
 	for _, candidate := range candidates {
 		err := s.Client.Get(ctx, types.NamespacedName{Namespace: s.namespace, Name: name}, candidate.object())
-		// An installation or a role of an earlier release has no WampServices.
+		// An earlier release may lack the WampService CRD, or the RBAC rule for reading it.
 		optional := candidate.service != nil && !qualified && (meta.IsNoMatchError(err) || len(found) > 0 && apierrors.IsForbidden(err))
 		switch {
 		case err == nil:

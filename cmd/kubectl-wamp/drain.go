@@ -64,7 +64,8 @@ func undrainCommand(p *plugin) *cobra.Command {
 // trafficEdit returns the new spec.traffic of a declaration, and the line to print when it is stored.
 type trafficEdit func(declaration) (v1alpha1.Traffic, string, error)
 
-// editTraffic changes spec.traffic. It begins again if the object changes meanwhile, so no other edit is lost.
+// editTraffic applies edit to spec.traffic of the named resource. It retries on a conflict, so that no concurrent edit is
+// lost.
 func (p *plugin) editTraffic(cmd *cobra.Command, name string, edit trafficEdit) error {
 	s, err := p.connect(p)
 	if err != nil {
@@ -112,7 +113,7 @@ func (s *session) writeTraffic(ctx context.Context, d declaration, traffic v1alp
 	if err != nil {
 		return err
 	}
-	// A CRD of an earlier release would drop the field without an error.
+	// Without strict validation, the CRD of an earlier release would silently drop spec.traffic.
 	return s.Client.Patch(ctx, d.object(), client.RawPatch(types.MergePatchType, patch), client.FieldValidation("Strict"))
 }
 
@@ -121,8 +122,8 @@ func drain(d declaration, pattern string, force bool) (v1alpha1.Traffic, string,
 		return nil, "", errors.New("INSTANCE is empty")
 	}
 	entry := v1alpha1.TrafficShare{Instances: pattern}
-	// The entry goes first, where it applies whatever else matches. A share for the same pattern stays behind it, and
-	// applies again after undrain.
+	// The first matching entry applies, so put the draining entry first. An existing entry for the same pattern stays behind
+	// it, and applies again after undrain.
 	traffic := append(v1alpha1.Traffic{entry}, without(d.traffic(), entry)...)
 
 	callees, complete := d.callees()
@@ -145,16 +146,17 @@ func drain(d declaration, pattern string, force bool) (v1alpha1.Traffic, string,
 	return traffic, fmt.Sprintf("%s: drained %s. It gets no new calls as soon as the condition Programmed is True.", d, pattern), nil
 }
 
-// lostProcedures names the procedures of a service that go missing if only some instances remain, or returns "". At
-// least one instance must remain.
+// lostProcedures lists, for an error message, the procedures that a service would lose if it kept only the instances for
+// which remains is true. It returns "" if none would be lost. At least one instance must remain.
 func lostProcedures(service *v1alpha1.WampService, remains func(v1alpha1.CalleeStatus) bool) string {
 	remaining := slices.DeleteFunc(slices.Clone(service.Status.InstanceList), func(i v1alpha1.InstanceStatus) bool { return !remains(i.CalleeStatus) })
-	// The instance with the most procedures takes over. An active instance that remains lacks none.
+	// The instance that lacks the fewest procedures takes over. If the active instance remains, its Lacks is 0.
 	best := slices.MinFunc(remaining, func(a, b v1alpha1.InstanceStatus) int { return cmp.Compare(a.Lacks, b.Lacks) })
 	lost := best.LackedProcedures.URIs()
 	unnamed := int(best.Lacks) - len(lost)
 	if !service.Spec.Invoke.HasActiveCallee() {
-		// In a pool, any remaining instance may have the procedure. The status names only the first that each lacks.
+		// In a pool, a procedure survives if any remaining instance serves it. The status may truncate an instance's list of
+		// lacked procedures, so only a complete list proves that.
 		lost = slices.DeleteFunc(lost, func(uri string) bool {
 			return slices.ContainsFunc(remaining, func(i v1alpha1.InstanceStatus) bool {
 				lacked := i.LackedProcedures.URIs()
@@ -185,7 +187,8 @@ func undrain(d declaration, pattern string) (v1alpha1.Traffic, string, error) {
 	return traffic, fmt.Sprintf("%s: undrained %s.", d, pattern), nil
 }
 
-// drainingEntry returns the pattern of the entry that applies to an instance if its percent is 0, or "".
+// drainingEntry finds the first entry of traffic that matches an instance. It returns the entry's pattern if its percent is
+// 0, and otherwise "".
 func drainingEntry(traffic v1alpha1.Traffic, instance, authID string) string {
 	at := slices.IndexFunc(traffic, func(share v1alpha1.TrafficShare) bool { return instances.Match(share.Instances, instance, authID) })
 	if at < 0 || traffic[at].Percent != 0 {
@@ -205,7 +208,7 @@ func (d declaration) traffic() v1alpha1.Traffic {
 	return d.procedure.Spec.Traffic.Shares()
 }
 
-// callees returns the callees that the status lists, and reports whether these are all.
+// callees returns the callees listed in the resource's status, and reports whether that list is complete.
 func (d declaration) callees() ([]v1alpha1.CalleeStatus, bool) {
 	if d.procedure != nil {
 		status := &d.procedure.Status

@@ -20,16 +20,17 @@ import (
 )
 
 const (
-	// startPatience is how long the pod of a Job may take to run, and startPoll how often that is looked at.
+	// podStartTimeout is how long to wait for the Job's pod to start, and podStartPoll is the polling interval meanwhile.
 	startPatience = 2 * time.Minute
 	startPoll     = 250 * time.Millisecond
-	// farewell is how long a Job that is interrupted may take to print its result: its pod has 30 s.
+	// jobResultTimeout is how long an interrupted Job may take to print its result. It exceeds the pod's termination grace
+	// period of 30 s.
 	farewell = 45 * time.Second
-	// removal is how long the request to delete a Job may take.
+	// jobDeleteTimeout limits the API request that deletes a Job.
 	removal = 10 * time.Second
 )
 
-// benchJob runs bench inside the Kubernetes cluster.
+// benchJob implements "bench --job", which runs the benchmark as a Kubernetes Job.
 type benchJob struct {
 	e      *entry
 	wanted bool
@@ -71,8 +72,8 @@ func (j *benchJob) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	// Only the flags that the user has set are passed on. Older images do not know --rate, and with --rate the command
-	// treats an explicit --in-flight or --timeout differently from its default.
+	// Pass on only the flags that the user has set. Older images do not support --rate, and with --rate the command treats
+	// an explicit --in-flight or --timeout differently from its default.
 	for _, name := range []string{"callers", "callees", "in-flight", "rate", "size", "duration", "every", "timeout"} {
 		if flag := cmd.Flag(name); flag.Changed {
 			flags = append(flags, "--"+name+"="+flag.Value.String())
@@ -89,7 +90,7 @@ func (j *benchJob) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	defer d.s.remove(cmd, job)
-	if len(files) > 0 { // the pod waits for it
+	if len(files) > 0 { // the pod cannot start until the Secret exists
 		if err := d.s.Client.Create(cmd.Context(), secretOf(job, files)); err != nil {
 			return err
 		}
@@ -102,7 +103,8 @@ func (j *benchJob) run(cmd *cobra.Command, args []string) error {
 	return d.s.follow(cmd, job)
 }
 
-// remove deletes a Job, with its pod and its Secret. The command may have been interrupted.
+// deleteJob deletes a Job, and with it the pod and the other objects that it owns. It works even after the command's context
+// is canceled.
 func (s *session) remove(cmd *cobra.Command, job *batchv1.Job) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(cmd.Context()), removal)
 	defer cancel()
@@ -112,8 +114,8 @@ func (s *session) remove(cmd *cobra.Command, job *batchv1.Job) {
 	}
 }
 
-// follow prints what the pod of a Job measures, until the last figures have come. When the command is interrupted the Job
-// is deleted, which makes bench print its result.
+// followJob relays the benchmark's output from the Job's pod until the final record arrives. If the command is interrupted,
+// followJob deletes the Job, which makes the benchmark print that record.
 func (s *session) follow(cmd *cobra.Command, job *batchv1.Job) error {
 	pod, err := s.started(cmd, job)
 	if err != nil {
@@ -145,7 +147,7 @@ func (s *session) follow(cmd *cobra.Command, job *batchv1.Job) error {
 		if why != "" {
 			return fmt.Errorf("the Job ended without a result: %s; routers older than kubectl wamp have no bench: --image names another image", why)
 		}
-		// The connection to the API server may have ended before the program did, so the log of an ended pod is read again.
+		// The log stream may have broken before the benchmark ended, so read the log once more after the pod has terminated.
 		why = s.over(ctx, job.Namespace, pod)
 		if why != "" {
 			continue
@@ -158,12 +160,13 @@ func (s *session) follow(cmd *cobra.Command, job *batchv1.Job) error {
 	return errors.New("the Job was interrupted and printed no result")
 }
 
-// pass hands lines to relay, but for those that it has seen, and returns how many it has seen then.
+// relayNewLines passes the lines of text to relay, skipping the first seen lines. It returns the new number of lines seen.
 func pass(text io.Reader, relay *verbs.Relay, seen int) int {
 	lines := bufio.NewReader(text)
 	for n := 0; ; n++ {
 		line, err := lines.ReadString('\n')
-		if err != nil { // half a line comes again
+		// Drop an incomplete last line: the next read of the log repeats it.
+		if err != nil {
 			return max(n, seen)
 		}
 		if n >= seen {
@@ -172,7 +175,7 @@ func pass(text io.Reader, relay *verbs.Relay, seen int) int {
 	}
 }
 
-// over returns why a pod runs no more; nothing while it does, or while that is not known.
+// podExitReason returns why a pod has terminated, or "" if it has not or cannot be read.
 func (s *session) over(ctx context.Context, namespace, name string) string {
 	var pod corev1.Pod
 	err := s.Client.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, &pod)
@@ -190,7 +193,8 @@ func (s *session) over(ctx context.Context, namespace, name string) string {
 	return "its pod is " + string(pod.Status.Phase) + " " + pod.Status.Reason
 }
 
-// started waits until the program runs, or has run, and returns the name of the pod. It prints what is waited for.
+// awaitJobPod waits until the benchmark's container is running or has finished, and returns the pod's name. Meanwhile it
+// prints why the pod is pending.
 func (s *session) started(cmd *cobra.Command, job *batchv1.Job) (string, error) {
 	ctx, cancel := context.WithTimeout(cmd.Context(), startPatience)
 	defer cancel()
@@ -219,7 +223,7 @@ func (s *session) started(cmd *cobra.Command, job *batchv1.Job) (string, error) 
 	}
 }
 
-// waitsFor returns why the program in a pod does not run yet, and nothing when it does or has ended.
+// pendingReason returns why the benchmark's container has not started, or "" if it is running or has finished.
 func waitsFor(pod *corev1.Pod) string {
 	for _, c := range pod.Status.ContainerStatuses {
 		if c.Name != benchContainer {

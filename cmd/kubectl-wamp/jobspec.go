@@ -27,17 +27,18 @@ import (
 
 const (
 	benchContainer = "bench"
-	// luggageDir is where the pod finds the files of the log-in.
+	// credentialsDir is the mount path of the Secret with the benchmark's credentials.
 	luggageDir = "/etc/wamp-bench"
-	// longest is when a Job ends that was started without an end, and whose command is gone.
+	// maxJobDuration limits a Job with --duration 0, in case kubectl wamp dies without deleting it.
 	longest = 24 * time.Hour
-	// keep is how long a Job stays whose command could not remove it.
+	// finishedJobTTL is how long a finished Job remains if kubectl wamp could not delete it.
 	keep = 5 * time.Minute
-	// hold is how long calls wait for a callee.
+	// benchHold is spec.hold of the benchmark's WampProcedure: how long a call waits while there is no callee.
 	hold = 10 * time.Second
 )
 
-// luggage returns the files that the pod needs to log in, and the flags that name them and the realm.
+// credentialFiles returns the files that the benchmark's pod needs to connect and log in, by file name. It also returns the
+// pod's flags for the address, the realm and those files.
 func (d *door) luggage(ctx context.Context) (files map[string][]byte, flags []string, err error) {
 	if err := d.at.CheckAuthID(); err != nil {
 		return nil, nil, err
@@ -87,8 +88,8 @@ func (d *door) luggage(ctx context.Context) (files map[string][]byte, flags []st
 	return files, append([]string{"--address=" + scheme + "://" + net.JoinHostPort(host, port) + "/ws", "--realm=" + d.at.Realm}, flags...), nil
 }
 
-// certificate returns that of a router. The way through the API server leads to the pod and nowhere else, so a pod of the
-// Job can trust this certificate, whoever issued it.
+// certificate fetches a router's TLS certificate through a port forward. The API server guarantees that the connection
+// reaches the router's pod, so the Job can trust this certificate regardless of its issuer.
 func (d *door) certificate(ctx context.Context) (*x509.Certificate, error) {
 	cfg, err := d.config()
 	if err != nil {
@@ -107,7 +108,7 @@ func (d *door) certificate(ctx context.Context) (*x509.Certificate, error) {
 	return secure.ConnectionState().PeerCertificates[0], nil
 }
 
-// nameIn returns a name for which a certificate is good.
+// serverNameFor returns a host name or IP address for which the certificate is valid.
 func nameIn(certificate *x509.Certificate) (string, error) {
 	switch {
 	case len(certificate.DNSNames) > 0:
@@ -118,7 +119,8 @@ func nameIn(certificate *x509.Certificate) (string, error) {
 	return "", errors.New("the certificate of the routers has no name, so no client can verify it")
 }
 
-// job returns the Job. It runs where and as the routers do, whose image the nodes have.
+// job builds the benchmark's Job. It uses the routers' node selector, tolerations and security contexts, and by default
+// their image, which the nodes have already pulled.
 func (d *door) job(image string, args []string, duration time.Duration, luggage bool) *batchv1.Job {
 	router := &d.routers[0]
 	container := corev1.Container{
@@ -160,8 +162,8 @@ func (d *door) job(image string, args []string, duration time.Duration, luggage 
 	return job
 }
 
-// pullSecrets returns those of a router's pod, which include the operator's default, and those of the spec that the pod
-// does not have yet.
+// pullSecrets returns the union of the image pull Secrets of a router pod and of the WampCluster's spec. The pod's list
+// includes the operator's default, and the spec's list may be newer.
 func (d *door) pullSecrets() []corev1.LocalObjectReference {
 	var secrets []corev1.LocalObjectReference
 	for _, secret := range slices.Concat(d.routers[0].Spec.ImagePullSecrets, d.cluster.Spec.ImagePullSecrets) {
@@ -172,7 +174,7 @@ func (d *door) pullSecrets() []corev1.LocalObjectReference {
 	return secrets
 }
 
-// belonging returns the metadata of an object that is deleted with the Job.
+// ownedByJob returns object metadata with an owner reference to job, so that the object is deleted with the Job.
 func belonging(job *batchv1.Job) metav1.ObjectMeta {
 	return metav1.ObjectMeta{
 		Namespace: job.Namespace, Name: job.Name, Labels: job.Labels,
@@ -180,13 +182,13 @@ func belonging(job *batchv1.Job) metav1.ObjectMeta {
 	}
 }
 
-// secretOf returns the Secret with the files of the log-in.
+// secretOf builds the Secret from which the Job's pod mounts its credential files.
 func secretOf(job *batchv1.Job, files map[string][]byte) *corev1.Secret {
 	return &corev1.Secret{ObjectMeta: belonging(job), Data: files}
 }
 
-// procedureOf declares the procedure that bench registers. Calls wait while its callees are on their way from a router that
-// stops to another one.
+// procedureOf builds the WampProcedure for the URI that the benchmark registers. Its spec.hold keeps calls waiting while the
+// callees move from a stopping router to another.
 func procedureOf(job *batchv1.Job, cluster, realm, uri string) *v1alpha1.WampProcedure {
 	return &v1alpha1.WampProcedure{ObjectMeta: belonging(job), Spec: v1alpha1.WampProcedureSpec{
 		ClusterRef: v1alpha1.ClusterReference{Name: cluster}, Realm: realm, URI: uri,

@@ -1,5 +1,5 @@
-// Command kubectl-wamp is a plugin of kubectl: kubectl wamp shows what the routers of a WampCluster
-// know, which the status of resources tells only in part, and does in its realms what the program wamp does.
+// Command kubectl-wamp is a kubectl plugin. It shows the state of a WampCluster's routers in more detail than the resources'
+// statuses do, and runs the client commands of the wamp program in the cluster's realms.
 package main
 
 import (
@@ -22,11 +22,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 )
 
-// completer is the name under which kubectl asks a plugin for completions: a link to this program.
+// completer is the name of the executable that kubectl runs for this plugin's shell completions. Users install it as a link
+// to this program.
 const completer = "kubectl_complete-wamp"
 
 func main() {
-	// Libraries have nothing to say to the user of a command beside its error.
+	// Discard the logs of the Kubernetes libraries: the user should see only the command's own error.
 	log.SetLogger(logr.Discard())
 	klog.SetLogger(logr.Discard())
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
@@ -43,7 +44,8 @@ func main() {
 	}
 }
 
-// ending returns what the user reads of an error, and the exit code. The commands in a realm have those of wamp.
+// errorTextAndCode returns the message and exit code for a command's error. Commands that join a realm use the same exit
+// codes as the wamp program.
 func ending(cmd *cobra.Command, err error) (string, int) {
 	if cmd.GroupID != realmGroup {
 		return explained(err), 1
@@ -52,7 +54,7 @@ func ending(cmd *cobra.Command, err error) (string, int) {
 	var unreachable *verbs.UnreachableError
 	switch {
 	case errors.As(err, &unreachable), errors.Is(err, context.DeadlineExceeded):
-	case errors.As(err, &status), meta.IsNoMatchError(err), isConnection(err): // of the API server
+	case errors.As(err, &status), meta.IsNoMatchError(err), isConnection(err): // an error of the API server, not of a router
 		return explained(err), verbs.Unreachable
 	}
 	return verbs.Explained(err), verbs.ExitCode(err)

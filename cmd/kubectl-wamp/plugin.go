@@ -29,26 +29,26 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/tunnel"
 )
 
-// plugin is what all commands share.
+// plugin holds the flags and dependencies that all commands share.
 type plugin struct {
 	kubeconfig string
 	overrides  clientcmd.ConfigOverrides
 	output     inspect.Output
 	check      inspect.Check
 
-	// connect makes a session from the flags.
+	// connect creates the Kubernetes clients from the kubeconfig flags.
 	connect func(*plugin) (*session, error)
-	// clock of the tests; nil: the real one.
+	// clock replaces time.Now in tests. It is nil otherwise.
 	clock func() time.Time
 }
 
-// session is a connection to a Kubernetes, and the namespace that was chosen.
+// kubeSession holds the clients for the Kubernetes API server, and the selected namespace.
 type session struct {
 	*kube.Source
 	namespace string
-	// logs opens those of a container.
+	// logs opens the log stream of a container.
 	logs func(ctx context.Context, namespace, pod string, options *corev1.PodLogOptions) (io.ReadCloser, error)
-	// version returns what the API server reports of itself, in JSON.
+	// version returns the JSON response of the API server's /version endpoint.
 	version func(context.Context) ([]byte, error)
 }
 
@@ -62,7 +62,7 @@ func newScheme() *runtime.Scheme {
 	return known
 }
 
-// connect reads the kubeconfig as kubectl does. Nothing is asked of the API server yet.
+// connect creates the Kubernetes clients from the kubeconfig, which it loads as kubectl does. It sends no request yet.
 func connect(p *plugin) (*session, error) {
 	rules := clientcmd.NewDefaultClientConfigLoadingRules()
 	rules.ExplicitPath = p.kubeconfig
@@ -87,7 +87,8 @@ func connect(p *plugin) (*session, error) {
 	return s, s.ask(config)
 }
 
-// ask sets the functions that read logs and versions, for which the client of objects has no methods.
+// initRESTCalls sets s.logs and s.version. They use a REST client, because the controller-runtime client supports neither
+// request.
 func (s *session) ask(config *rest.Config) error {
 	config = rest.CopyConfig(config)
 	config.APIPath, config.GroupVersion = "/api", &corev1.SchemeGroupVersion
@@ -103,8 +104,8 @@ func (s *session) ask(config *rest.Config) error {
 	return nil
 }
 
-// flags adds those of kubectl that choose the cluster, the user and the namespace. Help shows the ones
-// that are used every day.
+// flags adds kubectl's flags for selecting the cluster, user and namespace. All but the most common are hidden from the
+// help.
 func (p *plugin) flags(set *pflag.FlagSet) {
 	set.StringVar(&p.kubeconfig, "kubeconfig", "", "path to the kubeconfig file to use")
 	names := clientcmd.RecommendedConfigOverrideFlags("")
@@ -133,11 +134,13 @@ func (p *plugin) now() time.Time {
 	return time.Now()
 }
 
-// explained says what to do about errors that many commands can have.
+// errorWithAdvice returns the text of err, with advice for common Kubernetes errors such as a missing CRD or missing
+// permissions.
 func explained(err error) string {
 	text := err.Error()
 	switch {
-	case errors.As(err, new(*fs.PathError)): // it wraps a syscall.Errno, which passes for a net.Error
+	// A file error wraps a syscall.Errno, which implements net.Error and would be reported as a connection error below.
+	case errors.As(err, new(*fs.PathError)):
 		return text
 	case meta.IsNoMatchError(err):
 		return "the API server has no resource type WampCluster: install wamp-operator, or choose another cluster with --context"

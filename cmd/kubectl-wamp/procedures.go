@@ -84,12 +84,13 @@ func calleesCommand(p *plugin) *cobra.Command {
 	return cmd
 }
 
-// heard looks at a cluster of which at least one router has to answer.
+// readLiveCluster reads a WampCluster and the state of its routers, without undeclared procedures. It fails unless at least
+// one router responds.
 func (p *plugin) heard(cmd *cobra.Command, name string) (*session, *routers.Cluster, error) {
 	return p.heardWith(cmd, name, view.Selection{})
 }
 
-// heardWith is heard with the undeclared procedures that are selected.
+// readLiveClusterWith is like readLiveCluster, but also reads the undeclared procedures that match selection.
 func (p *plugin) heardWith(cmd *cobra.Command, name string, selection view.Selection) (*session, *routers.Cluster, error) {
 	s, err := p.connect(p)
 	if err != nil {

@@ -26,8 +26,8 @@ import (
 	wamp "github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// realmCommands are those of the program wamp that are useful through the API server. The others have a counterpart here
-// that asks the routers.
+// realmCommands returns the wamp program's client commands that are useful over a port forward. For listings such as
+// procedures and top, the plugin has its own commands, which read the routers' admin ports.
 func realmCommands(p *plugin) []*cobra.Command {
 	e := &entry{p: p}
 	all := verbs.Some("kubectl wamp", &verbs.First{Word: "CLUSTER", Example: "demo", Complete: p.completeClusters}, e.connect,
@@ -54,14 +54,14 @@ It connects to a router through the API server. Without --authid it joins anonym
 	return all
 }
 
-// entry is how a command gets into the realm that its flags choose.
+// realmConnector connects a client command to the WampCluster and realm that its command line selects.
 type entry struct {
 	p    *plugin
 	at   connection.Place
-	door *door // found for the first connection, and used by all
+	door *door // resolved for the first connection, then reused
 }
 
-// connect implements verbs.Connect.
+// connect implements clientcmd.Connect.
 func (e *entry) connect(cmd *cobra.Command, change func(*wamp.Config)) (*wamp.Client, error) {
 	d, err := e.find(cmd)
 	if err != nil {
@@ -75,15 +75,16 @@ func (e *entry) connect(cmd *cobra.Command, change func(*wamp.Config)) (*wamp.Cl
 	return connection.Dial(cmd, cfg)
 }
 
-// door is a realm of a WampCluster, with a log-in.
+// realmAccess holds the router pods and credentials for joining one realm of a WampCluster.
 type door struct {
 	s       *session
 	cluster *v1alpha1.WampCluster
-	// routers are the pods: first those that are ready, then others, which may be when a connection is lost.
+	// routers lists the router pods, the ready ones first. The others are included because they may be ready by the time of
+	// a reconnect.
 	routers []corev1.Pod
 	ready   int
 	at      connection.Place
-	secret  string // where no file has it
+	secret  string // the log-in secret, unless --secret-file is set
 	turn    int
 }
 
@@ -132,14 +133,14 @@ func isReady(p *corev1.Pod) bool {
 	})
 }
 
-// realm returns the WampRealm of --realm, or the only one. It is nil when it is in a namespace that this user may not
-// look into.
+// realm returns the WampRealm that --realm selects, or the cluster's only one. It returns nil without an error if --realm
+// matches none, because the WampRealm may be in a namespace that the user cannot list.
 func (d *door) realm(ctx context.Context, cluster types.NamespacedName) (*v1alpha1.WampRealm, error) {
 	all, err := d.s.Realms(ctx, cluster)
 	if err != nil && d.at.Realm == "" {
 		return nil, err
 	}
-	// A refused WampRealm, such as the loser of a conflict, counts only if no other one fits.
+	// Use a WampRealm that is not accepted, such as the loser of a name conflict, only if no other matches.
 	served := slices.DeleteFunc(slices.Clone(all), func(r v1alpha1.WampRealm) bool {
 		return meta.IsStatusConditionFalse(r.Status.Conditions, v1alpha1.ConditionAccepted) || d.at.Realm != "" && r.Spec.Realm != d.at.Realm
 	})
@@ -164,7 +165,8 @@ func (d *door) realm(ctx context.Context, cluster types.NamespacedName) (*v1alph
 	return nil, fmt.Errorf("WampCluster %s has several realms: choose with --realm: %s", cluster.Name, strings.Join(names, ", "))
 }
 
-// login chooses the method where the flags do not, and finds the secret.
+// resolveCredentials picks the principal's authentication method unless --method is set. If the method needs a secret and
+// --secret-file is unset, it reads the principal's Secret, or else prompts.
 func (d *door) login(cmd *cobra.Command, realm *v1alpha1.WampRealm) error {
 	if realm == nil {
 		realm = &v1alpha1.WampRealm{Spec: v1alpha1.WampRealmSpec{Anonymous: &v1alpha1.AnonymousAccess{}}}
@@ -203,7 +205,7 @@ func (d *door) login(cmd *cobra.Command, realm *v1alpha1.WampRealm) error {
 	return err
 }
 
-// some joins the first names of many.
+// joinFirstNames joins up to ten names with commas, and appends "and N more" for the rest.
 func some(names []string) string {
 	const most = 10
 	if len(names) <= most {
@@ -218,7 +220,8 @@ func admitsAnybody(realm *v1alpha1.WampRealm) bool {
 	})
 }
 
-// methodOf returns a method of a principal: first those whose secret is in a Secret. It is empty where there is none.
+// methodOf returns an authentication method that the principal supports, or "". It prefers the methods whose client secret
+// can be read from a Kubernetes Secret.
 func methodOf(p *v1alpha1.Principal) string {
 	switch {
 	case referenceOf(p, "wampcra") != nil:
@@ -237,8 +240,8 @@ func methodOf(p *v1alpha1.Principal) string {
 	return ""
 }
 
-// referenceOf returns where the secret is with which a principal logs in. A salted key is not that: the client has the
-// password that it was derived from.
+// clientSecretRef returns the Secret key that holds the value with which the principal logs in by method, or nil. It returns
+// nil for salted WAMP-CRA: the Secret holds a derived key, but the client needs the password.
 func referenceOf(p *v1alpha1.Principal, method string) *v1alpha1.SecretKeyReference {
 	switch {
 	case method == "ticket" && p.Ticket != nil:
@@ -261,7 +264,8 @@ func (d *door) read(ctx context.Context, namespace string, ref *v1alpha1.SecretK
 	return value, nil
 }
 
-// config returns how a client connects through the API server. Each one begins with another router.
+// config returns a client configuration that reaches the routers through port forwards. Each call puts the next ready router
+// first, which spreads the connections.
 func (d *door) config() (wamp.Config, error) {
 	at, scheme := d.at, "tcp"
 	if d.cluster.Spec.Listener.TLS != nil {
@@ -280,16 +284,17 @@ func (d *door) config() (wamp.Config, error) {
 		return cfg, err
 	}
 	cfg.NetDial = d.dial
-	cfg.RedialAfter = 500 * time.Millisecond // any router will do, so a slow one is overtaken
+	cfg.RedialAfter = 500 * time.Millisecond // any router will do, so try the next if one is slow
 	if cfg.TLS == nil {
 		cfg.TLS = &tls.Config{}
 	}
-	// The API server and the kubelet vouch for the pod. Its certificate is for names that clients elsewhere use.
+	// Skip verification: the API server and kubelet already guarantee that the connection reaches the pod, and the
+	// certificate is issued for the names that other clients use.
 	cfg.TLS.InsecureSkipVerify = true
 	return cfg, nil
 }
 
-// dial connects to a port of a router: the host of address is the name of its pod.
+// dial opens a port forward to a router. The host part of address is the name of the router's pod.
 func (d *door) dial(ctx context.Context, _, address string) (net.Conn, error) {
 	pod, text, err := net.SplitHostPort(address)
 	if err != nil {

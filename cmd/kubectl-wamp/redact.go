@@ -9,10 +9,10 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// removed replaces a value that may be a secret.
+// redactedText replaces a value that may be a secret.
 const removed = "(removed)"
 
-// strip removes from an object what may be a secret, and what only machines read.
+// redactObject removes possible secrets and the managed fields from an object.
 func strip(o *unstructured.Unstructured) {
 	o.SetManagedFields(nil)
 	redact(o.Object)
@@ -23,7 +23,8 @@ func strip(o *unstructured.Unstructured) {
 	}
 }
 
-// redact removes the values of environment variables and headers, documents in annotations, and all of a URL but its origin.
+// redact recursively removes possible secrets from v: the values of environment variables and HTTP headers, copies of
+// manifests in annotations, and everything in a URL but its origin.
 func redact(v any) {
 	switch v := v.(type) {
 	case []any:
@@ -49,7 +50,7 @@ func redact(v any) {
 func redactAnnotations(v any) {
 	annotations, _ := v.(map[string]any)
 	for name, value := range annotations {
-		// kubectl, kapp, Rancher and others keep a copy of the manifest, some of them compressed.
+		// kubectl, kapp, Rancher and others store a copy of the manifest in an annotation, sometimes compressed.
 		if strings.Contains(name, "applied") || strings.HasPrefix(fmt.Sprint(value), "{") {
 			annotations[name] = removed
 		}
@@ -66,7 +67,8 @@ func redactValues(list any) {
 	}
 }
 
-// redactURL keeps scheme, host and port, which explain the decisions of spec.egress.
+// redactURL removes everything from a URL but its scheme, host and port. These are needed to see why spec.egress allows or
+// refuses the URL.
 func redactURL(text string) string {
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" {
@@ -94,7 +96,7 @@ func redactDocument(text string) string {
 		return removed
 	}
 	if document == nil {
-		return text // comments, such as the first line of a snapshot
+		return text // only YAML comments, such as the first line of a snapshot
 	}
 	redact(document)
 	redacted, err := yaml.Marshal(document)

@@ -33,7 +33,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
-// mostLog is how many bytes of each log are kept, and logLines how many of the last lines are asked for.
+// The report requests the last logLines lines of each container's log, and keeps at most the last maxLogBytes of them.
 const (
 	mostLog  = 8 << 20
 	logLines = 50000
@@ -92,7 +92,7 @@ missing.txt lists what could not be read, for example because of missing permiss
 	return cmd
 }
 
-// archive is a report while it is made.
+// archive collects the files of the "report" command's support archive in memory.
 type archive struct {
 	s       *session
 	c       *routers.Cluster
@@ -116,7 +116,7 @@ func (a *archive) collect(cmd *cobra.Command, p *plugin) {
 	}
 }
 
-// lacks notes what could not be read.
+// noteMissing records for missing.txt that an item could not be read, and why.
 func (a *archive) lacks(what string, why any) {
 	a.missing = append(a.missing, strings.ReplaceAll(fmt.Sprintf("%s: %v", what, why), "\n", " "))
 }
@@ -144,7 +144,7 @@ func (a *archive) versions(cmd *cobra.Command, p *plugin) {
 	a.files["kubernetes.json"] = kubernetes
 }
 
-// routers has what each router reports.
+// addRouters adds each router's reported state and links to the archive.
 func (a *archive) routers() {
 	if a.c.Silence != "" {
 		a.lacks("routers", a.c.Silence)
@@ -170,7 +170,8 @@ func (a *archive) json(name string, v any) {
 	a.files[name] = append(text, '\n')
 }
 
-// owned are the kinds that the operator makes for a WampCluster, without Secrets.
+// ownedKinds lists the kinds of objects that belong to a WampCluster and go into the archive. Secrets are deliberately left
+// out.
 var owned = []schema.GroupVersionKind{
 	{Group: "apps", Version: "v1", Kind: "StatefulSet"},
 	{Group: "apps", Version: "v1", Kind: "ControllerRevision"},
@@ -182,7 +183,8 @@ var owned = []schema.GroupVersionKind{
 	{Group: "policy", Version: "v1", Kind: "PodDisruptionBudget"},
 }
 
-// resources has all objects, and returns the pods of the operator.
+// addResources adds the WampCluster, its related objects and the operator's Deployment to the archive. It returns the
+// operator's pods.
 func (a *archive) resources(ctx context.Context) (operators []corev1.Pod) {
 	a.object("WampCluster", &a.c.Object)
 	for i := range a.c.Realms {
@@ -208,7 +210,7 @@ func (a *archive) resources(ctx context.Context) (operators []corev1.Pod) {
 	return pods.Items
 }
 
-// list adds the objects of a kind to the file of that kind.
+// addList lists the objects of a kind, and appends them to the archive's file for that kind.
 func (a *archive) list(ctx context.Context, kind schema.GroupVersionKind, options ...client.ListOption) {
 	var list unstructured.UnstructuredList
 	list.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
@@ -221,7 +223,7 @@ func (a *archive) list(ctx context.Context, kind schema.GroupVersionKind, option
 	}
 }
 
-// object adds an object that has been read already.
+// addObject adds a custom resource that has already been fetched to the archive.
 func (a *archive) object(kind string, o client.Object) {
 	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o)
 	if err != nil {
@@ -244,7 +246,7 @@ func (a *archive) add(o *unstructured.Unstructured) {
 	a.files[name] = append(append(a.files[name], "---\n"...), text...)
 }
 
-// events has those of the objects in the archive, the oldest first.
+// addEvents adds the Kubernetes events of the archived objects and the operator's pods, the oldest first.
 func (a *archive) events(ctx context.Context, operators []corev1.Pod) {
 	namespaces := map[string]bool{a.c.Object.Namespace: true}
 	for _, r := range a.c.Realms {
@@ -273,7 +275,8 @@ func (a *archive) events(ctx context.Context, operators []corev1.Pod) {
 	for i := range all {
 		e := &all[i]
 		count := max(e.Count, 1)
-		if e.Series != nil { // events.k8s.io, which the operator and the scheduler use, counts only there
+		// The operator and the scheduler use events.k8s.io, which stores the count only in Series.
+		if e.Series != nil {
 			count = e.Series.Count
 		}
 		fmt.Fprintf(&b, "%s  %-7s  %dx  %s %s/%s  %s: %s\n", lastSeen(e).UTC().Format(time.RFC3339), e.Type, count,
@@ -282,7 +285,8 @@ func (a *archive) events(ctx context.Context, operators []corev1.Pod) {
 	a.files["events.txt"] = b.Bytes()
 }
 
-// concerns reports whether an event is of the cluster, of what refers to it, or of the operator.
+// isRelevant reports whether a Kubernetes event is about the WampCluster, an object that belongs or refers to it, or an
+// operator pod.
 func (a *archive) concerns(e *corev1.Event, operators []corev1.Pod) bool {
 	o := e.InvolvedObject
 	switch o.Kind {
@@ -311,7 +315,7 @@ func lastSeen(e *corev1.Event) time.Time {
 	return latest
 }
 
-// logs has the last lines of each container, and of the one before it when it was restarted.
+// addLogs adds the end of each container's log to the archive, and the previous log of a restarted container.
 func (a *archive) logs(ctx context.Context, pods []corev1.Pod) {
 	for i := range pods {
 		pod := &pods[i]
@@ -346,7 +350,7 @@ func (a *archive) log(ctx context.Context, pod *corev1.Pod, container string, pr
 	a.files[name+".log"] = last.b[max(0, len(last.b)-mostLog):]
 }
 
-// lastBytes keeps at least the last mostLog bytes that are written to it.
+// lastBytes is a writer that keeps at least the last maxLogBytes bytes written to it.
 type lastBytes struct{ b []byte }
 
 func (l *lastBytes) Write(b []byte) (int, error) {

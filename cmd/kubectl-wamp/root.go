@@ -16,7 +16,7 @@ var version string
 // versionString returns the version of this program.
 func versionString() string { return build.Version(version) }
 
-// Groups of commands, as help lists them. Those in realmGroup join a realm.
+// IDs of the command groups in the help. The commands in realmGroup join a realm as a WAMP client.
 const (
 	clusterGroup = "cluster"
 	realmGroup   = "realm"
@@ -57,7 +57,7 @@ CLUSTER-admin.`,
 	return root
 }
 
-// isConnection tells errors of the way to a server from those that it answers.
+// isNetworkError reports whether err is a network failure, as opposed to an error response from a server.
 func isConnection(err error) bool {
 	var network net.Error
 	return errors.As(err, &network)

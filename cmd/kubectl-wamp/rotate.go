@@ -52,7 +52,8 @@ a replacement is in progress, no other one is requested.`,
 	return cmd
 }
 
-// requestKey asks for another key, unless that was done and is not fulfilled, and gives the request.
+// requestKey annotates the WampCluster to request a new gossip key, unless a request is still pending. It returns the
+// annotation's value, which identifies the request.
 func (s *session) requestKey(ctx context.Context, out io.Writer, name types.NamespacedName, now time.Time) (string, error) {
 	c, err := s.Get(ctx, name)
 	if err != nil {
@@ -74,10 +75,11 @@ func (s *session) requestKey(ctx context.Context, out io.Writer, name types.Name
 	return request, nil
 }
 
-// pollKey is how often the status is read meanwhile.
+// keyPollInterval is the interval at which the WampCluster's status is polled during a gossip key rotation.
 const pollKey = 250 * time.Millisecond
 
-// awaitKey waits until a request is fulfilled and prints what is waited for whenever that changes.
+// awaitKey waits until the operator has completed the requested key rotation. Meanwhile it prints each new message of the
+// Progressing condition.
 func (s *session) awaitKey(ctx context.Context, out io.Writer, name types.NamespacedName, request string) error {
 	begin, said := time.Now(), ""
 	for {
@@ -106,7 +108,7 @@ func (s *session) awaitKey(ctx context.Context, out io.Writer, name types.Namesp
 	}
 }
 
-// rotated is the request that was fulfilled last.
+// lastRotation returns the ID of the last completed request for a gossip key rotation, or "".
 func rotated(c *v1alpha1.WampCluster) string {
 	if c.Status.GossipKey == nil {
 		return ""

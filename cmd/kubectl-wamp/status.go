@@ -92,7 +92,8 @@ func (p *plugin) clusters(cmd *cobra.Command, s *session, everywhere bool) error
 	return p.checkAll(cmd.Context(), s, list)
 }
 
-// checkAll asks the routers of each cluster if --check is set: the conditions lack the problems of services.
+// checkAll implements --check for a list of clusters. It queries the routers of each, because a WampCluster's conditions do
+// not show the problems of its services.
 func (p *plugin) checkAll(ctx context.Context, s *session, list []v1alpha1.WampCluster) error {
 	if !p.check {
 		return nil
@@ -108,7 +109,7 @@ func (p *plugin) checkAll(ctx context.Context, s *session, list []v1alpha1.WampC
 	return p.check.Verdict(all...)
 }
 
-// clusters are sorted by namespace and name.
+// clusters lists the WampClusters of the selected namespace or of all namespaces, sorted by namespace and name.
 func (s *session) clusters(ctx context.Context, everywhere bool) ([]v1alpha1.WampCluster, error) {
 	var list v1alpha1.WampClusterList
 	namespace := s.namespace

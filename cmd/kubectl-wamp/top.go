@@ -91,7 +91,7 @@ last 30 seconds. With a URI, it also shows each callee of that procedure, the sl
 						top.Only(realm)
 					}
 					if p.output == "yaml" {
-						fmt.Fprintln(cmd.OutOrStdout(), "---") // each refresh is a document
+						fmt.Fprintln(cmd.OutOrStdout(), "---") // each refresh is a separate YAML document
 					}
 					if err := p.print(cmd.OutOrStdout(), top); err != nil {
 						return err
@@ -116,7 +116,7 @@ last 30 seconds. With a URI, it also shows each callee of that procedure, the sl
 	return cmd
 }
 
-// clearScreen empties the screen of a terminal. Other output is continued.
+// clearScreen clears the screen if w is a terminal, and otherwise does nothing.
 func clearScreen(w io.Writer) {
 	if printable.IsTerminal(w) {
 		fmt.Fprint(w, "\x1b[H\x1b[2J")

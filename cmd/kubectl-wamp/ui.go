@@ -57,7 +57,7 @@ The name can be omitted if the namespace has only one WampCluster.`,
 	return cmd
 }
 
-// only returns the cluster that args name, or the only one of the namespace.
+// selectCluster returns the WampCluster named by args[0] or, without arguments, the only WampCluster in the namespace.
 func (s *session) only(ctx context.Context, args []string) (types.NamespacedName, error) {
 	if len(args) > 0 {
 		return types.NamespacedName{Namespace: s.namespace, Name: args[0]}, nil
@@ -79,27 +79,29 @@ func (s *session) only(ctx context.Context, args []string) (types.NamespacedName
 	return types.NamespacedName{}, fmt.Errorf("namespace %s has several WampClusters: name one of %s", s.namespace, strings.Join(names, ", "))
 }
 
-// attachEvery is the interval at which the WampRealms and WampProcedures are read, which may be many.
+// declarationsInterval is how often the web UI rereads the WampRealms, WampProcedures and WampServices. They are cached
+// because there may be many.
 const attachEvery = 20 * time.Second
 
-// pageSource is a WampCluster as its page reads it. It implements ui.Source.
+// pageSource supplies the web UI with a WampCluster's data from the API server. It implements ui.Source.
 type pageSource struct {
 	*session
 	name types.NamespacedName
 	now  func() time.Time
-	// flags choose the Kubernetes cluster.
+	// flags holds the user's --kubeconfig and --context flags, for the commands that the web UI suggests.
 	flags []string
 
 	mu       sync.Mutex
 	attached time.Time
-	partial  string // that of the cluster when they were read
+	partial  string // Cluster.IncompleteReason, cached with declared
 	declared []ui.Declaration
-	getters  map[string]getter // by the name of the pod
+	getters  map[string]getter // keyed by pod name
 }
 
 var _ view.CommandSource = (*pageSource)(nil)
 
-// getter connects to one router. It is kept, with its connections, as long as the pod and the token are the same.
+// adminClient sends requests to one router's admin port. It is reused, with its connections, until the pod's UID or the
+// token changes.
 type getter struct {
 	id  string
 	get func(context.Context, string) (*http.Response, error)
@@ -142,7 +144,8 @@ func (s *pageSource) Look(ctx context.Context) (*ui.Cluster, error) {
 	return out, nil
 }
 
-// CommandLine returns the beginning of a command for this cluster, which the page shows for copying.
+// CommandLine returns the first words of the command line that runs verb on this cluster. The web UI shows such commands for
+// the user to copy.
 func (s *pageSource) CommandLine(verb string) []string {
 	words := []string{"kubectl", "wamp", verb, s.name.Name, "-n", s.name.Namespace}
 	switch verb {

@@ -26,7 +26,8 @@ that the routers of the WampClusters in the namespace report.`,
 			v := &render.Versions{Client: versionString()}
 			if !onlyClient {
 				if err := p.versions(cmd, v, everywhere); err != nil {
-					// Standard output stays empty, so that no script takes a part of the report for the whole.
+					// Print the plugin's version to standard error, so that a script cannot mistake it for the complete
+					// output.
 					cmd.PrintErrln("kubectl-wamp", v.Client)
 					return err
 				}
@@ -40,7 +41,7 @@ that the routers of the WampClusters in the namespace report.`,
 	return cmd
 }
 
-// operatorLabels are on the operator's Deployment, whatever it was installed with.
+// operatorLabels selects the operator's Deployment and pods, with any installation method.
 var operatorLabels = client.MatchingLabels{"app.kubernetes.io/name": "wamp-operator"}
 
 func (p *plugin) versions(cmd *cobra.Command, v *render.Versions, everywhere bool) error {

@@ -8,8 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// benchCommand returns the bench command of the program wamp. It is here for kubectl wamp bench --job, which measures
-// from inside the Kubernetes cluster: the nodes have the image of the routers already.
+// benchCommand returns the wamp program's "bench" command. wamp-router includes it so that "kubectl wamp bench --job" can
+// use the router image, which the nodes have already pulled.
 func benchCommand() *cobra.Command {
 	var flagged connection.Place
 	secret := ""

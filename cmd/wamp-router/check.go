@@ -40,7 +40,8 @@ router would misread it, such as a fraction in place of a whole number.`,
 			if err != nil {
 				return err
 			}
-			// With --config alone these are warnings: installed systemd units start a router only if that check passes.
+			// Values that a router would misread are errors only with -f. With --config alone they stay warnings, because
+			// installed systemd units start the router only if that check passes.
 			misread := docs.NotServedAsWritten()
 			if len(documents) > 0 && len(misread) > 0 {
 				return errors.Join(misread...)
@@ -53,7 +54,8 @@ router would misread it, such as a fraction in place of a whole number.`,
 				}
 			}
 			var fetchedKeys []string
-			if externalSecrets && file == "" { // a router with a configuration of its own has no operator
+			// With --config, the router runs without an operator that could fetch token issuers' keys.
+			if externalSecrets && file == "" {
 				warnings, fetchedKeys = withoutFetchedKeys(warnings)
 			}
 			warn(cmd.OutOrStdout(), warnings)
@@ -90,7 +92,8 @@ router would misread it, such as a fraction in place of a whole number.`,
 	return cmd
 }
 
-// load reads documents, and a configuration with its own documents unless file is empty. It returns their warnings.
+// load reads the manifests at the paths in documents. Unless file is empty, it also checks that RouterConfiguration and
+// reads the manifests that it lists. It returns the manifests and all warnings.
 func load(file string, documents []string) (*config.Documents, []string, error) {
 	if file == "" {
 		docs, err := config.LoadDocuments(documents)
@@ -122,7 +125,8 @@ func load(file string, documents []string) (*config.Documents, []string, error) 
 	return docs, slices.Concat(warnings, exemptionWarnings(cfg, docs), warningsOf(docs)), nil
 }
 
-// warningsOf returns what in documents is valid, but leaves a resource not Ready or is probably a mistake.
+// warningsOf returns warnings about settings in docs that are valid, but leave a resource not Ready or are probably a
+// mistake.
 func warningsOf(docs *config.Documents) []string {
 	var warnings []string
 	for _, realm := range docs.Realms {
@@ -142,8 +146,8 @@ func warn(out io.Writer, warnings []string) {
 	}
 }
 
-// noteMisread prints what a router would misread in a configuration. These are notes, so that --strict accepts the files
-// with which routers run.
+// noteMisread prints a note for each value in the configuration file that a router would not read as written. They are notes
+// rather than warnings, so that --strict keeps accepting files that routers already run with.
 func noteMisread(out io.Writer, file string) {
 	if file == "" {
 		return

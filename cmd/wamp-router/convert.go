@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/config/convert"
 )
 
-// maxConfiguration bounds the configuration of another router, in bytes.
+// maxConfiguration is the maximum size in bytes of the input file of "convert".
 const maxConfiguration = 16 << 20
 
 func convertCommand() *cobra.Command {

@@ -18,7 +18,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 )
 
-// saltSize is how many bytes of salt a password gets.
+// saltSize is the length in bytes of a generated password salt.
 const saltSize = 16
 
 func credentialCommand() *cobra.Command {
@@ -34,7 +34,7 @@ output, and to standard error the principal that refers to it.`,
 	return cmd
 }
 
-// credential is the flags that all methods share.
+// credentialFlags holds the flags that the subcommands of "credential" share.
 type credential struct{ role, secret string }
 
 func (c *credential) add(cmd *cobra.Command) {
@@ -42,7 +42,7 @@ func (c *credential) add(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&c.secret, "secret", "", "name of the Secret (default: the authid)")
 }
 
-// oneAuthID wants the name of the one whose password it is.
+// oneAuthID checks that the command has exactly one argument, the principal's authid.
 func oneAuthID(cmd *cobra.Command, args []string) error {
 	if len(args) != 1 {
 		return fmt.Errorf("%s needs the authid of one principal, for example: %s alice", cmd.Name(), cmd.CommandPath())
@@ -123,7 +123,8 @@ func craCommand() *cobra.Command {
 	return cmd
 }
 
-// make writes the Secret and the principal.
+// generate reads a password and calls derive on it. It prints the resulting Secret to standard output, and the WampRealm's
+// principal entry to standard error.
 func (c *credential) make(cmd *cobra.Command, authID string, derive func(password, secret string, p *v1alpha1.Principal) (map[string]string, error)) error {
 	password, err := readPassword(cmd)
 	if err != nil {
@@ -153,7 +154,7 @@ func (c *credential) make(cmd *cobra.Command, authID string, derive func(passwor
 	return nil
 }
 
-// check refuses what a WampRealm would refuse.
+// validatePrincipal returns an error if a WampRealm with this principal would be invalid.
 func check(p *v1alpha1.Principal) error {
 	realm := &v1alpha1.WampRealm{Spec: v1alpha1.WampRealmSpec{
 		ClusterRef: v1alpha1.ClusterReference{Name: "any"}, Realm: "any",
@@ -169,7 +170,7 @@ func randomSalt() []byte {
 	return salt
 }
 
-// readPassword reads one line; from a terminal without showing it.
+// readPassword reads a password: from the terminal without echo, or else from the first line of standard input.
 func readPassword(cmd *cobra.Command) (string, error) {
 	if connection.Terminal(cmd) {
 		return connection.Prompt(cmd, "Password: ")

@@ -17,7 +17,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
-// readyTimeout is how long the routers of a development cluster may take to meet.
+// readyTimeout is how long the routers of "dev" may take to form a cluster and become ready.
 const readyTimeout = 30 * time.Second
 
 func devCommand(logging *logFlags) *cobra.Command {
@@ -65,7 +65,7 @@ func dev(ctx context.Context, out io.Writer, cfg router.DevConfig) error {
 	if err != nil {
 		return err
 	}
-	// Only at the start: a WampRealm that is removed later must not leave its realm open.
+	// Decide this only at startup: removing a WampRealm later must not open its realm to everyone.
 	cfg.OpenRealms = len(cfg.Documents) > 0 && len(docs.Realms) == 0
 	d, err := router.StartDev(cfg)
 	if err != nil {
@@ -84,7 +84,7 @@ func dev(ctx context.Context, out io.Writer, cfg router.DevConfig) error {
 	return d.Run(ctx)
 }
 
-// introduce returns the text with the addresses and example commands.
+// printBanner prints the startup message of "dev", with the routers' addresses and example commands.
 func introduce(out io.Writer, d *router.Dev, cfg router.DevConfig, took time.Duration) {
 	fmt.Fprintf(out, "wamp-router %s: %s, ready after %d ms\n\n", cfg.Version, count(len(d.Routers), "router"), took.Milliseconds())
 	fmt.Fprintf(out, "  %-8s %-29s %-24s %s\n", "router", "WebSocket", "RawSocket", "administration")
@@ -116,20 +116,22 @@ from any router: the routers act as one. Watch it in a browser:
   http://%s/
 
 `, "ws://"+first.Address()+"/ws", procedure, "ws://"+last.Address()+"/ws", last.AdminAddress())
-	if last != first { // the last one serves the page
+	// Do not suggest stopping the only router, which serves the web UI.
+	if last != first {
 		fmt.Fprintf(out, "Stop the router of the first callee for 10 s:\n\n  curl -X POST http://%s/restart/%s\n\n", last.AdminAddress(), first.State().Replica)
 	}
 	fmt.Fprintln(out, "Ctrl-C stops.")
 }
 
-// describeDocuments prints the warnings about documents, and which of their settings have no effect here.
+// describeDocuments prints the warnings about the manifests, and lists the WampCluster settings that "dev" ignores.
 func describeDocuments(out io.Writer, docs *config.Documents, openRealms bool) {
 	if openRealms && router.AddOpenRealms(docs) == nil && len(docs.Realms) > 0 {
 		fmt.Fprintln(out, "note: there is no WampRealm among the documents, so everyone may join and do everything")
 	}
 	warn(out, warningsOf(docs))
 	for _, ignored := range docs.Ignored {
-		if strings.Contains(ignored, " is skipped: ") { // the others are about the WampCluster, or are warnings
+		// Print only the notes about skipped input. The other entries concern the WampCluster, or were printed as warnings.
+		if strings.Contains(ignored, " is skipped: ") {
 			fmt.Fprintln(out, "note:", ignored)
 		}
 	}

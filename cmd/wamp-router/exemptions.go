@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
-// exemptionWarnings returns a warning for each role in limits.rateExempt that the documents do not have.
+// exemptionWarnings returns a warning for each role in limits.rateExempt that no WampRealm declares.
 func exemptionWarnings(cfg *v1alpha1.RouterConfiguration, docs *config.Documents) (warnings []string) {
 	if cfg.Limits.RateExempt == nil {
 		return nil

@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
-// adminWarnings returns a warning if other machines can read the administration port without a token. A router logs
-// that by itself when it starts.
+// adminWarnings returns a warning if other machines can read the admin port without a token. Only "check" needs it, because
+// a router logs its own warning at startup.
 func adminWarnings(cfg *v1alpha1.RouterConfiguration) []string {
 	if cfg.Admin.TokenFile != "" || isLoopback(cfg.Admin.Listen) {
 		return nil
@@ -19,7 +19,8 @@ func adminWarnings(cfg *v1alpha1.RouterConfiguration) []string {
 	return []string{"the administration port requires no token and shows all procedures and callees: set admin.tokenFile, or admin.listen to 127.0.0.1:9090"}
 }
 
-// exposureWarnings returns the protections of the ports for routers and clients that a configuration lacks.
+// exposureWarnings warns if other machines can reach the cluster ports without a key, or if clients send tickets over the
+// network without TLS.
 func exposureWarnings(cfg *v1alpha1.RouterConfiguration, docs *config.Documents) []string {
 	var warnings []string
 	if c := cfg.Cluster; c != nil && c.KeyFile == "" && (!isLoopback(c.Gossip) || !isLoopback(c.Links)) {
@@ -43,7 +44,7 @@ func acceptsTickets(realm *v1alpha1.WampRealmSpec) bool {
 		slices.ContainsFunc(realm.Authenticators, func(a v1alpha1.Authenticator) bool { return slices.Contains(a.Methods, "ticket") })
 }
 
-// countWarnings returns a warning if the peers file and the WampCluster have different numbers of routers.
+// replicaCountWarnings returns a warning if the peers file and the WampCluster specify different numbers of routers.
 func countWarnings(peers *v1alpha1.RouterPeers, docs *config.Documents) []string {
 	if peers.Replicas == 0 || docs.Cluster == nil || *docs.Cluster.Spec.Replicas == peers.Replicas {
 		return nil
@@ -52,7 +53,8 @@ func countWarnings(peers *v1alpha1.RouterPeers, docs *config.Documents) []string
 		v1alpha1.RouterPeersFile, count(int(peers.Replicas), "router"), docs.Cluster.Name, *docs.Cluster.Spec.Replicas)}
 }
 
-// numberWarnings returns a warning if this router's number keeps it out of every majority.
+// ordinalWarnings returns a warning if the ordinal in this router's name is not below the replica count. Such a router never
+// counts towards a majority.
 func numberWarnings(cfg *v1alpha1.RouterConfiguration, peers *v1alpha1.RouterPeers, docs *config.Documents) []string {
 	if cfg.Cluster == nil || docs.Cluster == nil || docs.Cluster.Spec.PartitionPolicy != v1alpha1.PartitionMajority {
 		return nil
@@ -65,7 +67,7 @@ func numberWarnings(cfg *v1alpha1.RouterConfiguration, peers *v1alpha1.RouterPee
 		cfg.Cluster.Replica, replicas, v1alpha1.RouterPeersFile)}
 }
 
-// isLoopback reports whether only this machine can reach an address to listen on.
+// isLoopback reports whether the host of a listen address is localhost or a loopback IP address.
 func isLoopback(address string) bool {
 	host, _, _ := net.SplitHostPort(address)
 	return host == "localhost" || net.ParseIP(host).IsLoopback()

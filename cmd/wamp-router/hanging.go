@@ -8,8 +8,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
-// hangingCalls returns a note for each shared procedure whose open calls would wait for the keep-alive if the node of
-// their callee were lost. That is no warning, because callees on weak links rely on it.
+// hangingCallNotes returns a note for each shared procedure without failover or a timeout. If a callee's node is lost, its
+// open calls hang until the keep-alive ends its session. This is not a warning, because callees on unreliable networks
+// depend on that delay.
 func hangingCalls(docs *config.Documents) (notes []string) {
 	index := services.NewIndex(docs.Services, nil, v1alpha1.PartitionAvailable)
 	for _, p := range docs.Procedures {

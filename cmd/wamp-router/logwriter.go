@@ -8,36 +8,37 @@ import (
 )
 
 const (
-	// logWait is how long the router waits for the log's reader within one logWaitPeriod, summed over all lines. A limit
-	// for each line would allow a slow reader to stall a step that logs many.
+	// logWait is the total time that log writes may block the router within one logWaitPeriod. A limit per line would let a
+	// slow log consumer stall an operation that logs many lines.
 	logWait       = 50 * time.Millisecond
 	logWaitPeriod = time.Second
-	// promptWrite is the time that each line may take without counting towards logWait.
+	// fastWriteLimit is how long writing a line may take without counting towards logWait.
 	promptWrite = time.Millisecond
-	// logBacklog is how many bytes wait for the reader. Further lines are dropped.
+	// logBacklog is the maximum number of bytes queued for a slow log consumer. Further lines are dropped.
 	logBacklog = 4 << 20
-	// logExitWait is how long an exit waits for the backlog.
+	// logExitWait is how long the process waits at exit for queued log lines to be written.
 	logExitWait = 2500 * time.Millisecond
 )
 
 // logWriter keeps a stalled log from stalling the router, which logs while it serves calls and while it holds the lock
 // of the cluster protocol. It is safe for concurrent use.
 //
-// While the reader keeps up, each line is written before Write returns, so a crash loses none. When the reader falls
-// behind, lines wait in a backlog, in their order, and Write returns at once until the backlog is empty again.
+// While the log's consumer keeps up, each line is written before Write returns, so a crash loses none. When the consumer
+// falls behind, lines are queued in order, and Write returns immediately until the queue is empty again.
 type logWriter struct {
 	to io.Writer
-	// reportDropped writes a warning directly to the log, at the place of the dropped lines.
+	// reportDropped logs a warning about dropped lines. It bypasses the backlog, so the warning appears where the lines are
+	// missing.
 	reportDropped func(lines int)
 
 	mu sync.Mutex
-	// backlog has the unwritten lines. The first one stays in it while it is being written.
+	// backlog queues the unwritten lines. A line is removed only after it has been written.
 	backlog []logLine
 	// size is the number of bytes in backlog.
 	size int
-	// written is closed when the backlog is written. It is nil unless writeBacklog runs.
+	// written is closed when the backlog becomes empty. It is nil unless the writeBacklog goroutine is running.
 	written chan struct{}
-	// waited is the part of logWait that is used up in the period that ends at periodEnd.
+	// waited is the time for which writes have blocked in the current period, which ends at periodEnd. logWait limits it.
 	waited    time.Duration
 	periodEnd time.Time
 }
@@ -48,7 +49,7 @@ type logLine struct {
 	dropped int
 }
 
-// Write implements io.Writer. It takes one line, and never fails.
+// Write implements io.Writer. Each call must pass one log line. It never returns an error.
 func (w *logWriter) Write(line []byte) (int, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -64,7 +65,8 @@ func (w *logWriter) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// finish writes the backlog and then the last text of the process, which may be empty. It waits at most logExitWait.
+// finish queues last, the process's final message, unless it is empty. It then waits up to logExitWait for all queued lines
+// to be written.
 func (w *logWriter) finish(last []byte) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -76,8 +78,8 @@ func (w *logWriter) finish(last []byte) {
 	}
 }
 
-// isFull reports whether the next line is dropped. A gap lasts until half of the backlog is free, or a slow reader
-// would get a warning after each line.
+// isFull reports whether the next line must be dropped. Once dropping has begun, it continues until the backlog is half
+// empty. Otherwise a slow consumer would get a warning after every line.
 func (w *logWriter) isFull() bool {
 	return w.size >= logBacklog || w.size > logBacklog/2 && w.backlog[len(w.backlog)-1].dropped > 0
 }
@@ -91,7 +93,7 @@ func (w *logWriter) enqueue(text []byte) {
 	}
 }
 
-// awaitLine waits for the only line of the backlog, as long as logWait allows.
+// awaitLine waits until the line just queued has been written, or until this period's logWait is used up.
 func (w *logWriter) awaitLine() {
 	began := time.Now()
 	if began.After(w.periodEnd) {
@@ -125,7 +127,7 @@ func (w *logWriter) writeBacklog() {
 		if !found {
 			return
 		}
-		_, _ = w.to.Write(text) // the log is the only place to report the error
+		_, _ = w.to.Write(text) // the error could only be reported to this same log
 		dropped := w.removeFirstLine()
 		if dropped > 0 {
 			w.reportDropped(dropped)
@@ -133,7 +135,7 @@ func (w *logWriter) writeBacklog() {
 	}
 }
 
-// firstLine returns the oldest line. If there is none, it marks the backlog as written.
+// firstLine returns the oldest queued line. If the backlog is empty, it closes w.written and returns false.
 func (w *logWriter) firstLine() (text []byte, found bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

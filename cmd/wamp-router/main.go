@@ -1,4 +1,4 @@
-// Command wamp-router is a WAMP router that, together with its other replicas, is one dealer.
+// Command wamp-router is a WAMP router. Several of its replicas form a cluster that clients see as a single router.
 package main
 
 import (
@@ -28,7 +28,7 @@ func main() {
 	root := command()
 	if err := root.ExecuteContext(ctx); err != nil {
 		text := err.Error()
-		if strings.Contains(text, "\n") { // several problems, a line each
+		if strings.Contains(text, "\n") { // start a multi-line error on its own line
 			text = "\n" + text
 		}
 		writeLast(root.ErrOrStderr(), fmt.Sprintln("wamp-router:", text))
@@ -52,7 +52,7 @@ func command() *cobra.Command {
 	return root
 }
 
-// noArguments refuses arguments of a command that takes its files by a flag.
+// noArguments returns a validator that rejects positional arguments, with a hint to pass the file through flag.
 func noArguments(flag string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
@@ -73,13 +73,13 @@ func versionCommand() *cobra.Command {
 	}
 }
 
-// versionText returns the version that the build set, or that of the module.
+// versionText returns the version set by -ldflags, or else the Go module's version.
 func versionText() string { return build.Version(version) }
 
-// logFlags choose what is logged and how.
+// logFlags holds the flags --log-level and --log-format, and the log's writer.
 type logFlags struct {
 	level, format string
-	// out is nil until a command has asked for the logger.
+	// out is the log's writer. It is nil until logger is called.
 	out *logWriter
 }
 
@@ -102,12 +102,14 @@ func (f *logFlags) logger(cmd *cobra.Command, otherwise slog.Level) (*slog.Logge
 	if format != "" && format != "text" && format != "json" {
 		return nil, fmt.Errorf("%s %q: write text or json", from, format)
 	}
-	direct := newLogger(os.Stderr, format, slog.LevelWarn) // a gap is reported at any level
+	direct := newLogger(os.Stderr, format, slog.LevelWarn) // report dropped lines regardless of --log-level
 	f.out = &logWriter{to: os.Stderr, reportDropped: func(lines int) {
 		direct.Warn("log lines dropped because the log was not read", "lines", lines)
 	}}
 	cmd.Root().SetErr(f.out)
-	log.SetOutput(f.out) // net/http logs there while it holds a connection to an HTTP service
+	// net/http uses the standard logger while it holds a connection to an HTTP service, so that logger must not block
+	// either.
+	log.SetOutput(f.out)
 	return newLogger(f.out, format, level), nil
 }
 
@@ -119,7 +121,7 @@ func newLogger(to io.Writer, format string, level slog.Level) *slog.Logger {
 	return slog.New(slog.NewTextHandler(to, options))
 }
 
-// writeLast writes the last text of the process to standard error, after all lines of the log. The text may be empty.
+// writeLast flushes the log, and then writes text to standard error as the process's final output. text may be empty.
 func writeLast(stderr io.Writer, text string) {
 	out, isLog := stderr.(*logWriter)
 	if isLog {
@@ -129,8 +131,8 @@ func writeLast(stderr io.Writer, text string) {
 	}
 }
 
-// orVariable returns the value of a flag, or of an environment variable where the flag is not given, and which
-// of the two it is. In pods, whose arguments are fixed, there is the variable.
+// flagOrEnv returns a flag's value or, if that is empty, the environment variable's value. from is the name of the flag or
+// variable used. The variable is for pods, whose arguments are fixed.
 func orVariable(value, flag, variable string) (text, from string) {
 	if value != "" {
 		return value, flag

@@ -5,7 +5,7 @@ import (
 	"strconv"
 )
 
-// number is the value of a flag that is a whole number, with an error for people.
+// intRangeFlag is an integer flag with inclusive bounds. Its error message states the valid range.
 type number struct {
 	value *int
 	least int
@@ -29,5 +29,5 @@ func (n number) Set(text string) error {
 	return nil
 }
 
-// Type is the word that the help shows.
+// Type returns the placeholder for the flag's value in the help.
 func (number) Type() string { return "number" }

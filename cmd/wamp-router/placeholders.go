@@ -7,8 +7,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
-// idlePlaceholders returns a note for each placeholder that is misspelled, misplaced, or may not work for some tokens.
-// These are no warnings, since the manifest may be right: braces are valid in a URI.
+// placeholderNotes returns a note for each URI placeholder, such as {authid}, that is misspelled, misplaced, or may not work
+// for some tokens. These are not warnings, because the manifest may be right: braces are valid in a URI.
 func idlePlaceholders(docs *config.Documents) (notes []string) {
 	add := func(kind, name string, object any) {
 		for _, found := range ownuris.Notes(object) {

@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
-// poolNotes returns notes on settings of fairness and of scaling to zero that cannot have their effect. A service gets each
-// note once, however many entries it applies to.
+// poolNotes returns notes about queue fairness and scale-to-zero settings that cannot work as configured. A note appears
+// once per WampService, even if it applies to several of its procedures.
 func poolNotes(docs *config.Documents) (notes []string) {
 	index := services.NewIndex(docs.Services, docs.Procedures, v1alpha1.PartitionAvailable)
 	attributes := map[string]map[string]bool{}
@@ -43,8 +43,8 @@ func poolNotes(docs *config.Documents) (notes []string) {
 	return slices.Compact(notes)
 }
 
-// coldStartNote returns why a call cannot wait for the first callee of a pool, or "". Without scalesToZero, it applies
-// only to a pool without standbys whose hold is longer than the default.
+// coldStartNote returns a note if spec.hold or spec.timeout would fail a call before a pool has scaled up from zero, or "".
+// Without scalesToZero, it checks only pools that want no standbys and have a hold above the default.
 func coldStartNote(spec *v1alpha1.WampProcedureSpec) string {
 	holds := spec.Hold != nil && spec.Hold.Duration > 0
 	startsCold := view.NeedsNoCallee(spec) || holds && view.Wanted(spec) == 1 && spec.Hold.Duration > v1alpha1.DefaultServiceHold
@@ -59,8 +59,8 @@ func coldStartNote(spec *v1alpha1.WampProcedureSpec) string {
 	return ""
 }
 
-// fairnessNote returns a note if no session can have the attribute of queue.fairness, or "". declared is nil if the realm is not
-// among the documents.
+// fairnessNote returns a note if queue.fairness names a session attribute that the realm does not declare, or "". declared
+// is the set of the realm's attributes, or nil if its WampRealm was not loaded.
 func fairnessNote(spec *v1alpha1.WampProcedureSpec, declared map[string]bool) string {
 	if spec.Queue == nil || spec.Queue.Fairness == nil || declared == nil {
 		return ""
@@ -72,7 +72,8 @@ func fairnessNote(spec *v1alpha1.WampProcedureSpec, declared map[string]bool) st
 	return fmt.Sprintf("queue.fairness names the attribute %s, which no log-in of the realm %s declares, so all callers share one flow", name, spec.Realm)
 }
 
-// shareNote returns a note if nothing takes the turns that queue.share is about, or "". service may be nil.
+// shareNote returns a note if queue.share is Time but has no effect, because neither queue.fairness nor the service's
+// instanceConcurrency is set. Otherwise it returns "". service may be nil.
 func shareNote(spec *v1alpha1.WampProcedureSpec, service *v1alpha1.WampService) string {
 	proceduresTakeTurns := service != nil && service.Spec.InstanceConcurrency != nil
 	if spec.Queue == nil || spec.Queue.Share != v1alpha1.ShareTime || spec.Queue.Fairness != nil || proceduresTakeTurns {

@@ -14,8 +14,9 @@ const (
 	sayQueueIdle    = "queue has no effect unless the callees register with the option concurrency: add concurrency"
 )
 
-// queueNotes returns a note for each resource that lacks a queue, or whose queue no call can wait in. Those are no
-// warnings: a batch may need its whole timeout, and callees can have limits of their own.
+// queueNotes returns a note for each resource that has a concurrency limit and a timeout but no queue, or a queue but no
+// concurrency limit. These are not warnings: a batch of calls may need its whole timeout, and callees can register with
+// their own limits.
 func queueNotes(docs *config.Documents) (notes []string) {
 	index := services.NewIndex(docs.Services, docs.Procedures, v1alpha1.PartitionAvailable)
 	for _, p := range docs.Procedures {
@@ -26,7 +27,7 @@ func queueNotes(docs *config.Documents) (notes []string) {
 		switch limited := isLimited(index, &spec); {
 		case limited && lacksQueue(&spec):
 			notes = append(notes, fmt.Sprintf("WampProcedure %s: %s", p.Name, sayQueueMissing))
-		case !limited && p.Spec.Queue != nil && spec.HTTP == nil: // an HTTP service has a default limit
+		case !limited && p.Spec.Queue != nil && spec.HTTP == nil: // an HTTP service has a default concurrency limit
 			notes = append(notes, fmt.Sprintf("WampProcedure %s: %s", p.Name, sayQueueIdle))
 		}
 	}
@@ -38,8 +39,8 @@ func queueNotes(docs *config.Documents) (notes []string) {
 	return notes
 }
 
-// serviceQueueNotes returns each note once, however many entries it applies to. The queue of the service itself is of use
-// if any entry has a limit.
+// serviceQueueNotes returns the notes about a WampService's queue settings, without duplicates. The service-level queue is
+// considered effective if any of its procedures has a concurrency limit.
 func serviceQueueNotes(index *services.Index, service *v1alpha1.WampServiceSpec) (notes []string) {
 	anyLimited := false
 	for _, entry := range service.Procedures {

@@ -1,4 +1,5 @@
 package main
 
-// The released image has no certificates of public authorities. These are used where the system has none.
+// The released image has no CA bundle. This import embeds the public root certificates, as a fallback for a system without
+// any.
 import _ "golang.org/x/crypto/x509roots/fallback"

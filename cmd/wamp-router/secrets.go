@@ -8,11 +8,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
-// missingSecret finds the Secret in a warning of the packages auth and outgoing. It is NAME or NAMESPACE/NAME.
+// missingSecret matches the warnings of packages auth and outgoing about a missing Secret. It captures NAME or
+// NAMESPACE/NAME.
 var missingSecret = regexp.MustCompile(`there is no Secret (\S+)`)
 
-// withoutExternalSecrets removes the warnings about Secrets that are not among the documents, and returns the sorted
-// names of these. A warning about a Secret that is there, and lacks a key, stays.
+// withoutExternalSecrets removes the warnings about Secrets that are not in docs, and returns those Secrets' sorted names.
+// It keeps a warning about a missing key in a Secret that is in docs.
 func withoutExternalSecrets(warnings []string, docs *config.Documents) (remaining, external []string) {
 	for _, warning := range warnings {
 		found := missingSecret.FindStringSubmatch(warning)
@@ -26,7 +27,8 @@ func withoutExternalSecrets(warnings []string, docs *config.Documents) (remainin
 	return remaining, slices.Compact(external)
 }
 
-// unfetchedKeys is the part of a warning of package auth about keys that only the operator provides.
+// unfetchedKeys is the substring that identifies package auth's warning about a token issuer's keys, which only the operator
+// fetches.
 const unfetchedKeys = "the operator has not read the keys of the issuer"
 
 // withoutFetchedKeys removes the warnings about the keys of token issuers and ServiceAccounts that the operator fetches,
@@ -42,7 +44,8 @@ func withoutFetchedKeys(warnings []string) (remaining, notes []string) {
 	return remaining, notes
 }
 
-// hasSecret reports whether the documents have a Secret. A name alone may be in the namespace of any realm or procedure.
+// hasSecret reports whether docs contains the Secret named by reference, which is NAME or NAMESPACE/NAME. A bare NAME is
+// looked up in the namespace of every realm and procedure.
 func hasSecret(docs *config.Documents, reference string) bool {
 	namespace, name, qualified := strings.Cut(reference, "/")
 	namespaces := []string{namespace}

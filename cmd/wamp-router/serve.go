@@ -30,13 +30,15 @@ the log. SIGTERM drains: the router becomes unready, finishes calls in flight an
 within drainTimeout. With drainDelay it continues to admit clients for that long first.`,
 		Example: "  wamp-router serve --config /etc/wamp/router/router.yaml",
 		Args:    noArguments("--config"),
-		// What other routers' commands are called.
+		// Other WAMP routers use these names for this command.
 		SuggestFor: []string{"start", "run"},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if file == "" {
 				return errors.New("serve needs --config FILE; for a first try use: wamp-router dev")
 			}
-			signal.Ignore(syscall.SIGPIPE) // Ctrl-C also ends a tee that reads the log, and the drain has to go on
+			// Ctrl-C also kills a process that reads the log, such as tee. The router must survive the broken pipe to finish
+			// draining.
+			signal.Ignore(syscall.SIGPIPE)
 			log, err := logging.logger(cmd, slog.LevelInfo)
 			if err != nil {
 				return err
@@ -52,7 +54,7 @@ within drainTimeout. With drainDelay it continues to admit clients for that long
 			if err != nil {
 				return err
 			}
-			// A drain needs steps too, so the watch outlasts the signal.
+			// The cluster protocol can also block during a drain, so the watchdog keeps running after SIGTERM.
 			watch, stopWatch := context.WithCancel(context.WithoutCancel(cmd.Context()))
 			defer stopWatch()
 			go exitWhenBlocked(watch, r.SinceLastStep, log, logging.out)
@@ -66,7 +68,8 @@ within drainTimeout. With drainDelay it continues to admit clients for that long
 	return cmd
 }
 
-// logWarnings logs what check --config warns of in a configuration. The router logs errors in the files by itself.
+// logWarnings logs warnings about the configuration, a subset of those that "check --config" prints. It ignores errors in
+// the files, which the router logs itself.
 func logWarnings(log *slog.Logger, file string, cfg *v1alpha1.RouterConfiguration) {
 	docs, err := config.LoadDocuments(cfg.Documents)
 	if err != nil {
@@ -74,7 +77,8 @@ func logWarnings(log *slog.Logger, file string, cfg *v1alpha1.RouterConfiguratio
 	}
 	warnings := exposureWarnings(cfg, docs)
 	peers, err := config.LoadPeers(config.PeersFile(file), func(string) {})
-	// Numbered routers, such as those of the operator, are scaled by changing the two numbers one after the other.
+	// Skip the comparison for routers with ordinals, such as the operator's. Scaling them changes the replica counts in the
+	// peers file and the WampCluster one after the other.
 	if err == nil && peers.NamePrefix == "" {
 		warnings = append(warnings, countWarnings(peers, docs)...)
 	}
@@ -86,12 +90,11 @@ func logWarnings(log *slog.Logger, file string, cfg *v1alpha1.RouterConfiguratio
 	}
 }
 
-// limitEvery is how often the memory limit is read: that of a pod may change while it runs.
+// memoryLimitInterval is how often the container's memory limit is reread, because a running pod can be resized.
 const limitEvery = time.Minute
 
-// boundMemory makes the garbage collector run more often before the container's memory limit is reached, at 90 % of
-// it, so that a router is not killed for garbage. Without a limit, or with GOMEMLIMIT in the environment, it
-// changes nothing.
+// boundMemory sets Go's soft memory limit to 90 % of the container's limit, so that a router is not OOM-killed for memory
+// that the GC could free. It does nothing if the container has no limit or GOMEMLIMIT is set.
 func boundMemory(ctx context.Context, log *slog.Logger) {
 	limit, err := memlimit.Set(memlimit.WithRefreshInterval(ctx, limitEvery))
 	switch {

@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
-// undeclaredNames returns a note for each name that the documents use and do not declare, where that is neither an
-// error nor a warning. The name may be declared in other files, or come from a token or an authenticator.
+// undeclaredNames returns a note for each undeclared realm in realmLimits, and for each undeclared authid in failover.prefer
+// or traffic. These are not warnings: the name may be declared in other files, or come from a token or an authenticator.
 func undeclaredNames(docs *config.Documents) (notes []string) {
 	realms := map[string]*v1alpha1.WampRealm{}
 	for _, realm := range docs.Realms {
@@ -41,8 +41,8 @@ func undeclaredNames(docs *config.Documents) (notes []string) {
 	return notes
 }
 
-// undeclaredPrincipals returns a note for each pattern instance@authid whose authid is no principal of the realm. realm
-// is nil if it is not declared, which is a warning already.
+// undeclaredPrincipals returns a note for each instance@authid pattern whose authid is not a principal of the realm. It
+// returns nothing if realm is nil, because an undeclared realm already causes a warning.
 func undeclaredPrincipals(object string, realm *v1alpha1.WampRealm, prefer []string, traffic *v1alpha1.Traffic) (notes []string) {
 	if realm == nil {
 		return nil

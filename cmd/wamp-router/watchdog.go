@@ -11,11 +11,13 @@ import (
 )
 
 const (
-	// blockedAfter is how long the process may be idle without a step of the cluster protocol, which has one every 20 ms.
+	// blockedAfter is how long the process may be idle without a step of the cluster protocol before it is considered
+	// deadlocked. The protocol normally runs a step every 20 ms.
 	blockedAfter = 30 * time.Second
-	// blockCheck is no multiple of the router's other intervals, so that a check does not always meet their work.
+	// watchdogInterval is the time between the watchdog's checks. It is not a multiple of the router's other intervals, so
+	// that the checks do not always coincide with periodic work.
 	blockCheck = 97 * time.Millisecond
-	// exitBlocked is the exit status of a blocked router. Go uses the same for a panic or a deadlock.
+	// exitBlocked is the exit status of a deadlocked router. The Go runtime uses the same status for a panic or deadlock.
 	exitBlocked = 2
 )
 
@@ -27,15 +29,16 @@ func exitWhenBlocked(ctx context.Context, sinceLastStep func() time.Duration, lo
 	}
 	log.Error("exiting because the cluster protocol is blocked", "duration", sinceLastStep().Round(time.Second))
 	var stacks bytes.Buffer
-	_ = pprof.Lookup("goroutine").WriteTo(&stacks, 1) // a buffer returns no error
+	_ = pprof.Lookup("goroutine").WriteTo(&stacks, 1) // writing to a bytes.Buffer cannot fail
 	out.finish(stacks.Bytes())
 	os.Exit(exitBlocked)
 }
 
-// awaitBlock reports true when the process has been idle for blockedAfter within one step, and false when ctx ends.
+// awaitBlock waits until the process has been idle for blockedAfter without a new step of the cluster protocol, and then
+// returns true. It returns false when ctx is done.
 //
-// It counts checks instead of reading a clock, and only those that find the process idle. A long step and a starved
-// process have something to run, and a paused process makes no checks.
+// It measures time by counting the checks that find the process idle, not by reading a clock. That avoids false alarms: a
+// long step or a CPU-starved process is not idle, and a paused process makes no checks.
 func awaitBlock(ctx context.Context, sinceLastStep func() time.Duration, isIdle func() bool) bool {
 	var idle time.Duration
 	for idle < blockedAfter {
@@ -45,7 +48,7 @@ func awaitBlock(ctx context.Context, sinceLastStep func() time.Duration, isIdle 
 		case <-time.After(blockCheck):
 		}
 		switch {
-		case sinceLastStep() < idle+blockCheck: // a step has begun since the count did
+		case sinceLastStep() < idle+blockCheck: // a new step has begun since idle was last reset
 			idle = 0
 		case isIdle():
 			idle += blockCheck

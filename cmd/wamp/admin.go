@@ -13,10 +13,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// devAdmin are the administration addresses of wamp-router dev.
+// devAdmin lists the default admin addresses of the routers that "wamp-router dev" starts.
 var devAdmin = []string{"127.0.0.1:8081", "127.0.0.1:8091", "127.0.0.1:8101"}
 
-// routers returns the routers that the flags, the environment or the context choose. Close them.
+// routers returns a client for the admin addresses from the flags, the environment or the saved context. The caller must
+// close it.
 func (p *chooser) routers(cmd *cobra.Command) (*routers.Standalone, error) {
 	at, err := p.chosen(cmd)
 	if err != nil {
@@ -28,12 +29,12 @@ func (p *chooser) routers(cmd *cobra.Command) (*routers.Standalone, error) {
 	return routers.NewStandalone(at.Admin, at.AdminTokenFile)
 }
 
-// look reads the state of the routers without the undeclared procedures. Close the readers.
+// readCluster reads the state of the routers, without undeclared procedures. The caller must close the readers.
 func (p *chooser) look(cmd *cobra.Command) (*routers.Cluster, routers.Readers, error) {
 	return p.lookAt(cmd, view.Selection{})
 }
 
-// lookAt is look with the undeclared procedures that are selected.
+// readClusterWith is like readCluster, but also reads the undeclared procedures that match selection.
 func (p *chooser) lookAt(cmd *cobra.Command, selection view.Selection) (*routers.Cluster, routers.Readers, error) {
 	all, err := p.routers(cmd)
 	if err != nil {

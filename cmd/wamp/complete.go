@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 )
 
-// addCompletions adds those for names that only the administration ports have.
+// addCompletions adds the shell completions that read names of realms, procedures and services from the admin ports.
 func (p *chooser) addCompletions(root *cobra.Command) {
 	verbs.CompleteFlagWith(root, "realm", p.fromRouters(realmNames))
 	for _, cmd := range root.Commands() {
@@ -25,7 +25,8 @@ func (p *chooser) addCompletions(root *cobra.Command) {
 	}
 }
 
-// fromRouters returns a completion with the names that the functions find in the state of the routers.
+// completeFromRouters returns a completion function that reads the routers' state and offers the names that finders extract
+// from it.
 func (p *chooser) fromRouters(finders ...func(*routers.Cluster) []string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		ctx, cancel := context.WithTimeout(cmd.Context(), verbs.CompletionTimeout)

@@ -20,16 +20,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/redact"
 )
 
-// contexts is the file of saved places.
+// contexts is the content of contexts.yaml: named connection settings, similar to the contexts of a kubeconfig.
 type contexts struct {
 	Current  string                      `yaml:"current,omitempty"`
 	Contexts map[string]connection.Place `yaml:"contexts"`
 
-	// unknown describes the keys of the file that have no effect. They are no error, since a later release may write them.
+	// unknown holds a warning for each unknown key in the file. Such keys are not an error, because a later release may
+	// write them.
 	unknown []string
 }
 
-// file returns where the contexts are.
+// contextsPath returns the path of the contexts file: $WAMP_CONFIG, or wamp/contexts.yaml in the user's configuration
+// directory.
 func file() (string, error) {
 	if path := os.Getenv("WAMP_CONFIG"); path != "" {
 		return path, nil
@@ -41,12 +43,13 @@ func file() (string, error) {
 	return filepath.Join(dir, "wamp", "contexts.yaml"), nil
 }
 
-// load returns the saved contexts. A missing file holds none.
+// loadContexts reads the contexts file. A missing file is treated as empty.
 func load() (*contexts, error) {
 	c := &contexts{}
 	path, err := file()
 	if err != nil {
-		if os.Getenv("HOME") == "" { // a container without a home has none saved
+		// Without a home directory, as in a container, there are no saved contexts.
+		if os.Getenv("HOME") == "" {
 			return c, nil
 		}
 		return nil, err
@@ -96,7 +99,7 @@ func (c *contexts) save() error {
 	if err != nil {
 		return err
 	}
-	// A symbolic link stays, unless its target cannot be replaced, as in a read-only folder.
+	// If path is a symbolic link, replace its target. If that fails, as in a read-only directory, replace the link itself.
 	target, err := filepath.EvalSymlinks(path)
 	if err == nil && isRegular(target) && write(target, text) == nil {
 		return nil
@@ -109,7 +112,7 @@ func isRegular(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// write replaces the file at once and makes it readable for its owner alone.
+// writePrivateFile atomically replaces the file at path, and makes it readable only by its owner.
 func write(path string, content []byte) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
@@ -118,7 +121,7 @@ func write(path string, content []byte) error {
 	if err != nil {
 		return err
 	}
-	defer os.Remove(f.Name()) //nolint:errcheck // it is gone when all went well
+	defer os.Remove(f.Name()) //nolint:errcheck // fails after a successful rename
 	_, err = f.Write(content)
 	if err = errors.Join(err, f.Close()); err != nil {
 		return err
@@ -158,7 +161,8 @@ WAMP_CONFIG names.`,
 	return cmd
 }
 
-// withoutPasswords joins addresses, each of which may be a list itself.
+// withoutPasswords joins addresses with commas, and redacts their passwords. Each element may itself be a comma-separated
+// list.
 func withoutPasswords(addresses []string) string {
 	all := redact.Split(strings.Join(addresses, ","))
 	for i, address := range all {
@@ -209,7 +213,7 @@ file that only you may read.`,
 	}
 }
 
-// makeAbsolute changes the files of a place so that they are found from any folder.
+// makeAbsolute makes all file paths of a target absolute, so that they work from any directory.
 func makeAbsolute(at *connection.Place) error {
 	for _, path := range at.Files() {
 		if *path == "" {
@@ -224,8 +228,8 @@ func makeAbsolute(at *connection.Place) error {
 	return nil
 }
 
-// withFilesFound resolves the relative paths of a saved context from the folder of the contexts file. A file that is
-// not there is left to the working folder.
+// withResolvedPaths resolves a saved context's relative paths against the directory of the contexts file. A path that does
+// not exist there stays relative to the working directory.
 func withFilesFound(at connection.Place) connection.Place {
 	contexts, err := file()
 	if err != nil {
@@ -243,7 +247,8 @@ func withFilesFound(at connection.Place) connection.Place {
 	return at
 }
 
-// secretFile returns the file with the secret of a log-in. It makes one where the log-in is new and names none.
+// secretFile returns the path of the secret file to save in a context, or "" if the method needs no secret. For a new log-in
+// without --secret-file, it reads the secret from the terminal or standard input and writes the file.
 func secretFile(cmd *cobra.Command, name string, flags, before, at connection.Place) (string, error) {
 	switch {
 	case at.Method == "" || at.Method == "anonymous" || at.Method == "tls":
@@ -251,7 +256,8 @@ func secretFile(cmd *cobra.Command, name string, flags, before, at connection.Pl
 	case flags.SecretFile != "":
 		return filepath.Abs(flags.SecretFile)
 	case before.SecretFile != "" && before.Method == at.Method && before.AuthID == at.AuthID:
-		if flags.Method != "" || flags.AuthID != "" { // standard input is not read, since a script may be using it
+		// Only warn. Reading a new secret from standard input could consume the input of a calling script.
+		if flags.Method != "" || flags.AuthID != "" {
 			fmt.Fprintf(cmd.ErrOrStderr(), "warning: the saved secret stays; to change it, edit %s or pass --secret-file\n", at.SecretFile)
 		}
 		return at.SecretFile, nil
@@ -278,7 +284,8 @@ func secretFile(cmd *cobra.Command, name string, flags, before, at connection.Pl
 	return path, write(path, []byte(secret+"\n"))
 }
 
-// ownSecret returns the file for the secret of a context. The path is absolute, like the saved one.
+// managedSecretPath returns the path at which "context set" stores the secret of a context. The path is absolute, so it can
+// be compared with the context's SecretFile.
 func ownSecret(name string) (string, error) {
 	contexts, err := file()
 	if err != nil {
@@ -315,13 +322,15 @@ func removeCommand() *cobra.Command {
 	}
 }
 
-// removeSecret deletes the secret that was saved for a removed context, also if it belongs to an earlier log-in.
+// removeSecret deletes the secret file that "context set" wrote for a removed context, even if the context has since changed
+// its log-in. The file stays if another context uses it.
 func (c *contexts) removeSecret(cmd *cobra.Command, name string, removed connection.Place) error {
 	path, err := ownSecret(name)
 	if err != nil {
 		return err
 	}
-	// A folder, a link, or a file that the context names in another way, was put there by the user.
+	// Keep anything that the user must have put there: a directory, a link, or a file that the context refers to by another
+	// path or field.
 	leftOver := validName.MatchString(name) && isRegular(path) && !usesFile(removed, path)
 	if removed.SecretFile != path && !leftOver {
 		return nil
@@ -338,7 +347,7 @@ func (c *contexts) removeSecret(cmd *cobra.Command, name string, removed connect
 	return nil
 }
 
-// usesFile reports whether a context names a file, by any path.
+// usesFile reports whether any file path of a saved context refers to the same file as path.
 func usesFile(at connection.Place, path string) bool {
 	wanted, err := os.Stat(path)
 	if err != nil {
@@ -351,7 +360,7 @@ func usesFile(at connection.Place, path string) bool {
 	})
 }
 
-// change changes the file because of a context that has to be there.
+// updateContexts loads the contexts file, applies edit and saves the result. It fails if no context is called name.
 func change(cmd *cobra.Command, name string, how func(*contexts) error) error {
 	saved, err := load()
 	if err != nil {

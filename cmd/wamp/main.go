@@ -1,4 +1,4 @@
-// Command wamp calls, registers, publishes and subscribes in a realm of any WAMP router, and measures one.
+// Command wamp is a command-line client for any WAMP router. It calls, registers, publishes, subscribes and runs benchmarks.
 //
 //	go install github.com/wamp-operator/wamp-operator/cmd/wamp@latest
 package main

@@ -15,21 +15,23 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// chooser is what the flags choose.
+// globalOptions holds the global flags, and resolves them with the environment and the saved context into a connection
+// target.
 type chooser struct {
 	context string
 	flagged connection.Place
-	pattern inspect.Pattern // of top
+	pattern inspect.Pattern // the --pattern flag of "top"
 
-	secret string // read from the terminal, once
-	// warnings limits those about the contexts file, which a command may read several times.
+	secret string // cached, so that the user is prompted only once
+	// warnOnce ensures that warnings about the contexts file are printed once, although a command may read the file several
+	// times.
 	warnings sync.Once
 }
 
 func (p *chooser) flags(root *cobra.Command) {
 	root.PersistentFlags().StringVar(&p.context, "context", os.Getenv("WAMP_CONTEXT"), "name of the context to use; see wamp context")
 	if err := root.RegisterFlagCompletionFunc("context", completeContexts); err != nil {
-		panic(err) // the flag has just been added
+		panic(err) // cannot happen: the flag has just been added
 	}
 	p.flagged.Flags(root)
 	root.SetFlagErrorFunc(withoutAdminValue)
@@ -38,7 +40,8 @@ func (p *chooser) flags(root *cobra.Command) {
 	f.StringVar(&p.flagged.AdminTokenFile, "admin-token-file", "", "file with the token of the administration ports")
 }
 
-// withoutAdminValue replaces the error for an invalid --admin, in which pflag quotes the value with its passwords.
+// withoutAdminValue removes the flag's value from pflag's error for an invalid --admin, because the value may contain
+// passwords.
 func withoutAdminValue(_ *cobra.Command, err error) error {
 	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok && invalid.GetFlag().Name == "admin" {
 		return fmt.Errorf("--admin: %w; percent-encode special characters of a password", invalid.Unwrap())
@@ -46,7 +49,8 @@ func withoutAdminValue(_ *cobra.Command, err error) error {
 	return err
 }
 
-// chosen returns where to connect. Flags come first, then the environment unless --context is given, then the context.
+// resolveTarget merges the connection settings. Flags override the environment, which overrides the saved context. With
+// --context, the environment is ignored.
 func (p *chooser) chosen(cmd *cobra.Command) (connection.Place, error) {
 	saved, err := p.savedContext(cmd)
 	if err != nil {
@@ -59,12 +63,13 @@ func (p *chooser) chosen(cmd *cobra.Command) (connection.Place, error) {
 			return connection.Place{}, err
 		}
 		out = out.Over(variables)
-		if variables.Method != "" { // the environment has a whole log-in
+		// The environment defines the log-in, so do not mix in the context's authid.
+		if variables.Method != "" {
 			saved.AuthID = ""
 		}
 	}
 	if (out.Method != "" || out.AuthID != "") && out.SecretFile == "" {
-		saved.SecretFile = "" // it is that of another log-in
+		saved.SecretFile = "" // the saved secret belongs to a different log-in
 	}
 	defaults := connection.Place{Addresses: []string{connection.DefaultAddress}, Realm: connection.DefaultRealm}
 	return out.Over(saved).Over(defaults), nil
@@ -85,30 +90,31 @@ func (p *chooser) savedContext(cmd *cobra.Command) (connection.Place, error) {
 	return withFilesFound(selected), nil
 }
 
-// variables returns the settings of the environment that apply beside the flags and a context.
+// fromEnvironment returns the connection settings from the environment, without those that conflict with the log-in of the
+// flags or the saved context.
 func (p *chooser) variables(saved connection.Place) (connection.Place, error) {
 	variables, err := connection.FromEnvironment()
 	flagged := &p.flagged
-	// A shell may have the variables of a service, whose secret must not go to the address of a context. Likewise, the
-	// context's secret is not sent to another router for which the environment has a log-in.
+	// The shell may hold a service's WAMP_* variables, whose secret must not be sent to the saved context's address.
+	// Likewise, the context's secret is not sent to a different router for which the environment defines a log-in.
 	elsewhere := variables.Method != "" && variables.IsApartFrom(&saved)
 	if saved.Method != "" && flagged.Method == "" && flagged.AuthID == "" && !elsewhere {
-		return variables.WithoutLogin(&saved), nil // an error concerns only the log-in
+		return variables.WithoutLogin(&saved), nil // err is only about the log-in, which is dropped
 	}
 	if flagged.Method != "" && flagged.Method != variables.Method || flagged.AuthID != "" && variables.Method == "anonymous" {
-		variables.Method = "" // the flags choose another log-in
+		variables.Method = "" // the flags select a different log-in
 		variables.SecretFile = ""
 	}
 	return variables, err
 }
 
-// warnOfIgnoredLogin warns if the environment names another log-in than that of the context which is used. Flags that
-// choose the context or the log-in show what is meant.
+// warnOfIgnoredLogin warns if the saved context's log-in overrides a different log-in in the environment. It stays silent if
+// the user chose explicitly, with --context, --method or --authid.
 func (p *chooser) warnOfIgnoredLogin(cmd *cobra.Command, at *connection.Place) {
 	if cmd.Flags().Changed("context") || p.flagged.Method != "" || p.flagged.AuthID != "" {
 		return
 	}
-	variables, _ := connection.FromEnvironment() // chosen has returned the error if it matters
+	variables, _ := connection.FromEnvironment() // resolveTarget has already returned any relevant error
 	var ignored string
 	switch {
 	case variables.AuthID != "" && variables.AuthID != at.AuthID:
@@ -122,7 +128,7 @@ func (p *chooser) warnOfIgnoredLogin(cmd *cobra.Command, at *connection.Place) {
 		ignored, cmp.Or(at.AuthID, at.Method))
 }
 
-// connect implements verbs.Connect.
+// connect implements clientcmd.Connect.
 func (p *chooser) connect(cmd *cobra.Command, change func(*client.Config)) (*client.Client, error) {
 	at, err := p.chosen(cmd)
 	if err != nil {
@@ -144,7 +150,7 @@ func (p *chooser) connect(cmd *cobra.Command, change func(*client.Config)) (*cli
 	return c, err
 }
 
-// ask returns a function that asks the terminal for a secret, once.
+// secretPrompt returns a function that prompts for the secret of authID on the terminal, and caches the answer.
 func (p *chooser) ask(cmd *cobra.Command, authID string) func() (string, error) {
 	return func() (secret string, err error) {
 		if p.secret == "" {

@@ -16,7 +16,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// callWatch reads the figures of calls from the administration ports. It implements verbs.CallWatch.
+// callWatch samples call statistics from the routers' admin ports. It implements clientcmd.CallWatch.
 type callWatch struct {
 	routers.Readers
 	cluster *routers.Cluster
@@ -25,7 +25,7 @@ type callWatch struct {
 	window  render.TopWindow
 }
 
-// addTopFlags adds the flag that watchCalls reads to the command top.
+// addTopFlags adds --pattern to the "top" command. watchCalls reads that flag.
 func (p *chooser) addTopFlags(root *cobra.Command) {
 	for _, cmd := range root.Commands() {
 		if cmd.Name() == "top" {
@@ -34,14 +34,15 @@ func (p *chooser) addTopFlags(root *cobra.Command) {
 	}
 }
 
-// watchCalls implements verbs.WatchCalls.
+// watchCalls implements clientcmd.WatchCalls.
 func (p *chooser) watchCalls(cmd *cobra.Command, uri string) (verbs.CallWatch, error) {
 	match, err := p.pattern.Match()
 	if err != nil {
 		return nil, err
 	}
 	at, err := p.chosen(cmd)
-	if err != nil || len(at.Admin) == 0 && uri == "" { // the router may be that of another project
+	// Do not try the default admin addresses: the router may be another WAMP implementation.
+	if err != nil || len(at.Admin) == 0 && uri == "" {
 		return nil, err
 	}
 	c, readers, err := p.look(cmd)
@@ -75,7 +76,7 @@ func (w *callWatch) sample(ctx context.Context) *render.Top {
 	return w.window.Add(now, w.of)
 }
 
-// Next implements verbs.CallWatch.
+// Next implements clientcmd.CallWatch.
 func (w *callWatch) Next(ctx context.Context) verbs.Table {
 	top := w.sample(ctx)
 	if w.of != nil {

@@ -46,17 +46,18 @@ sees what you see. Ctrl-C ends it.`,
 	return cmd
 }
 
-// attachEvery is the interval at which the declarations are read, which may be many.
+// declarationsInterval is how often the web UI rereads the declared procedures and services. They are cached because there
+// may be many.
 const attachEvery = 10 * time.Second
 
-// pageSource is routers without Kubernetes as their page reads them. It implements ui.Source.
+// pageSource supplies the web UI with data from routers that run without Kubernetes. It implements ui.Source.
 type pageSource struct {
 	routers *routers.Standalone
 	cmd     *cobra.Command
 
 	mu       sync.Mutex
 	attached time.Time
-	served   ui.Cluster // the name and the declarations, as they were then
+	served   ui.Cluster // cached cluster name and declarations
 }
 
 var _ view.CommandSource = (*pageSource)(nil)
@@ -97,7 +98,8 @@ func (s *pageSource) attach(ctx context.Context, c *routers.Cluster, readers rou
 	s.served = ui.Cluster{Name: cmp.Or(c.Object.Name, "wamp"), Declared: render.Declarations(c), Known: c.Partial == ""}
 }
 
-// CommandLine returns the beginning of a command for these routers, which the page shows for copying.
+// CommandLine returns the first words of the command line that runs verb on these routers, or nil for an unsupported verb.
+// The web UI shows such commands for the user to copy.
 func (s *pageSource) CommandLine(verb string) []string {
 	switch verb {
 	case "switchover", "rebalance":
@@ -108,7 +110,7 @@ func (s *pageSource) CommandLine(verb string) []string {
 	return nil
 }
 
-// givenFlags is inspect.GivenFlags without the passwords of addresses, since the page may be shared.
+// givenFlags is like inspect.GivenFlags, but redacts the passwords in addresses, because others may see the web UI.
 func (s *pageSource) givenFlags(names ...string) []string {
 	words := inspect.GivenFlags(s.cmd, names...)
 	for flag := range slices.Chunk(words, 2) {

@@ -9,7 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
-// explainExits replaces the error of port forwarding with its cause for each silent router whose container has exited.
+// explainExits updates c.Errors for each router that did not respond because its container has exited: it replaces the
+// port-forward error with the container's exit status.
 func explainExits(c *routers.Cluster) {
 	for i := range c.Pods {
 		pod := &c.Pods[i]

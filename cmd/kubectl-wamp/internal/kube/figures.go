@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
-// Figures reads the figures of a cluster's routers several times, over the same connections.
+// StatsReader repeatedly fetches call statistics from a cluster's routers, and reuses its port forwards.
 type Figures struct {
 	source  *Source
 	name    types.NamespacedName
@@ -20,7 +20,7 @@ type Figures struct {
 	readers routers.Readers
 }
 
-// Figures returns a reader of the cluster's figures. Close it.
+// NewStatsReader returns a StatsReader for the routers of c. The caller must close it.
 func (s *Source) Figures(ctx context.Context, c *routers.Cluster) (*Figures, error) {
 	name := client.ObjectKeyFromObject(&c.Object)
 	token, err := s.Token(ctx, name)
@@ -30,8 +30,8 @@ func (s *Source) Figures(ctx context.Context, c *routers.Cluster) (*Figures, err
 	return &Figures{source: s, name: name, token: token, readers: routers.Readers{}}, nil
 }
 
-// Read returns the figures of all procedures, or of one with its callees, by pod. The second result has
-// the pods that did not answer, with the reason.
+// Read fetches each running pod's call statistics: for all declared procedures if of is nil, or else for that procedure and
+// its callees. The second result maps each pod that did not respond to its error.
 func (f *Figures) Read(ctx context.Context, of *snapshot.ProcedureKey) (map[string]*v1alpha1.RouterFigures, map[string]string, error) {
 	pods, err := f.source.Pods(ctx, f.name)
 	if err != nil {
@@ -49,14 +49,14 @@ func (f *Figures) Read(ctx context.Context, of *snapshot.ProcedureKey) (map[stri
 		}
 		delete(f.readers, name)
 	}
-	f.readers.Close() // those of pods that are gone
+	f.readers.Close() // only the readers of pods that no longer run are left
 	f.readers = running
 	answers, trouble := running.Figures(ctx, of)
 	return answers, trouble, nil
 }
 
-// Readers returns the readers of the last Read.
+// Readers returns the admin port clients of the pods that were running at the last call of Read.
 func (f *Figures) Readers() routers.Readers { return f.readers }
 
-// Close ends the connections.
+// Close closes the port forwards.
 func (f *Figures) Close() { f.readers.Close() }

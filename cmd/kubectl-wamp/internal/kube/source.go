@@ -1,5 +1,5 @@
-// Package kube reads what is known of a WampCluster: its objects from the API server, and what each
-// of its routers says of itself from the administration ports of their pods.
+// Package kube reads the state of a WampCluster: its objects from the API server, and its routers' reports from the admin
+// ports of their pods.
 package kube
 
 import (
@@ -28,22 +28,22 @@ import (
 // Dial connects to a port of a pod.
 type Dial func(ctx context.Context, namespace, pod string, port int) (net.Conn, error)
 
-// Source is where everything is read.
+// Source reads Kubernetes objects through Client, and the routers' admin ports through Dial.
 type Source struct {
 	Client client.Client
 	Dial   Dial
-	// Clock is time.Now when nil.
+	// Clock returns the current time. If it is nil, time.Now is used.
 	Clock func() time.Time
 }
 
-// Look reads all of a cluster but its undeclared procedures. What is missing because this user may not read it, or a router
-// does not answer, is said in the result; the error is that there is no such cluster, or that the API server
-// does not answer.
+// ReadCluster reads a WampCluster, its related resources and its routers' reports, without undeclared procedures. An
+// unreadable admin token, forbidden other namespaces and routers that do not respond are recorded in the result. Other
+// failures of API requests are returned as errors, as is a missing WampCluster.
 func (s *Source) Look(ctx context.Context, name types.NamespacedName) (*routers.Cluster, error) {
 	return s.LookAt(ctx, name, view.Selection{})
 }
 
-// LookAt is Look with the undeclared procedures that are selected.
+// ReadClusterWith is like ReadCluster, but also reads the undeclared procedures that match selection.
 func (s *Source) LookAt(ctx context.Context, name types.NamespacedName, selection view.Selection) (*routers.Cluster, error) {
 	c, err := s.Outline(ctx, name)
 	if err != nil {
@@ -64,7 +64,7 @@ func (s *Source) LookAt(ctx context.Context, name types.NamespacedName, selectio
 	return c, nil
 }
 
-// Outline reads a cluster and its pods. Its routers are not asked.
+// Discover reads a WampCluster and its router pods from the API server. It does not contact the routers.
 func (s *Source) Outline(ctx context.Context, name types.NamespacedName) (*routers.Cluster, error) {
 	object, err := s.Get(ctx, name)
 	if err != nil {
@@ -75,15 +75,16 @@ func (s *Source) Outline(ctx context.Context, name types.NamespacedName) (*route
 	return c, err
 }
 
-// Unattended returns when an operator last renewed its Lease of a namespace, if that has run out; zero when an
-// operator works there, or this user may not read the Lease, or it was made by a release without Leases.
+// OperatorLastSeen returns the last renewal time of the operator's Lease in a namespace, if that Lease has expired. It
+// returns the zero time if an operator is active, if the user may not read the Lease, or if the operator's release creates
+// none.
 func (s *Source) Unattended(ctx context.Context, namespace string) time.Time {
 	lease := &coordinationv1.Lease{}
 	err := s.Client.Get(ctx, types.NamespacedName{Namespace: namespace, Name: ownership.LeaseName}, lease)
 	if err != nil || lease.Spec.RenewTime == nil {
 		return time.Time{}
 	}
-	// Twice the duration: the clocks here and there may differ.
+	// Allow twice the Lease's duration, because the local clock may differ from the operator's.
 	duration := time.Duration(ptr.Deref(lease.Spec.LeaseDurationSeconds, 0)) * time.Second
 	if renewed := lease.Spec.RenewTime.Time; s.now().Sub(renewed) > 2*duration {
 		return renewed
@@ -98,7 +99,7 @@ func (s *Source) now() time.Time {
 	return time.Now()
 }
 
-// Get reads a WampCluster; when it is not there, the error says which are.
+// Get reads a WampCluster. If it does not exist, the error lists the WampClusters in the namespace.
 func (s *Source) Get(ctx context.Context, name types.NamespacedName) (*v1alpha1.WampCluster, error) {
 	c := &v1alpha1.WampCluster{}
 	if err := s.Client.Get(ctx, name, c); err != nil {
@@ -107,7 +108,7 @@ func (s *Source) Get(ctx context.Context, name types.NamespacedName) (*v1alpha1.
 	return c, nil
 }
 
-// Readers returns readers of the routers of a cluster. Close them.
+// Readers returns a client for the admin port of each running router pod of c. The caller must close them.
 func (s *Source) Readers(ctx context.Context, c *routers.Cluster) (routers.Readers, error) {
 	token, err := s.Token(ctx, client.ObjectKeyFromObject(&c.Object))
 	if err != nil {
@@ -116,7 +117,7 @@ func (s *Source) Readers(ctx context.Context, c *routers.Cluster) (routers.Reade
 	return s.readers(c.Pods, token), nil
 }
 
-// Token reads the token that the routers ask for.
+// Token reads the bearer token for the routers' admin ports from the WampCluster's admin Secret.
 func (s *Source) Token(ctx context.Context, name types.NamespacedName) (string, error) {
 	secret := corev1.Secret{}
 	key := types.NamespacedName{Namespace: name.Namespace, Name: resource.AdminSecretName(name.Name)}
@@ -132,7 +133,7 @@ func (s *Source) Token(ctx context.Context, name types.NamespacedName) (string, 
 	return string(secret.Data[resource.AdminToken]), nil
 }
 
-// readers returns a reader for each pod whose router can be there.
+// readers returns a client for the admin port of each running pod.
 func (s *Source) readers(pods []corev1.Pod, token string) routers.Readers {
 	readers := routers.Readers{}
 	for i := range pods {
@@ -143,7 +144,7 @@ func (s *Source) readers(pods []corev1.Pod, token string) routers.Readers {
 	return readers
 }
 
-// Reader returns a reader of the administration port of a pod. Close it.
+// Reader returns a client for a pod's admin port. The caller must close it.
 func (s *Source) Reader(namespace, pod, token string) *routers.Reader {
 	return routers.NewReader(routers.Port{
 		Dial:     func(ctx context.Context) (net.Conn, error) { return s.Dial(ctx, namespace, pod, resource.PortAdmin) },
@@ -153,8 +154,8 @@ func (s *Source) Reader(namespace, pod, token string) *routers.Reader {
 	})
 }
 
-// Attach reads the realms, procedures and services that refer to the cluster: from every namespace, or from its own when that is all that
-// this user may list.
+// ReadDeclarations reads into c the WampRealms, WampProcedures and WampServices that refer to the cluster. It searches all
+// namespaces or, if that is forbidden, only the cluster's namespace.
 func (s *Source) Attach(ctx context.Context, c *routers.Cluster) error {
 	var realms v1alpha1.WampRealmList
 	var procedures v1alpha1.WampProcedureList
@@ -168,7 +169,8 @@ func (s *Source) Attach(ctx context.Context, c *routers.Cluster) error {
 			err = s.Client.List(ctx, list, client.InNamespace(c.Object.Namespace))
 		}
 		if list == &services && (meta.IsNoMatchError(err) || apierrors.IsForbidden(err)) {
-			continue // the installation or the user's role is of an earlier release
+			// An earlier release may lack the WampService CRD, or the RBAC rule for listing it.
+			continue
 		}
 		if err != nil {
 			return err
@@ -191,7 +193,8 @@ func (s *Source) Attach(ctx context.Context, c *routers.Cluster) error {
 	return nil
 }
 
-// notThere says which clusters there are when the one that was asked for is not.
+// explainNotFound replaces a NotFound error with an error that lists the WampClusters in the namespace. It returns other
+// errors unchanged.
 func (s *Source) notThere(ctx context.Context, name types.NamespacedName, err error) error {
 	if !apierrors.IsNotFound(err) {
 		return err
@@ -207,8 +210,8 @@ func (s *Source) notThere(ctx context.Context, name types.NamespacedName, err er
 	return fmt.Errorf("WampCluster %s not found in namespace %s; it has: %s", name.Name, name.Namespace, strings.Join(names, ", "))
 }
 
-// Realms returns the WampRealms that refer to a cluster: those of every namespace, or of its own when that is all that
-// this user may list.
+// Realms returns the WampRealms that refer to a cluster. It searches all namespaces or, if that is forbidden, only the
+// cluster's namespace.
 func (s *Source) Realms(ctx context.Context, name types.NamespacedName) ([]v1alpha1.WampRealm, error) {
 	var list v1alpha1.WampRealmList
 	err := s.Client.List(ctx, &list)
@@ -221,7 +224,7 @@ func (s *Source) Realms(ctx context.Context, name types.NamespacedName) ([]v1alp
 	return slices.DeleteFunc(list.Items, func(r v1alpha1.WampRealm) bool { return r.Spec.ClusterRef.Key(r.Namespace) != name }), nil
 }
 
-// Pods returns the router pods of a cluster, by name.
+// Pods returns the router pods of a cluster, sorted by name.
 func (s *Source) Pods(ctx context.Context, name types.NamespacedName) ([]corev1.Pod, error) {
 	var pods corev1.PodList
 	if err := s.Client.List(ctx, &pods, client.InNamespace(name.Namespace), client.MatchingLabels(resource.Selector(name.Name))); err != nil {

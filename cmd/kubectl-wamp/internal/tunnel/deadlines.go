@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 )
 
-// WithDeadlines returns a connection that leads where far does and has deadlines, which far need not have. Closing it
-// closes far.
+// WithDeadlines wraps remote in a connection that supports deadlines, even if remote does not. Closing the wrapper closes
+// remote.
 func WithDeadlines(far net.Conn) net.Conn {
 	near, inner := net.Pipe()
 	p := &piped{Conn: near, far: far}
@@ -20,7 +20,7 @@ func WithDeadlines(far net.Conn) net.Conn {
 		_ = inner.Close()
 	}()
 	go func() {
-		_, _ = io.Copy(far, inner) // until near is closed
+		_, _ = io.Copy(far, inner) // returns when local is closed
 		_ = far.Close()
 	}()
 	return p
@@ -29,10 +29,10 @@ func WithDeadlines(far net.Conn) net.Conn {
 type piped struct {
 	net.Conn
 	far net.Conn
-	why atomic.Pointer[error] // why far ended, if that was an error
+	why atomic.Pointer[error] // the error, if any, that ended reading from remote
 }
 
-// Read returns the error of the far connection in place of the end of the pipe.
+// Read reads from the pipe. If the remote connection failed, it returns that error instead of io.EOF.
 func (p *piped) Read(b []byte) (int, error) {
 	n, err := p.Conn.Read(b)
 	if errors.Is(err, io.EOF) {

@@ -23,11 +23,11 @@ import (
 	"k8s.io/streaming/pkg/httpstream"
 )
 
-// Dialer connects to ports of pods with the rights that its Config has.
+// Dialer opens port forwards to pods, with the credentials in Config.
 type Dialer struct{ Config *rest.Config }
 
-// Dial connects to a port on the loopback address of a pod. What the API server or the kubelet has
-// against it is in the error of Dial, or of the first Read.
+// Dial connects to a port on the loopback address of a pod. A refusal by the API server or kubelet is returned either by
+// Dial or by the connection's first Read.
 func (d Dialer) Dial(ctx context.Context, namespace, pod string, port int) (net.Conn, error) {
 	dialer, err := d.dialer(namespace, pod)
 	if err != nil {
@@ -45,7 +45,8 @@ func (d Dialer) Dial(ctx context.Context, namespace, pod string, port int) (net.
 	return c, nil
 }
 
-// dialer speaks SPDY in a WebSocket, and bare SPDY where the API server or a proxy does not know that.
+// dialer returns a dialer that tunnels SPDY over WebSocket. It falls back to plain SPDY if the API server or a proxy does
+// not support that.
 func (d Dialer) dialer(namespace, pod string) (httpstream.Dialer, error) {
 	at, err := d.url(namespace, pod)
 	if err != nil {
@@ -76,7 +77,8 @@ func (d Dialer) url(namespace, pod string) (*url.URL, error) {
 	return client.Post().Resource("pods").Namespace(namespace).Name(pod).SubResource("portforward").URL(), nil
 }
 
-// negotiate dials. A dialer knows no context, so one that comes too late is closed.
+// negotiate opens the port-forward connection, and gives up when ctx is done. The dial itself cannot be canceled, so a
+// connection that is established later is closed.
 func negotiate(ctx context.Context, dialer httpstream.Dialer) (httpstream.Connection, error) {
 	type result struct {
 		connection httpstream.Connection
@@ -101,7 +103,7 @@ func negotiate(ctx context.Context, dialer httpstream.Dialer) (httpstream.Connec
 	}
 }
 
-// open makes the two streams of a forwarded connection.
+// open creates the error stream and the data stream of a port forward, and returns them as a net.Conn.
 func open(connection httpstream.Connection, to addr, port int) (net.Conn, error) {
 	headers := http.Header{}
 	headers.Set(corev1.StreamType, corev1.StreamTypeError)
@@ -111,7 +113,8 @@ func open(connection httpstream.Connection, to addr, port int) (net.Conn, error)
 	if err != nil {
 		return nil, err
 	}
-	_ = complaints.Close() // nothing is written there
+	// Close the writing side: the client only reads from the error stream.
+	_ = complaints.Close()
 	headers.Set(corev1.StreamType, corev1.StreamTypeData)
 	data, err := connection.CreateStream(headers)
 	if err != nil {
@@ -128,15 +131,15 @@ func open(connection httpstream.Connection, to addr, port int) (net.Conn, error)
 	return c, nil
 }
 
-// conn is one forwarded connection.
+// conn adapts the data stream of a port forward to net.Conn.
 type conn struct {
 	httpstream.Stream
 	connection httpstream.Connection
 	to         addr
-	complaint  chan error // of the kubelet, if it has one
+	complaint  chan error // receives the kubelet's error, if it sends one
 }
 
-// complaintWait is how long the end of the data waits for the reason that the kubelet gives.
+// kubeletErrWait is how long Read waits for the kubelet's error message after the data stream has ended.
 const complaintWait = 500 * time.Millisecond
 
 func (c *conn) Read(p []byte) (int, error) {
@@ -161,7 +164,7 @@ func (c *conn) Close() error {
 func (c *conn) LocalAddr() net.Addr  { return addr("here") }
 func (c *conn) RemoteAddr() net.Addr { return c.to }
 
-// Deadlines are the business of whoever has the context.
+// SetDeadline always fails, because port forwards do not support deadlines. Callers use a context or WithDeadlines instead.
 func (c *conn) SetDeadline(time.Time) error      { return os.ErrNoDeadline }
 func (c *conn) SetReadDeadline(time.Time) error  { return os.ErrNoDeadline }
 func (c *conn) SetWriteDeadline(time.Time) error { return os.ErrNoDeadline }

@@ -12,15 +12,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 )
 
-// declared is a document with its location.
+// userDocument is a decoded resource from a user's manifest, with its file and YAML node for error messages.
 type declared struct {
 	path   string
 	doc    *yaml.Node
 	object any
 }
 
-// remember keeps a document until all are read. Documents from the operator are skipped, since
-// their line numbers mean nothing to users.
+// recordUserDocument keeps a resource for the checks that run after all files are read. It skips the operator's snapshot
+// files, whose line numbers mean nothing to users.
 func (p *parser) remember(f file, doc *yaml.Node, object any) {
 	if !f.operator {
 		p.declared = append(p.declared, declared{f.path, doc, object})
@@ -48,7 +48,7 @@ func (d *Documents) addAdvice(from declared) {
 		}
 	case *v1alpha1.WampRealm:
 		for _, found := range slices.Concat(ownuris.PatternWarnings(&o.Spec), ownuris.Warnings(&o.Spec)) {
-			if !found.Uncertain { // check prints the others as notes
+			if !found.Uncertain { // "wamp-router check" prints uncertain findings as notes
 				say(found.Field, "%s", found.Text)
 			}
 		}

@@ -4,8 +4,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// adviseOnCluster reports, through say, what in an object would leave it not Ready in the WampCluster of the
-// documents. A router serves the object all the same.
+// adviseOnCluster calls warn for each mismatch between object and the loaded WampCluster that would leave the object not
+// Ready in Kubernetes, such as a wrong clusterRef. A router serves the object regardless.
 func (d *Documents) adviseOnCluster(object any, say func(field, format string, args ...any)) {
 	var ref v1alpha1.ClusterReference
 	var namespace string
@@ -33,7 +33,7 @@ func (d *Documents) adviseOnCluster(object any, say func(field, format string, a
 		}
 		return
 	}
-	// A manifest without a namespace can be applied to any.
+	// An empty namespace matches any other, because kubectl can apply such a manifest to any namespace.
 	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
 	from := cluster.Spec.AllowedNamespaces.From
 	switch key := ref.Key(namespace); {

@@ -11,9 +11,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// CheckFiles opens the files in a configuration with its defaults filled in, except for its
-// documents, as a router does when it starts. The error joins all problems ([Problem]). No file
-// stays open.
+// CheckFiles verifies that the certificates, keys, token and socket directory named in cfg are usable, as a router does at
+// startup. It does not read cfg.Documents. cfg must have its defaults filled in. The error joins all problems ([Problem]).
+// No file stays open.
 func CheckFiles(cfg *v1alpha1.RouterConfiguration) error {
 	var errs []error
 	if t := cfg.TLS; t != nil {
@@ -36,7 +36,7 @@ func CheckFiles(cfg *v1alpha1.RouterConfiguration) error {
 	return errors.Join(errs...)
 }
 
-// checkFolder creates and removes a file in a folder.
+// checkFolder verifies that a directory is writable, by creating and removing a file in it.
 func checkFolder(path string) error {
 	f, err := os.CreateTemp(path, ".wamp-router-check-*")
 	if err != nil {
@@ -49,7 +49,7 @@ func checkFolder(path string) error {
 	return errors.Join(f.Close(), os.Remove(f.Name()))
 }
 
-// Warnings returns what is valid in the documents and probably not intended.
+// Warnings describes the settings in the manifests that a router accepts, but that are probably mistakes.
 func (d *Documents) Warnings() (warnings []string) {
 	for _, refused := range d.refused {
 		warnings = append(warnings, refused.Error())
@@ -99,7 +99,7 @@ func (d *Documents) Warnings() (warnings []string) {
 	for _, p := range d.Procedures {
 		look("procedure "+p.Name, string(p.Spec.Match), p.Spec.URI)
 		if !served[p.Spec.Realm] {
-			served[p.Spec.Realm] = true // only the first one is reported
+			served[p.Spec.Realm] = true // warn only once for each missing realm
 			warnings = append(warnings, fmt.Sprintf("no WampRealm among the documents has the realm %s: nobody can register procedure %s and others of it", p.Spec.Realm, p.Name))
 		}
 	}
@@ -114,11 +114,11 @@ func (d *Documents) Warnings() (warnings []string) {
 	return warnings
 }
 
-// checkVisible returns an error for a URI that the schema of the documents allows and routers
-// refuse: one with white space or invisible characters.
+// checkURI returns an error for a URI that the CRD schema allows but routers refuse, such as one with white space or
+// invisible characters.
 func checkVisible(match, uri string) error {
 	how, err := wamp.ParseMatch(match)
-	if err != nil || uri == "" { // an empty prefix is that of all URIs
+	if err != nil || uri == "" { // an empty prefix is valid, and matches all URIs
 		return err
 	}
 	return wamp.URILimits{}.Check(uri, how)

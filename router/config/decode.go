@@ -15,15 +15,13 @@ import (
 // maxNodes bounds the expanded size of a document: aliases can make a small file huge.
 const maxNodes = 1 << 20
 
-// decode reads a YAML document into a value of a Kubernetes-style type (json tags). It is stricter
-// than the usual decoders: unknown fields, repeated fields and values of the wrong type are
-// problems, with their line and correction.
+// decode decodes a YAML document into a Kubernetes-style type with json tags. It is stricter than the usual decoders: it
+// returns a Problem, with the line and a suggested fix, for each unknown field, duplicate field and value of the wrong type.
 func decode(file string, doc *yaml.Node, into any) []*Problem {
 	return decodeKnown(file, doc, into, nil)
 }
 
-// decodeKnown is decode, but calls unknown, if given, with the paths of unknown fields, which are
-// skipped.
+// decodeKnown is like decode, but if unknown is not nil, it skips unknown fields and calls unknown with the path of each.
 func decodeKnown(file string, doc *yaml.Node, into any, unknown func(path string)) []*Problem {
 	d := &decoder{file: file, unknown: unknown}
 	value := d.value(doc, reflect.TypeOf(into).Elem(), "")
@@ -40,15 +38,16 @@ func decodeKnown(file string, doc *yaml.Node, into any, unknown func(path string
 	return d.found
 }
 
-// decoder compares a document with its type and builds its JSON value.
+// decoder checks a YAML document against a Go type, and converts it to a value that can be marshaled as JSON.
 type decoder struct {
 	file    string
 	unknown func(path string)
 	found   []*Problem
 	nodes   int
-	// expanding has the anchors whose aliases are being expanded, the innermost last.
+	// expanding is the stack of YAML anchors whose aliases are being expanded. It detects cycles.
 	expanding []*yaml.Node
-	// rounded has the fractions that were read as whole numbers. They are not refused, since routers run with them.
+	// rounded holds a warning for each fraction that was truncated to an integer. These are not errors, because routers
+	// already run with such files.
 	rounded []*Problem
 }
 
@@ -94,7 +93,8 @@ func (d *decoder) value(n *yaml.Node, t reflect.Type, path string) any {
 	}
 }
 
-// alias expands an alias. It refuses a cycle, whose ever longer paths would use up the memory long before maxNodes.
+// alias expands a YAML alias. It rejects a cycle, because the ever longer field paths would exhaust memory long before
+// maxNodes is reached.
 func (d *decoder) alias(n *yaml.Node, t reflect.Type, path string) any {
 	if slices.Contains(d.expanding, n.Alias) {
 		d.problem(n, path, "this alias refers to a value that contains it")
@@ -140,7 +140,7 @@ func (d *decoder) mapping(n *yaml.Node, t reflect.Type, path string) any {
 	return out
 }
 
-// pairs visits the fields of a map and refuses repeated ones.
+// pairs calls visit for each key and value of a YAML mapping, and records a problem for each duplicate key.
 func (d *decoder) pairs(n *yaml.Node, path string, visit func(key, value *yaml.Node, at string)) {
 	seen := make(map[string]int, len(n.Content)/2)
 	for i := 0; i+1 < len(n.Content); i += 2 {
@@ -219,7 +219,7 @@ func (d *decoder) noteFraction(n *yaml.Node, read reflect.Value, path string) {
 	}
 }
 
-// special decodes a value whose type has its own JSON format, such as a duration or a time.
+// customType decodes a value whose type implements json.Unmarshaler, such as a duration or a time.
 func (d *decoder) special(n *yaml.Node, t reflect.Type, path string) any {
 	value := d.anything(n, path)
 	raw, err := json.Marshal(value)

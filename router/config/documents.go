@@ -21,36 +21,37 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/optional"
 )
 
-// Documents are what a router serves: the realms, the Secrets of their principals, and the declared
-// procedures and services.
+// Documents holds the resources that a router has loaded from manifests: realms, the Secrets of their principals, and
+// declared procedures and services.
 type Documents struct {
-	// Hash is v1alpha1.HashDocuments of the files.
+	// Hash identifies the content of the loaded files. v1alpha1.HashDocuments computes it.
 	Hash       string
 	Realms     []*v1alpha1.WampRealm
 	Procedures []*v1alpha1.WampProcedure
 	Services   []*v1alpha1.WampService
-	// Cluster has the number of replicas, the partition policy and the allowed hosts; nil without a
-	// WampCluster. A router ignores its other fields.
+	// Cluster is the WampCluster in the manifests, or nil. A router uses only its spec.replicas, spec.partitionPolicy,
+	// spec.egress and spec.realmLimits.
 	Cluster *v1alpha1.WampCluster
-	// secrets are the Secrets of the realms; see Secret.
+	// secrets maps each loaded Secret's name to its data. Use the method Secret for lookups.
 	secrets map[types.NamespacedName]map[string][]byte
-	// Ignored has the parts of the documents that have no effect on a router, with file and line,
-	// such as most of a WampCluster.
+	// Ignored holds a message, with file and line, for each part of the manifests that has no effect on a router, such as
+	// most fields of a WampCluster.
 	Ignored []string
-	// Refused is how many of them lack the consent of another namespace.
+	// Refused is the number of entries in Ignored that describe a cross-namespace reference which the target WampRealm has
+	// not granted.
 	Refused int
-	// Unknown has the fields of procedures that this version of the router does not support. They
-	// have no effect.
+	// Unknown holds a warning for each field of a WampProcedure or WampService that this router's release does not support.
+	// Such fields have no effect.
 	Unknown []string
-	// advice is the part of Warnings with file and line.
+	// advice holds the warnings found during parsing, each with file and line. Warnings includes them.
 	advice []string
 	// refused and misread are the results of RefusedByKubernetes and NotServedAsWritten.
 	refused, misread []error
 }
 
-// LoadDocuments reads every WampRealm, WampProcedure, WampService, Secret and WampCluster in the files. A folder
-// stands for its *.yaml and *.yml files in the order of their names. The error joins all problems
-// ([Problem]), not only the first one.
+// LoadDocuments reads every WampRealm, WampProcedure, WampService, Secret and WampCluster in the files at paths. For a
+// directory, it reads the *.yaml and *.yml files, sorted by name. The error joins all problems ([Problem]), not only the
+// first one.
 func LoadDocuments(paths []string) (*Documents, error) {
 	files, err := readDocuments(paths)
 	if err != nil {
@@ -59,7 +60,7 @@ func LoadDocuments(paths []string) (*Documents, error) {
 	return parseDocuments(files)
 }
 
-// ParseDocuments reads documents that are not in a file. Errors use name in place of the file.
+// ParseDocuments is like LoadDocuments for manifests in memory. Errors show name as the file name.
 func ParseDocuments(name string, content []byte) (*Documents, error) {
 	return parseDocuments([]file{{name: name, path: name, content: content}})
 }
@@ -86,13 +87,13 @@ func parseDocuments(files []file) (*Documents, error) {
 
 type parser struct {
 	docs   *Documents
-	places map[string]string // location of each declaration
+	places map[string]string // maps each declared name to its file:line
 	found  []*Problem
-	// declared are the documents written by users, until all are read.
+	// userDocuments holds the resources from users' manifests, for the checks that run after all files are read.
 	declared []declared
-	// refused are the objects in declared that lack the consent of another namespace.
+	// refused is the set of objects that are not served, because their WampRealm does not grant access to their namespace.
 	refused map[any]bool
-	// unknown are the unsupported fields of procedures in documents of the operator.
+	// unknown collects the unsupported fields of procedures and services in the operator's snapshot.
 	unknown unknownFields
 }
 
@@ -203,19 +204,19 @@ func (p *parser) document(f file, doc *yaml.Node) {
 	}
 }
 
-// servedKinds are those that an unknown kind is compared with.
+// servedKinds lists the kinds that an unknown kind is compared with, to detect a misspelling.
 var servedKinds = []string{v1alpha1.KindWampRealm, v1alpha1.KindWampProcedure, v1alpha1.KindWampService, kindSecret}
 
-// isForeign reports whether a document belongs to Kubernetes or to another project, as a Deployment does. A misspelled
-// kind of ours does not.
+// isForeign reports whether an apiVersion and kind belong to Kubernetes or another project, as a Deployment's do. It returns
+// false for a likely misspelling of one of servedKinds.
 func isForeign(version, kind string) bool {
 	group, _, _ := strings.Cut(version, "/")
 	similar := func(served string) bool { return editDistance(strings.ToLower(served), strings.ToLower(kind)) <= 2 }
 	return version != "" && group != v1alpha1.GroupVersion.Group && !slices.ContainsFunc(servedKinds, similar)
 }
 
-// Quorum returns the number of replicas of which a router must reach more than half, including
-// itself, to make decisions for the cluster; 0 is no such condition.
+// Quorum returns the WampCluster's replica count if its partition policy is Majority, and otherwise 0. A router must reach
+// more than half of that many routers, counting itself, to make decisions for the cluster.
 func (d *Documents) Quorum() int {
 	if d.Cluster == nil || d.Cluster.Spec.PartitionPolicy != v1alpha1.PartitionMajority {
 		return 0
@@ -223,7 +224,7 @@ func (d *Documents) Quorum() int {
 	return int(*d.Cluster.Spec.Replicas)
 }
 
-// RealmLimit returns what the WampCluster allows a realm.
+// RealmLimit returns the limits that the WampCluster's spec.realmLimits sets for a realm.
 func (d *Documents) RealmLimit(realm string) v1alpha1.RealmLimit {
 	if d.Cluster == nil {
 		return v1alpha1.RealmLimit{}
@@ -231,7 +232,7 @@ func (d *Documents) RealmLimit(realm string) v1alpha1.RealmLimit {
 	return d.Cluster.Spec.LimitOfRealm(realm)
 }
 
-// Egress returns where routers may send HTTP requests. Nil allows no host.
+// Egress returns the allowlist of hosts to which routers may send HTTP requests. A nil result allows no host.
 func (d *Documents) Egress() *v1alpha1.Egress {
 	if d.Cluster == nil {
 		return nil
@@ -239,8 +240,8 @@ func (d *Documents) Egress() *v1alpha1.Egress {
 	return d.Cluster.Spec.Egress
 }
 
-// object decodes, defaults and validates one document. It calls unknown for unknown fields, or
-// refuses them when that is nil.
+// object decodes, defaults and validates one resource, and reports whether it is valid. It calls unknown for each unknown
+// field. If unknown is nil, such fields are errors.
 func (p *parser) object(path string, doc *yaml.Node, into interface {
 	Default()
 	Validate() error
@@ -257,7 +258,7 @@ func (p *parser) object(path string, doc *yaml.Node, into interface {
 	return true
 }
 
-// unique refuses a second declaration, with both locations.
+// checkUnique records where a name is declared. For a duplicate, it adds a problem with both locations.
 func (p *parser) unique(path string, doc *yaml.Node, what string) {
 	if first, twice := p.places[what]; twice {
 		p.found = append(p.found, &Problem{File: path, Line: doc.Line,
@@ -267,8 +268,8 @@ func (p *parser) unique(path string, doc *yaml.Node, what string) {
 	p.places[what] = fmt.Sprintf("%s:%d", path, doc.Line)
 }
 
-// top returns a scalar at the top of a document and its line, or the line of the document when it
-// is missing.
+// topLevelField returns the value and line of a top-level scalar field of doc. If the field is missing, it returns "" and
+// the line of doc.
 func top(doc *yaml.Node, name string) (string, int) {
 	if doc.Kind == yaml.MappingNode {
 		for i := 0; i+1 < len(doc.Content); i += 2 {
@@ -280,7 +281,7 @@ func top(doc *yaml.Node, name string) (string, int) {
 	return "", doc.Line
 }
 
-// otherRouter returns the router whose configuration a document without kind is, or "".
+// otherRouter returns "Crossbar.io" or "nexus" if doc looks like a configuration file of that router, and otherwise "".
 func otherRouter(doc *yaml.Node) string {
 	var config struct {
 		Workers yaml.Node
@@ -296,7 +297,7 @@ func otherRouter(doc *yaml.Node) string {
 	return ""
 }
 
-// invalid returns the problems that Validate found, with the lines of their fields.
+// validationProblems converts an error from Validate to Problems, each with the line of its field in doc.
 func invalid(path string, doc *yaml.Node, err error) []*Problem {
 	errs := []error{err}
 	var all utilerrors.Aggregate
@@ -350,16 +351,16 @@ steps:
 
 var yamlLine = regexp.MustCompile(`^yaml: (?:line (\d+): )?(.*)$`)
 
-// countsFromZero matches structural errors, whose lines the parser counts from 0. Other lines are
-// counted from 1.
+// countsFromZero matches the YAML parser's structural errors, whose line numbers start at 0. In its other errors they start
+// at 1.
 var countsFromZero = regexp.MustCompile("^did not find expected (key|node|'-'|','|<)")
 
-// unknownAnchor matches an error that must not be quoted: the name can be a password that begins with a star.
+// unknownAnchor matches a YAML error that must not be shown verbatim: the supposed anchor name may be an unquoted password
+// that begins with "*".
 var unknownAnchor = regexp.MustCompile(`unknown anchor '(.*)' referenced`)
 
-// syntaxProblem returns where a file is not valid YAML. The parser reports the line where the
-// surrounding block begins, and its older version the line of the error, so the older one is used
-// too.
+// syntaxProblem converts a YAML syntax error to a Problem with a line number. It parses content again with yaml v2, which
+// reports the line of the error; the newer parser reports only the start of the enclosing block.
 func syntaxProblem(path string, content []byte, err error) *Problem {
 	stream := yamlv2.NewDecoder(bytes.NewReader(content))
 	for {

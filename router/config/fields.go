@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// fields returns the type of every field that a document of type t may have, by JSON name.
+// fields maps the JSON name of each field of the struct type t, including inlined fields, to the field's type.
 func fields(t reflect.Type) map[string]reflect.Type {
 	out := make(map[string]reflect.Type, t.NumField())
 	for i := range t.NumField() {
@@ -34,7 +34,7 @@ func fieldNames(t reflect.Type) []string {
 	return names
 }
 
-// suggest returns what to write in place of an unknown name.
+// suggest returns a hint for an unknown name: "did you mean X?" if a known name is similar, or else the list of known names.
 func suggest(name string, known []string) string {
 	best, distance := "", 3
 	for _, k := range known {

@@ -11,19 +11,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// maxFile bounds a file of documents; a ConfigMap ends at 1 MiB.
+// maxFile is the maximum size in bytes of a file that this package reads. It is well above a ConfigMap's limit of 1 MiB.
 const maxFile = 16 << 20
 
-// file is a file of documents as it was read.
+// file holds the content and metadata of one manifest file.
 type file struct {
-	name    string // for the hash
-	path    string // for messages
+	name    string // identifies the file in Documents.Hash
+	path    string // shown in error messages
 	content []byte
 	info    os.FileInfo // nil unless it was read from a file system
-	// operator is set when an operator wrote the file. It may be of a later version than this
+	// fromOperator is true if the file is part of the operator's snapshot. The operator may be of a later release than this
 	// router.
 	operator bool
-	// unrelated is set for the file of another tool in a project's folder, which is skipped.
+	// unrelated is true if the file belongs to another tool, as compose.yaml does, and is skipped. See LoadProject.
 	unrelated bool
 }
 
@@ -95,8 +95,8 @@ func unreadable(path string, err error) error {
 	return &Problem{File: path, Message: fmt.Sprintf("cannot be read: %v", err)}
 }
 
-// nameFiles sets the name of each file for the hash: its base name, which is the key in a
-// ConfigMap, or its path when two files have the same base name.
+// nameFiles sets the name under which each file enters Documents.Hash. That is the file's base name, which equals its key in
+// a ConfigMap, or its path if two files share a base name.
 func nameFiles(files []file) {
 	count := map[string]int{}
 	for _, f := range files {

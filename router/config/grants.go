@@ -8,8 +8,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/grants"
 )
 
-// enforceGrants leaves out what, in the documents of users, reaches into a realm of another namespace without its
-// consent, as the operator does with objects. A snapshot has no grants: the operator has decided on it.
+// enforceGrants drops the resources and references in users' manifests that use a WampRealm of another namespace without
+// that realm's grant, as the operator does. It skips the operator's snapshot, which contains no grants because the operator
+// has already enforced them.
 func (p *parser) enforceGrants() {
 	realms := make(map[string]*v1alpha1.WampRealm, len(p.docs.Realms))
 	for _, realm := range p.docs.Realms {

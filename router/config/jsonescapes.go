@@ -11,8 +11,8 @@ import (
 
 var (
 	documentSeparator = regexp.MustCompile(`(?m)^---`)
-	// jsonEscape matches a surrogate pair and an escaped slash. It also matches an escaped backslash, so that
-	// the second half of that begins no escape.
+	// jsonEscape matches an escaped surrogate pair or slash. It also matches an escaped backslash, so that the second
+	// backslash is not taken for the start of an escape.
 	jsonEscape = regexp.MustCompile(`\\[\\/]|\\u[dD][89abAB][[:xdigit:]]{2}\\u[dD][c-fC-F][[:xdigit:]]{2}`)
 )
 
@@ -34,7 +34,7 @@ func rewriteJSONEscapes(content []byte) []byte {
 	return bytes.Join(documents, []byte("---"))
 }
 
-// yamlEscape returns a match of jsonEscape as an escape of YAML.
+// yamlEscape converts a JSON escape sequence matched by jsonEscape to its YAML equivalent.
 func yamlEscape(escape []byte) []byte {
 	switch escape[1] {
 	case '\\':

@@ -81,7 +81,7 @@ func duration(d **metav1.Duration, value time.Duration) {
 	}
 }
 
-// bounds collects values that are out of range.
+// validator collects the validation errors of a RouterConfiguration's limits and transports.
 type bounds struct{ errs field.ErrorList }
 
 func (b *bounds) wrong(path *field.Path, value any, format string, args ...any) {
@@ -100,7 +100,7 @@ func (b *bounds) duration(path *field.Path, d *metav1.Duration, low, high time.D
 	}
 }
 
-// most is the largest limit that a number may be.
+// maxCountLimit is the highest value allowed for a limit on a count, such as limits.connections.
 const most = 10_000_000
 
 func (b *bounds) count(path *field.Path, n *int32) {
@@ -115,7 +115,7 @@ func (b *bounds) number(path *field.Path, n *int32, low, high int32) {
 	}
 }
 
-// maxRoles is the length of the longest list of roles.
+// maxRoles is the maximum number of entries in limits.rateExempt.roles.
 const maxRoles = 256
 
 func (b *bounds) roles(path *field.Path, roles []v1alpha1.RealmRole) {
@@ -129,7 +129,7 @@ func (b *bounds) roles(path *field.Path, roles []v1alpha1.RealmRole) {
 	}
 }
 
-// short returns a duration without trailing zeros: 5m instead of 5m0s.
+// shortDuration formats d without trailing zero units: 5m instead of 5m0s.
 func short(d time.Duration) string {
 	text := d.String()
 	if s, ok := strings.CutSuffix(text, "m0s"); ok {
@@ -239,7 +239,7 @@ func validateTransports(cfg *v1alpha1.RouterConfiguration) field.ErrorList {
 	return b.errs
 }
 
-// networks checks that each text is a network or an address.
+// networks records an error for each text that is neither a CIDR prefix nor an IP address.
 func (b *bounds) networks(path *field.Path, texts []string) {
 	for i, text := range texts {
 		if _, err := network(text); err != nil {
@@ -248,7 +248,7 @@ func (b *bounds) networks(path *field.Path, texts []string) {
 	}
 }
 
-// network parses a network, or an address as a network of its own.
+// parseNetwork parses a CIDR prefix, or a single IP address as a /32 or /128 prefix.
 func network(text string) (netip.Prefix, error) {
 	if ip, err := netip.ParseAddr(text); err == nil {
 		ip = ip.Unmap().WithZone("")

@@ -6,7 +6,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// kindList is the kind in which kubectl get prints several objects.
+// kindList is the kind of the wrapper object that "kubectl get -o yaml" prints around several objects.
 const kindList = "List"
 
 // list reads each item of a List as a document. An empty List gets a warning, because kubectl prints one for a wrong

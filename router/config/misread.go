@@ -16,14 +16,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// Misread returns what a router accepts in its configuration file and its peers file, but does not use as it is written.
-// LoadRouter and LoadPeers report the errors in these files.
+// Misread returns a Problem for each setting that a router accepts but does not use as written, such as a fraction in an
+// integer field. It checks the configuration file and the peers file beside it. Errors in these files are left to LoadRouter
+// and LoadPeers.
 func Misread(configuration string) []*Problem {
 	return append(misreadIn[v1alpha1.RouterConfiguration](configuration, v1alpha1.KindRouterConfiguration),
 		misreadIn[v1alpha1.RouterPeers](PeersFile(configuration), v1alpha1.KindRouterPeers)...)
 }
 
-// misreadIn is Misread for one file, which should have a T.
+// misreadIn implements Misread for one file, which should contain a document of type T with the given kind.
 func misreadIn[T any](path, kind string) []*Problem {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // a second read of a named pipe would block
 		return nil
@@ -56,8 +57,8 @@ func furtherDocument(path string, content []byte) []*Problem {
 	}
 }
 
-// gossipHostName returns a problem if gossip listens on all addresses because its host is a name. The name is not
-// resolved: Debian maps a machine's own name to 127.0.1.1, which no other router could reach.
+// gossipHostName returns a problem if the host in cluster.gossip is a name, because gossip then listens on all addresses.
+// The router does not resolve the name: Debian maps a machine's own name to 127.0.1.1, which no other router could reach.
 func gossipHostName(path string, root *yaml.Node) []*Problem {
 	var written struct {
 		Cluster struct{ Gossip, Advertise string }
@@ -65,7 +66,8 @@ func gossipHostName(path string, root *yaml.Node) []*Problem {
 	_ = root.Decode(&written) // LoadRouter reports errors
 	host, _, _ := net.SplitHostPort(written.Cluster.Gossip)
 	advertised := net.ParseIP(cmp.Or(written.Cluster.Advertise, "127.0.0.1"))
-	loopback := host == "localhost" && advertised.IsLoopback() // see bindHost in package membership
+	// Gossip does bind to loopback in this case; see bindHost in package membership.
+	loopback := host == "localhost" && advertised.IsLoopback()
 	if host == "" || loopback || net.ParseIP(host) != nil {
 		return nil
 	}

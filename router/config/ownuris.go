@@ -9,7 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/ownuris"
 )
 
-// restoreRoles replaces the roles that the operator has reduced for older routers by the declared ones.
+// restoreRoles replaces spec.roles with the full roles from the WampRealm's annotation, if it has one. The operator writes
+// reduced roles to spec.roles for older routers, which do not support placeholders in permissions.
 func restoreRoles(realm *v1alpha1.WampRealm) error {
 	annotation := ownuris.AttributeRolesAnnotation
 	if realm.Annotations[annotation] == "" {
@@ -20,7 +21,7 @@ func restoreRoles(realm *v1alpha1.WampRealm) error {
 		return nil
 	}
 	decoder := json.NewDecoder(strings.NewReader(text))
-	decoder.DisallowUnknownFields() // they may restrict access
+	decoder.DisallowUnknownFields() // an unknown field might restrict access
 	realm.Spec.Roles = nil
 	if err := decoder.Decode(&realm.Spec.Roles); err != nil {
 		return fmt.Errorf("annotation %s: %w", annotation, err)

@@ -18,8 +18,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// PeersFile returns the path of a replica's RouterPeers, which may not exist: it is in the folder
-// of the configuration file.
+// PeersFile returns the path of the RouterPeers file, which is in the same directory as the configuration file. The file
+// need not exist.
 func PeersFile(configuration string) string {
 	return filepath.Join(filepath.Dir(configuration), v1alpha1.RouterPeersFile)
 }
@@ -49,7 +49,7 @@ func LoadPeers(path string, unknown func(field string)) (*v1alpha1.RouterPeers, 
 	case "":
 		return nil, &Problem{File: path, Line: line, Message: "a document without kind: write kind: " + v1alpha1.KindRouterPeers}
 	default:
-		return peers, nil // an unrelated document with this name
+		return peers, nil // an unrelated manifest that happens to have this file name
 	}
 	if version, line := top(root, "apiVersion"); version != v1alpha1.GroupVersion.String() {
 		return nil, &Problem{File: path, Line: line, Path: "apiVersion",

@@ -6,13 +6,13 @@ import (
 	"strings"
 )
 
-// Problem is an error in a file, described for its author.
+// Problem is an error in a configuration file or manifest, with its location and a message for the file's author.
 type Problem struct {
 	File      string
-	Line      int    // from 1; 0 when the problem is with the file as a whole
-	Path      string // of the field, like spec.roles[0].name; may be empty
-	Message   string // the error and its correction
-	temporary bool   // it resolves itself
+	Line      int    // starts at 1; 0 if the problem concerns the whole file
+	Path      string // field path such as spec.roles[0].name; may be empty
+	Message   string // describes the error and how to fix it
+	temporary bool   // true if waiting will resolve it; see IsTemporary
 }
 
 func (p *Problem) Error() string {
@@ -33,7 +33,7 @@ func (p *Problem) Error() string {
 // maxProblems is how many problems are reported at once: one mistake can cause hundreds.
 const maxProblems = 20
 
-// problems joins problems into one error, or nil.
+// joinProblems joins up to maxProblems problems into one error. It returns nil if there are none.
 func problems(found []*Problem) error {
 	var errs []error
 	for i, p := range found {

@@ -12,8 +12,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// LoadProject is [LoadDocuments] for development, where a folder also has the files of other tools, such as compose.yaml.
-// It skips a file of a folder that has neither kind nor apiVersion, and lists it in Documents.Ignored.
+// LoadProject is like [LoadDocuments], but for development directories that also contain other tools' files, such as
+// compose.yaml. In a directory, it skips each file without kind and apiVersion, and lists the file in Documents.Ignored.
 func LoadProject(paths []string) (*Documents, error) {
 	files, err := readDocuments(paths)
 	if err != nil {
@@ -23,13 +23,13 @@ func LoadProject(paths []string) (*Documents, error) {
 	return parseDocuments(files)
 }
 
-// WatchProject is [Watch] with the rule of [LoadProject].
+// WatchProject is like [Watch], but skips other tools' files as [LoadProject] does.
 func WatchProject(ctx context.Context, log *slog.Logger, paths []string, apply func(*Documents, error)) {
 	w := &watcher{log: log, paths: paths, apply: apply, project: true}
 	follow(ctx, log, paths, w.load)
 }
 
-// markUnrelated marks the files of other tools, except for those that paths names directly.
+// markUnrelated sets file.unrelated for other tools' YAML files, except for files that are listed explicitly in paths.
 func markUnrelated(files []file, paths []string) {
 	for i, f := range files {
 		named := slices.ContainsFunc(paths, func(path string) bool { return filepath.Clean(path) == filepath.Clean(f.path) })

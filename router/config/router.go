@@ -27,9 +27,8 @@ const (
 	DefaultDrainTimeout = 20 * time.Second
 )
 
-// LoadRouter reads the configuration file of a replica. It fills in all defaults, and resolves
-// relative paths from the folder of the file. The error has each problem with file and line
-// ([Problem]).
+// LoadRouter reads a RouterConfiguration file. It fills in all defaults, and resolves relative paths against the file's
+// directory. The error joins all problems, each with file and line ([Problem]).
 func LoadRouter(path string) (*v1alpha1.RouterConfiguration, error) {
 	content, err := readFile(path)
 	if err != nil {
@@ -198,8 +197,8 @@ func ReadToken(path string) (string, error) {
 	return token, nil
 }
 
-// ReadKeys reads the keys of a cluster: one per line in base64, 16, 24 or 32 bytes each. The first
-// one encrypts, and all of them decrypt (v1alpha1.ParseKeys).
+// ReadKeys reads the keys that encrypt the traffic between routers: one per line in base64, 16, 24 or 32 bytes each. The
+// first key encrypts, and all keys decrypt (v1alpha1.ParseKeys).
 func ReadKeys(path string) ([][]byte, error) {
 	content, err := readFile(path)
 	if err != nil {

@@ -11,12 +11,12 @@ import (
 // served such documents, so a router serves them with a warning.
 func (d *Documents) RefusedByKubernetes() []error { return d.refused }
 
-// NotServedAsWritten returns the errors of RefusedByKubernetes for values to which a router would give another meaning.
-// wamp-router check -f fails for them.
+// NotServedAsWritten returns the subset of RefusedByKubernetes whose values a router would misinterpret, such as a fraction
+// in an integer field. They make "wamp-router check -f" fail.
 func (d *Documents) NotServedAsWritten() []error { return d.misread }
 
-// checkSchema compares a document that a router can serve with the CRD of its kind. The operator's documents
-// come from the API server.
+// checkSchema validates an otherwise valid resource against its CRD's schema, and records the violations as warnings. It
+// skips the operator's snapshot, whose resources the API server has already validated.
 func (p *parser) checkSchema(f file, kind string, doc *yaml.Node) {
 	if f.operator || len(p.found) > 0 {
 		return

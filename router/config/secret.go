@@ -31,7 +31,7 @@ func secretData(path string, doc *yaml.Node) (rest *yaml.Node, data map[string][
 	if doc.Kind != yaml.MappingNode {
 		return &shell, data, nil
 	}
-	// stringData overrides data in any order, as in Kubernetes.
+	// As in Kubernetes, stringData overrides data, whichever comes first in the file.
 	for _, part := range []string{"data", "stringData"} {
 		for i := 0; i+1 < len(doc.Content); i += 2 {
 			key, value := doc.Content[i], doc.Content[i+1]
@@ -68,7 +68,8 @@ func secretValues(path, part string, values *yaml.Node, into map[string][]byte) 
 			value = value.Alias
 		}
 		switch {
-		case value.Tag == "!!null" && value.Value == "": // the key may be a part of a password, as in {ann:secret}
+		// Do not print the key: in a typo such as {ann:secret}, it contains the password.
+		case value.Tag == "!!null" && value.Value == "":
 			problem(key, part, fmt.Sprintf(`the entry in column %d has no value: write name: "text"`, key.Column))
 		case value.Kind != yaml.ScalarNode || value.Tag != "!!str" && value.Tag != "!!binary":
 			problem(value, at, "this must be a text: write it in quotes")
@@ -86,7 +87,7 @@ func secretValues(path, part string, values *yaml.Node, into map[string][]byte) 
 	return found
 }
 
-// secret reads a Secret.
+// secret decodes a Secret manifest and stores its data in p.docs.
 func (p *parser) secret(path string, doc *yaml.Node) {
 	rest, data, found := secretData(path, doc)
 	s := &secret{}
@@ -110,8 +111,8 @@ func (p *parser) secret(path string, doc *yaml.Node) {
 	p.docs.secrets[name] = data
 }
 
-// Secret returns the data of a Secret. A Secret without a namespace is in every namespace, since a
-// manifest without one can be applied to any.
+// Secret returns the data of a loaded Secret, and whether it exists. A Secret without a namespace matches every namespace,
+// because kubectl can apply such a manifest to any.
 func (d *Documents) Secret(namespace, name string) (map[string][]byte, bool) {
 	for _, in := range []string{namespace, ""} {
 		if data, ok := d.secrets[types.NamespacedName{Namespace: in, Name: name}]; ok {

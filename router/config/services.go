@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/services"
 )
 
-// service reads a WampService.
+// service decodes and validates a WampService manifest, and adds it to p.docs.
 func (p *parser) service(f file, doc *yaml.Node) {
 	service := &v1alpha1.WampService{}
 	if !p.object(f.path, doc, service, p.unknown.of(f, doc)) {
@@ -20,8 +20,8 @@ func (p *parser) service(f file, doc *yaml.Node) {
 	p.remember(f, doc, service)
 }
 
-// checkServices reports conflicts between the services and procedures that users wrote, at the later document. In a
-// snapshot the operator has already left out the younger object.
+// checkServices adds a problem for each conflict among the WampServices and WampProcedures in users' manifests, located at
+// the later of the two resources. A snapshot needs no check, because the operator has already dropped the newer resource.
 func (p *parser) checkServices() {
 	if len(p.docs.Services) == 0 {
 		return

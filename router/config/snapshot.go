@@ -8,14 +8,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// IsTemporary reports whether an error of [Watch] resolves itself: parts of a snapshot have not
-// arrived yet.
+// IsTemporary reports whether an error from [Watch] will resolve itself, because some files of the operator's snapshot have
+// not arrived yet.
 func IsTemporary(err error) bool {
 	var p *Problem
 	return errors.As(err, &p) && p.temporary
 }
 
-// readDocuments reads the files of the documents.
+// readDocuments reads the manifest files at paths, and checks that any operator snapshot among them is complete.
 func readDocuments(paths []string) ([]file, error) {
 	files, err := readFiles(paths)
 	if err != nil {
@@ -24,10 +24,9 @@ func readDocuments(paths []string) ([]file, error) {
 	return wholeSnapshot(files)
 }
 
-// wholeSnapshot checks the snapshots of the operator among the files of each folder. All parts must
-// belong to the same snapshot: the ConfigMaps of a pod change one after the other, and half a
-// snapshot would end what the other half declares. Files of an earlier, larger snapshot are
-// skipped.
+// checkSnapshotParts marks the files of the operator's snapshot, and returns a temporary error unless all parts are present
+// and belong together. The kubelet updates a pod's ConfigMaps one at a time, and loading half a snapshot would remove the
+// resources in the other half. The result omits leftover parts of an earlier, larger snapshot.
 func wholeSnapshot(files []file) ([]file, error) {
 	places := make(map[string]int, len(files))
 	for i, f := range files {

@@ -14,8 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/transport"
 )
 
-// Transport returns the limits of client connections in a configuration with its defaults filled
-// in.
+// Transport converts the settings for client connections in cfg to a transport.Config. cfg must have its defaults filled in.
 func Transport(cfg *v1alpha1.RouterConfiguration) transport.Config {
 	l := &cfg.Limits
 	c := transport.Config{
@@ -41,7 +40,7 @@ func Transport(cfg *v1alpha1.RouterConfiguration) transport.Config {
 	return c
 }
 
-// parseNetworks returns the networks of a list that has been validated.
+// parseNetworks parses a list of CIDR prefixes or IP addresses that has already been validated.
 func parseNetworks(texts []string) []netip.Prefix {
 	var networks []netip.Prefix
 	for _, text := range texts {
@@ -52,16 +51,16 @@ func parseNetworks(texts []string) []netip.Prefix {
 	return networks
 }
 
-// maxLoopProcessors is the largest number of processors with which the event loop is the default.
+// maxLoopProcessors is the highest number of CPUs at which a router uses the event loop by default.
 const maxLoopProcessors = 4
 
-// EventLoop reports whether a router that was assigned this many processors reads its clients in an event
-// loop. 0 stands for a router without a CPU limit.
+// EventLoop reports whether a router reads its client connections in an event loop, given the configured mode and its number
+// of CPUs. processors is 0 if there is no CPU limit.
 func EventLoop(mode v1alpha1.EventLoopMode, processors int) bool {
 	return mode == v1alpha1.EventLoopEnabled || mode != v1alpha1.EventLoopDisabled && processors <= maxLoopProcessors
 }
 
-// ListenUnix listens on the Unix socket of a configuration with its defaults filled in.
+// ListenUnix listens on the Unix socket that u describes. u must have its defaults filled in.
 func ListenUnix(u *v1alpha1.RouterUnixSocket) (net.Listener, error) {
 	mode, err := fileMode(u.Mode)
 	if err != nil {
@@ -70,12 +69,12 @@ func ListenUnix(u *v1alpha1.RouterUnixSocket) (net.Listener, error) {
 	return transport.ListenUnix(u.Path, os.FileMode(mode))
 }
 
-// clientCACheck is the shortest time between two checks of the client CA file.
+// clientCACheckInterval is the minimum time between two checks of the client CA file for changes.
 const clientCACheck = 5 * time.Second
 
-// ClientCertificates configures a server's TLS to request client certificates according to t, and
-// to accept only those of the authorities in its file. The file is read again when it changes. When
-// it is invalid, the previous authorities stay in use, and failed is called.
+// ClientCertificates configures server to request client certificates according to t.ClientAuth, and to verify them against
+// t.ClientCAFile. The file is reloaded when it changes. If it has become invalid, the previous CAs stay in use, and failed
+// is called.
 func ClientCertificates(server *tls.Config, t *v1alpha1.RouterTLS, failed func(error)) error {
 	if t.ClientAuth == v1alpha1.ClientAuthNone || t.ClientAuth == "" {
 		return nil
@@ -94,14 +93,14 @@ func ClientCertificates(server *tls.Config, t *v1alpha1.RouterTLS, failed func(e
 	return nil
 }
 
-// clientCA is a file of authorities that is read again when it changes.
+// clientCA holds the CA certificates for verifying clients, and reloads them when their file changes.
 type clientCA struct {
 	path   string
 	failed func(error)
 
 	mu      sync.Mutex
 	pool    *x509.CertPool
-	served  *tls.Config // with pool
+	served  *tls.Config // built from pool; nil after a reload
 	read    os.FileInfo
 	checked time.Time
 }
@@ -125,8 +124,8 @@ func (c *clientCA) load() error {
 	return nil
 }
 
-// config returns base with the current authorities. It returns the same value while they do not
-// change, so that TLS sessions can be resumed.
+// config returns a copy of base with the current client CAs. It returns the same copy until the CAs change, so that TLS
+// sessions can be resumed.
 func (c *clientCA) config(base *tls.Config) *tls.Config {
 	c.mu.Lock()
 	defer c.mu.Unlock()

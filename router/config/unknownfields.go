@@ -6,11 +6,10 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// unknownFields are the fields in procedures of the operator that this router does not support.
-// During an upgrade some routers are older than the operator, and one new field of a procedure must
-// not invalidate the whole snapshot. In documents of users such a field is refused, because it is a
-// mistake there. Unknown fields of realms, Secrets and the cluster are always refused, because they
-// may restrict access.
+// unknownFields collects the fields of procedures and services in the operator's snapshot that this router does not support.
+// During an upgrade some routers are older than the operator, and one new field must not invalidate the whole snapshot. In
+// users' manifests an unknown field is an error, because it is a mistake there. Unknown fields of realms, Secrets and the
+// cluster are always errors, because they may restrict access.
 type unknownFields struct {
 	fields []*unknownField
 	byPath map[string]*unknownField
@@ -22,8 +21,8 @@ type unknownField struct {
 	procedures int
 }
 
-// of returns the function that records the unknown fields of a procedure, or nil where they are
-// refused.
+// recorderFor returns a callback that records the unknown fields of doc. It returns nil for a user's manifest, in which
+// unknown fields are errors.
 func (u *unknownFields) of(f file, doc *yaml.Node) func(path string) {
 	if !f.operator {
 		return nil
@@ -42,7 +41,7 @@ func (u *unknownFields) of(f file, doc *yaml.Node) func(path string) {
 	}
 }
 
-// sentences returns one sentence for each field, however many procedures have it.
+// warnings returns one warning for each unknown field, regardless of how many resources set it.
 func (u *unknownFields) sentences() []string {
 	var all []string
 	for _, f := range u.fields {
@@ -58,7 +57,7 @@ func (u *unknownFields) sentences() []string {
 	return all
 }
 
-// nameOf returns metadata.namespace and metadata.name of a document, as far as they are set.
+// nameOf returns a resource's namespace/name, or only its name if it has no namespace.
 func nameOf(doc *yaml.Node) string {
 	for i := 0; i+1 < len(doc.Content); i += 2 {
 		if doc.Content[i].Value != "metadata" {

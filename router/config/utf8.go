@@ -7,8 +7,8 @@ import (
 	"unicode/utf8"
 )
 
-// unreadableText returns where a file is not UTF-8, or nil. The error of the parser only has
-// octets.
+// encodingProblem returns a Problem for the first line of content that is not UTF-8 text, or nil. The YAML parser's own
+// error speaks only of invalid octets.
 func unreadableText(path string, content []byte) *Problem {
 	line := 0
 	for text := range bytes.Lines(content) {
@@ -16,7 +16,8 @@ func unreadableText(path string, content []byte) *Problem {
 		switch {
 		case bytes.IndexByte(text, 0) >= 0:
 			return &Problem{File: path, Line: line, Message: "this is not UTF-8 text, perhaps UTF-16: save the file as UTF-8"}
-		case !utf8.Valid(text) && bytes.Contains(content, []byte(kindSecret)): // the word may be a password
+		// Do not quote the invalid word: in a file with a Secret, it may be a password.
+		case !utf8.Valid(text) && bytes.Contains(content, []byte(kindSecret)):
 			return &Problem{File: path, Line: line, Message: "this line is not UTF-8, perhaps Latin-1: save the file as UTF-8"}
 		case !utf8.Valid(text):
 			return &Problem{File: path, Line: line, Message: fmt.Sprintf("%q is not UTF-8, perhaps Latin-1: save the file as UTF-8", firstInvalid(text))}

@@ -12,19 +12,18 @@ import (
 )
 
 const (
-	// settle is how long the files must be unchanged before they are read: editors and copies write
-	// in several steps.
+	// debounceDelay is how long the files must be unchanged before they are read, because editors and copy tools write in
+	// several steps.
 	settle = 20 * time.Millisecond
-	// pollInterval is how often the files are checked on file systems without notifications.
+	// pollInterval is how often the files are reread regardless of notifications, which some file systems lack.
 	pollInterval = 10 * time.Second
-	// emptyWait is how long a file that was emptied in place must stay empty before its documents end.
+	// emptyWait is how long a truncated file must stay empty before its resources are removed.
 	emptyWait = 10 * time.Second
 )
 
-// Watch loads the documents and calls apply with them, again after each change, until ctx ends.
-// When the documents are invalid, apply gets the error, and the previous ones remain valid. Apply
-// is called at least once, and only when the content has changed. A file that is emptied in place counts
-// as changed only after 10 to 20 seconds, since it is usually about to be written.
+// Watch loads the manifests at paths and calls apply with them: once at the start, and then whenever their content changes,
+// until ctx is done. If they are invalid, apply gets the error, and the previous manifests stay in effect. A truncated file
+// is applied only after 10 to 20 seconds, because it is usually about to be rewritten.
 //
 // It watches folders instead of files. So it detects files that are replaced by a rename, and the
 // changed symbolic link with which Kubernetes updates a mounted ConfigMap.
@@ -33,7 +32,7 @@ func Watch(ctx context.Context, log *slog.Logger, paths []string, apply func(*Do
 	follow(ctx, log, paths, w.load)
 }
 
-// WatchKeys is Watch for the key file of a cluster.
+// WatchKeys is like Watch, but for the file with the keys that encrypt the traffic between routers.
 func WatchKeys(ctx context.Context, log *slog.Logger, path string, apply func([][]byte, error)) {
 	last := ""
 	follow(ctx, log, []string{path}, func() {
@@ -54,7 +53,8 @@ func WatchKeys(ctx context.Context, log *slog.Logger, path string, apply func([]
 	})
 }
 
-// follow calls load at once, after each change in the folders of the paths, and periodically.
+// watchFolders calls load immediately, after each change in the directories of paths, and every pollInterval, until ctx is
+// done.
 func follow(ctx context.Context, log *slog.Logger, paths []string, load func()) {
 	var events chan fsnotify.Event
 	var errs chan error
@@ -96,17 +96,17 @@ type watcher struct {
 	log   *slog.Logger
 	paths []string
 	apply func(*Documents, error)
-	last  string // what apply was called for
-	// project selects the rule of LoadProject.
+	last  string // the content hash or error at the last call of apply
+	// project is true if other tools' files are skipped, as in LoadProject.
 	project bool
-	// filled has the files that had content when they were last applied, by path.
+	// nonEmpty maps the path of each file that had content at the last load to its FileInfo.
 	filled map[string]os.FileInfo
-	// emptySince is when one of those was first found empty. It is zero while none is.
+	// emptySince is the time at which a file in nonEmpty was first found truncated. It is zero while there is no such file.
 	emptySince time.Time
 }
 
-// awaitsContent reports whether a file was emptied in place a moment ago. A shell does that for "command > file" before
-// the command has written anything. Applying the empty file would end all sessions of its realms.
+// awaitsContent reports whether a file was truncated less than emptyWait ago. A shell truncates the file in "command > file"
+// before the command writes anything. Applying the empty file would end all sessions of its realms.
 func (w *watcher) awaitsContent(files []file) bool {
 	i := slices.IndexFunc(files, func(f file) bool { return len(f.content) == 0 && os.SameFile(f.info, w.filled[f.path]) })
 	if i < 0 {

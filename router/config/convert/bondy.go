@@ -11,21 +11,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 )
 
-// bondyRealm is a realm of Bondy with what it has from its prototype.
+// bondyRealm is a realm in a Bondy configuration, merged with the settings that it inherits from its prototype realm.
 type bondyRealm struct {
 	uri       string
 	from      *value
-	prototype *value // or nil
+	prototype *value // nil if the realm has no prototype
 	methods   []string
-	groups    map[string][]string // with the groups that each is a member of
-	order     []string            // of the groups
+	groups    map[string][]string // maps a group to itself and its parent groups
+	order     []string            // group names, in the order of the file
 	inherited map[string]bool     // the groups that only the prototype defines
 	users     []*value
 	usernames map[string]bool
-	sources   map[string][]*value // by user, or bondyAll
-	byAddress bool                // a source limits the addresses of clients
+	sources   map[string][]*value // log-in rules, keyed by user name or bondyAll
+	byAddress bool                // true if any source restricts client addresses
 	grants    []bondyGrant
-	open      bool // without permissions
+	open      bool // true if security_enabled is false
 }
 
 func convertBondy(out *output, root *value) error {
@@ -70,7 +70,8 @@ func convertBondy(out *output, root *value) error {
 	return nil
 }
 
-// turnedOff reports whether a property is false in a realm or, if the realm does not set it, in its prototype.
+// turnedOff reports whether a property is false in a Bondy realm or, if the realm does not set it, in the prototype realm
+// that it inherits from.
 func turnedOff(all map[string]*value, realm *value, property string) bool {
 	if realm.at(property) == nil {
 		realm = all[realm.word("prototype_uri")]
@@ -87,7 +88,8 @@ func newBondyRealm(all map[string]*value, from *value) *bondyRealm {
 	for _, user := range r.users {
 		r.usernames[folded(user.word("username"))] = true
 	}
-	for _, part := range []*value{from, r.prototype} { // a prototype has neither users nor a prototype
+	// One level of inheritance is enough: a prototype has no prototype of its own, and no users.
+	for _, part := range []*value{from, r.prototype} {
 		if r.methods == nil && part.at("authmethods") != nil {
 			r.methods = append([]string{}, part.words("authmethods")...)
 		}
@@ -110,7 +112,7 @@ func newBondyRealm(all map[string]*value, from *value) *bondyRealm {
 	return r
 }
 
-// memberships returns the groups, and those that they are members of.
+// memberships returns the given groups and all groups that they belong to, directly or indirectly, sorted.
 func (b *bondyRealm) memberships(groups []string) []string {
 	all := slices.Clone(groups)
 	for i := 0; i < len(all); i++ {
@@ -124,11 +126,12 @@ func (b *bondyRealm) memberships(groups []string) []string {
 	return slices.Compact(all)
 }
 
-// defaultMethods are those of a realm without authmethods.
+// defaultMethods lists the authentication methods of a Bondy realm that does not set authmethods.
 var defaultMethods = []string{"anonymous", "password", "oauth2", "wampcra", "ticket"}
 
-// allowed reports whether a user may log in with a method: the realm has it, and a source names the user.
-// Anonymous clients need a source for all addresses.
+// allowed reports whether Bondy lets user log in by method. The realm must enable the method and, unless security is
+// disabled, an entry of its "sources" must allow it for the user. For anonymous clients, that entry must cover all
+// addresses.
 func (b *bondyRealm) allowed(user, method string) bool {
 	if !slices.Contains(b.methods, method) && (b.methods != nil || !slices.Contains(defaultMethods, method)) {
 		return false
@@ -145,7 +148,7 @@ func limitsAddresses(source *value) bool {
 func (b *bondyRealm) convert(out *output, all map[string]*value) {
 	r := out.realm(b.uri)
 	b.addGrants(r)
-	roles := map[string]string{} // by memberships
+	roles := map[string]string{} // maps a set of groups to the name of its role
 	role := func(name string, groups []string) string {
 		members := b.memberships(groups)
 		key := strings.Join(members, "\n")
@@ -195,7 +198,7 @@ func (b *bondyRealm) convert(out *output, all map[string]*value) {
 	}
 }
 
-// user makes a principal of a user, and of each alias.
+// addUser adds a principal for a Bondy user, and one for each of the user's aliases.
 func (b *bondyRealm) user(out *output, r *realm, from *value, all map[string]*value, role func(string, []string) string) {
 	name := folded(from.word("username"))
 	password, keys := from.word("password"), publicKeys(from)
@@ -239,7 +242,7 @@ func (b *bondyRealm) user(out *output, r *realm, from *value, all map[string]*va
 	if ticket {
 		warnOfTrimmedPassword(r, name, password)
 	}
-	var salted *v1alpha1.CRACredential // aliases share it
+	var salted *v1alpha1.CRACredential // derived once, and shared by the user's aliases
 	for _, id := range loginNames(r, from) {
 		p, _ := r.principal(id, role(title, groups))
 		if p == nil {
@@ -264,7 +267,7 @@ func (b *bondyRealm) user(out *output, r *realm, from *value, all map[string]*va
 // challenge, and its clients rely on that. If the key cannot be derived, it warns and returns nil.
 func saltedCredential(r *realm, user, password string) *v1alpha1.CRACredential {
 	random := make([]byte, 16)
-	_, _ = rand.Read(random) // it never fails
+	_, _ = rand.Read(random) // crypto/rand.Read never fails
 	salt := v1alpha1.CRASalt{Salt: base64.StdEncoding.EncodeToString(random), Iterations: 10000, KeyLength: 32}
 	key, err := auth.DeriveCRA(password, salt)
 	if err != nil {

@@ -14,21 +14,21 @@ import (
 
 const kindOfRealm = yaml.MappingNode
 
-// grant is what one resource of a grant allows.
+// grant holds the actions that a Bondy grant allows on one URI pattern.
 type grant struct {
 	uri     string
 	match   v1alpha1.PatternMatch
 	actions []v1alpha1.Action
 }
 
-// disruptingProcedures are the prefixes of the procedures that end the sessions and registrations of others, or that let a
-// caller single out a callee. A wide grant did not include them.
+// disruptingProcedures lists the prefixes of the meta procedures that end other clients' sessions, registrations or
+// subscriptions, or let a caller pick a callee. Converted roles deny them, because a broad Bondy grant did not include them.
 var disruptingProcedures = []string{
 	"wamp.session.kill", "wamp.session.rebalance", "wamp.registration.remove_callee", "wamp.registration.switchover", "wamp.subscription.remove_subscriber",
 	addressed.FindProcedure,
 }
 
-// addRole adds a role that may do what all its groups may together.
+// addRole adds a role to r with the union of the permissions of the given Bondy groups.
 func (b *bondyRealm) addRole(r *realm, name string, groups []string) {
 	var all []grant
 	if b.open {
@@ -53,7 +53,7 @@ func (b *bondyRealm) addRole(r *realm, name string, groups []string) {
 		}
 		role.Permissions = append(role.Permissions, p)
 	}
-	denials := 0 // the last permissions
+	denials := 0 // number of deny rules at the end of role.Permissions
 	for _, procedure := range disruptingProcedures {
 		if r.deny(&role, procedure) {
 			denials++
@@ -68,7 +68,7 @@ func (b *bondyRealm) addRole(r *realm, name string, groups []string) {
 	r.addRole(name, role)
 }
 
-// resources returns what a grant allows.
+// resources converts a grant in the Bondy configuration to one grant for each of its URI patterns.
 func (b *bondyRealm) resources(r *realm, from *value) (all []grant) {
 	var actions []v1alpha1.Action
 	for _, permission := range from.words("permissions") {
@@ -90,7 +90,7 @@ func (b *bondyRealm) resources(r *realm, from *value) (all []grant) {
 		return []grant{{match: v1alpha1.PatternPrefix, actions: actions}}
 	}
 	for _, resource := range resources {
-		if resource.at("uri") == nil { // it would stand for all URIs
+		if resource.at("uri") == nil { // a missing URI would become a match for all URIs
 			r.warn("spec.roles", "The grant in line %d is left out: it has no uri.", resource.line)
 			continue
 		}

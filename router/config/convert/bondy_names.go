@@ -8,7 +8,8 @@ import (
 )
 
 const (
-	// Each realm of Bondy has the groups bondyAll and bondyAnonymous. The latter is also the user of anonymous clients.
+	// bondyAll and bondyAnonymous are built-in groups of every Bondy realm. bondyAnonymous is also the user name of
+	// anonymous clients.
 	bondyAll       = "all"
 	bondyAnonymous = "anonymous"
 
@@ -17,10 +18,10 @@ const (
 	groupPrefix = "group/"
 )
 
-// folded returns the name of a user or group as Bondy stores it.
+// folded case-folds the name of a user or group, as Bondy does before storing it.
 func folded(name string) string { return cases.Fold().String(name) }
 
-// foldedNames returns the users or groups in a field.
+// foldedNames returns the case-folded user or group names listed in a field.
 func foldedNames(from *value, field string) (names []string) {
 	for _, name := range from.words(field) {
 		names = append(names, folded(name))
@@ -28,20 +29,21 @@ func foldedNames(from *value, field string) (names []string) {
 	return names
 }
 
-// groupsOf returns the groups of which a user or group is a direct member. Bondy ignores its built-in groups there.
+// groupsOf returns the groups of which a user or group is a direct member. Like Bondy, it ignores the built-in groups "all"
+// and "anonymous" in that list.
 func groupsOf(member *value) []string {
 	return slices.DeleteFunc(foldedNames(member, "groups"), func(name string) bool { return name == bondyAll || name == bondyAnonymous })
 }
 
-// bondyGrant is a grant with those whom it reaches in one realm.
+// bondyGrant is a grant in the Bondy configuration, with the groups and users that it applies to in one realm.
 type bondyGrant struct {
 	from *value
-	// to has names of groups, and names of users with userPrefix.
+	// grantees lists group names, and user names prefixed with userPrefix.
 	to []string
 }
 
-// addGrants adds the grants of the realm and of its prototype. A group has only the grants of the one that defines it,
-// except for bondyAll.
+// addGrants collects the grants of the realm and of its prototype realm. A group gets grants only from whichever of the two
+// defines the group. The group bondyAll gets them from both.
 func (b *bondyRealm) addGrants(r *realm) {
 	for _, from := range b.from.objects("grants") {
 		g := bondyGrant{from: from}
@@ -65,8 +67,8 @@ func (b *bondyRealm) addGrants(r *realm) {
 	}
 }
 
-// grantee returns a name in a grant of the realm in the form of bondyGrant.to. A user does not get the grants of a group
-// of the same name.
+// grantee converts a name in a grant's "roles" to the format of bondyGrant.grantees. A name that both a user and a group
+// have refers to the group.
 func (b *bondyRealm) grantee(name string) string {
 	if b.groups[name] == nil && b.usernames[name] {
 		return userPrefix + name
@@ -74,12 +76,12 @@ func (b *bondyRealm) grantee(name string) string {
 	return strings.TrimPrefix(name, groupPrefix)
 }
 
-// grantsTo reports whether a grant names a user and not only its groups.
+// grantsTo reports whether any grant names the user directly, rather than through a group.
 func (b *bondyRealm) grantsTo(user string) bool {
 	return slices.ContainsFunc(b.grants, func(g bondyGrant) bool { return slices.Contains(g.to, userPrefix+user) })
 }
 
-// loginNames returns the names of a user and its aliases, both as Bondy stores them and as the file has them.
+// loginNames returns a user's name and aliases, each both case-folded, as Bondy stores it, and as spelled in the file.
 func loginNames(r *realm, user *value) (names []string) {
 	for _, name := range append([]string{user.word("username")}, user.words("aliases")...) {
 		stored := folded(name)

@@ -7,14 +7,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// In Bondy all grants that match a URI add up, while here the most specific permission decides. So each permission gets the
-// actions of all grants that cover it, and wildcards that overlap get a further permission for the URIs that they share. No
-// permission then allows more than Bondy on any of its URIs, and leaving one out is always safe.
+// In Bondy, all grants that match a URI add up. In a WampRealm, only the most specific permission applies. So each converted
+// permission gets the actions of all grants that cover it, and overlapping wildcards get an extra permission for their
+// shared URIs. No permission then allows more than Bondy does on any of its URIs, so omitting one is always safe.
 
 // maxPermissions is how many permissions a role of a WampRealm may have.
 const maxPermissions = 128
 
-// bondyPattern returns the pattern of a resource. Without a match, Bondy takes the first one for which the URI is valid.
+// bondyPattern converts the uri and match of a Bondy grant to a permission's pattern. If match is empty, it is inferred from
+// the form of the URI, as in Bondy.
 func bondyPattern(uri, match string) (string, v1alpha1.PatternMatch) {
 	hasEmpty := slices.Contains(strings.Split(uri, "."), "")
 	switch {
@@ -28,8 +29,9 @@ func bondyPattern(uri, match string) (string, v1alpha1.PatternMatch) {
 	return uri, v1alpha1.PatternMatch(match)
 }
 
-// atComponents returns grants whose prefixes end at a component, followed by the URIs at which they do. Some releases of
-// Bondy compare prefixes so and others as text, and the file names no release.
+// alignPrefixes replaces each prefix such as "a.b" with the prefix "a.b." and, at the end of the list, the exact URI "a.b".
+// Some Bondy releases match prefixes by whole components and others as text. The file names no release, so the narrower
+// meaning is used.
 func atComponents(r *realm, all []grant) []grant {
 	var patterns, ends []grant
 	for _, g := range all {
@@ -43,8 +45,8 @@ func atComponents(r *realm, all []grant) []grant {
 	return append(patterns, ends...)
 }
 
-// addedUp returns one grant for each pattern, with all actions that are allowed on it. Those for the overlaps of wildcards
-// come last. Their number can grow exponentially, so it stops adding them beyond maxPermissions.
+// mergeGrants returns one grant for each pattern, with the union of the actions allowed on it. It appends grants for the
+// overlaps of wildcards. Their number can grow exponentially, so it stops adding them beyond maxPermissions.
 func addedUp(all []grant) []grant {
 	var sums []grant
 	add := func(uri string, match v1alpha1.PatternMatch) {
@@ -73,7 +75,8 @@ func addedUp(all []grant) []grant {
 	return sums
 }
 
-// overlap returns the pattern of the URIs that two wildcards share. It reports false if there are none, or for other grants.
+// overlap returns the pattern of the URIs that match both a and b. It returns false if there are none, or if either grant is
+// not a wildcard.
 func overlap(a, b grant) (string, bool) {
 	shared := strings.Split(a.uri, ".")
 	others := strings.Split(b.uri, ".")
@@ -90,8 +93,8 @@ func overlap(a, b grant) (string, bool) {
 	return strings.Join(shared, "."), true
 }
 
-// warnOfNarrowedWildcards warns where a prefix of a role overlaps a wildcard that allows more actions. Bondy adds both
-// grants up, but here the prefix alone decides on the shared URIs, and no permission can express the sum.
+// warnOfNarrowedWildcards warns if a role's prefix overlaps a wildcard that allows more actions. Bondy allows the union on
+// the shared URIs. In a WampRealm only the prefix applies to them, and no permission can express the union.
 // WampRealm.NarrowedPermissions reports the opposite case, in which a wildcard allows less than a prefix.
 func warnOfNarrowedWildcards(r *realm, role string, sums []grant) {
 	prefixes := slices.DeleteFunc(slices.Clone(sums), func(g grant) bool { return g.match != v1alpha1.PatternPrefix })
@@ -112,7 +115,7 @@ func warnOfNarrowedWildcards(r *realm, role string, sums []grant) {
 					role, prefix.uri, strings.Join(lost, ", "), wildcard.uri)
 			}
 			if prefix.covers(wildcard) {
-				break // shorter prefixes decide on none of its URIs
+				break // no shorter prefix applies to any of the wildcard's URIs
 			}
 		}
 	}

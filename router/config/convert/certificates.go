@@ -12,13 +12,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// Bounds of the certificates that are read.
+// Limits for scanning a directory for client certificates: the number of entries, and the size of a file in bytes.
 const (
 	maxCertificates    = 1000
 	maxCertificateSize = 1 << 20
 )
 
-// certificates returns the SHA-256 of the certificates in a folder, by their SHA-1, both in hex.
+// fingerprintsBySHA1 maps the SHA-1 fingerprint of each certificate in a directory to its SHA-256 fingerprint, both in hex.
 func certificates(folder string) map[string]string {
 	sums := map[string]string{}
 	if folder == "" {
@@ -45,11 +45,13 @@ func certificates(folder string) map[string]string {
 	return sums
 }
 
-// certificate enables TLS on the port, and adds a comment with the command that creates its Secret.
+// enableTLS enables TLS on the WampCluster's listener, and adds a YAML comment with the command that creates the
+// certificate's Secret.
 func (o *output) certificate(certificate, key string, chain []string) {
 	o.cluster.Spec.Listener.TLS = &v1alpha1.ListenerTLS{SecretName: o.cluster.Name + "-tls"}
 	file := quoted(certificate)
-	if len(chain) > 0 { // no file is written: it could be one of the user's
+	// Use process substitution: writing the chain to a file could overwrite one of the user's files.
+	if len(chain) > 0 {
 		file = fmt.Sprintf("<(cat %s %s)", file, quoted(chain...))
 	}
 	command := fmt.Sprintf("kubectl create secret tls %s --cert %s --key %s", o.cluster.Spec.Listener.TLS.SecretName, file, quoted(key))
@@ -58,7 +60,8 @@ func (o *output) certificate(certificate, key string, chain []string) {
 	o.hint("create the Secret of the certificate: see spec.listener.tls")
 }
 
-// authorities sets the authorities of client certificates.
+// setClientCA sets the listener's client CA to a ConfigMap, and adds a YAML comment with the command that creates it from
+// files.
 func (o *output) authorities(files []string) {
 	name := o.cluster.Name + "-client-ca"
 	o.cluster.Spec.Listener.TLS.ClientCA = &v1alpha1.ClientCA{ConfigMapName: name}
@@ -69,7 +72,7 @@ func (o *output) authorities(files []string) {
 	o.top.notes = append(o.top.notes, note{"spec.listener.tls", fmt.Sprintf("  kubectl create configmap %s %s", name, from)})
 }
 
-// quoted returns the words of a shell command, quoted where necessary.
+// shellQuote joins words for a shell command, and quotes them where necessary.
 func quoted(words ...string) string {
 	out := make([]string, len(words))
 	for i, word := range words {

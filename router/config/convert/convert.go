@@ -16,28 +16,29 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
-// Input is a configuration of another router.
+// Input holds a configuration file of Crossbar.io, nexus or Bondy, and the options for converting it.
 type Input struct {
 	// Name is the name of the file, for messages.
 	Name    string
 	Content []byte
-	// Folder contains the certificates of clients. It is empty if there is none.
+	// Folder is the directory to search for the client certificates that the configuration refers to. It may be empty.
 	Folder string
-	// Cluster is the name of the WampCluster. If it is empty, the name is made of the first realm.
+	// Cluster is the name of the generated WampCluster. If it is empty, the name is derived from the first realm.
 	Cluster string
-	// LookupEnv returns environment variables that the configuration refers to. Without it, none is set.
+	// LookupEnv looks up the environment variables that the configuration refers to. If it is nil, all are treated as unset.
 	LookupEnv func(name string) (string, bool)
 }
 
-// Result is the equivalent of a configuration.
+// Result holds the generated manifests, and notes for the user.
 type Result struct {
 	// Documents are the resources, in YAML.
 	Documents []byte
-	// Hints describe what needs attention.
+	// Hints holds messages about differences and manual steps that the user should review.
 	Hints []string
 }
 
-// Convert returns the resources for a configuration. They are valid.
+// Convert converts another router's configuration to manifests. It returns an error rather than manifests that a router
+// would refuse.
 func Convert(in Input) (*Result, error) {
 	root, err := parse(in.Name, in.Content)
 	if err != nil {
@@ -73,7 +74,8 @@ func Convert(in Input) (*Result, error) {
 	return &Result{Documents: documents, Hints: out.hints}, nil
 }
 
-// recognize returns the router that a configuration is for, and the function that converts it.
+// recognize detects which router a configuration belongs to. It returns that router's name and conversion function, or ""
+// and nil.
 func recognize(root *value) (router string, convert func(*output, *value) error) {
 	switch {
 	case root.kind == yaml.SequenceNode && len(root.items) > 0 && root.items[0].fields["uri"] != nil:
@@ -83,7 +85,7 @@ func recognize(root *value) (router string, convert func(*output, *value) error)
 		return "Crossbar.io", convertCrossbar
 	case root.fields["router"] != nil && root.fields["router"].kind == yaml.MappingNode:
 		return "nexus", convertNexus
-	case root.fields["uri"] != nil: // one realm
+	case root.fields["uri"] != nil: // a single Bondy realm instead of a list
 		return "Bondy", func(out *output, root *value) error {
 			return convertBondy(out, &value{kind: yaml.SequenceNode, items: []*value{root}, wrong: root.wrong})
 		}
@@ -91,26 +93,27 @@ func recognize(root *value) (router string, convert func(*output, *value) error)
 	return "", nil
 }
 
-// output collects the resources.
+// output accumulates the resources and hints that a conversion generates.
 type output struct {
 	in         Input
 	cluster    *v1alpha1.WampCluster
-	top        *document // of the cluster
+	top        *document // the WampCluster with its YAML comments
 	realms     []*realm
 	procedures []*v1alpha1.WampProcedure
 	objects    *names
 	secrets    vault
-	// unset are the values that are not in the Secret.
+	// missingSecrets holds a YAML comment for each value that the user must add to the Secret, because its environment
+	// variable is unset.
 	unset []string
 	hints []string
 }
 
-// realm is a WampRealm while it is made.
+// realm is a WampRealm under construction, with its YAML comments.
 type realm struct {
 	document
 	*v1alpha1.WampRealm
 	out    *output
-	source string // its name in the configuration
+	source string // the realm's name in the input file
 	roles  *names
 }
 
@@ -120,13 +123,14 @@ func (o *output) hint(format string, args ...any) {
 	}
 }
 
-// warn adds a comment to the cluster that is also a hint: something locks clients out, or needs a decision.
+// warn adds a message both as a YAML comment on the WampCluster and to Result.Hints. It is for differences that lock clients
+// out or need the user's decision.
 func (o *output) warn(path, format string, args ...any) {
 	o.top.note(path, format, args...)
 	o.hint(format, args...)
 }
 
-// warn adds a comment to the realm that is also a hint.
+// warn adds a message both as a YAML comment on the WampRealm and to Result.Hints.
 func (r *realm) warn(path, format string, args ...any) {
 	r.note(path, format, args...)
 	r.out.hint("realm %s: %s", r.Spec.Realm, sentence(format, args...))
@@ -134,7 +138,7 @@ func (r *realm) warn(path, format string, args ...any) {
 
 var validClusterName = regexp.MustCompile(`^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$`)
 
-// begin makes the cluster, which has the name of its first realm.
+// initCluster creates the WampCluster. Unless Input.Cluster is set, its name is derived from realm.
 func (o *output) begin(realm string) error {
 	name := o.in.Cluster
 	if name == "" {
@@ -154,7 +158,7 @@ func (o *output) begin(realm string) error {
 	return nil
 }
 
-// realm returns the WampRealm for a realm of the configuration.
+// realm returns the WampRealm for the realm that the input file calls source, and creates it on first use.
 func (o *output) realm(source string) *realm {
 	for _, r := range o.realms {
 		if r.source == source {
@@ -179,7 +183,7 @@ func (o *output) realm(source string) *realm {
 	return r
 }
 
-// role returns a role of the realm, or nil.
+// role returns the converted role that the input file calls source, or nil.
 func (r *realm) role(source string) *v1alpha1.Role {
 	name, ok := r.roles.given[source]
 	if !ok {
@@ -193,7 +197,7 @@ func (r *realm) role(source string) *v1alpha1.Role {
 	return nil
 }
 
-// nextRole returns the path of the role that is added next.
+// nextRolePath returns the field path that the next added role will have, such as spec.roles[2].
 func (r *realm) nextRole() string {
 	return fmt.Sprintf("spec.roles[%d]", len(r.Spec.Roles))
 }
@@ -207,8 +211,8 @@ func (r *realm) addRole(source string, role v1alpha1.Role) {
 	r.Spec.Roles = append(r.Spec.Roles, role)
 }
 
-// principal returns the principal with a name and its path, which is added if it is not there. If it has another role
-// already it returns nil.
+// principal returns the principal with the authid name, and its field path. It adds the principal if necessary. It returns
+// nil if the principal already exists with a different role.
 func (r *realm) principal(name, role string) (p *v1alpha1.Principal, path string) {
 	role = r.roles.of(role)
 	for i := range r.Spec.Principals {
@@ -224,8 +228,8 @@ func (r *realm) principal(name, role string) (p *v1alpha1.Principal, path string
 	return &r.Spec.Principals[last], fmt.Sprintf("spec.principals[%d]", last)
 }
 
-// newcomer adds a principal with a new ticket, for a program that was part of the router. It returns
-// the authid.
+// addServicePrincipal adds a principal with a random ticket, for a component that ran inside the old router and must now
+// connect as a client. It returns the principal's authid.
 func (o *output) newcomer(r *realm, name, role, why string) string {
 	name = strings.Map(func(c rune) rune {
 		if validAuthID(string(c)) {
@@ -249,7 +253,7 @@ func (o *output) newcomer(r *realm, name, role, why string) string {
 	return name
 }
 
-// shorten removes fields that have their default.
+// omitDefaults clears each "match: exact", which is the default, to shorten the generated YAML.
 func (r *realm) shorten() {
 	for i := range r.Spec.Roles {
 		for j := range r.Spec.Roles[i].Permissions {
@@ -265,7 +269,7 @@ func (r *realm) shorten() {
 	}
 }
 
-// yaml returns all documents.
+// yaml returns all generated resources as one YAML file, with instructions in a header comment.
 func (o *output) yaml(router string) ([]byte, error) {
 	var out bytes.Buffer
 	file := o.cluster.Name + ".yaml"

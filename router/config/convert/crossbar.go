@@ -17,7 +17,7 @@ type crossbar struct {
 	bridges               []bridge
 	logins                map[login]*value
 	declared              map[*realm]declaration
-	// sockets are the entrances at Unix sockets, by path.
+	// sockets maps the path of each Unix socket to the transport that listens on it.
 	sockets map[string]entrance
 }
 
@@ -69,7 +69,7 @@ func convertCrossbar(out *output, root *value) error {
 	return nil
 }
 
-// workers converts realms, transports and components.
+// convertWorkers converts the realms, transports and components of Crossbar.io's router, proxy and container workers.
 func (c *crossbar) workers(routers, proxies, containers []*value) {
 	scopes := map[*value]scope{}
 	for _, worker := range routers {
@@ -108,7 +108,7 @@ func (c *crossbar) workers(routers, proxies, containers []*value) {
 	}
 }
 
-// fill converts the roles and options of a realm.
+// convertRealm converts the roles, event history and options of a Crossbar.io realm into r.
 func (c *crossbar) fill(r *realm, from *value) {
 	r.Spec.Dialect = v1alpha1.DialectCrossbar
 	r.note("spec.dialect", "the answers of Crossbar.io, where they differ from WAMP")
@@ -148,13 +148,14 @@ func (c *crossbar) fill(r *realm, from *value) {
 	}
 }
 
-// everything returns the permission for all requests.
+// fullPermissions returns permissions to call, register, publish and subscribe on every URI.
 func everything() []v1alpha1.Permission {
 	return []v1alpha1.Permission{{Match: v1alpha1.PatternPrefix, Allow: []v1alpha1.Action{
 		v1alpha1.ActionCall, v1alpha1.ActionRegister, v1alpha1.ActionPublish, v1alpha1.ActionSubscribe}}}
 }
 
-// permitted returns one permission, or two where callers are named and publishers are not, or the other way round.
+// convertPermission converts the "allow" and "disclose" objects of a Crossbar.io permission. It returns two permissions if
+// both call and publish are allowed but only one of them discloses the client's identity, and otherwise one.
 func permitted(uri string, match v1alpha1.PatternMatch, allow, disclose *value) []v1alpha1.Permission {
 	anonymous := v1alpha1.Permission{URI: uri, Match: match, Allow: []v1alpha1.Action{}}
 	named := v1alpha1.Permission{URI: uri, Match: match, Disclose: v1alpha1.DiscloseAlways}
@@ -178,8 +179,8 @@ func permitted(uri string, match v1alpha1.PatternMatch, allow, disclose *value) 
 	return []v1alpha1.Permission{named}
 }
 
-// starred returns the URI and match of a permission. Without match, a star stands for any text at the end, and for any
-// component elsewhere.
+// globToPattern converts the uri and match of a Crossbar.io permission to a WAMP pattern. If match is empty, a trailing "*"
+// means a prefix, and a "*" elsewhere matches any one URI component.
 func starred(uri, match string) (string, v1alpha1.PatternMatch) {
 	head, star := strings.CutSuffix(uri, "*")
 	switch {
@@ -210,17 +211,19 @@ func validPattern(uri string, match v1alpha1.PatternMatch) bool {
 	return false
 }
 
-// inOrder returns actions in the order in which they are documented.
+// sortActions sorts actions into the order used in the manual, and removes duplicates.
 func inOrder(actions []v1alpha1.Action) []v1alpha1.Action {
 	order := []v1alpha1.Action{v1alpha1.ActionCall, v1alpha1.ActionRegister, v1alpha1.ActionPublish, v1alpha1.ActionSubscribe, v1alpha1.ActionDisclose}
 	slices.SortFunc(actions, func(a, b v1alpha1.Action) int { return slices.Index(order, a) - slices.Index(order, b) })
 	return slices.Compact(actions)
 }
 
-// mustReconnect is the advice for each program that Crossbar.io ended together with its router.
+// mustReconnect is the advice for a component or guest that becomes a Deployment. Crossbar.io stopped such programs together
+// with the router, so they may not reconnect.
 const mustReconnect = "When its router restarts, it must reconnect or exit; otherwise add the liveness probe of docs/migration.md."
 
-// component makes a principal for a program that was part of the router.
+// convertComponent converts a component that ran inside Crossbar.io. A REST bridge component becomes webhooks or a
+// WampProcedure. Any other gets a principal, with which it can connect as a client.
 func (c *crossbar) component(worker scope, from *value, role string) {
 	if c.restComponent(worker, from, role) {
 		return
@@ -235,7 +238,7 @@ func (c *crossbar) component(worker scope, from *value, role string) {
 	c.hint("the component %s is a client now: run it as a Deployment, as %s with the ticket in the Secret. %s", name, authID, mustReconnect)
 }
 
-// nameOf returns the name of a component.
+// nameOf returns a display name for a Crossbar.io component, such as its class name or ID.
 func nameOf(component *value) string {
 	for _, field := range []string{"classname", "name", "package", "wamplet", "id"} {
 		if name := component.word(field); name != "" {

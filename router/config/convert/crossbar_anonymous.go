@@ -8,14 +8,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// guests are the clients without credentials of one entrance.
+// anonymousAccess is a Crossbar.io transport or path that admits anonymous clients, with the role that they get.
 type guests struct {
 	entrance
 	role v1alpha1.Role
 }
 
-// anonymous sets the role of clients without credentials. Each transport of Crossbar.io can have another one,
-// and a firewall may hide any port. So they get no more than on the port whose number is kept.
+// convertAnonymous sets the realm's role for anonymous clients. Each Crossbar.io transport can have a different one, and a
+// firewall may have hidden any port. So anonymous clients get no more permissions than they had on the port that becomes the
+// WampCluster's listener.
 func (c *crossbar) anonymous(r *realm) {
 	var all []guests
 	for _, way := range c.entrances {
@@ -59,13 +60,13 @@ func anonymousRole(auth *value) string {
 	return cmp.Or(anonymous.word("role"), "anonymous")
 }
 
-// within reports whether a role is known to allow no more than another one.
+// allowsNoMoreThan reports whether everything that role allows is certain to be allowed by other too.
 func within(role, other v1alpha1.Role) bool {
 	return role.Name == other.Name || role.Authorizer == nil &&
 		!slices.ContainsFunc(role.Permissions, func(p v1alpha1.Permission) bool { return !allowsAll(other.Permissions, p) })
 }
 
-// breadth compares roles by how much they allow.
+// permissiveness returns a rough score of how much a role allows, for picking the most restrictive role.
 func breadth(role v1alpha1.Role) (n int) {
 	if role.Authorizer != nil {
 		return math.MaxInt

@@ -13,9 +13,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 )
 
-// admit converts the authentication of all transports.
+// convertAuth converts the authentication settings of all transports.
 func (c *crossbar) admit() {
-	// Credentials that can stay as they are come first.
+	// The first credential for a log-in wins, so begin with the transports whose credentials can be kept: those that were no
+	// more restricted than the new listener.
 	for _, exposed := range []bool{false, true} {
 		for _, way := range c.entrances {
 			if c.listener.exposes(way.endpoint) != exposed {
@@ -32,7 +33,7 @@ func (c *crossbar) admit() {
 	}
 }
 
-// method converts one method of an entrance.
+// convertAuthMethod converts one authentication method of a transport or path.
 func (c *crossbar) method(way entrance, method string, from *value) {
 	switch kind := from.word("type"); {
 	case strings.HasSuffix(method, "-proxy"):
@@ -68,7 +69,8 @@ func (s scope) warn(path, format string, args ...any) {
 	}
 }
 
-// person adds a principal to the realm that it names, or to each realm of its worker that has its role.
+// addUser adds a Crossbar.io user as a principal: to the realm named in the user's entry, or else to each of the worker's
+// realms that defines the user's role.
 func (c *crossbar) person(way entrance, method, name, role string, from *value) {
 	if !validAuthID(name) {
 		way.warn("spec.principals", "%q is left out: no authid has white space or more than 255 characters.", name)
@@ -95,7 +97,7 @@ func (c *crossbar) person(way entrance, method, name, role string, from *value) 
 	}
 }
 
-// login is one method of a principal.
+// login identifies one authentication method of one principal in a realm.
 type login struct {
 	realm          *realm
 	authID, method string
@@ -126,11 +128,12 @@ func (c *crossbar) addLogin(way entrance, l login, role string, from *value) {
 		r.warn("spec.principals", "Sessions of %s had the authid %s. Here they keep their own.", l.authID, other)
 	}
 	if p.Ticket == nil && p.WampCRA == nil && p.SCRAM == nil && p.Cryptosign == nil && p.Certificate == nil {
-		r.Spec.Principals = r.Spec.Principals[:len(r.Spec.Principals)-1] // it was just added
+		// Remove the principal that was just added, because it got no credential.
+		r.Spec.Principals = r.Spec.Principals[:len(r.Spec.Principals)-1]
 	}
 }
 
-// credential adds the credentials of a principal.
+// setCredential converts a Crossbar.io user's credential for one authentication method, and stores it in p.
 func (c *crossbar) credential(r *realm, p *v1alpha1.Principal, method string, from *value) {
 	switch method {
 	case "ticket":
@@ -163,7 +166,7 @@ func (c *crossbar) credential(r *realm, p *v1alpha1.Principal, method string, fr
 	}
 }
 
-// craCredential returns the WAMP-CRA credential of a user, or nil if it cannot be used here.
+// craCredential converts a user's WAMP-CRA credential. It returns nil, with a note, if the salted key cannot be derived.
 func (c *crossbar) craCredential(r *realm, authID string, from *value) *v1alpha1.CRACredential {
 	credential := &v1alpha1.CRACredential{}
 	secret := from.word("secret")
@@ -180,8 +183,8 @@ func (c *crossbar) craCredential(r *realm, authID string, from *value) *v1alpha1
 	return credential
 }
 
-// saltedKey returns the derived key for the secret of a user with a salt. In older versions of Crossbar.io
-// the secret is that key, in newer ones the password. An unset environment variable is returned as it is.
+// saltedKey returns the derived key for a salted WAMP-CRA secret. In older versions of Crossbar.io the secret already is
+// that key, and in newer ones it is the password. A reference to an unset environment variable is returned unchanged.
 func (c *crossbar) saltedKey(secret string, s v1alpha1.CRASalt) (string, error) {
 	if s.Iterations < 100 || s.Iterations > 10000000 || s.KeyLength < 16 || s.KeyLength > 64 {
 		return "", errors.New("keys are derived with 100 to 10000000 iterations, and have 16 to 64 bytes")
@@ -193,7 +196,7 @@ func (c *crossbar) saltedKey(secret string, s v1alpha1.CRASalt) (string, error) 
 	return auth.DeriveCRA(text, s)
 }
 
-// publicKeys returns the valid keys of a principal.
+// publicKeys returns the entries of a user's authorized_keys that are 32 bytes in hex, as cryptosign requires.
 func publicKeys(from *value) []string {
 	return slices.DeleteFunc(from.words("authorized_keys"), func(key string) bool {
 		raw, err := hex.DecodeString(key)
@@ -201,7 +204,7 @@ func publicKeys(from *value) []string {
 	})
 }
 
-// count returns a number, or a default.
+// int32Field returns the named numeric field, clamped to the non-negative int32 range, or fallback if the field is missing.
 func count(from *value, name string, otherwise int32) int32 {
 	if n, ok := from.number(name); ok {
 		return int32(min(max(n, 0), 1<<31-1))
@@ -209,7 +212,8 @@ func count(from *value, name string, otherwise int32) int32 {
 	return otherwise
 }
 
-// clientCertificate names the certificate of a principal by SHA-256. Crossbar.io has the SHA-1 of it.
+// clientCertificate sets the SHA-256 fingerprint of a principal's certificate. Crossbar.io's configuration holds only the
+// SHA-1 fingerprint, so the certificate must be found in Input.Folder. Otherwise a note is added.
 func (c *crossbar) clientCertificate(r *realm, p *v1alpha1.Principal, sha1 string) {
 	if sum := certificates(c.in.Folder)[strings.ToUpper(strings.ReplaceAll(sha1, ":", ""))]; sum != "" {
 		p.Certificate = &v1alpha1.CertificateCredential{Fingerprints: []string{sum}}
@@ -221,8 +225,8 @@ func (c *crossbar) clientCertificate(r *realm, p *v1alpha1.Principal, sha1 strin
 	c.hint("%s logs in with a certificate that is known by its SHA-1 alone: put it beside %s and convert again", p.AuthID, c.in.Name)
 }
 
-// expand returns a text, or for ${NAME} the value of that environment variable. If the variable is not
-// set, it returns the name as unset.
+// expand returns the environment variable's value if text has the form ${NAME}, and otherwise text. If the variable is not
+// set, the second result is its name.
 func (c *crossbar) expand(text string) (expanded, unset string) {
 	name, variable := strings.CutPrefix(text, "${")
 	name, closed := strings.CutSuffix(name, "}")
@@ -235,7 +239,8 @@ func (c *crossbar) expand(text string) (expanded, unset string) {
 	return "", name
 }
 
-// secret keeps a value. It can be the name of an environment variable of Crossbar.io.
+// storeSecret adds text to the generated Secret, and returns a reference to its key. text may refer to an environment
+// variable, as ${NAME}.
 func (c *crossbar) secret(of, method, text string) v1alpha1.SecretKeyReference {
 	text, name := c.expand(text)
 	if name == "" {
@@ -251,7 +256,8 @@ func (c *crossbar) secret(of, method, text string) v1alpha1.SecretKeyReference {
 	return ref
 }
 
-// authenticator adds a procedure that authenticates clients.
+// convertAuthenticator converts a dynamic authenticator, a procedure that authenticates clients, for each realm of a
+// transport.
 func (c *crossbar) authenticator(way entrance, method string, from *value) {
 	procedure, name := from.word("authenticator"), from.word("authenticator-realm")
 	home, elsewhere := way.realm(name), scope{realms: c.realms}.realm(name)
@@ -277,7 +283,8 @@ func (c *crossbar) authenticator(way entrance, method string, from *value) {
 	}
 }
 
-// addAuthenticator adds an authenticator with one method.
+// addAuthenticator adds a, which has exactly one method, to the realm. It only warns if the method already has another
+// authenticator, or if adding a would admit more clients than Crossbar.io did.
 func (c *crossbar) addAuthenticator(way entrance, r *realm, a v1alpha1.Authenticator) {
 	all, method := r.Spec.Authenticators, a.Methods[0]
 	same := slices.IndexFunc(all, func(other v1alpha1.Authenticator) bool {
@@ -296,7 +303,8 @@ func (c *crossbar) addAuthenticator(way entrance, r *realm, a v1alpha1.Authentic
 		all[same].Methods = append(all[same].Methods, method)
 	default:
 		r.Spec.Authenticators = append(r.Spec.Authenticators, a)
-		way.admits(r, "trusted") // makes the role, which the authenticator may answer with
+		// Called for its side effect: it creates the role "trusted", which the authenticator may assign.
+		way.admits(r, "trusted")
 	}
 }
 
@@ -305,7 +313,8 @@ func (r *realm) authenticatorFor(method v1alpha1.AuthMethod) int {
 	return slices.IndexFunc(r.Spec.Authenticators, func(a v1alpha1.Authenticator) bool { return slices.Contains(a.Methods, method) })
 }
 
-// authenticatorRealm makes the realm of an authenticator that the configuration does not have.
+// authenticatorRealm creates an authenticator's realm that the input file does not declare, with a principal that may
+// register procedure.
 func (c *crossbar) authenticatorRealm(name, procedure string) *realm {
 	const role = "authenticator"
 	r := c.realm(name)

@@ -12,17 +12,17 @@ import (
 // maxSignatures is how many secrets for signed requests a principal can have.
 const maxSignatures = 4
 
-// bridge is a path for HTTP requests.
+// bridge is a path of Crossbar.io's HTTP bridge, which turns HTTP requests into calls or publications.
 type bridge struct {
 	way                            entrance
 	path, realm, role, key, secret string
 	action                         v1alpha1.Action
 	scheme                         v1alpha1.SignatureScheme
-	topic                          string // of a webhook
+	topic                          string // set only for a webhook
 	requiresIP, requiresTLS        bool
 }
 
-// newBridge remembers a path of the HTTP bridge until the port and the role of anonymous clients are known.
+// recordBridge records a path of the HTTP bridge. It is converted later, when the listener and the anonymous role are known.
 func (c *crossbar) newBridge(way entrance, path, kind string, service *value) {
 	options := service.object("options")
 	b := bridge{
@@ -43,7 +43,7 @@ func (c *crossbar) newBridge(way entrance, path, kind string, service *value) {
 	c.bridges = append(c.bridges, b)
 }
 
-// address returns the path and query that a request has here.
+// address returns the URL path and query that replace the bridge's old path on wamp-router.
 func (b *bridge) address(r *realm) string {
 	address := "/" + r.Spec.Realm + "/" + string(b.action)
 	if b.topic == "" {
@@ -56,7 +56,8 @@ func (b *bridge) address(r *realm) string {
 	return address + "&format=crossbar"
 }
 
-// open converts a path of the HTTP bridge: it is the same for all requests to a realm.
+// convertBridge converts a path of Crossbar.io's HTTP bridge by enabling spec.http, which applies to the whole realm. It
+// warns of the new URL and of changes in authentication.
 func (c *crossbar) open(b bridge) {
 	r := b.way.realm(b.realm)
 	if !b.way.admits(r, b.role) {
@@ -76,7 +77,8 @@ func (c *crossbar) open(b bridge) {
 	}
 }
 
-// signature adds the secret of a path, which is valid for nothing but the requests of that path.
+// addSignature converts the secret for signed requests to a bridge path. The resulting credential is limited to that path's
+// action and topic.
 func (c *crossbar) signature(r *realm, b bridge) {
 	if !validAuthID(b.key) || b.scheme == v1alpha1.SchemeGitHub && !validURI(b.topic) {
 		r.warn("spec.principals", "Requests to %s are refused: its key is no authid, or its topic no URI.", b.path)

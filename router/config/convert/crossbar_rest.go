@@ -14,9 +14,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// restComponent converts a component of Crossbar.io that sends HTTP requests. It returns false for any other
-// component, and for one that joins a realm of another node. role is that of the component, or "" if it
-// is not known.
+// convertRESTComponent converts a Crossbar.io MessageForwarder or RESTCallee, which send HTTP requests. It returns false for
+// any other component, and for one whose realm is on another node. role is the component's role, or "" if unknown.
 func (c *crossbar) restComponent(worker scope, from *value, role string) bool {
 	class := from.word("classname")
 	if !strings.HasPrefix(class, "crossbar.bridge.rest.") && !strings.HasPrefix(class, "crossbar.adapter.rest.") {
@@ -34,13 +33,14 @@ func (c *crossbar) restComponent(worker scope, from *value, role string) bool {
 	return true
 }
 
-// forbids reports whether the permissions of a component's role are known, and lack an action.
+// forbids reports whether role is known not to allow action on the whole pattern. It returns false if role is nil or has a
+// dynamic authorizer.
 func forbids(role *v1alpha1.Role, action v1alpha1.Action, match v1alpha1.PatternMatch, uri string) bool {
 	return role != nil && role.Authorizer == nil &&
 		!allowsAll(role.Permissions, v1alpha1.Permission{URI: uri, Match: match, Allow: []v1alpha1.Action{action}})
 }
 
-// forwarder makes a webhook for each subscription of a MessageForwarder.
+// convertForwarder adds a webhook for each subscription of a Crossbar.io MessageForwarder.
 func (c *crossbar) forwarder(r *realm, role *v1alpha1.Role, extra *value) {
 	method := strings.ToUpper(cmp.Or(extra.word("method"), http.MethodPost))
 	if !slices.Contains([]string{http.MethodPost, http.MethodPut, http.MethodPatch}, method) {
@@ -82,7 +82,7 @@ func (c *crossbar) forwarder(r *realm, role *v1alpha1.Role, extra *value) {
 	}
 }
 
-// restCallee makes a WampProcedure for a RESTCallee.
+// convertRESTCallee adds a WampProcedure with spec.http for a Crossbar.io RESTCallee.
 func (c *crossbar) restCallee(r *realm, role *v1alpha1.Role, extra *value) {
 	uri := extra.word("procedure")
 	name := c.objects.of(r.Spec.Realm + " " + uri)
@@ -112,7 +112,7 @@ func (c *crossbar) restCallee(r *realm, role *v1alpha1.Role, extra *value) {
 	})
 }
 
-// allowURL adds the host and port of a URL to the egress of the cluster. It returns the URL, or why that
+// allowURL adds a URL's host and port to the WampCluster's spec.egress. It returns either the URL or the reason why it
 // cannot be used.
 func (c *crossbar) allowURL(text string) (allowed, why string) {
 	u, err := url.Parse(text)

@@ -9,8 +9,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
 )
 
-// rule is a permission of Crossbar.io, which has two tables of them: wildcards by the text before their "..",
-// and all others by their URI. In each it considers only the longest key that a URI begins with.
+// rule is one permission of a Crossbar.io role. Crossbar.io stores permissions in two tables: wildcards keyed by the text
+// before their "..", and all others keyed by their URI. In each table, only the longest key that is a prefix of the
+// requested URI applies.
 type rule struct {
 	from     *value
 	uri, key string
@@ -18,7 +19,7 @@ type rule struct {
 	wild     bool
 }
 
-// role makes a role with its permissions.
+// convertRole converts a Crossbar.io role with its permissions or authorizer, and adds it to r.
 func (c *crossbar) role(r *realm, name string, from *value) {
 	var role v1alpha1.Role
 	switch procedure, open := from.word("authorizer"), from.yes("allow-by-default"); {
@@ -34,14 +35,14 @@ func (c *crossbar) role(r *realm, name string, from *value) {
 	r.addRole(name, role)
 }
 
-// rules returns the permissions of a role that Crossbar.io keeps.
+// rules parses the permissions of a Crossbar.io role. Of several with the same key it keeps the last, as Crossbar.io does.
 func (r *realm) rules(role *value) (all []rule) {
 	for _, from := range role.objects("permissions") {
 		from.skip("cache")
 		next := rule{from: from}
 		next.uri, next.match = starred(from.word("uri"), from.match())
 		next.key, _, next.wild = strings.Cut(next.uri, "..")
-		if from.at("uri") == nil { // it would stand for all URIs
+		if from.at("uri") == nil { // a missing URI would become a match for all URIs
 			from.required("uri")
 		}
 		if i := slices.IndexFunc(all, func(other rule) bool { return other.key == next.key && other.wild == next.wild }); i >= 0 {
@@ -54,7 +55,7 @@ func (r *realm) rules(role *value) (all []rule) {
 	return all
 }
 
-// permissions returns permissions that allow no more than the rules.
+// permissions converts the rules of a Crossbar.io role to WampRealm permissions that allow no more than the rules did.
 func (r *realm) permissions(rules []rule) (all []v1alpha1.Permission) {
 	for _, plain := range rules {
 		if plain.wild {
@@ -84,7 +85,8 @@ func (r *realm) permissions(rules []rule) (all []v1alpha1.Permission) {
 	return all
 }
 
-// denyNewProcedures denies the meta procedures that Crossbar.io lacks where their counterparts are denied.
+// denyNewProcedures handles the meta procedures that Crossbar.io lacks, such as wamp.session.rebalance. It denies each one
+// if the role may not call the comparable Crossbar.io procedure.
 func (r *realm) denyNewProcedures(all []v1alpha1.Permission) []v1alpha1.Permission {
 	mayCall := func(uri string) bool {
 		return allowsAll(all, v1alpha1.Permission{URI: uri, Match: v1alpha1.PatternExact, Allow: []v1alpha1.Action{v1alpha1.ActionCall}})
@@ -107,14 +109,15 @@ func (r *realm) denyNewProcedures(all []v1alpha1.Permission) []v1alpha1.Permissi
 // usableWildcard matches the patterns that Crossbar.io can compile.
 var usableWildcard = regexp.MustCompile(`^([a-z0-9][-_a-z0-9]*)?(\.([a-z0-9][-_a-z0-9]*)?)*$`)
 
-// partlyIgnored reports whether Crossbar.io skips a wildcard for URIs that match it.
+// partlyIgnored reports whether Crossbar.io ignores the wildcard w for some or all of the URIs that match it.
 func (w rule) partlyIgnored(rules []rule) bool {
 	return !usableWildcard.MatchString(w.uri) || strings.HasPrefix(w.uri, ".") || slices.ContainsFunc(rules, func(other rule) bool {
 		return other.wild && len(other.key) > len(w.key) && v1alpha1.PrefixMeetsWildcard(other.key, w.uri)
 	})
 }
 
-// permitted returns the permissions for the URIs of one rule.
+// convertRule converts one Crossbar.io permission to WampRealm permissions. If the rule has no equivalent, it warns and
+// allows nothing.
 func (r *realm) permitted(of rule) []v1alpha1.Permission {
 	path, allow := r.nextRole()+".permissions", of.from.object("allow")
 	switch {
@@ -130,13 +133,14 @@ func (r *realm) permitted(of rule) []v1alpha1.Permission {
 		r.warn(path, "The payload of %q is not validated here, so nothing is allowed for it: validate it in the clients, then fill in allow.", of.uri)
 		of.from.skip()
 		allow = nil
-	case allow == nil: // the form of the first version
+	// In version 1 of the file format, the actions are fields of the permission itself.
+	case allow == nil:
 		allow = of.from
 	}
 	return permitted(of.uri, of.match, allow, of.from.object("disclose"))
 }
 
-// closeMetaAPI denies the meta API to all roles of a realm that did not have it.
+// closeMetaAPI denies the meta API to all roles of a realm whose Crossbar.io option enable_meta_api is false.
 func (c *crossbar) closeMetaAPI(r *realm) {
 	if !c.declared[r].realm.object("options").no("enable_meta_api") {
 		return

@@ -6,22 +6,23 @@ import (
 	"strings"
 )
 
-// entrance is a transport or a path for clients, with its own authentication.
+// accessPoint is a Crossbar.io transport, or a path of a web transport, that accepts WAMP clients. Each has its own
+// authentication settings.
 type entrance struct {
 	scope
 	endpoint    *endpoint
 	where, kind string
-	from        *value // nil for long-poll
-	auth        *value // nil without one
+	from        *value // its object in the input file; nil for long-poll
+	auth        *value // its "auth" object, or nil
 }
 
-// transport converts one transport, which can have several entrances.
+// convertTransport converts one Crossbar.io transport, which may accept WAMP clients on several paths or protocols.
 func (c *crossbar) transport(worker scope, from *value) {
 	kind, address := from.word("type"), from.object("endpoint")
 	at := &endpoint{reach: reachOf(address.word("interface")), tls: address.object("tls")}
 	way := entrance{scope: worker, endpoint: at, where: "port " + address.word("port")}
 	address.skip("version", "shared", "backlog", "user_timeout", "portrange")
-	if form := address.word("type"); form != "" && form != "tcp" { // such as onion, or a string of Twisted
+	if form := address.word("type"); form != "" && form != "tcp" { // such as "onion", or a Twisted endpoint string
 		at.reach, way.where = reachSocket, "the endpoint of type "+form
 	}
 	if path := address.word("path"); path != "" {
@@ -68,7 +69,8 @@ func (c *crossbar) transport(worker scope, from *value) {
 	c.transports = append(c.transports, way)
 }
 
-// finishListener sets the port, with the options of the entrances that are as exposed as it is.
+// finishListener configures the WampCluster's listener from the transports' options. It ignores the options of transports
+// that were more restricted than the new listener.
 func (c *crossbar) finishListener() {
 	for _, way := range c.entrances {
 		if options := way.from.object("options"); way.from == nil || c.listener.exposes(way.endpoint) {
@@ -85,7 +87,8 @@ func (c *crossbar) finishListener() {
 	c.listener.finish(c.output, "certificate", "key")
 }
 
-// port returns the port of an endpoint, which can be the name of an environment variable; false without one.
+// port returns the port number of a Crossbar.io endpoint, and whether it has a valid one. The field may name an environment
+// variable.
 func (c *crossbar) port(endpoint *value) (int32, bool) {
 	text := endpoint.word("port")
 	if name, variable := strings.CutPrefix(text, "$"); variable {
@@ -94,11 +97,11 @@ func (c *crossbar) port(endpoint *value) (int32, bool) {
 			text = "8080"
 		}
 	}
-	n, err := strconv.ParseFloat(text, 64) // as JSON has numbers
+	n, err := strconv.ParseFloat(text, 64) // JSON numbers may be written as floats
 	return int32(n), err == nil && n >= 1 && n <= 65535
 }
 
-// paths converts the services of a web transport.
+// convertPaths converts the services that a Crossbar.io web transport serves on its paths.
 func (c *crossbar) paths(way entrance, above string, paths *value) {
 	names, services := paths.each()
 	for i, service := range services {
@@ -127,7 +130,8 @@ func (c *crossbar) paths(way entrance, above string, paths *value) {
 	}
 }
 
-// proxy adds an entrance whose clients are authenticated by the router behind it.
+// addProxy adds an accessPoint for a websocket-proxy path. It uses the realms and authentication of the proxy's backend,
+// which must be a Unix socket of this node.
 func (c *crossbar) proxy(way entrance, from *value) {
 	from.skip("backends")
 	for _, backend := range from.objects("backends") {
@@ -140,14 +144,14 @@ func (c *crossbar) proxy(way entrance, from *value) {
 	c.warn("spec.listener", "The proxy at %s is left out: its backend is no Unix socket of this node.", way.where)
 }
 
-// way adds one entrance.
+// addAccessPoint records a WebSocket or RawSocket transport, unless it accepts only Crossbar.io's proxy workers.
 func (c *crossbar) way(way entrance, kind string, from *value) {
 	way.kind, way.from, way.auth = kind, from, from.object("auth")
-	way.auth.skip() // admit converts it
+	way.auth.skip() // converted later, by convertAuth
 	from.skip("type", "id", "serializers", "serializer", "url", "debug", "debug_wamp")
 	options := from.object("options")
 	if way.auth != nil && len(way.auth.names) > 0 && !slices.ContainsFunc(way.auth.names, func(name string) bool { return !strings.HasSuffix(name, "-proxy") }) {
-		way.auth.skip() // for proxy workers, not for clients
+		way.auth.skip() // only proxy workers can log in here, not clients
 		options.skip()
 		return
 	}

@@ -6,14 +6,15 @@ import (
 	"strings"
 )
 
-// scope is what the transports and components of one worker can join.
+// scope holds the realms that clients and components can join through one Crossbar.io worker.
 type scope struct {
 	realms []*realm
-	// routes of a proxy worker name the roles that it forwards, by realm. They are nil for a router.
+	// routes is a proxy worker's "routes" object, which lists the forwarded roles of each realm. It is nil for a router
+	// worker.
 	routes *value
 }
 
-// realm returns the realm with a name of the configuration, or nil.
+// realm returns the worker's realm that the input file calls source, or nil.
 func (s scope) realm(source string) *realm {
 	if i := slices.IndexFunc(s.realms, func(r *realm) bool { return r.source == source }); i >= 0 {
 		return s.realms[i]
@@ -21,8 +22,8 @@ func (s scope) realm(source string) *realm {
 	return nil
 }
 
-// admits reports whether clients of the worker can have a role in a realm. It makes the role trusted, which
-// each realm of Crossbar.io has.
+// admits reports whether the worker's clients can join r with role. If role is "trusted", which is built into every
+// Crossbar.io realm, it first creates that role.
 func (s scope) admits(r *realm, role string) bool {
 	if !slices.Contains(s.realms, r) || s.routes != nil && s.routes.object(r.source).at(role) == nil {
 		return false
@@ -33,7 +34,7 @@ func (s scope) admits(r *realm, role string) bool {
 	return r.role(role) != nil
 }
 
-// unroutedRole returns a role of a realm that a proxy worker does not forward, or "".
+// unroutedRole returns a role of r for which a Crossbar.io proxy worker has no route, or "".
 func (c *crossbar) unroutedRole(s scope, r *realm) string {
 	for _, role := range c.declared[r].realm.objects("roles") {
 		if name := role.word("name"); s.routes != nil && s.routes.object(r.source).at(name) == nil {
@@ -43,23 +44,24 @@ func (c *crossbar) unroutedRole(s scope, r *realm) string {
 	return ""
 }
 
-// disabled reports whether a worker may not have been started. That includes one that depends on a variable.
+// disabled reports whether a Crossbar.io worker's options.disabled may be true. A value that depends on an environment
+// variable is treated as true.
 func disabled(worker *value) bool {
 	return !slices.Contains([]string{"", "false", "no", "off", "0"}, strings.ToLower(worker.object("options").word("disabled")))
 }
 
-// declaration is where a realm of Crossbar.io is declared.
+// declaration holds a realm's object in the Crossbar.io configuration, and the worker that contains it.
 type declaration struct{ worker, realm *value }
 
-// replicates reports whether two declarations of one name serve the same clients with the same rules. Otherwise
-// they are separate realms, whose clients never met.
+// replicates reports whether two workers' realms of the same name serve the same clients with the same rules, so that they
+// can become one WampRealm. Otherwise they were isolated from each other, and must stay separate.
 func (d declaration) replicates(other declaration) bool {
 	linked := len(d.realm.list("rlinks")) > 0 && len(other.realm.list("rlinks")) > 0
 	return d.realm.at("roles").equal(other.realm.at("roles")) && d.realm.at("options").equal(other.realm.at("options")) &&
 		(linked || d.worker.at("transports").equal(other.worker.at("transports")))
 }
 
-// router converts the realms of a router worker.
+// convertRouterWorker converts the realms of a Crossbar.io router worker, and returns them as the worker's scope.
 func (c *crossbar) router(worker *value) (s scope) {
 	for _, from := range worker.objects("realms") {
 		name, here := from.required("name"), declaration{worker, from}
@@ -82,7 +84,8 @@ func (c *crossbar) router(worker *value) (s scope) {
 	return s
 }
 
-// node returns the scope of a worker that connects to routers: the realms whose name is unambiguous.
+// nodeScope returns the realms that a proxy or container worker can reach. It omits, with a warning, the realms whose name
+// is ambiguous among the router workers.
 func (c *crossbar) node(worker *value) scope {
 	s := scope{routes: worker.object("routes")}
 	for _, r := range c.realms {

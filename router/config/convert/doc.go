@@ -1,5 +1,5 @@
-// Package convert turns configurations of Crossbar.io, nexus and Bondy into the resources of this project. What has no
-// counterpart becomes a comment, at the place where a reader looks for it.
+// Package convert converts configuration files of the WAMP routers Crossbar.io, nexus and Bondy to this project's resources.
+// A setting without an equivalent becomes a YAML comment at the most closely related field.
 //
 // This package is not a public API. Its released names keep working.
 package convert

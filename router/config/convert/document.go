@@ -14,14 +14,14 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// document is a resource with comments.
+// document is a generated resource with the YAML comments to insert into it.
 type document struct {
 	object any
 	notes  []note
 }
 
-// note is a comment on the field at a path such as spec.roles[0]. Where there is no such field, it is written at the end
-// of the part that would have it.
+// note is a YAML comment on the field at a path such as spec.roles[0]. If that field does not exist, the comment goes at the
+// end of its closest existing parent.
 type note struct{ path, text string }
 
 func (d *document) note(path, format string, args ...any) {
@@ -31,7 +31,8 @@ func (d *document) note(path, format string, args ...any) {
 	}
 }
 
-// sentence formats a text. What comes from the configuration stays on its line, whatever is in it.
+// safeSprintf is like fmt.Sprintf, but replaces unprintable characters in string arguments, so that text from the input file
+// cannot break out of a comment line.
 func sentence(format string, args ...any) string {
 	for i, arg := range args {
 		if text, ok := arg.(string); ok {
@@ -46,11 +47,11 @@ func sentence(format string, args ...any) string {
 	return fmt.Sprintf(format, args...)
 }
 
-// Widths of the output.
+// Maximum widths in the generated YAML, in bytes.
 const (
-	flowWidth    = 112 // of a value that is written on one line
-	lineComment  = 60  // of a comment that is written behind such a value
-	commentWidth = 100 // of other comments
+	flowWidth    = 112 // a map or list written on one line
+	lineComment  = 60  // a comment at the end of a value's line
+	commentWidth = 100 // a comment on its own lines
 )
 
 // yaml returns the document with its comments.
@@ -64,7 +65,7 @@ func (d *document) yaml() ([]byte, error) {
 		return nil, err
 	}
 	root := doc.Content[0]
-	if c := root.Content; len(c) > 3 && c[2].Value == "apiVersion" { // first, as people write it
+	if c := root.Content; len(c) > 3 && c[2].Value == "apiVersion" { // put apiVersion before kind, as is customary
 		c[0], c[1], c[2], c[3] = c[2], c[3], c[0], c[1]
 	}
 	places := make([]place, len(d.notes))
@@ -104,12 +105,12 @@ func (d *document) yaml() ([]byte, error) {
 	return out.Bytes(), encoder.Close()
 }
 
-// place is where a comment belongs.
+// commentTarget is the YAML node to which a comment is attached.
 type place struct {
-	above []*yaml.Node // the values around it, which cannot be on one line
+	above []*yaml.Node // enclosing nodes, which must use block style
 	key   *yaml.Node   // nil for an item of a list
 	value *yaml.Node
-	after bool // the field is missing: the comment is behind the last one
+	after bool // true if the field is missing, so the comment follows the parent's last field
 }
 
 var step = regexp.MustCompile(`[^.\[\]]+`)
@@ -157,7 +158,7 @@ func (p *place) comment(texts []string) {
 	}
 }
 
-// wrap returns a comment in lines. Lines that are indented stay as they are: they are commands.
+// wrap formats text as YAML comment lines of at most commentWidth. Indented lines are shell commands, and are not wrapped.
 func wrap(text string) string {
 	var lines []string
 	for line := range strings.SplitSeq(text, "\n") {
@@ -177,7 +178,8 @@ func wrap(text string) string {
 	return strings.Join(lines, "\n")
 }
 
-// arrange writes small values on one line, and quotes what older parsers of YAML take for something else than a text.
+// setStyles selects flow style for short maps and lists, except those in block. It also quotes the strings that YAML 1.1
+// parsers would read as another type.
 func arrange(n *yaml.Node, block map[*yaml.Node]bool) {
 	n.Style = 0
 	if n.Kind == yaml.ScalarNode {
@@ -199,7 +201,8 @@ func plain(text string) bool {
 	return err == nil && string(out) == text+"\n"
 }
 
-// width returns how long a value is on one line, or more than flowWidth if it should not be there.
+// width estimates the length of a value in flow style. It returns more than flowWidth for a value that is too deeply nested
+// for one line.
 func width(n *yaml.Node, depth int) int {
 	if n.Kind == yaml.ScalarNode {
 		return len(n.Value) + 2

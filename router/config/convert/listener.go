@@ -12,19 +12,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// listener gathers the options of all transports: here there is one port.
+// listener merges the options of all transports in the input file, because a WampCluster has only one client port.
 type listener struct {
 	endpoints         []*endpoint
-	origins           [][]string // of each transport that restricts them
-	anywhere          bool       // a transport accepts pages from everywhere
+	origins           [][]string // one list for each transport that restricts origins
+	anywhere          bool       // true if a transport accepts all origins
 	deflate           bool
 	pings             time.Duration
-	smallest, largest float64 // of the limits for messages
-	anySize           bool    // a transport has no limit
+	smallest, largest float64 // range of the transports' message size limits
+	anySize           bool    // true if a transport has no message size limit
 	polling           *v1alpha1.LongPollOptions
 }
 
-// options adds the options of a transport of Crossbar.io.
+// addOptions merges the options of one Crossbar.io transport into l.
 func (l *listener) options(o *output, kind string, transport, options *value) {
 	limit, limited := options.number("max_message_size")
 	if !limited {
@@ -56,8 +56,9 @@ func (l *listener) options(o *output, kind string, transport, options *value) {
 	l.allowOrigins(o, origins)
 }
 
-// keepAlive adds the pings of a transport. Crossbar.io disconnects a silent client after the interval plus the timeout,
-// and a router after three times limits.keepAlive. Pings never become rarer, since they may keep a NAT open.
+// keepAlive derives limits.keepAlive from a transport's auto-ping options. Crossbar.io disconnects a silent client after the
+// ping interval plus the timeout, and wamp-router after three times limits.keepAlive. The result never exceeds the old
+// interval, because the pings may keep a NAT mapping open.
 func (l *listener) keepAlive(o *output, options *value) {
 	interval, _ := options.number("auto_ping_interval")
 	timeout, _ := options.number("auto_ping_timeout")
@@ -77,7 +78,7 @@ func (l *listener) keepAlive(o *output, options *value) {
 	}
 }
 
-// longPoll adds a path for long-poll.
+// longPoll enables the long-poll transport at path. A WampCluster has only one such path, so further paths cause a warning.
 func (l *listener) longPoll(o *output, path string, options *value) {
 	if l.polling != nil {
 		if path != l.polling.Path {
@@ -98,7 +99,8 @@ func (l *listener) longPoll(o *output, path string, options *value) {
 	}
 }
 
-// finish writes the options into the cluster. The certificate and its key are in the fields with these names.
+// finish writes the merged options into the WampCluster's spec. certificate and key are the names of the input's fields that
+// hold the TLS file paths.
 func (l *listener) finish(o *output, certificate, key string) {
 	spec := &o.cluster.Spec
 	if chosen := l.chosen(); chosen != nil {
@@ -122,12 +124,12 @@ func (l *listener) finish(o *output, certificate, key string) {
 	o.top.note("spec.service", "For clients outside of the Kubernetes cluster add: service: {type: LoadBalancer}")
 }
 
-// period returns a number of seconds, at least one.
+// clampedDuration converts seconds to a duration between one second and limit.
 func period(seconds float64, most time.Duration) time.Duration {
 	return time.Duration(min(max(seconds, 1), most.Seconds())*1000) * time.Millisecond
 }
 
-// size returns a size within bounds.
+// clampedSize converts n bytes to a Quantity between least and most.
 func size(n float64, least, most int64) *resource.Quantity {
 	return resource.NewQuantity(int64(min(max(n, float64(least)), float64(most))), resource.BinarySI)
 }

@@ -11,12 +11,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// names maps texts to unique names that contain only allowed characters.
+// nameAllocator converts arbitrary strings to unique names with a limited length and character set.
 type names struct {
 	longest int
 	allowed func(r rune) bool
 	lower   bool
-	given   map[string]string // by text
+	given   map[string]string // maps each input string to its name
 	taken   map[string]bool
 }
 
@@ -24,26 +24,26 @@ func letterOrDigit(r rune) bool {
 	return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9'
 }
 
-// objectNames returns names for Kubernetes resources.
+// objectNames returns an allocator of valid Kubernetes resource names.
 func objectNames() *names {
 	return &names{longest: 253, lower: true, allowed: func(r rune) bool { return letterOrDigit(r) || r == '-' || r == '.' }}
 }
 
-// roleNames returns names for the roles of a realm.
+// roleNames returns an allocator of valid role names for one realm.
 func roleNames() *names {
 	return &names{longest: 63, allowed: func(r rune) bool { return letterOrDigit(r) || strings.ContainsRune("-_.", r) }}
 }
 
-// secretKeys returns names for the keys of a Secret.
+// secretKeys returns an allocator of valid keys for one Secret.
 func secretKeys() *names {
 	return &names{longest: 253, allowed: func(r rune) bool { return letterOrDigit(r) || strings.ContainsRune("-_.", r) }}
 }
 
-// of returns the name for a text. The name is always the same for one text. It ends in a hash of the
-// text if another text has the same name without it.
+// nameFor returns a valid name for text, and always the same name for the same text. If the name would collide with that of
+// another text, a hash of text is appended.
 func (n *names) of(text string) string { return n.like(text, text) }
 
-// like is of, with a name that is made of wanted.
+// nameBasedOn is like nameFor, but derives the name from wanted. text only identifies the entry.
 func (n *names) like(wanted, text string) string {
 	if name, ok := n.given[text]; ok {
 		return name
@@ -68,12 +68,13 @@ func (n *names) make(text string) string {
 		switch {
 		case n.allowed(r):
 			return r
-		case unicode.Is(unicode.Mn, r): // the accent of the letter before
+		case unicode.Is(unicode.Mn, r): // drop a combining accent
 			return -1
 		}
 		return '-'
 	}, norm.NFKD.String(text))
-	for _, twice := range []string{"..", ".-", "-."} { // no label of a DNS name begins or ends with another character
+	// Each label of a DNS name must begin and end with a letter or digit.
+	for _, twice := range []string{"..", ".-", "-."} {
 		for n.lower && strings.Contains(name, twice) {
 			name = strings.ReplaceAll(name, twice, ".")
 		}
@@ -82,17 +83,17 @@ func (n *names) make(text string) string {
 	return strings.Trim(name[:min(len(name), n.longest)], "-_.")
 }
 
-// clusterName returns a name for the cluster of a realm, made of the last component of its URI.
+// clusterName derives a WampCluster name from the last component of a realm's URI.
 func clusterName(realm string) string {
 	n := &names{longest: 40, lower: true, allowed: func(r rune) bool { return letterOrDigit(r) || r == '-' }}
 	name := strings.TrimLeft(n.make(realm[strings.LastIndexByte(realm, '.')+1:]), "-0123456789")
-	if name == "" || name == "realm1" { // the realm of most examples
+	if name == "" || name == "realm1" { // "realm1" is the generic name in most examples
 		return "wamp"
 	}
 	return name
 }
 
-// realmURI returns a URI that a realm can have here.
+// realmURI converts name to a URI that is valid as a WampRealm's spec.realm.
 func realmURI(name string) string {
 	parts := strings.FieldsFunc(strings.Map(func(r rune) rune {
 		if strings.ContainsRune("\t\n\f\r #", r) {
@@ -117,14 +118,15 @@ func validAuthID(name string) bool {
 	return name != "" && len(name) <= 255 && !strings.ContainsAny(name, "\t\n\f\r ")
 }
 
-// vault collects the values of the Secret.
+// secretData collects the keys and values of the generated Secret.
 type vault struct {
 	name   string
 	keys   *names
 	values map[string]string
 }
 
-// keep adds a value and returns a reference to it. Equal values of one principal share a key.
+// add stores a principal's credential in the Secret, and returns a reference to its key. Equal values of the same principal
+// share a key.
 func (v *vault) keep(of, what, value string) v1alpha1.SecretKeyReference {
 	key := v.keys.of(of)
 	if present, ok := v.values[key]; ok && present != value {
@@ -138,8 +140,8 @@ func (v *vault) keep(of, what, value string) v1alpha1.SecretKeyReference {
 	return v1alpha1.SecretKeyReference{Name: v.name, Key: key}
 }
 
-// missing returns a reference to the value of an environment variable that is not set. Other variables get
-// other keys, also for principals of the same name.
+// reserveKey returns a reference to a Secret key that the user must fill in, because its environment variable is unset.
+// Different variables get different keys, even for principals with the same name.
 func (v *vault) missing(of, what, variable string) v1alpha1.SecretKeyReference {
 	return v1alpha1.SecretKeyReference{Name: v.name, Key: v.keys.like(of+"-"+what, of+"\n"+what+"\n"+variable)}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
 )
 
-// templateRealm names the realm of a configuration that has only a realm_template.
+// templateRealm is the name of the realm generated for a nexus configuration that has a realm_template but no realms.
 const templateRealm = "realm1"
 
 func convertNexus(out *output, root *value) error {
@@ -92,7 +92,7 @@ func nexusRealm(r *realm, from *value) {
 	}
 }
 
-// nexusListener converts the options of the two transports.
+// nexusListener converts nexus's WebSocket and RawSocket options to the WampCluster's listener.
 func nexusListener(out *output, root *value) {
 	var l listener
 	for _, transport := range []struct{ name, address string }{{"websocket", "address"}, {"rawsocket", "tcp_address"}} {
@@ -110,7 +110,7 @@ func nexusListener(out *output, root *value) {
 	}
 	raw.skip("tcp_keepalive_interval")
 	if l.largest, _ = raw.number("max_msg_len"); web.word("address") != "" {
-		l.anySize = true // WebSocket messages have no limit
+		l.anySize = true // nexus does not limit the size of WebSocket messages
 	}
 	l.deflate = web.yes("enable_compression")
 	origins := nexusOrigins(web.words("allow_origins"))
@@ -128,7 +128,7 @@ func nexusListener(out *output, root *value) {
 	l.finish(out, "cert_file", "key_file")
 }
 
-// nexusOrigins returns origins for the patterns of nexus, which are compared with the host and port of a page.
+// nexusOrigins converts nexus's allow_origins patterns, which match only host and port, to origins with a scheme.
 func nexusOrigins(patterns []string) (origins []string) {
 	for _, host := range patterns {
 		if host == "*" || strings.Contains(host, "://") {
@@ -146,6 +146,6 @@ func endpointOf(address string) *endpoint {
 	if err != nil {
 		return nil
 	}
-	n, _ := strconv.ParseUint(port, 10, 16) // 0 for the name of a service
+	n, _ := strconv.ParseUint(port, 10, 16) // 0 for a named port, such as "http"
 	return &endpoint{port: int32(n), reach: reachOf(host)}
 }

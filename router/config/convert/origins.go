@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/transport"
 )
 
-// allowOrigins adds the origins whose pages a transport accepted.
+// allowOrigins records the WebSocket origins that one transport in the input file allows.
 func (l *listener) allowOrigins(o *output, origins []string) {
 	if slices.Contains(origins, "*") {
 		l.anywhere = true
@@ -16,7 +16,7 @@ func (l *listener) allowOrigins(o *output, origins []string) {
 	var valid []string
 	for _, origin := range origins {
 		if origin = strings.ToLower(origin); origin != "file://" {
-			origin = strings.TrimSuffix(origin, "/") // as browsers send it
+			origin = strings.TrimSuffix(origin, "/") // browsers send Origin without a trailing slash
 		}
 		if transport.CheckOrigins([]string{origin}) != nil {
 			o.warn("spec.listener.webSocket", "The origin %q is left out: write each one in full, or like https://*.example.com.", origin)
@@ -27,7 +27,7 @@ func (l *listener) allowOrigins(o *output, origins []string) {
 	l.origins = append(l.origins, valid)
 }
 
-// setOrigins allows the origins that all transports accepted.
+// setOrigins sets the listener's allowedOrigins to the intersection of the transports' allowed origins.
 func (l *listener) setOrigins(o *output) {
 	allowed := &o.cluster.Spec.Listener.WebSocket.AllowedOrigins
 	switch {

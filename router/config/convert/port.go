@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// reach is from where an endpoint can be connected to, the narrowest first.
+// exposure says from where clients can connect to an endpoint. A higher value means a wider network.
 type reach int
 
 const (
@@ -22,8 +22,8 @@ const (
 	reachPublic
 )
 
-// reachOf returns the reach of a TCP port that is bound to an address. One that is not known, such as a host
-// name or a variable, counts as private.
+// exposureOf classifies the bind address of a TCP port. An address that cannot be classified, such as a host name or a
+// variable, is treated as private.
 func reachOf(host string) reach {
 	ip, err := netip.ParseAddr(host)
 	switch ip = ip.Unmap(); {
@@ -37,19 +37,21 @@ func reachOf(host string) reach {
 	return reachPublic
 }
 
-// endpoint is a port or a Unix socket of the source.
+// endpoint is a TCP port or Unix socket on which the old router listened.
 type endpoint struct {
-	port  int32 // 0 if it has no fixed one
+	port  int32 // 0 if the endpoint has no fixed port
 	reach reach
 	tls   *value
-	// httpOnly is set where there are only paths of the HTTP bridge.
+	// httpOnly is true if the endpoint serves only Crossbar.io's HTTP bridge, and no WAMP clients.
 	httpOnly bool
 }
 
-// authorities returns the files of the authorities whose certificate each client needs.
+// clientCAFiles returns the CA files against which the endpoint verifies client certificates. If there are any, each client
+// needs a certificate.
 func (e *endpoint) authorities() []string { return e.tls.words("ca_certificates") }
 
-// rank orders endpoints: the one port replaces the most exposed one, and of those the best protected.
+// rank scores an endpoint as the model for the WampCluster's single listener. The most widely reachable endpoint wins. Ties
+// go to one that accepts WAMP clients, then to client certificates, then to TLS.
 func (e *endpoint) rank() int {
 	rank := int(e.reach)
 	for _, has := range []bool{!e.httpOnly, len(e.authorities()) > 0, e.tls != nil} {
@@ -60,7 +62,7 @@ func (e *endpoint) rank() int {
 	return rank
 }
 
-// chosen returns the endpoint that becomes the port, or nil if there is none.
+// chosen returns the endpoint that becomes the WampCluster's listener, or nil if there are no endpoints.
 func (l *listener) chosen() *endpoint {
 	if len(l.endpoints) == 0 {
 		return nil
@@ -68,18 +70,20 @@ func (l *listener) chosen() *endpoint {
 	return slices.MaxFunc(l.endpoints, func(a, b *endpoint) int { return a.rank() - b.rank() })
 }
 
-// exposes reports whether the port admits connections that an endpoint did not. What the endpoint allowed
-// must then not be carried over.
+// isMoreOpenThan reports whether the new listener accepts connections that e did not. If so, the credentials and access
+// rights of e must not be carried over.
 func (l *listener) exposes(e *endpoint) bool {
 	chosen := l.chosen()
 	return e.reach < chosen.reach || len(e.authorities()) > 0 && !slices.Equal(e.authorities(), chosen.authorities())
 }
 
-// setPort sets the number of the port, and who reaches it.
+// setPort sets the listener's port number. If the chosen endpoint was not public, it also restricts the port with a
+// NetworkPolicy.
 func (l *listener) setPort(o *output, chosen *endpoint) {
 	spec := &o.cluster.Spec
 	spec.Listener.Port = chosen.port
-	// Routers do not run as root, and have ports of their own.
+	// Router pods do not run as root, and reserve the admin, gossip and link ports. Only the Service can keep such a port
+	// number.
 	if chosen.port < 1024 || slices.Contains([]int32{9090, 7946, 7947}, chosen.port) {
 		spec.Service.Port, spec.Listener.Port = chosen.port, 8080
 		if chosen.tls != nil {
@@ -101,7 +105,8 @@ func (l *listener) setPort(o *output, chosen *endpoint) {
 	}
 }
 
-// restrictPort closes the port to all but labelled pods, since addresses mean something else in Kubernetes.
+// restrictPort sets a NetworkPolicy that admits only labelled pods to the client port. The old router's restrictions by IP
+// address do not carry over to Kubernetes.
 func (o *output) restrictPort(why string) {
 	label := o.cluster.Name + "-client"
 	o.cluster.Spec.NetworkPolicy.Clients = []networkingv1.NetworkPolicyPeer{{
@@ -110,7 +115,8 @@ func (o *output) restrictPort(why string) {
 	o.warn("spec.networkPolicy", "%s Here only pods of the same namespace with the label %s=true can connect, where NetworkPolicies are enforced: decide on spec.networkPolicy.clients.", why, label)
 }
 
-// setTLS sets the certificates of the port. Its own and its key are in the fields with these names.
+// setTLS copies the chosen endpoint's TLS settings to the listener. certificate and key are the names of the input's fields
+// that hold the file paths.
 func (l *listener) setTLS(o *output, chosen *endpoint, certificate, key string) {
 	some := func(f func(*endpoint) bool) bool { return slices.ContainsFunc(l.endpoints, f) }
 	if chosen.tls == nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
-// parse reads JSON, also with comments, trailing commas and single quotes, or YAML.
+// parse parses a YAML or JSON file. JSON may contain comments, trailing commas and single quotes.
 func parse(name string, content []byte) (*value, error) {
 	text, err := decode(content)
 	if err != nil {
@@ -40,7 +40,7 @@ func parse(name string, content []byte) (*value, error) {
 	return v, nil
 }
 
-// syntaxError names the format of the file.
+// syntaxError rewrites "not YAML" in a parse error to name the file's actual format.
 func syntaxError(err error, format string) error {
 	var problem *config.Problem
 	if errors.As(err, &problem) {
@@ -49,10 +49,11 @@ func syntaxError(err error, format string) error {
 	return err
 }
 
-// decode returns the text in UTF-8 and without a byte-order mark.
+// decode converts UTF-8 or UTF-16 content to UTF-8 without a byte-order mark.
 func decode(content []byte) ([]byte, error) {
 	decoder := unicode.BOMOverride(transform.Nop)
-	if len(content) >= 2 { // UTF-16 without a mark: the first character is ASCII
+	// Detect UTF-16 without a byte-order mark: the first character is ASCII, so one of its two bytes is zero.
+	if len(content) >= 2 {
 		switch {
 		case content[0] == 0 && content[1] != 0:
 			decoder = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM).NewDecoder()
@@ -80,8 +81,8 @@ func looksLikeJSON(text []byte) bool {
 	return len(rest) > 0 && (rest[0] == '{' || rest[0] == '[')
 }
 
-// plainJSON replaces comments and tabs with spaces, so that lines and columns stay as they are, and pairs of surrogates
-// with the escape that YAML has for them. The parser of YAML accepts everything else that people write in JSON files.
+// jsonAsYAML prepares JSON for the YAML parser. It replaces comments and tabs with spaces, which preserves line and column
+// numbers, and rewrites surrogate pairs as YAML escapes. The parser already accepts the other common extensions of JSON.
 func plainJSON(text []byte) []byte {
 	out := make([]byte, 0, len(text))
 	for i := 0; i < len(text); {
@@ -117,7 +118,7 @@ func plainJSON(text []byte) []byte {
 	return out
 }
 
-// endOfString returns the position after the string that begins at a position.
+// endOfString returns the index after the closing quote of the string literal that starts at text[begin].
 func endOfString(text []byte, begin int) int {
 	for i := begin + 1; i < len(text); i++ {
 		switch text[i] {
@@ -159,7 +160,7 @@ func joinSurrogates(text []byte) []byte {
 			}
 			fmt.Fprintf(&out, `\U%08x`, first)
 			s = s[n:]
-		case s[0] == '\\' && len(s) > 1: // also an escaped backslash
+		case s[0] == '\\' && len(s) > 1: // copy other escapes whole, including an escaped backslash
 			out.WriteString(s[:2])
 			s = s[2:]
 		default:

@@ -11,30 +11,30 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Bounds of a configuration whose aliases are expanded.
+// Limits on the number of values and the nesting depth of an input file, after its YAML aliases are expanded.
 const (
 	maxValues = 1 << 20
 	maxDepth  = 200
 )
 
-// value is a part of a configuration. Its methods accept a nil value, which has nothing in it. They remember what was
-// read, so that the rest can be reported.
+// value is a node of the parsed input file: a map, a list or a scalar. Its methods treat a nil receiver as empty. They
+// record which fields were read, so that unconverted fields can be reported.
 type value struct {
 	path    string
 	line    int
 	kind    yaml.Kind
 	tag     string
 	text    string
-	names   []string // of the fields, in their order
+	names   []string // field names, in the order of the file
 	fields  map[string]*value
 	items   []*value
 	read    map[string]bool
-	ignored bool     // nothing in it is reported
-	wrong   *[]error // fields with a value of another kind than expected
+	ignored bool     // true if unread fields below it are not reported
+	wrong   *[]error // validation errors, shared by all values of the file
 	file    string
 }
 
-// builder makes values of YAML nodes.
+// builder converts a tree of YAML nodes to a tree of values, expanding aliases and merge keys.
 type builder struct {
 	name   string
 	values int
@@ -72,7 +72,7 @@ func (b *builder) value(n *yaml.Node, path string, depth int) *value {
 	return v
 }
 
-// field sets a field. Where a name is repeated the last one counts, as in the parsers of these routers.
+// field sets a field of v. If a name is repeated, the last value wins, as in the parsers of Crossbar.io, nexus and Bondy.
 func (b *builder) field(v *value, name string, field *value) {
 	if _, repeated := v.fields[name]; !repeated {
 		v.names = append(v.names, name)
@@ -80,7 +80,7 @@ func (b *builder) field(v *value, name string, field *value) {
 	v.fields[name] = field
 }
 
-// merge adds the fields of other maps ("<<") that v does not have.
+// merge implements the YAML merge key "<<": it copies to v the fields of the referenced maps that v lacks.
 func (b *builder) merge(v *value, from *yaml.Node, depth int) {
 	others := b.value(from, v.path, depth+1)
 	for _, other := range append([]*value{others}, others.items...) {
@@ -92,7 +92,7 @@ func (b *builder) merge(v *value, from *yaml.Node, depth int) {
 	}
 }
 
-// at returns a field, or nil where there is none or null.
+// field returns the named field and marks it as read. It returns nil if the field is missing or null.
 func (v *value) at(name string) *value {
 	if v == nil || v.fields[name] == nil {
 		return nil
@@ -104,7 +104,7 @@ func (v *value) at(name string) *value {
 	return nil
 }
 
-// skip marks fields as read that need no counterpart; without names, the whole value.
+// skip excludes the named fields from the report of unconverted fields. Without names, it excludes all of v.
 func (v *value) skip(names ...string) {
 	if v == nil {
 		return
@@ -117,7 +117,7 @@ func (v *value) skip(names ...string) {
 	}
 }
 
-// expect returns the value if it is of a kind, and reports it otherwise.
+// expect returns v if it is of the given kind. Otherwise it records a validation error, unless v is nil, and returns nil.
 func (v *value) expect(kind yaml.Kind, what string) *value {
 	if v == nil || v.kind == kind {
 		return v
@@ -137,7 +137,7 @@ func (v *value) list(name string) []*value {
 	return nil
 }
 
-// objects returns the objects in a list.
+// objects returns the items of the named list field. It records an error for each item that is not an object.
 func (v *value) objects(name string) (all []*value) {
 	for _, item := range v.list(name) {
 		if item = item.expect(yaml.MappingNode, "an object"); item != nil {
@@ -147,7 +147,7 @@ func (v *value) objects(name string) (all []*value) {
 	return all
 }
 
-// each returns the objects in an object, by their names, in order.
+// objectFields returns the names and values of v's fields, which must be objects, in the order of the file.
 func (v *value) each() (names []string, objects []*value) {
 	if v == nil {
 		return nil, nil
@@ -160,7 +160,7 @@ func (v *value) each() (names []string, objects []*value) {
 	return names, objects
 }
 
-// word returns a string field, or "".
+// stringField returns the text of the named scalar field, or "" if it is missing.
 func (v *value) word(name string) string {
 	if text := v.at(name).expect(yaml.ScalarNode, "a text"); text != nil {
 		return text.text
@@ -168,7 +168,7 @@ func (v *value) word(name string) string {
 	return ""
 }
 
-// required returns a string field, and reports an error if it is missing.
+// required returns the named string field, and records an error if it is missing or empty.
 func (v *value) required(name string) string {
 	text := v.word(name)
 	if v != nil && text == "" {
@@ -177,7 +177,7 @@ func (v *value) required(name string) string {
 	return text
 }
 
-// words returns the texts of a list, or the one text that is there in its place.
+// stringList returns the strings in the named list field. A single string is accepted in place of a list.
 func (v *value) words(name string) (all []string) {
 	field := v.at(name)
 	if field != nil && field.kind == yaml.ScalarNode && field.text != "" {
@@ -191,7 +191,7 @@ func (v *value) words(name string) (all []string) {
 	return all
 }
 
-// number returns a number; false where there is none.
+// number returns the named numeric field, and false if it is missing or invalid.
 func (v *value) number(name string) (float64, bool) {
 	text := v.at(name).expect(yaml.ScalarNode, "a number")
 	if text == nil {
@@ -205,7 +205,7 @@ func (v *value) number(name string) (float64, bool) {
 	return n, true
 }
 
-// yes reports whether a field is true. Crossbar.io reads YAML 1.1, where yes and on are true as well.
+// isTrue reports whether the named field is true. Crossbar.io reads YAML 1.1, where "yes" and "on" are true as well.
 func (v *value) yes(name string) bool {
 	switch strings.ToLower(v.word(name)) {
 	case "true", "yes", "on":
@@ -214,10 +214,10 @@ func (v *value) yes(name string) bool {
 	return false
 }
 
-// no reports whether a field is set and not true.
+// isFalse reports whether the named field is set and not true.
 func (v *value) no(name string) bool { return v.at(name) != nil && !v.yes(name) }
 
-// match returns the field match, and reports an error for an unknown policy.
+// match returns the field "match", and records an error if it is not a known match policy.
 func (v *value) match() string {
 	text := v.word("match")
 	if !slices.Contains([]string{"", "exact", "prefix", "wildcard"}, text) {
@@ -234,7 +234,7 @@ func (v *value) equal(other *value) bool {
 	return v.text == other.text && slices.EqualFunc(v.items, other.items, (*value).equal) && maps.EqualFunc(v.fields, other.fields, (*value).equal)
 }
 
-// rest returns the names of the fields that were not read, in this value and in those that were.
+// unreadRecursive returns the sorted names of the fields in v and its descendants that were neither read nor skipped.
 func (v *value) rest() (names []string) {
 	if v == nil || v.ignored {
 		return nil
@@ -253,7 +253,7 @@ func (v *value) rest() (names []string) {
 	return slices.Compact(names)
 }
 
-// unread returns the names of the fields that were not read, but for some.
+// unread returns the names of v's own fields that were not read, except for those in known.
 func (v *value) unread(known ...string) (names []string) {
 	if v != nil {
 		for _, name := range v.names {
@@ -265,7 +265,7 @@ func (v *value) unread(known ...string) (names []string) {
 	return names
 }
 
-// failed returns the errors in what was read.
+// err joins the distinct validation errors that were recorded while reading the file, or returns nil.
 func (v *value) failed() error {
 	var errs []error
 	for _, err := range *v.wrong {

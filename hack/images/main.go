@@ -3,10 +3,9 @@
 //
 //	images -out DIR [-repo ghcr.io/wamp-operator] [-tag dev[,TAG...]] NAME=SOURCE[,SOURCE...]...
 //
-// Each NAME becomes DIR/NAME.tar, an archive of REPO/NAME:TAG for `ctr images import` or
-// `docker load`; with several tags the image has as many names. A SOURCE is a directory with a
-// main package, built with cgo off by the module that the directory belongs to, or a static
-// binary. It lands in /usr/local/bin under its own base name; the first one is the entrypoint.
+// Each NAME becomes DIR/NAME.tar, an archive of REPO/NAME:TAG for `ctr images import` or `docker load`. The image gets one
+// name for each tag. A SOURCE is a static binary, or the directory of a main package, which is built in its own module with
+// cgo off. Each program is installed in /usr/local/bin under its base name, and the first is the entrypoint.
 package main
 
 import (
@@ -69,7 +68,7 @@ func build(out, repo, tags, version, arch, arg string) error {
 		}
 	}
 
-	// A reader that runs at the same time must see the old archive or the new one, not half.
+	// Replace the archive atomically, so that a concurrent reader never sees a partial file.
 	file := filepath.Join(out, name+".tar")
 	tmp, err := os.CreateTemp(out, name+".*.tmp")
 	if err != nil {
@@ -120,7 +119,7 @@ func binary(binDir, source, version, arch string) (string, error) {
 	return bin, nil
 }
 
-// stamp is the linker's flag for a version.
+// versionFlag returns the linker flag that sets main.version, or "" if version is empty.
 func stamp(version string) string {
 	if version == "" {
 		return ""

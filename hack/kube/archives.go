@@ -25,18 +25,19 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// platform is part of the names of archives.
+// platform is the OS and architecture, as written in the file names of release archives.
 const platform = runtime.GOOS + "-" + runtime.GOARCH
 
-// archiveSource downloads the archive of envtest (etcd, kube-apiserver and kubectl) and that of Helm from their makers.
-// It verifies each with the checksum that its maker publishes, as setup-envtest does.
+// archiveSource downloads the official release archives of envtest (etcd, kube-apiserver and kubectl) and Helm. It verifies
+// each against its published checksum, as setup-envtest does.
 type archiveSource struct {
-	// envtestIndex is the address of the list of envtest's archives, and helmSite that of the folder with Helm's.
+	// envtestIndex is the URL of envtest's release index, and helmSite the base URL of Helm's archives.
 	envtestIndex, helmSite string
-	// kubeMinor is a version such as v1.36. envtest does not have every patch release, so its newest one is taken.
+	// kubeMinor is a Kubernetes version such as v1.36. envtest is not built for every patch release, so the newest available
+	// patch is used.
 	kubeMinor   string
 	helmVersion string
-	// patience is how long a download may make no progress.
+	// stallTimeout is how long a download may make no progress.
 	patience time.Duration
 	dir      string
 }
@@ -54,8 +55,8 @@ func newArchiveSource(l layout, kubeVersion, helmVersion string) *archiveSource 
 
 func (a *archiveSource) name() string { return "archives" }
 
-// offers leaves out etcd if the API server has been found elsewhere. etcd builds in under a minute, and a machine that
-// gets its programs from conda-forge may have no other network.
+// offers returns the missing programs that the archives can supply. It omits etcd if kube-apiserver has been found
+// elsewhere: etcd builds in under a minute, and a machine that uses conda-forge may be unable to reach other hosts.
 func (a *archiveSource) offers(missing []string) []string {
 	return slices.DeleteFunc(slices.Clone(missing), func(name string) bool {
 		return a.path(name) == "" || name == "etcd" && !slices.Contains(missing, "kube-apiserver")
@@ -106,7 +107,7 @@ func (a *archiveSource) fetchEnvtest() error {
 	var newest envtestArchive
 	newestPatch := -1
 	for version, archives := range index.Releases {
-		// Versions of another minor release, and those with a suffix such as -rc.1, leave no number.
+		// Atoi fails for other minor releases and for suffixes such as -rc.1, so those versions are skipped.
 		patch, err := strconv.Atoi(strings.TrimPrefix(version, a.kubeMinor+"."))
 		archive, built := archives["envtest-"+version+"-"+platform+".tar.gz"]
 		if err == nil && built && patch > newestPatch {
@@ -147,7 +148,8 @@ func (a *archiveSource) install(url string, digest hash.Hash, checksum string, n
 	return nil
 }
 
-// unpack writes the files of a .tar.gz that have these base names to the cache. Their folders in the archive are ignored.
+// unpack extracts the named programs from a .tar.gz into the cache. It matches files by base name, in any folder of the
+// archive.
 func (a *archiveSource) unpack(archive []byte, names []string) error {
 	unzipped, err := gzip.NewReader(bytes.NewReader(archive))
 	if err != nil {
@@ -192,8 +194,8 @@ func writeProgram(name string, content io.Reader) error {
 	return os.Rename(file.Name(), name)
 }
 
-// download returns the content at url. It gives up when it has made no progress for a.patience, be it in the look-up
-// of the host, the handshake or the body.
+// download returns the content at url. It fails if the DNS lookup, the handshake or the body makes no progress for
+// a.stallTimeout.
 func (a *archiveSource) download(url string) ([]byte, error) {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	defer cancel(nil)

@@ -21,17 +21,19 @@ import (
 	"time"
 )
 
-// group is one module below hack/kube/build and the programs built from it. The groups are
-// separate because their dependencies contradict each other.
+// group is one Go module below hack/kube/build and the programs built from it. The modules are separate because they require
+// conflicting versions of dependencies.
 type group struct {
 	Dir     string
-	Module  string // the requirement whose version names the group
+	Module  string // the required module whose version the programs get
 	Bins    map[string]string
 	Tags    string
-	LDFlags string // with {version}, and {kube.major} and {kube.minor} of Kubernetes
-	// LightLoad reports that the programs have little to do. They are compiled without inlining, which takes less time.
+	LDFlags string // may contain {version}, {kube.major} and {kube.minor}
+	// LightLoad is true if the programs' speed hardly matters. They are then compiled without inlining, which shortens the
+	// build.
 	LightLoad bool
-	// Urgent reports that tests wait for the build while other tests run, so it gets the same priority as those.
+	// Urgent is true if the build runs at normal CPU priority instead of a lower one, because some tests wait for it while
+	// other tests use the CPU.
 	Urgent bool
 }
 
@@ -86,8 +88,8 @@ func allBins() []string {
 	return names
 }
 
-// binDir is the directory of the programs that are built here. Its name is a digest of what they are built
-// from, so that a changed version is a new directory and a running cluster keeps the one that it has.
+// binDir returns the directory for programs that are built from source. Its name is a digest of the build inputs, so a new
+// version goes to a new directory, and a running cluster keeps its binaries.
 func (l layout) binDir() (string, error) {
 	h := sha256.New()
 	for _, g := range groups {
@@ -107,7 +109,7 @@ func (l layout) binDir() (string, error) {
 type moduleSource struct {
 	layout layout
 	dir    string
-	// versions has the pinned version of each program.
+	// versions maps each program's name to its pinned version.
 	versions map[string]string
 }
 
@@ -144,7 +146,7 @@ func (m *moduleSource) fetch(names []string) error {
 	}
 	defer unlock()
 
-	// An interrupted build leaves its half-finished directory.
+	// Remove the temporary directories that interrupted builds have left.
 	stale, err := filepath.Glob(filepath.Join(m.dir, "tmp-*"))
 	if err != nil {
 		return err
@@ -195,7 +197,7 @@ func (g group) build(l layout, dir string, names []string) error {
 		// The last flag that matches a package applies, so the standard library still comes from make's build cache.
 		args = append(args, "-gcflags=all=-l -dwarf=false", "-gcflags=std=-dwarf=false")
 	}
-	// One go build for the whole group: what the programs share is scheduled once.
+	// Run a single go build for the group, so that shared packages are compiled once.
 	out := tmp + string(filepath.Separator)
 	if len(names) == 1 {
 		out = filepath.Join(tmp, names[0])
@@ -216,14 +218,14 @@ func (g group) build(l layout, dir string, names []string) error {
 	return nil
 }
 
-// runBuild runs go with a line of progress every minute. `go build -v` prints a line a
-// compiled package, which is what is counted, and errors, which are kept.
+// runBuild runs go with args in src, and prints its progress every minute. It counts the package names that `go build -v`
+// prints, and keeps other output for the error message.
 func (g group) runBuild(src string, args []string) error {
 	start := time.Now()
-	// Interrupted, go removes its temporary directory, and the caller the half-finished programs.
+	// Catch interrupts, so that go can remove its temporary directory and the caller can remove unfinished programs.
 	ctx, stopNotify := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stopNotify()
-	// A build takes both processors for minutes: whoever works on the machine meanwhile comes first.
+	// A build uses all CPUs for minutes, so let other work on the machine take priority.
 	niceness := "10"
 	if g.Urgent {
 		niceness = "0"
@@ -237,7 +239,8 @@ func (g group) runBuild(src string, args []string) error {
 	if err != nil {
 		return err
 	}
-	// A killed kube-up takes its compiler along. The signal is tied to the thread that started it.
+	// The compiler must stop if this process is killed. Linux ties the parent-death signal to the thread that started the
+	// child, so keep that thread alive.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	cmd.SysProcAttr = interruptedWithParent()
@@ -297,7 +300,7 @@ func (g group) version(src string) (string, error) {
 	return string(m[1]), nil
 }
 
-// lockFile takes an exclusive lock, saying what it waits for when that takes a moment.
+// lockFile locks the file at path exclusively. If the lock is held, it prints "waiting for" and waitingFor, and blocks.
 func lockFile(path, waitingFor string) (unlock func(), err error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return nil, err

@@ -18,7 +18,7 @@ import (
 // certLife is longer than any development cluster lives; nothing here is ever renewed.
 const certLife = 365 * 24 * time.Hour
 
-// frontProxy is the user that the API server is to the API servers behind it.
+// frontProxy is the user as which kube-apiserver authenticates to aggregated API servers.
 const frontProxy = "front-proxy-client"
 
 // authority is the cluster's one certificate authority: it signs servers and users alike.
@@ -43,7 +43,7 @@ func newAuthority(dir string) (*authority, error) {
 	return ca, ca.sign("ca", cert)
 }
 
-// user writes NAME.crt and NAME.key for a client that Kubernetes knows as this user and groups.
+// user issues a client certificate for the Kubernetes user commonName in groups, and writes NAME.crt and NAME.key.
 func (ca *authority) user(name, commonName string, groups ...string) error {
 	return ca.sign(name, &x509.Certificate{
 		Subject:     pkix.Name{CommonName: commonName, Organization: groups},
@@ -85,7 +85,8 @@ func (ca *authority) keyPair(name string) error {
 	return ca.writeKey(name, key)
 }
 
-// sign completes cert, makes a key for it and writes both. The first certificate signs itself.
+// sign generates a key, sets the serial number and validity of cert, signs it, and writes NAME.crt and NAME.key. The first
+// certificate is self-signed and becomes the CA.
 func (ca *authority) sign(name string, cert *x509.Certificate) error {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {

@@ -27,7 +27,7 @@ func makeCgroups(list []node) error {
 			return err
 		}
 		for _, h := range hierarchies {
-			// Links are other names of a hierarchy ("cpu" for "cpu,cpuacct").
+			// Skip symbolic links, which are aliases of a hierarchy ("cpu" for "cpu,cpuacct").
 			if !h.IsDir() || h.Name() == "unified" {
 				continue
 			}
@@ -39,8 +39,8 @@ func makeCgroups(list []node) error {
 	return nil
 }
 
-// makeLegacyCgroup makes a cgroup of version 1. A new one has no processors or memory nodes, and
-// takes no process until it has.
+// makeLegacyCgroup creates a v1 cgroup. It copies the parent's cpuset, because a new cgroup has no CPUs or memory nodes, and
+// no process can join it without them.
 func makeLegacyCgroup(hierarchy, cgroup string) error {
 	dir := hierarchy
 	for _, elem := range strings.Split(strings.Trim(cgroup, "/"), "/") {
@@ -65,8 +65,7 @@ func makeLegacyCgroup(hierarchy, cgroup string) error {
 	return nil
 }
 
-// makeUnifiedCgroup makes a cgroup of version 2, where a controller must be handed down level by
-// level.
+// makeUnifiedCgroup creates a v2 cgroup, and enables the available controllers in each of its ancestors.
 func makeUnifiedCgroup(cgroup string) error {
 	dir := cgroupRoot
 	for _, elem := range strings.Split(strings.Trim(cgroup, "/"), "/") {
@@ -95,8 +94,8 @@ func makeUnifiedCgroup(cgroup string) error {
 	return nil
 }
 
-// removeCgroups removes what makeCgroups and the kubelets made. The last processes may take a
-// moment to leave after they have been killed.
+// removeCgroups removes the cgroups that makeCgroups and the kubelets created. It retries for 10 seconds, because killed
+// processes may take a moment to exit.
 func removeCgroups() error {
 	deadline := time.Now().Add(10 * time.Second)
 	for {

@@ -14,14 +14,14 @@ type component struct {
 	Name  string   // unique; also the name of its log
 	Args  []string // program and arguments
 	NetNS string   // network namespace to enter, "" for the cluster's own
-	After []string // components that must answer before it is started
-	Probe probe    // succeeds when it answers
+	After []string // components that must be ready before this one starts
+	Probe probe    // the readiness check
 
-	// Once runs each time the component has come to answer, before those that wait for it start.
+	// OnReady is a command that runs each time the component becomes ready, before its dependents start.
 	Once []string
 }
 
-// probe is a URL that answers 200 or a unix socket that accepts a connection.
+// probe is a readiness check. It succeeds if URL answers with status 200, or if the Unix socket accepts a connection.
 type probe struct {
 	URL    string
 	Socket string
@@ -51,14 +51,14 @@ func (p probe) ok(ctx context.Context) bool {
 	return resp.StatusCode == http.StatusOK
 }
 
-// probeClient does not verify: it asks "does it answer" of processes that it started itself, and
-// some of them serve a certificate that they have just made up.
+// probeClient skips TLS verification. It only checks the readiness of this program's own child processes, and some of them
+// serve self-signed certificates.
 var probeClient = &http.Client{Transport: &http.Transport{
 	DisableKeepAlives: true,
 	TLSClientConfig:   &tls.Config{InsecureSkipVerify: true}, //nolint:gosec // see above
 }}
 
-// components lists the programs of a cluster in the order in which they are shown.
+// components returns the programs of a cluster, in the order in which `kube status` lists them.
 func components(l layout, bin string, list []node) []component {
 	first := list[0]
 	prog := func(name string, args ...string) []string {
@@ -69,7 +69,7 @@ func components(l layout, bin string, list []node) []component {
 	all := []component{
 		{
 			Name: "etcd",
-			// The data is thrown away with the cluster, so there is nothing that a sync protects.
+			// The data is deleted with the cluster, so fsync is unnecessary.
 			Args: prog("etcd", "--data-dir="+l.path("etcd"), "--unsafe-no-fsync", "--log-level=warn",
 				"--listen-client-urls=http://127.0.0.1:2379", "--advertise-client-urls=http://127.0.0.1:2379",
 				"--listen-peer-urls=http://127.0.0.1:2380", "--initial-advertise-peer-urls=http://127.0.0.1:2380",
@@ -117,7 +117,7 @@ func components(l layout, bin string, list []node) []component {
 				"--cluster-cidr="+l.families(podCIDR, podCIDR6), "--allocate-node-cidrs=false", "--profiling=false",
 				"--node-monitor-period=2s", "--node-monitor-grace-period=50s",
 				"--horizontal-pod-autoscaler-sync-period=5s",
-				// The default of 20 a second spends four seconds on making its controllers' tokens.
+				// At the default of 20 requests per second, creating the controllers' tokens takes four seconds.
 				"--kube-api-qps=200", "--kube-api-burst=400"),
 			Probe: probe{URL: "https://127.0.0.1:10257/healthz"},
 		},
@@ -160,7 +160,7 @@ func components(l layout, bin string, list []node) []component {
 			component{
 				Name:  proxy,
 				NetNS: n.NetNS(),
-				// It reads its Node when it starts and would begin without node addresses.
+				// kube-proxy reads its addresses from the Node at startup, so the kubelet must register it first.
 				After: []string{kubelet},
 				Args:  prog("kube-proxy", "--config="+l.Conf(proxy+".yaml")),
 				Probe: probe{URL: "http://" + n.Addr() + ":10256/healthz"},
@@ -169,19 +169,20 @@ func components(l layout, bin string, list []node) []component {
 	return all
 }
 
-// ctr is a command line that speaks to a node's container runtime about Kubernetes' containers.
+// ctr returns a command line that runs ctr with args against a node's containerd, in the namespace of Kubernetes'
+// containers.
 func ctr(bin string, n node, args ...string) []string {
 	return append([]string{filepath.Join(bin, "ctr"), "--address=" + n.Containerd(), "--namespace=k8s.io"}, args...)
 }
 
-// kubectlFlags point kubectl to the cluster, and its cache away from the one of the person who
-// may have another cluster at the same address tomorrow.
+// kubectlFlags returns the flags that point kubectl at the cluster. They select a separate discovery cache, because stale
+// entries in the user's own cache would affect a later cluster at the same address.
 func kubectlFlags(l layout) []string {
 	return []string{"--kubeconfig=" + l.Kubeconfig(), "--cache-dir=" + l.path("kubectl-cache")}
 }
 
-// argv is the command line that starts c: with nsenter in front where it has its own network.
-// `ip netns exec` would not do: it mounts a fresh /sys, which hides the cgroups.
+// argv returns the command line that starts c, prefixed with nsenter if c has its own network namespace. `ip netns exec` is
+// unsuitable: it mounts a fresh /sys, which hides the cgroups.
 func (c component) argv() []string {
 	if c.NetNS == "" {
 		return c.Args

@@ -22,8 +22,8 @@ const condaTimeout = 5 * time.Minute
 
 // condaSource installs programs from conda-forge with micromamba, at the newest versions that do not exceed the pinned ones.
 //
-// etcd is never among them: conda-forge has 3.4.16, with which the API server does not use progress requests on watches as it
-// does in production. Its CNI plugins lack the support for nftables.
+// It never installs etcd: conda-forge has 3.4.16, with which the API server does not use progress requests on watches as it
+// does in production. Nor does it install the CNI plugins, which lack nftables support there.
 type condaSource struct {
 	// title names the programs in messages.
 	title    string
@@ -32,7 +32,7 @@ type condaSource struct {
 	packages []string
 }
 
-// newCondaKubernetes returns the source of Kubernetes and Helm.
+// newCondaKubernetes returns a source that installs Kubernetes and Helm from conda-forge.
 func newCondaKubernetes(l layout, kubeVersion, helmVersion string) *condaSource {
 	kube := strings.TrimPrefix(kubeVersion, "v")
 	helm := strings.TrimPrefix(helmVersion, "v")
@@ -46,8 +46,8 @@ func newCondaKubernetes(l layout, kubeVersion, helmVersion string) *condaSource 
 	}
 }
 
-// newCondaCoreDNS returns the source of CoreDNS. It has an environment of its own, so that a platform without this
-// package still gets Kubernetes.
+// newCondaCoreDNS returns a source that installs CoreDNS from conda-forge. It uses a separate conda environment, so that
+// Kubernetes can be installed on platforms without a CoreDNS package.
 func newCondaCoreDNS(l layout, version string) *condaSource {
 	version = strings.TrimPrefix(version, "v")
 	return &condaSource{

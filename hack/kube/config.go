@@ -45,7 +45,8 @@ func writeConfig(l layout, bin, runc string, list []node) error {
 	return writeKubeconfig(l, l.Kubeconfig(), "https://"+uplinkAddr+":"+apiPort, "admin")
 }
 
-// writeKubeconfig embeds the credentials, so that the file can be copied elsewhere. JSON is YAML.
+// writeKubeconfig writes a kubeconfig for user with embedded credentials, so that the file can be copied elsewhere. It
+// writes JSON, which is valid YAML.
 func writeKubeconfig(l layout, path, server, user string) error {
 	var embedded [3]string
 	for i, file := range []string{"ca.crt", user + ".crt", user + ".key"} {
@@ -71,9 +72,9 @@ func writeKubeconfig(l layout, path, server, user string) error {
 	return os.WriteFile(path, data, 0o600)
 }
 
-// kubeletConfig turns off all that reacts to a full disk (a percentage means little on a shared
-// development machine), reports often, and restarts crashed containers within seconds, since
-// tests crash them on purpose.
+// kubeletConfig returns a node's kubelet configuration. It disables eviction and image GC, because disk percentages mean
+// little on a shared development machine. The kubelet updates the node's status often, and restarts crashed containers
+// within seconds, since tests crash them on purpose.
 func kubeletConfig(l layout, n node) string {
 	return fmt.Sprintf(`apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
@@ -117,7 +118,8 @@ serializeImagePulls: false
 		filepath.Join(n.Dir(), "volume-plugins"), n.Cgroup(), n.Addr())
 }
 
-// proxyConfig leaves the conntrack limits alone: they belong to the whole machine.
+// proxyConfig returns a node's kube-proxy configuration. It leaves the conntrack limits unchanged, because they affect the
+// whole machine.
 func proxyConfig(l layout, n node) string {
 	return fmt.Sprintf(`apiVersion: kubeproxy.config.k8s.io/v1alpha1
 kind: KubeProxyConfiguration
@@ -131,9 +133,9 @@ nftables: {minSyncPeriod: 100ms}
 `, l.Conf("kube-proxy.kubeconfig"), l.families(podCIDR, podCIDR6), n.Name(), n.Addr())
 }
 
-// containerdConfig keeps every path inside the node's directory. The score adjustment is
-// restricted because CAP_SYS_RESOURCE is often missing in virtual machines and containers, and
-// the message of runc then does not name the cause.
+// containerdConfig returns a node's containerd configuration, which keeps all state in the node's directory. It sets
+// restrict_oom_score_adj, because virtual machines and containers often lack CAP_SYS_RESOURCE, and runc then fails with an
+// obscure error.
 func containerdConfig(n node, bin, runc string) string {
 	dir := n.Dir()
 	return fmt.Sprintf(`version = 4
@@ -169,8 +171,8 @@ SystemdCgroup = false
 `, dir, n.Containerd(), pauseImage, bin, runc, snapshotter(n.l.Cache))
 }
 
-// cniConfig routes every pod over a link of its own. A bridge would need br_netfilter, which
-// not every kernel has, for two pods of one node to talk through a Service.
+// cniConfig returns a node's CNI configuration, which gives each pod a routed point-to-point link. With a bridge, two pods
+// on one node could talk through a Service only with br_netfilter, which some kernels lack.
 func cniConfig(n node) string {
 	return fmt.Sprintf(`{
   "cniVersion": "1.0.0",

@@ -13,11 +13,12 @@ import (
 	"time"
 )
 
-// cluster is what the supervisor is told, and what later commands need to know of it.
+// cluster holds the settings of the running cluster. `kube up` saves them in cluster.json, for the supervisor process and
+// for later commands.
 type cluster struct {
 	Bin   string // directory of the programs
 	Nodes int
-	// IPv6 comes first.
+	// IPv6 is true if IPv6 is the primary address family.
 	IPv6 bool
 	DNS  dnsKind
 }
@@ -46,7 +47,8 @@ func writeCluster(l layout, c cluster) error {
 	return os.WriteFile(l.clusterFile(), data, 0o644)
 }
 
-// control sends one request to the supervisor.
+// control sends an HTTP request to the Unix socket of the process that supervises the components. It decodes the JSON
+// response, unless into is nil.
 func control(l layout, method, path string, into any) error {
 	client := &http.Client{
 		Timeout: 2 * stopGrace,
@@ -85,7 +87,7 @@ func status(l layout) ([]componentStatus, error) {
 	return list, control(l, http.MethodGet, "/status", &list)
 }
 
-// startComponent starts a component and waits until it answers.
+// startComponent starts a component, such as the kubelet, and waits until it is ready.
 func startComponent(l layout, name string, timeout time.Duration) error {
 	if err := control(l, http.MethodPost, "/start?name="+url.QueryEscape(name), nil); err != nil {
 		return err
@@ -106,7 +108,7 @@ func startComponent(l layout, name string, timeout time.Duration) error {
 	}
 }
 
-// stopComponent ends a component, without grace if kill is set, and keeps it down.
+// stopComponent stops a component, such as the kubelet, and prevents its restart. If kill is true, there is no grace period.
 func stopComponent(l layout, name string, kill bool) error {
 	path := "/stop?name=" + url.QueryEscape(name)
 	if kill {

@@ -5,22 +5,20 @@ import (
 	"strings"
 )
 
-// dnsKind is how long the cluster's DNS keeps its answers. Clusters differ in that, and programs that find
-// their peers by DNS have to work with all of them.
+// dnsKind selects how the cluster's DNS caches answers. Real clusters differ in this, and programs that find their peers by
+// DNS must work with each kind.
 type dnsKind string
 
 const (
-	// dnsFresh is the configuration that kubeadm writes today: what is asked for a cluster's own name is
-	// never cached.
+	// dnsFresh never caches names in the cluster's domain, as with current versions of kubeadm.
 	dnsFresh dnsKind = "fresh"
-	// dnsCached caches every answer for 30 s, also that a name does not exist, as clusters of older
-	// kubeadm versions do.
+	// dnsCached caches every answer for 30 s, including NXDOMAIN, as with older versions of kubeadm.
 	dnsCached dnsKind = "cached"
-	// dnsNodeLocal has a cache on each node besides, which pods ask (NodeLocal DNSCache).
+	// dnsNodeLocal is like dnsCached, but pods query an additional cache on their node (NodeLocal DNSCache).
 	dnsNodeLocal dnsKind = "node-local"
 )
 
-// nodeCacheAddr is where each node's own cache answers: the address that NodeLocal DNSCache has.
+// nodeCacheAddr is the address of each node's DNS cache, the same as with NodeLocal DNSCache.
 const nodeCacheAddr = "169.254.20.10"
 
 func parseDNS(text string) (dnsKind, error) {
@@ -31,7 +29,7 @@ func parseDNS(text string) (dnsKind, error) {
 	return "", fmt.Errorf("no DNS %q: choose %s, %s or %s", text, dnsFresh, dnsCached, dnsNodeLocal)
 }
 
-// podDNS is the name server that pods are told of.
+// podDNS returns the address of the name server for the pods' resolv.conf.
 func (l layout) podDNS() string {
 	if l.DNS == dnsNodeLocal {
 		return nodeCacheAddr
@@ -39,11 +37,11 @@ func (l layout) podDNS() string {
 	return dnsAddr
 }
 
-// corefile is the configuration of the cluster's DNS: what kubeadm writes, but for names outside of the
-// cluster. They do not exist, since there is no route to a name server that would know them.
+// corefile returns the configuration of CoreDNS. It follows kubeadm's, except that external names get NXDOMAIN, since the
+// cluster has no route to an upstream name server.
 func corefile(l layout, n node) string {
-	// kubeadm excludes the cluster's domain with the option disable, which the CoreDNS of conda-forge lacks. A list of
-	// the other zones has the same effect.
+	// kubeadm excludes the cluster's domain from caching with the option "disable", which conda-forge's CoreDNS lacks.
+	// Listing the other zones has the same effect.
 	cache := "cache 30 in-addr.arpa ip6.arpa"
 	if l.DNS != dnsFresh {
 		cache = "cache 30"
@@ -69,7 +67,7 @@ func corefile(l layout, n node) string {
 `, domain, n.Addr(), l.Conf("coredns.kubeconfig"), cache)
 }
 
-// nodeCorefile is the configuration of a node's cache, with the times of NodeLocal DNSCache.
+// nodeCorefile returns the configuration of a node's DNS cache, with the same TTLs as NodeLocal DNSCache.
 func nodeCorefile(n, first node) string {
 	return fmt.Sprintf(`.:53 {
     bind %[1]s
@@ -86,7 +84,7 @@ func nodeCorefile(n, first node) string {
 `, nodeCacheAddr, n.Addr(), first.Addr())
 }
 
-// nodeCaches are the caches of the nodes, where there are any.
+// nodeCaches returns a DNS cache component for each node, or nil unless the cluster uses dnsNodeLocal.
 func nodeCaches(l layout, program string, list []node) (all []component) {
 	if l.DNS != dnsNodeLocal {
 		return nil
@@ -104,7 +102,7 @@ func nodeCaches(l layout, program string, list []node) (all []component) {
 	return all
 }
 
-// addNodeCacheAddr returns the command that adds the address of a node's cache to the node.
+// addNodeCacheAddr returns the command that adds the address of the DNS cache to a node's loopback interface.
 func addNodeCacheAddr(n node) []string {
 	add := []string{"ip", "addr", "add", nodeCacheAddr + "/32", "dev", "lo"}
 	if n.NetNS() == "" {

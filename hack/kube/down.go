@@ -23,15 +23,16 @@ func down(l layout) error {
 	return remove(l)
 }
 
-// mountEscapes spells a path as /proc/self/mountinfo does.
+// mountEscapes escapes a path as /proc/self/mountinfo does.
 var mountEscapes = strings.NewReplacer(" ", `\040`, "\t", `\011`, "\n", `\012`, `\`, `\134`)
 
-// remove is down without the lock. Nothing to remove is no error.
+// remove stops the cluster and deletes its network link, cgroups and files. It succeeds if there is no cluster. The caller
+// must hold cluster.lock.
 func remove(l layout) error {
 	if pid := sandboxPID(l); pid != 0 {
 		say("ending the sandbox, process %d", pid)
-		// The kernel ends every process of the namespace before the first one is gone, and with
-		// the last process go the mounts and the network.
+		// Killing PID 1 of a namespace kills all its other processes before PID 1 disappears. The kernel then releases the
+		// mounts and the network.
 		if err := syscall.Kill(pid, syscall.SIGKILL); err != nil && !errors.Is(err, syscall.ESRCH) {
 			return err
 		}
@@ -41,7 +42,7 @@ func remove(l layout) error {
 			}
 		}
 	}
-	// What has a name for the whole machine may belong to a cluster with other files.
+	// The veth pair and the cgroups have machine-wide names, so they may belong to a cluster with another run directory.
 	if owner, there := linkOwner(); there && owner != l.Run() {
 		say("a cluster whose files are in %s is running: it stays", owner)
 	} else {
@@ -60,7 +61,8 @@ func remove(l layout) error {
 
 // checkNoMounts returns an error if something is mounted at or below dir. Removing dir would delete what is mounted.
 func checkNoMounts(dir string) error {
-	// The kernel lists mounts without symbolic links. If dir itself is one, a removal does not follow it.
+	// mountinfo lists resolved paths. Resolve only the parent: if dir itself is a symbolic link, removing it does not follow
+	// the link.
 	parent, err := filepath.EvalSymlinks(filepath.Dir(dir))
 	if err != nil {
 		return err
@@ -78,15 +80,15 @@ func checkNoMounts(dir string) error {
 	return nil
 }
 
-// removeLink removes the veth pair. It would go with the sandbox's network by itself, but the
-// kernel may take its time to take that apart.
+// removeLink deletes the veth pair between the host and the cluster. The kernel would delete it with the cluster's network
+// namespace, but possibly only after a delay.
 func removeLink() error {
 	if _, there := linkOwner(); !there {
 		return nil
 	}
 	err := run("ip", "link", "del", hostLink)
 	if _, there := linkOwner(); !there {
-		return nil // the kernel was quicker
+		return nil // deleted, by the command or by the kernel
 	}
 	return err
 }

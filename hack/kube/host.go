@@ -11,8 +11,8 @@ import (
 	"syscall"
 )
 
-// hostPrograms are what the cluster takes from the distribution, with their Debian packages.
-// runc is not among the Go modules that are built because it needs a C compiler.
+// hostPrograms lists the programs that must be installed on the host, with their Debian packages. runc is not built from
+// source like the other Go programs, because it needs a C compiler.
 var hostPrograms = []struct{ program, pkg string }{
 	{"runc", "runc"},
 	{"nft", "nftables"},
@@ -21,7 +21,7 @@ var hostPrograms = []struct{ program, pkg string }{
 	{"mount", "mount"},
 }
 
-// errUnfitHost ends the program with status 3, by which `make demo` knows that no cluster is to be had.
+// errUnsupportedHost causes exit status 3, from which `make demo` learns that this machine cannot run a cluster.
 var errUnfitHost = errors.New("this machine cannot run the development cluster")
 
 // prepareHost checks that this machine can run a cluster, and installs what is missing.
@@ -33,7 +33,7 @@ func prepareHost(l layout) error {
 	if err := trySandbox(); err != nil {
 		return err
 	}
-	// Paths of unix sockets end at 107 bytes, and kubelet makes longer ones below its root.
+	// The path of a Unix socket is limited to 107 bytes, and the kubelet creates sockets deep below the run directory.
 	if n := len(l.Run()); n > 60 {
 		return fmt.Errorf("run directory %s has %d characters; sockets below it need it to have at most 60: set WAMP_CACHE to a shorter directory", l.Run(), n)
 	}
@@ -54,8 +54,8 @@ func prepareHost(l layout) error {
 	return nil
 }
 
-// snapshotter names containerd's way to stack image layers below dir. Overlays do not nest, and
-// in a container the cache directory is often on one.
+// snapshotter returns the containerd snapshotter to use for images in dir. It is "native" if dir is itself on overlayfs, as
+// is common in containers, because overlays do not nest.
 func snapshotter(dir string) string {
 	const overlayMagic = 0x794c7630
 	var fs syscall.Statfs_t
@@ -65,7 +65,8 @@ func snapshotter(dir string) string {
 	return "overlayfs"
 }
 
-// hostPID translates a process id inside the sandbox to the machine's, 0 when there is none.
+// hostPID translates the PID inside from the cluster's PID namespace to the host's. sandbox is the host PID of that
+// namespace's init process. It returns 0 if there is no such process.
 func hostPID(sandbox, inside int) int {
 	dirs, err := filepath.Glob("/proc/[0-9]*")
 	if err != nil {
@@ -73,8 +74,8 @@ func hostPID(sandbox, inside int) int {
 	}
 	for _, dir := range dirs {
 		pid, _ := strconv.Atoi(filepath.Base(dir))
-		// NSpid has the process's id in each namespace from here inwards: the machine's, the
-		// sandbox's, and the pod's for a process of a pod.
+		// NSpid lists the process's ID in each nested PID namespace: the host's, the cluster's and, for a container, the
+		// pod's.
 		ids := statusField(pid, "NSpid:")
 		if len(ids) > 1 && ids[1] == strconv.Itoa(inside) && descends(pid, sandbox) {
 			return pid

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// The cluster has both families of addresses where the kernel has IPv6. IPv4 comes first, and pods and
-// Services that ask for no family have that one, unless kube-up is told otherwise.
+// The cluster is dual-stack if the kernel supports IPv6. The primary address family is IPv4, unless `kube up` is run with
+// -ipv6.
 
 // kernelHasIPv6 reports whether there is IPv6 in the network namespaces that the cluster makes.
 func kernelHasIPv6() bool {
@@ -15,14 +15,15 @@ func kernelHasIPv6() bool {
 	return err == nil
 }
 
-// hostHasIPv6 reports whether interfaces of this machine can have such addresses. In many containers they
-// cannot, and pods are then reached by IPv4 only.
+// hostHasIPv6 reports whether the host's network interfaces can have IPv6 addresses. In many containers they cannot, and the
+// host then reaches pods by IPv4 only.
 func hostHasIPv6() bool {
 	disabled, err := os.ReadFile("/proc/sys/net/ipv6/conf/default/disable_ipv6")
 	return err == nil && strings.TrimSpace(string(disabled)) == "0"
 }
 
-// families joins what a program is told of each family.
+// families joins the IPv4 and IPv6 values of a dual-stack setting with a comma, primary family first. It returns only ipv4
+// if the kernel lacks IPv6.
 func (l layout) families(ipv4, ipv6 string) string {
 	switch {
 	case l.IPv6First:
@@ -33,7 +34,7 @@ func (l layout) families(ipv4, ipv6 string) string {
 	return ipv4
 }
 
-// preferred is what a program is told that takes one family.
+// preferred returns the value for the primary address family, for settings that accept only one.
 func (l layout) preferred(ipv4, ipv6 string) string {
 	if l.IPv6First {
 		return ipv6
@@ -48,7 +49,7 @@ func family(cidr string) string {
 	return "inet"
 }
 
-// usesIPv6 reports whether a command names such an address.
+// usesIPv6 reports whether a command line contains an IPv6 address.
 func usesIPv6(argv []string) bool {
 	return slices.ContainsFunc(argv, func(word string) bool { return strings.Contains(word, "::") })
 }

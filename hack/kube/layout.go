@@ -10,8 +10,8 @@ import (
 // no real network uses; pods and Services have the ranges that most clusters have.
 const (
 	hostLink    = "wampkube0"     // the host's end of the veth pair
-	hostAddr    = "198.18.0.1/30" // the host's address on it
-	uplinkAddr  = "198.18.0.2"    // the cluster's address on it
+	hostAddr    = "198.18.0.1/30" // the host's address on the veth pair
+	uplinkAddr  = "198.18.0.2"    // the cluster's address on the veth pair
 	nodeNet     = "198.18.1.0/24"
 	podCIDR     = "10.244.0.0/16"
 	serviceCIDR = "10.96.0.0/16"
@@ -20,7 +20,7 @@ const (
 	domain      = "cluster.local"
 	apiPort     = "6443"
 
-	// The same for IPv6, of unique local addresses (RFC 4193).
+	// The IPv6 counterparts, from the range of unique local addresses (RFC 4193).
 	hostAddr6    = "fd12:7761:6d70::1/126"
 	uplinkAddr6  = "fd12:7761:6d70::2"
 	nodeNet6     = "fd12:7761:6d70:1::/64"
@@ -37,12 +37,13 @@ const cgroupTop = "wamp-kube"
 // pauseImage holds the namespaces of each pod; it is built from hack/images/pause.
 const pauseImage = "ghcr.io/wamp-operator/pause:dev"
 
-// layout has the paths of all files.
+// layout holds the development cluster's directories and network options. Its methods return the paths of the cluster's
+// files.
 type layout struct {
 	Repo  string // the repository's root
 	Cache string // binaries and the run directory
 
-	IPv6First bool // the family that pods and Services have unless they ask for another
+	IPv6First bool // true if IPv6 is the primary address family
 	DNS       dnsKind
 }
 
@@ -77,7 +78,7 @@ func findLayout() (layout, error) {
 	}
 }
 
-// Run is everything that belongs to the running cluster; kube-down removes it.
+// Run returns the directory with all files of the running cluster. `kube down` removes it.
 func (l layout) Run() string { return filepath.Join(l.Cache, "run") }
 
 func (l layout) path(elem ...string) string {
@@ -125,8 +126,8 @@ func (n node) NetNS() string {
 // Cgroup is the kubelet's cgroup root in cgroupfs form.
 func (n node) Cgroup() string { return "/" + cgroupTop + "/" + n.Name() }
 
-// component joins a program's name and its node: "kubelet@node2" on any but the first node, so
-// that a cluster of one node has the plain names.
+// component returns the name of a program's component on this node, such as "kubelet@node2". The first node adds no suffix,
+// so that a single-node cluster has plain names.
 func (n node) component(program string) string {
 	if n.Index == 1 {
 		return program

@@ -1,5 +1,5 @@
-// Command kube runs a Kubernetes for development and tests on this machine, in namespaces
-// of its own, and provides the programs that tests need. See README.md in this directory.
+// Command kube runs a Kubernetes cluster for development and tests on this machine, and provides the programs that tests
+// need. The cluster is isolated in its own Linux namespaces, called the sandbox. See README.md in this directory.
 package main
 
 import (
@@ -52,7 +52,7 @@ func command(args []string) error {
 	}
 	name, args := args[0], args[1:]
 
-	// These two run inside the sandbox, where the layout is handed in.
+	// These two commands run inside the cluster's namespaces, and get the run directory as their argument.
 	if name == sandboxCommand || name == superviseCommand {
 		if len(args) != 1 {
 			return errUsage
@@ -153,8 +153,8 @@ func printBinaries(l layout, names []string) error {
 	return nil
 }
 
-// clusterPrograms returns a directory with all programs. It ignores those of the user, since the API server
-// has to match the other components.
+// clusterPrograms returns a directory with all programs of a cluster. It ignores binaries that the user supplies, since the
+// API server's version must match the other components.
 func clusterPrograms(l layout) (string, error) {
 	p, err := newProvider(l)
 	if err != nil {
@@ -163,7 +163,7 @@ func clusterPrograms(l layout) (string, error) {
 	return p.provide(allBins(), nil)
 }
 
-// namedPrograms returns a directory with the named programs, which may be the user's.
+// namedPrograms returns a directory with the named programs. It may use binaries that the user supplies.
 func namedPrograms(l layout, names []string) (string, error) {
 	for _, name := range names {
 		if !slices.Contains(allBins(), name) {

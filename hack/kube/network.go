@@ -54,12 +54,12 @@ func setupInside(list []node) error {
 	return nil
 }
 
-// forward makes a node pass on what comes from and goes to pods.
+// enableForwarding is a shell command that turns on IP forwarding, so that a node routes its pods' traffic.
 const forward = "echo 1 >/proc/sys/net/ipv4/ip_forward; f=/proc/sys/net/ipv6/conf/all/forwarding; [ ! -e $f ] || echo 1 >$f"
 
-// connectHost joins this machine with the sandbox by a veth pair and routes pods and Services
-// through it. The pair ends with either namespace, and the routes with the pair. Its alias
-// names the owner.
+// connectHost connects the host to the network namespace of pid with a veth pair, and routes pod and Service addresses
+// through it. The kernel removes the pair and its routes when either namespace ends. The link's alias is set to the run
+// directory, to identify the cluster that owns it.
 func connectHost(l layout, pid int) error {
 	if _, there := linkOwner(); there {
 		return nil

@@ -14,8 +14,8 @@ import (
 // task is a running container of a pod.
 type task struct {
 	node      node
-	container string // id
-	pid       int    // inside the sandbox
+	container string // the container's ID
+	pid       int    // in the cluster's PID namespace
 }
 
 // podTasks finds the running containers of a pod through the container runtimes, so that it
@@ -107,7 +107,7 @@ func loadImages(l layout, files []string) error {
 			return err
 		}
 		for _, n := range nodes(l, c.Nodes) {
-			// --local keeps to the runtime's own import, which needs no temporary files elsewhere.
+			// --local selects the import method that needs no temporary files outside containerd's directories.
 			if _, err := output(ctr(c.Bin, n, "images", "import", "--local", file)); err != nil {
 				return err
 			}

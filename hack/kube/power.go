@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// killNode takes the power from a further node: all its processes end, and no packet
-// closes its connections. It stays so until startNode.
+// killNode simulates a power failure of any node but the first. It cuts the node's network and then kills its processes, so
+// that peers receive no FIN or RST. The node stays down until startNode.
 func killNode(l layout, name string) error {
 	n, programs, err := furtherNode(l, name)
 	if err != nil {
@@ -51,7 +51,7 @@ func killNode(l layout, name string) error {
 	return nil
 }
 
-// startNode gives it power again.
+// startNode reverses killNode: it reconnects the node's network and starts its components.
 func startNode(l layout, name string) error {
 	n, programs, err := furtherNode(l, name)
 	if err != nil {
@@ -68,7 +68,8 @@ func startNode(l layout, name string) error {
 	return nil
 }
 
-// furtherNode finds a node that can be lost, and its programs in the order in which they start.
+// workerNode returns the named node and its components, in startup order. It refuses the first node, which shares its
+// network with the control plane.
 func furtherNode(l layout, name string) (node, []string, error) {
 	c, err := readCluster(l)
 	if err != nil {
@@ -86,7 +87,7 @@ func furtherNode(l layout, name string) (node, []string, error) {
 	return node{}, nil, fmt.Errorf("no node %q: the cluster has %d", name, c.Nodes)
 }
 
-// setNodeLink sets the end of a node's network that is on the nodes' bridge up or down.
+// setNodeLink sets the bridge side of a node's veth pair to state, which is "up" or "down".
 func setNodeLink(l layout, n node, state string) error {
 	pid := sandboxPID(l)
 	if pid == 0 {
@@ -95,8 +96,7 @@ func setNodeLink(l layout, n node, state string) error {
 	return run("nsenter", fmt.Sprintf("--net=/proc/%d/ns/net", pid), "--", "ip", "link", "set", n.Name(), state)
 }
 
-// processesOf are the ids, on this machine, of what containerd started on a node: all processes of
-// pods, and the shims that hold them.
+// processesOf returns the host PIDs of all processes in a node's pods, and of their containerd shims.
 func processesOf(n node) ([]int, error) {
 	all := map[int]bool{}
 	tops, err := filepath.Glob(filepath.Join(cgroupRoot, "*", n.Cgroup()))
@@ -106,7 +106,7 @@ func processesOf(n node) ([]int, error) {
 	for _, top := range append(tops, filepath.Join(cgroupRoot, n.Cgroup())) {
 		_ = filepath.WalkDir(top, func(path string, d fs.DirEntry, err error) error {
 			if err != nil || d.Name() != "cgroup.procs" {
-				return nil // a cgroup goes with its last process
+				return nil // cgroups may disappear during the walk
 			}
 			list, _ := os.ReadFile(path)
 			for _, field := range strings.Fields(string(list)) {
@@ -130,7 +130,7 @@ func processesOf(n node) ([]int, error) {
 	}
 	var alive []int
 	for pid := range all {
-		if startTime(pid) != "" { // who only waits to be reaped is gone
+		if startTime(pid) != "" { // skip zombies
 			alive = append(alive, pid)
 		}
 	}

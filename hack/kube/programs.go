@@ -14,36 +14,40 @@ import (
 	"strings"
 )
 
-// sourceVariable is the environment variable that forces one source, by its name.
+// sourceVariable is the environment variable that forces where programs come from: conda-forge, archives or modules.
 const sourceVariable = "PROGRAMS_FROM"
 
-// source is a place that programs come from. It keeps them in a directory of its own in the cache.
+// source is a way to obtain programs such as kube-apiserver, by download or by building them. Each source has its own
+// directory in the cache.
 type source interface {
-	// name is the source's value of sourceVariable.
+	// name returns the value of PROGRAMS_FROM that selects this source.
 	name() string
-	// offers returns those of the missing programs that fetch can get.
+	// offers returns the subset of the missing programs that this source can supply.
 	offers(missing []string) []string
-	// fetch puts programs into the cache.
+	// fetch downloads or builds the named programs into the cache.
 	fetch(names []string) error
-	// path returns the file that a program has in the cache, or will have. It is empty for a program that the source never has.
+	// path returns a program's path in the cache, which may not exist yet. It returns "" if the source does not supply the
+	// program, and may do so until fetch has succeeded.
 	path(name string) string
 	// version returns the version of a program in the cache.
 	version(name string) string
 }
 
-// provider finds programs. Each comes from the first of these places that has it: the user's environment, the cache,
-// and the sources in their order. The wanted programs of one group come from one source, so that their versions match.
+// provider finds programs such as kube-apiserver. It tries the user's own binaries, then the cache, and then each source in
+// order. Programs of the same project come from the same source, so that their versions match.
 type provider struct {
-	// modules is the last source. It has every program, at the pinned version.
+	// modules builds programs from their Go modules. It is the last resort, and supplies every program at its pinned
+	// version.
 	modules source
-	// downloads are the sources that are tried before modules.
+	// downloads are the sources of prebuilt programs, which are tried before building.
 	downloads []source
-	// forced is set if a source was chosen by name. Its failure is then an error, and the user's programs are ignored.
+	// forced is true if PROGRAMS_FROM selects a source. A failure of that source is then an error, and the user's own
+	// binaries are ignored.
 	forced bool
 	cache  string
 }
 
-// newProvider returns the provider that sourceVariable selects.
+// newProvider returns a provider that uses all sources of programs, or the source that PROGRAMS_FROM selects.
 func newProvider(l layout) (*provider, error) {
 	modules, err := newModuleSource(l)
 	if err != nil {
@@ -63,8 +67,8 @@ func newProvider(l layout) (*provider, error) {
 	return p, p.force(os.Getenv(sourceVariable))
 }
 
-// force drops all sources but the named one and modules, which builds the programs that the named one does not offer.
-// An empty name drops none.
+// force removes all download sources except the named one. Programs that it does not supply are still built from their
+// modules. If name is empty, force does nothing.
 func (p *provider) force(name string) error {
 	if name == "" {
 		return nil
@@ -83,8 +87,8 @@ func (p *provider) force(name string) error {
 
 func (p *provider) sources() []source { return append(slices.Clone(p.downloads), p.modules) }
 
-// provide returns one directory that has all the named programs, and prints the source and version of each.
-// given has the user's own programs, by name.
+// provide returns a directory that contains all the named programs, and prints the source and version of each. given maps
+// program names to the paths of the user's own binaries.
 func (p *provider) provide(names []string, given map[string]string) (string, error) {
 	found := map[string]string{}
 	missing := func() []string {
@@ -131,7 +135,8 @@ func (p *provider) provide(names []string, given map[string]string) (string, err
 	return p.gather(found)
 }
 
-// wholeGroups returns the wanted programs of each group for which all of them are available.
+// wholeGroups divides the wanted programs by the Go module that builds them. It returns only the sets whose programs are all
+// available.
 func wholeGroups(wanted, available []string) [][]string {
 	var sets [][]string
 	for _, g := range groups {
@@ -144,8 +149,8 @@ func wholeGroups(wanted, available []string) [][]string {
 	return sets
 }
 
-// gather returns a directory with the programs at these paths: their own if they share one, or else one with links.
-// The links of a directory never change, so a running cluster keeps its programs.
+// gather returns a single directory that contains the programs in paths, which maps names to files. Unless they already
+// share one, it creates a directory of symbolic links. Existing links never change, so a running cluster keeps its programs.
 func (p *provider) gather(paths map[string]string) (string, error) {
 	dirs := map[string]bool{}
 	digest := sha256.New()
@@ -171,7 +176,7 @@ func (p *provider) gather(paths map[string]string) (string, error) {
 	return dir, nil
 }
 
-// givenPrograms returns the paths of the programs that KUBEBUILDER_ASSETS and HELM name.
+// userPrograms returns the paths of the binaries that the user supplies through $KUBEBUILDER_ASSETS and $HELM, by name.
 func givenPrograms() (map[string]string, error) {
 	given := map[string]string{}
 	if assets := os.Getenv("KUBEBUILDER_ASSETS"); assets != "" {

@@ -13,8 +13,8 @@ const (
 	superviseCommand = "supervise"
 )
 
-// sandboxPID returns the process id of the running sandbox, or 0 when there is none. It looks for the
-// process itself: a file that had its id could be gone, or be of another boot.
+// sandboxPID returns the host PID of the init process of the cluster's namespaces, or 0 if it is not running. It searches
+// /proc, because a PID file could be deleted, or be left from before a reboot.
 func sandboxPID(l layout) int {
 	dirs, err := filepath.Glob("/proc/[0-9]*")
 	if err != nil {
@@ -32,8 +32,8 @@ func sandboxPID(l layout) int {
 	return 0
 }
 
-// startTime is when a process started, in clock ticks since boot (proc(5), stat field 22), or ""
-// when it is gone or only waits to be reaped.
+// startTime returns when a process started, in clock ticks since boot (proc(5), stat field 22). It returns "" if the process
+// has exited or is a zombie.
 func startTime(pid int) string {
 	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {

@@ -9,12 +9,12 @@ import (
 	"syscall"
 )
 
-// The whole cluster lives in a PID, a mount and a network namespace made for it. Whatever it
-// starts, mounts or configures belongs to one of the three, and all three end with the first
-// process in them: so kube-down needs to find one process, whatever state the cluster is in.
+// The whole cluster runs in its own PID, mount and network namespaces, called the sandbox. They contain all its processes,
+// mounts and network settings, and end when their init process does. So `kube down` only has to kill that process, whatever
+// state the cluster is in.
 
-// spawnSandbox starts that first process and returns its id. It waits until release is called, when
-// this machine is joined with it, and ends when its parent does before.
+// spawnSandbox starts an init process in new namespaces, and returns its PID. The process blocks until the caller has
+// connected the host's network to it and calls release. It exits if the caller exits first.
 func spawnSandbox(l layout) (pid int, release func() error, err error) {
 	log, err := os.OpenFile(l.Log("supervisor"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
 	if err != nil {
@@ -62,8 +62,8 @@ func interruptedWithParent() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Pdeathsig: syscall.SIGINT}
 }
 
-// sandboxInit is process 1 of the sandbox: it prepares the mounts, starts the supervisor and
-// reaps every process that loses its parent.
+// sandboxInit runs as PID 1 of the cluster's namespaces. It prepares the mounts, starts the supervisor and reaps orphaned
+// processes.
 func sandboxInit(l layout) error {
 	if os.Getpid() != 1 {
 		return fmt.Errorf("%s is started by kube-up, not by hand", sandboxCommand)
@@ -95,12 +95,12 @@ func sandboxInit(l layout) error {
 	}
 }
 
-// hidden are the directories of the machine that Kubernetes writes to whatever it is told. The
-// cluster sees empty ones in their place.
+// hiddenDirs lists the host directories that Kubernetes writes to regardless of its configuration. The cluster sees empty
+// directories instead.
 var hidden = []string{"/run", "/var"}
 
-// kubeletTunables are kernel settings of the whole machine that a kubelet insists on. It is
-// shown files that hold what it wants, so the machine keeps its own.
+// kubeletTunables maps the machine-wide sysctls that a kubelet enforces to their required values. Files with these values
+// are mounted over /proc/sys, so the kubelet leaves the host's settings unchanged.
 var kubeletTunables = map[string]string{
 	"vm/overcommit_memory":      "1",
 	"vm/panic_on_oom":           "0",
@@ -111,7 +111,8 @@ var kubeletTunables = map[string]string{
 }
 
 func isolateMounts(l layout) error {
-	// Nothing leaks out; inside, mounts are shared so that mount propagation works for pods.
+	// Make mounts private first, so that none propagates to the host. Then share them within this namespace, so that mount
+	// propagation works for pods.
 	if err := mount("", "/", "", syscall.MS_REC|syscall.MS_PRIVATE, ""); err != nil {
 		return err
 	}
@@ -151,8 +152,7 @@ func isolateMounts(l layout) error {
 	return nil
 }
 
-// hide covers the hidden directories with memory file systems and brings back those of the kept
-// directories that were below them.
+// hide mounts an empty tmpfs over each of hiddenDirs. Directories in keep stay visible through bind mounts.
 func hide(keep ...string) error {
 	opened := map[string]*os.File{}
 	for _, dir := range keep {

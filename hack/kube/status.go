@@ -58,7 +58,7 @@ func showStatus(l layout, w io.Writer) error {
 	return nil
 }
 
-// showEnv prints what a shell needs to use the cluster.
+// showEnv prints the shell commands that set KUBECONFIG and PATH for the cluster.
 func showEnv(l layout, bin string, w io.Writer) {
 	_, _ = fmt.Fprintf(w, "export KUBECONFIG=%s\n", l.Kubeconfig())
 	_, _ = fmt.Fprintf(w, "export PATH=%s:$PATH\n", bin)

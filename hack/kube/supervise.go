@@ -16,20 +16,21 @@ import (
 
 // States of a component, as kube-status shows them.
 const (
-	stateWaiting  = "waiting"  // for components that it needs
-	stateStarting = "starting" // runs, does not answer yet
+	stateWaiting  = "waiting"  // its dependencies are not ready
+	stateStarting = "starting" // running, but not ready yet
 	stateReady    = "ready"
-	stateBackoff  = "restarting" // ended by itself, to be started again in a moment
-	stateStopped  = "stopped"    // by stop-component
+	stateBackoff  = "restarting" // exited unexpectedly; restarts after restartDelay
+	stateStopped  = "stopped"    // stopped by `kube stop-component`
 )
 
-// restartDelay is how long a component that ended by itself stays down.
+// restartDelay is the time between a component's unexpected exit and its restart.
 const restartDelay = time.Second
 
-// stopGrace is how long a component may take to end when it is asked to.
+// stopGrace is how long a component has to exit after SIGTERM, before it gets SIGKILL.
 const stopGrace = 5 * time.Second
 
-// supervisor keeps the components running. A component has one goroutine, which alone starts it.
+// supervisor keeps the cluster's components, such as etcd and the kubelet, running. Each component is started only by its
+// own goroutine.
 type supervisor struct {
 	l     layout
 	mu    sync.Mutex
@@ -48,12 +49,13 @@ type supervised struct {
 type componentStatus struct {
 	Name     string
 	State    string
-	PID      int // inside the sandbox
+	PID      int // in the cluster's PID namespace
 	Restarts int
 	Since    time.Time
 }
 
-// supervise is the main program inside the sandbox. It returns only with an error.
+// supervise runs inside the cluster's namespaces. It sets up the network, keeps the components running and serves the
+// control socket. It returns only on an error.
 func supervise(l layout) error {
 	c, err := readCluster(l)
 	if err != nil {
@@ -80,7 +82,7 @@ func supervise(l layout) error {
 	return s.serve()
 }
 
-// keep runs one component for ever.
+// keepRunning starts c and restarts it whenever it exits, except while it is stopped on request. It never returns.
 func (s *supervisor) keep(c *supervised) {
 	for {
 		s.awaitWanted(c)
@@ -120,7 +122,7 @@ func (s *supervisor) awaitWanted(c *supervised) {
 	}
 }
 
-// awaitDependencies waits until all that c needs answers; false when c is no longer wanted.
+// awaitDependencies waits until all components in c.After are ready. It returns false if c is stopped meanwhile.
 func (s *supervisor) awaitDependencies(c *supervised) bool {
 	s.setState(c, stateWaiting)
 	for {
@@ -149,7 +151,7 @@ func (s *supervisor) runOnce(c *supervised) error {
 	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Stdout, cmd.Stderr = out, out
 	cmd.Dir = s.l.Run()
-	// A process group of its own: a signal to one component stays with it.
+	// Use a separate process group, so that a signal to one component does not reach the others.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 
 	s.mu.Lock()
@@ -190,7 +192,7 @@ func (s *supervisor) probeUntilReady(ctx context.Context, c *supervised) {
 	s.setState(c, stateReady)
 }
 
-// once runs the component's follow-up command, if it has one.
+// runOnReady runs the component's OnReady command. It returns true if the command succeeded or there is none.
 func (s *supervisor) once(ctx context.Context, c *supervised) bool {
 	if len(c.Once) == 0 {
 		return true
@@ -210,7 +212,8 @@ func (s *supervisor) setState(c *supervised, state string) {
 	}
 }
 
-// want changes whether c should run, and returns when a component to be stopped has ended.
+// setWanted sets whether c should run. If wanted is false, it sends sig, then SIGKILL after stopGrace, and returns when the
+// process has exited.
 func (s *supervisor) want(c *supervised, wanted bool, sig syscall.Signal) {
 	s.mu.Lock()
 	if c.wanted != wanted {

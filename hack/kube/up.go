@@ -17,7 +17,7 @@ import (
 // bootTimeout bounds each wait for the cluster; a boot on two busy cores takes about half a minute.
 const bootTimeout = 4 * time.Minute
 
-// up starts a cluster, or completes one that is there in part, and returns when it is usable.
+// up starts a cluster, or repairs a partly running one, and returns when it is usable.
 func up(l layout, count int, ipv6 bool, dns dnsKind) error {
 	if count < 1 || count > maxNodes {
 		return fmt.Errorf("%d nodes: choose 1 to %d", count, maxNodes)
@@ -60,7 +60,7 @@ func up(l layout, count int, ipv6 bool, dns dnsKind) error {
 	return awaitCluster(l, bin, nodes(l, count))
 }
 
-// boot writes all that the cluster is made of and starts its sandbox.
+// boot writes the cluster's certificates and configuration, creates its cgroups, and starts it in new namespaces.
 func boot(l layout, c cluster) error {
 	l.IPv6First, l.DNS = c.IPv6, c.DNS
 	list := nodes(l, c.Nodes)
@@ -75,7 +75,7 @@ func boot(l layout, c cluster) error {
 	if err != nil {
 		return err
 	}
-	// The sandbox runs a copy of this program: `go run` deletes its own.
+	// The cluster runs a copy of this executable, because `go run` deletes the original on exit.
 	if err := run("cp", self, l.path("kube")); err != nil {
 		return err
 	}
@@ -105,7 +105,7 @@ func boot(l layout, c cluster) error {
 	return release()
 }
 
-// resume repairs what may be missing in a cluster whose sandbox runs.
+// resume checks that a running cluster matches want, restores its network links and starts its stopped components.
 func resume(l layout, pid int, want cluster) error {
 	have, err := readCluster(l)
 	if err != nil {
@@ -126,7 +126,8 @@ func resume(l layout, pid int, want cluster) error {
 	if err := connectHost(l, pid); err != nil {
 		return err
 	}
-	for _, n := range nodes(l, have.Nodes)[1:] { // whoever cut one off may not have come to undo it
+	// Reconnect the nodes, in case kill-node was not followed by start-node.
+	for _, n := range nodes(l, have.Nodes)[1:] {
 		if err := setNodeLink(l, n, "up"); err != nil {
 			return err
 		}
@@ -163,7 +164,7 @@ func writePauseImage(l layout) error {
 	return archive.Write(f, archive.Image{Ref: pauseImage, Files: map[string]string{"/pause": bin}, Entrypoint: []string{"/pause"}})
 }
 
-// awaitComponents waits until every component answers, saying so of each as it does.
+// awaitComponents waits until every component is ready, and prints a line for each.
 func awaitComponents(l layout) error {
 	said := map[string]bool{}
 	for end := time.Now().Add(bootTimeout); ; time.Sleep(100 * time.Millisecond) {
@@ -172,7 +173,7 @@ func awaitComponents(l layout) error {
 		}
 		list, err := status(l)
 		if err != nil && time.Now().Before(end) {
-			continue // it listens once its network is set up
+			continue // the supervisor listens only after it has set up the network
 		}
 		if err != nil {
 			return err
@@ -217,7 +218,7 @@ func awaitCluster(l layout, bin string, list []node) error {
 		return d.DialContext(ctx, network, dnsAddr+":53")
 	}}
 	for end := time.Now().Add(bootTimeout); ; time.Sleep(200 * time.Millisecond) {
-		// A question asked before the rules were there is lost: ask anew rather than wait for it.
+		// A query sent before kube-proxy has installed its rules is lost, so retry after a short timeout.
 		ctx, cancel := context.WithTimeout(context.Background(), 500*time.Millisecond)
 		_, err := resolver.LookupHost(ctx, "kubernetes.default.svc."+domain+".")
 		cancel()
@@ -232,8 +233,7 @@ func awaitCluster(l layout, bin string, list []node) error {
 	return nil
 }
 
-// retry runs a command until it succeeds, for what becomes true only some time after the API
-// server answers.
+// retry runs a command until it succeeds or bootTimeout has passed. what names the awaited object in the error.
 func retry(what string, argv []string) error {
 	for end := time.Now().Add(bootTimeout); ; time.Sleep(300 * time.Millisecond) {
 		err := run(argv...)

@@ -3,8 +3,9 @@
 //
 //	go run ./hack/mutate DIRECTORY [FLAGS OF THE TESTS]
 //
-// It fails if the tests catch less than 95 % of the mutants, or if the survivors differ from the list in the package's
-// testdata/survivors.txt. There each paragraph has a reason, in lines that begin with "#", and the mutants that it explains.
+// Each such change is a mutant, and a survivor if the tests still pass. The command fails if the tests catch less than 95 %
+// of the mutants, or if the survivors differ from the list in the package's testdata/survivors.txt. Each paragraph of that
+// file has a reason, in lines that begin with "#", and the mutants that the reason explains.
 package main
 
 import (
@@ -26,7 +27,8 @@ const (
 	testTimeout = "2m"
 )
 
-// selector is added to the package. It reads the number of the mutant from the environment.
+// selector is the source of a file that is added to the tested package. It reads the number of the active mutant from
+// $MUTANT.
 const selector = `package %s
 
 import (
@@ -122,7 +124,8 @@ func compile(dir, work string) (binary string, mutants []mutant, err error) {
 	return binary, r.mutants, nil
 }
 
-// writeOverlay writes sources that stand in for the files of their names in dir, and returns the file for go's flag -overlay.
+// writeOverlay writes sources, which maps file names to contents, to work. It returns the path of a file for `go test
+// -overlay`, which substitutes them for the files in dir.
 func writeOverlay(dir, work string, sources map[string]string) (string, error) {
 	replace := map[string]string{}
 	for name, source := range sources {
@@ -156,7 +159,7 @@ func readSurvivors(path string) (names []string, err error) {
 	return names, err
 }
 
-// judge returns an error if there are too many survivors, or others than those that are listed.
+// checkSurvivors returns an error if the tests missed too many mutants, or if the missed mutants differ from listed.
 func judge(total int, survivors []mutant, listed []string) error {
 	var errs []error
 	if 100*(total-len(survivors)) < minPercent*total {

@@ -10,7 +10,7 @@ import (
 
 // mutant is one small change of a condition.
 type mutant struct {
-	// name has the function, the kind of change and the code. It does not change when lines move.
+	// name consists of the function's name, the kind of change and the changed code. It stays the same when lines move.
 	name     string
 	position token.Position
 }
@@ -24,13 +24,14 @@ type rewriter struct {
 	function string
 }
 
-// shifts has the comparison that differs from each in the case of equality.
+// shifts maps each ordering operator to the one that differs only for equal operands, such as < to <=.
 var shifts = map[token.Token]token.Token{token.LSS: token.LEQ, token.LEQ: token.LSS, token.GTR: token.GEQ, token.GEQ: token.GTR}
 
-// timeShifts is the same for the methods of time.Time. The result is to be negated.
+// timeShifts maps time.Time's Before to After and back. The negated counterpart differs from the original only for equal
+// times.
 var timeShifts = map[string]string{"Before": "After", "After": "Before"}
 
-// rewrite returns a source file with its mutants.
+// rewrite returns source with all mutations inserted, each guarded by a call of mutated.
 func (r *rewriter) rewrite(path, source string) (string, error) {
 	file, err := parser.ParseFile(r.files, path, source, parser.SkipObjectResolution)
 	if err != nil {
@@ -44,14 +45,14 @@ func (r *rewriter) offset(p token.Pos) int { return r.files.Position(p).Offset }
 
 func (r *rewriter) text(n ast.Node) string { return r.source[r.offset(n.Pos()):r.offset(n.End())] }
 
-// add adds a mutant, and returns the expression that reports whether it is selected.
+// add records a mutant, and returns a Go expression that is true while that mutant is active.
 func (r *rewriter) add(kind string, n ast.Node) string {
 	code := strings.Join(strings.Fields(r.text(n)), " ")
 	r.mutants = append(r.mutants, mutant{name: fmt.Sprintf("%s: %s %s", r.function, kind, code), position: r.files.Position(n.Pos())})
 	return fmt.Sprintf("mutated(%d)", len(r.mutants))
 }
 
-// children returns the source of a node, with the mutants of everything in it.
+// children returns the source of parent, with mutations inserted into all nested conditions.
 func (r *rewriter) children(parent ast.Node) string {
 	var out strings.Builder
 	done := r.offset(parent.Pos())
@@ -114,7 +115,8 @@ func isLogical(e ast.Expr) bool {
 
 func (r *rewriter) isShiftable(e ast.Expr) bool { return r.shifted(e) != "" }
 
-// shifted returns a comparison with the other result for equal values, or "" if e is no such comparison.
+// shifted returns the source of the comparison e with its boundary changed, such as a <= b for a < b. It returns "" if e is
+// not an ordering comparison.
 func (r *rewriter) shifted(e ast.Expr) string {
 	switch e := e.(type) {
 	case *ast.BinaryExpr:
@@ -129,7 +131,7 @@ func (r *rewriter) shifted(e ast.Expr) string {
 	return ""
 }
 
-// expression returns an expression with its mutants.
+// expression returns the source of e with its mutations inserted.
 func (r *rewriter) expression(e ast.Expr) string {
 	switch {
 	case isLogical(e):
@@ -142,8 +144,9 @@ func (r *rewriter) expression(e ast.Expr) string {
 	return r.children(e)
 }
 
-// operand returns an operand of && or || that can be negated or dropped. A whole condition counts as an operand of ||, so it
-// is false when it is dropped. The test for a planted flaw is left alone, since it is constant.
+// operand returns the source of e, an operand of && or ||, with mutations that negate or drop it. A whole condition is
+// treated as an operand of ||, so dropping it makes it false. Calls of Flaw.Is, which check for a defect planted by tests,
+// are constant and stay unchanged.
 func (r *rewriter) operand(e ast.Expr, of token.Token) string {
 	b, _ := ast.Unparen(e).(*ast.BinaryExpr)
 	switch {

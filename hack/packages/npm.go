@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// npmArchive returns what npm pack makes of a package, with the given version.
+// npmArchive returns the archive that `npm pack` would create from source, with the given version.
 func npmArchive(source fs.FS, version string, created time.Time) (file, error) {
 	data, err := fs.ReadFile(source, "package.json")
 	if err != nil {

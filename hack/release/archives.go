@@ -45,13 +45,13 @@ func executableName(tool, system string) string {
 	return tool
 }
 
-// member is a file of an archive, by the name that it has there.
+// member is a file to add to an archive. name is its name in the archive, and source its path on disk.
 type member struct {
 	name, source string
 	mode         int64
 }
 
-// packed makes an archive that is the same whoever makes it, and when.
+// tarGzip returns a reproducible .tar.gz of members: its files have no owner, and all have the time created.
 func packed(created time.Time, members ...member) ([]byte, error) {
 	var out bytes.Buffer
 	zip := gzip.NewWriter(&out)

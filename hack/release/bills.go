@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// bills writes what each program is built from, read from the programs themselves, as CycloneDX 1.5.
+// writeSBOMs writes a CycloneDX 1.5 software bill of materials for each program, from the build information in its binaries.
 func (r *release) bills() error {
 	for _, program := range programs {
 		infos, err := r.built(program)
@@ -44,7 +44,7 @@ type property struct {
 	Value string `json:"value"`
 }
 
-// bill lists the modules of a program, those of all architectures together, and Go's standard library.
+// sbom returns a program's CycloneDX document. It lists Go's standard library and the modules used on any platform.
 func bill(program, version string, created time.Time, infos []*debug.BuildInfo) map[string]any {
 	main := golang("application", infos[0].Path, "v"+version)
 	main.Name = program
@@ -78,13 +78,13 @@ func bill(program, version string, created time.Time, infos []*debug.BuildInfo) 
 	}
 }
 
-// golang is a component with its package URL.
+// goComponent returns the CycloneDX component for a Go module or program, including its package URL.
 func golang(kind, path, version string) component {
 	purl := fmt.Sprintf("pkg:golang/%s@%s", path, version)
 	return component{Type: kind, Ref: purl, Name: path, Version: version, PURL: purl}
 }
 
-// modules are those that a program is built from beside its own, as they were replaced.
+// modules returns a binary's module dependencies, with replace directives applied.
 func modules(info *debug.BuildInfo) (found []*debug.Module) {
 	for _, m := range info.Deps {
 		if m.Replace != nil {

@@ -42,14 +42,14 @@ func (r *release) chart() error {
 	if err != nil {
 		return err
 	}
-	// helm writes the hour into it.
+	// helm stores the current time in the archive, which would make it irreproducible.
 	if packed, err = timeless(packed, r.created); err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
 	return os.WriteFile(filepath.Join(r.out, name), packed, 0o644)
 }
 
-// timeless packs the files of an archive anew, in the order of their names and with one time.
+// normalizeArchive repacks a chart's .tar.gz reproducibly: files are sorted by name, and all have the modification time at.
 func timeless(packed []byte, at time.Time) ([]byte, error) {
 	unzip, err := gzip.NewReader(bytes.NewReader(packed))
 	if err != nil {
@@ -74,7 +74,7 @@ func timeless(packed []byte, at time.Time) ([]byte, error) {
 		}
 		files = append(files, file{header.Name, data})
 	}
-	// Chart.yaml comes first: helm and registries read no further to know the chart.
+	// Chart.yaml comes first, so that helm and registries can identify the chart without reading further.
 	slices.SortFunc(files, func(a, b file) int {
 		if first := strings.HasSuffix(a.name, "/Chart.yaml"); first != strings.HasSuffix(b.name, "/Chart.yaml") {
 			if first {
@@ -104,13 +104,13 @@ func timeless(packed []byte, at time.Time) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// withImageTags returns a text in which the project's images have the release's version.
+// withImageTags replaces the tags of the project's images in text with the release's version.
 func (r *release) withImageTags(text string) string {
 	image := regexp.MustCompile(`(` + regexp.QuoteMeta(r.home.Registry) + `/wamp-(?:operator|router)):[0-9A-Za-z._-]+`)
 	return image.ReplaceAllString(text, "$1:"+r.version)
 }
 
-// manifests writes what is there for kubectl: crds.yaml, and install.yaml with those as well.
+// manifests writes the files for `kubectl apply`: crds.yaml, and install.yaml, which contains the CRDs too.
 func (r *release) manifests() error {
 	for name, folder := range map[string]string{"crds.yaml": "config/crd", "install.yaml": "config/default"} {
 		text, err := output(r.kubectl, "kustomize", folder)

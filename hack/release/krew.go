@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// krewFile is the manifest for krew, which requires the plugin's name as that of the file.
+// krewFile is the name of the krew manifest. krew requires it to match the plugin's name.
 const krewFile = "wamp.yaml"
 
 // krew writes the manifest with which krew installs the archives of kubectl-wamp.

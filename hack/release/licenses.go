@@ -15,10 +15,10 @@ import (
 	"strings"
 )
 
-// licensesFile is in the folder of the release and in the images.
+// licensesFile is the name of the file with the dependencies' licenses, in the release folder and in the images.
 const licensesFile = "THIRD_PARTY_LICENSES.txt"
 
-// licenseName is how files with a license, or with what a license asks to be passed on, are called.
+// licenseName matches the names of license and notice files.
 var licenseName = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice)([-._].*)?$`)
 
 // licenses writes the licenses of all modules that the programs are built from, and of Go.
@@ -41,7 +41,7 @@ func (r *release) licenses() error {
 	}
 	var text bytes.Buffer
 	fmt.Fprintf(&text, "The programs of wamp-operator are built from these modules, under these licenses.\n")
-	root, err := exec.Command("go", "env", "GOROOT").Output() // a program built with -trimpath does not know it
+	root, err := exec.Command("go", "env", "GOROOT").Output() // runtime.GOROOT is empty in a build with -trimpath
 	if err != nil {
 		return fmt.Errorf("finding the license of Go: %w", err)
 	}
@@ -79,7 +79,7 @@ func (r *release) licenses() error {
 	return os.WriteFile(filepath.Join(r.out, licensesFile), text.Bytes(), 0o644)
 }
 
-// sources has the folder of each module, by PATH@VERSION.
+// moduleDirs returns a map from each module's PATH@VERSION to its source directory.
 func sources() (map[string]string, error) {
 	cmd := exec.Command("go", "list", "-m", "-json", "all")
 	cmd.Stderr = os.Stderr

@@ -1,15 +1,20 @@
-// Command release makes all that a release consists of, in a folder. With -push it makes nothing, and uploads the
-// images and the chart in that folder. With -check it only compares the version with the chart and the changelog. The
-// addresses in a release are those of package home.
+// Command release builds all artifacts of a release into a folder. With -push it only uploads the images and the chart from
+// that folder. With -check it only compares the version with the chart and the changelog. Package home supplies the
+// addresses of the repository and the registry.
 //
 //	release -version v1.2.3 -out dist -helm HELM -kubectl KUBECTL
 //	release -push -out dist -helm HELM
 //	release -check -version v1.2.3
 //
-// The folder gets an OCI archive of each image for all architectures, kubectl-wamp, wamp and wamp-router for the machines that
-// people have, the wheel and the npm archive of wamp-service, a manifest for krew, the packaged chart,
-// crds.yaml and install.yaml for kubectl, a CycloneDX list of what each program is built from, the licenses of that,
-// the images' digests, the notes, and SHA256SUMS. The same commit gives the same bytes, with the same Go and helm.
+// The folder contains:
+//   - a multi-architecture OCI archive of each image, and the images' digests
+//   - archives of kubectl-wamp, wamp and wamp-router for each platform, and a manifest for krew
+//   - the wheel and the npm archive of wamp-service
+//   - the packaged chart, and crds.yaml and install.yaml for kubectl
+//   - a CycloneDX bill of materials for each program, and the dependencies' licenses
+//   - the release notes and SHA256SUMS
+//
+// The output is reproducible, given the same commit and the same versions of Go and helm.
 package main
 
 import (
@@ -30,18 +35,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/hack/internal/home"
 )
 
-// tools are the programs that a release has as archives, for people's own machines.
+// tools lists the programs that are released as downloadable archives.
 var tools = []string{"kubectl-wamp", "wamp", "wamp-router"}
 
 var (
 	imaged        = []string{"wamp-operator", "wamp-router"}
 	programs      = append([]string{"wamp-operator"}, tools...)
 	architectures = []string{"amd64", "arm64"}
-	// toolSystems are those that tools are built for.
+	// toolSystems lists the GOOS values for which the downloadable archives are built.
 	toolSystems = []string{"linux", "darwin", "windows"}
 )
 
-// systems are those that a program is built for.
+// systems returns the GOOS values for which a program is built.
 func systems(program string) []string {
 	var list []string
 	if slices.Contains(tools, program) {
@@ -53,15 +58,15 @@ func systems(program string) []string {
 	return list
 }
 
-// release is what is made, and where.
+// release holds the version, directories and helper programs of the release that is being built.
 type release struct {
-	version  string // without v, as images and charts have it
-	revision string // of the commit
+	version  string // without the leading v, as in image tags and chart versions
+	revision string // the commit's hash
 	created  time.Time
 	home     home.Home
-	changes  string // the section of the changelog
+	changes  string // this version's section of the changelog
 	out      string
-	temp     string // for what is not part of it
+	temp     string // directory for intermediate files
 	helm     string
 	kubectl  string
 }
@@ -125,7 +130,7 @@ func (r *release) make(version string) error {
 	return nil
 }
 
-// assemble makes all files that remain once the programs and their licenses are there.
+// assemble creates the remaining artifacts. The binaries and the license file must already exist.
 func (r *release) assemble() error {
 	for _, step := range []func() error{r.images, r.archives, r.packages, r.krew, r.chart, r.manifests, r.notes, r.sums} {
 		if err := step(); err != nil {
@@ -135,7 +140,8 @@ func (r *release) assemble() error {
 	return nil
 }
 
-// commit reads which commit this is. Changes that are in no commit cannot be made again by anybody.
+// readCommit sets r.revision and r.created from HEAD. It fails if there are uncommitted changes, because nobody could
+// reproduce such a release.
 func (r *release) commit() error {
 	changed, err := output("git", "status", "--porcelain")
 	if err != nil {
@@ -164,7 +170,8 @@ func (r *release) binaries() error {
 		for _, system := range systems(program) {
 			for _, arch := range architectures {
 				cmd := exec.Command("go", "build", "-trimpath", "-buildvcs=false", ldflags, "-o", r.binary(program, system, arch), "./cmd/"+program)
-				// What a shell exports must not be in a release, nor which tags a checkout happens to have.
+				// For reproducible binaries, override the shell's Go settings. -buildvcs=false keeps the checkout's Git tags
+				// out of them.
 				cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+system, "GOARCH="+arch, "GOAMD64=v1", "GOARM64=v8.0", "GOFLAGS=", "GOWORK=off", "GOEXPERIMENT=")
 				cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 				if err := cmd.Run(); err != nil {
@@ -180,7 +187,7 @@ func (r *release) binary(program, system, arch string) string {
 	return filepath.Join(r.temp, "bin", system, arch, program)
 }
 
-// built reads what each binary of a program is built from.
+// buildInfos returns the build information of a program's binaries, one for each platform.
 func (r *release) built(program string) (infos []*debug.BuildInfo, err error) {
 	for _, system := range systems(program) {
 		for _, arch := range architectures {
@@ -194,7 +201,7 @@ func (r *release) built(program string) (infos []*debug.BuildInfo, err error) {
 	return infos, nil
 }
 
-// output runs a program and gives what it prints, without the line's end.
+// output runs a program and returns its standard output, without the final newline.
 func output(name string, args ...string) (string, error) {
 	cmd := exec.Command(name, args...)
 	cmd.Stderr = os.Stderr

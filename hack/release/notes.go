@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// notesFile is the text of the release's page.
+// notesFile is the name of the file with the notes for the GitHub release page.
 const notesFile = "NOTES.md"
 
 //go:embed notes.md.tmpl
@@ -32,8 +32,8 @@ func chartVersions() (version, appVersion string, err error) {
 	return chart.Version, chart.AppVersion, nil
 }
 
-// check sets the version and the changes of the release, if chart and changelog are ready for that version. A
-// pre-release, such as v1.2.3-rc.1, needs those of the version that it leads to.
+// check verifies that Chart.yaml and CHANGELOG.md match the version tag, and sets r.version and r.changes. For a pre-release
+// such as v1.2.3-rc.1, they must match the final version, 1.2.3.
 func (r *release) check(tag string) error {
 	if !semantic.MatchString(tag) {
 		return fmt.Errorf("version %q: write one such as v1.2.3 or v1.2.3-rc.1", tag)

@@ -72,7 +72,7 @@ func (r *release) pushChart(outputs io.Writer) error {
 	return err
 }
 
-// pushArchive uploads the index with a digest from an OCI archive, and checks that the tag then has that digest.
+// pushArchive uploads the image index that digest identifies in an OCI archive, and checks that tag then resolves to digest.
 func pushArchive(ctx context.Context, archive string, tag name.Tag, digest v1.Hash, options []remote.Option) error {
 	dir, err := os.MkdirTemp("", "oci-")
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// stage copies the files that git tracks in a folder to the same path below r.temp, with the addresses of r.home. It
-// returns the path of the copy.
+// stage copies a folder's Git-tracked files to the same path below r.temp, and replaces the repository, registry and site
+// addresses in them with those of r.home. It returns the path of the copy.
 func (r *release) stage(folder string) (string, error) {
 	names, err := output("git", "ls-files", "-z", "--", folder)
 	if err != nil {

@@ -2,9 +2,9 @@
 //
 //	site -out bin/docs
 //
-// The site has the README and the pages that docs/README.md lists, in the order and the sections of that list. Pages
-// keep their paths, so a link between two pages is the same as in the repository. A link to any other file becomes a
-// link to the repository. The command fails on a link to a file that does not exist. Addresses are those of package home.
+// The site consists of the README and the pages that docs/README.md lists, in that list's order and sections. Pages keep
+// their paths, so a link between two pages is the same as in the repository. A link to any other file becomes a link to the
+// repository, whose address package home supplies. The command fails on a link to a file that does not exist.
 package main
 
 import (

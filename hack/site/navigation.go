@@ -15,7 +15,7 @@ const (
 	// indexPage lists the pages. Its headings are the parts of the manual and the groups within them, and the first column
 	// of its tables links to the pages.
 	indexPage = "docs/README.md"
-	// referencePart begins the title of the first part that has no guides.
+	// referencePart is the start of the index page's heading at which the guides end and the reference begins.
 	referencePart = "Reference"
 )
 
@@ -24,10 +24,10 @@ var pageLink = regexp.MustCompile(`\[([^\]]+)\]\(([^)\s#]+)`)
 
 // page is an entry of the navigation.
 type page struct {
-	path  string // in the repository
+	path  string // relative to the repository's root
 	label string
 	part  string
-	group string // empty for a page directly below its part
+	group string // the subheading in the index page, or ""
 	guide bool
 }
 

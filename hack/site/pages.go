@@ -9,7 +9,8 @@ import (
 	"strings"
 )
 
-// repositoryURL shows the files that are not part of the site. GitHub redirects it for a folder.
+// repositoryURL is the prefix of links to files that are not part of the site. It also works for folders, which GitHub
+// redirects.
 const repositoryURL = "https://github.com/wamp-operator/wamp-operator/blob/main/"
 
 // link matches the end of a link or a picture in Markdown. Its groups are the target and the anchor with its #.
@@ -48,7 +49,7 @@ func (s *site) checkAllListed() error {
 	return errors.Join(errs...)
 }
 
-// convert fills files with the pages and their pictures.
+// convert rewrites each page for MkDocs, and stores the pages and their pictures in s.files.
 func (s *site) convert() error {
 	var errs []error
 	for _, p := range s.pages {
@@ -57,7 +58,7 @@ func (s *site) convert() error {
 			errs = append(errs, err)
 			continue
 		}
-		// Every second part is a block of code, in which handlers[name](call) is no link.
+		// Skip the odd parts, which are code blocks. There, text such as handlers[name](call) is not a link.
 		parts := strings.Split(string(text), "```")
 		for i := 0; i < len(parts); i += 2 {
 			parts[i] = link.ReplaceAllStringFunc(parts[i], func(end string) string {
@@ -96,7 +97,8 @@ func rootFrom(page string) string {
 	return strings.Repeat("../", strings.Count(folderOf(page), "/"))
 }
 
-// resolve returns the target that a link of a page has in the site. It adds a picture to files.
+// resolve translates the target of a link in page to its target on the site. If the target is a picture, resolve adds it to
+// s.files.
 func (s *site) resolve(page, target string) (string, error) {
 	if target == "" || strings.Contains(target, ":") {
 		return target, nil

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// movedTable has a line for each page or heading that a released manual had and this one lacks: its link, a tab, and the link
-// to the text's present place. Both are relative to docs.
+// movedTable lists the pages and headings of released manuals that have since moved. Each line has the old link, a tab and
+// the new link, both relative to docs.
 //
 //go:embed moved.tsv
 var movedTable string
@@ -52,7 +52,8 @@ const redirectPage = `<!doctype html>
 </html>
 `
 
-// redirectScript sends a browser on from a moved heading. A server never sees the anchor.
+// redirectScript redirects links to moved headings. It must run in the browser, because a server never sees the URL's
+// fragment.
 const redirectScript = `
 <script>
 {

@@ -2,7 +2,8 @@ package main
 
 import "slices"
 
-// listings are the contents and the generated pages. They mention nearly every word, and explain few.
+// listings are the table of contents and the generated pages. They rank low in the search, because they mention nearly every
+// term but explain few.
 var listings = []string{
 	indexPage, "docs/api.md", "docs/metrics.md", "docs/python.md", "docs/javascript.md", "charts/wamp-operator/README.md",
 }

@@ -1,7 +1,6 @@
-// Package archive writes container images: one layer of static binaries and the few files that a
-// program expects of any system. Write makes docker-archive tars of one image for this machine,
-// WriteOCI an OCI layout of one image for several architectures. No container tool is involved, and the
-// same input gives the same bytes, hence the same digest.
+// Package archive writes container images that consist of one layer, with static binaries and a few system files such as
+// /etc/passwd. Write produces a docker-archive tar for one architecture, and WriteOCI an OCI layout for several. No
+// container tool is needed. The output is reproducible: the same input yields the same bytes and digest.
 //
 // This package is not a public API. Its released names keep working.
 package archive
@@ -29,25 +28,25 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/types"
 )
 
-// NonRoot is the user that images run as when they name none: the id that distroless images
-// made customary, so that runAsNonRoot can be verified by the kubelet.
+// NonRoot is the default user of an image, the same as in distroless images. It is numeric, so that the kubelet can verify
+// runAsNonRoot.
 const NonRoot = "65532:65532"
 
-// Image is what goes into an archive.
+// Image describes the content and configuration of a container image.
 type Image struct {
 	Ref        string            // name with tag, such as ghcr.io/wamp-operator/wamp-router:dev
-	Aliases    []string          // further names with tags, in archives that Write makes
+	Aliases    []string          // additional names with tags; only Write uses them
 	Files      map[string]string // absolute path in the image -> file on this machine, mode 0755
 	Entrypoint []string          // absolute path and fixed arguments
 	User       string            // uid:gid; NonRoot when empty
 
-	Arch      string            // as GOARCH has it; that of this machine when empty
+	Arch      string            // a GOARCH value; this machine's when empty
 	Documents map[string]string // absolute path in the image -> file on this machine, mode 0644
 	Labels    map[string]string // org.opencontainers.image.… and others
 	Created   time.Time         // 1970 when zero
 }
 
-// etc are the files that name lookups in a Go or C program rely on.
+// etcFiles holds the files in /etc that Go and C programs need to look up users, groups and hosts.
 var etc = map[string]string{
 	"etc/passwd":        "root:x:0:0:root:/root:/sbin/nologin\nnonroot:x:65532:65532:nonroot:/home/nonroot:/sbin/nologin\n",
 	"etc/group":         "root:x:0:\nnonroot:x:65532:\n",
@@ -99,7 +98,7 @@ func (img Image) build() (v1.Image, error) {
 	return mutate.AppendLayers(mutate.Annotations(base, img.Labels).(v1.Image), layer)
 }
 
-// config is the image's description; both formats have the same.
+// config returns the image's configuration file, which is the same in the Docker and OCI formats.
 func (img Image) config(layers ...v1.Hash) *v1.ConfigFile {
 	return &v1.ConfigFile{
 		Architecture: cmp.Or(img.Arch, runtime.GOARCH), OS: "linux",

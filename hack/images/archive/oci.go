@@ -14,8 +14,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/partial"
 )
 
-// WriteOCI writes the images, one for each architecture, as an OCI image layout in a tar, and gives the
-// digest of the index that has them all: what REPO@sha256:… names once they are in a registry.
+// WriteOCI writes the images, one for each architecture, as an OCI image layout in a tar. It returns the digest of their
+// multi-architecture index, by which REPO@sha256:… refers to them in a registry.
 func WriteOCI(w io.Writer, images []Image) (string, error) {
 	index := mutate.Annotations(empty.Index, images[0].Labels).(v1.ImageIndex)
 	for _, img := range images {
@@ -35,7 +35,7 @@ func WriteOCI(w io.Writer, images []Image) (string, error) {
 		return "", err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	// The first is what skopeo and crane look for, the second is containerd's.
+	// skopeo and crane read the image's name from the first annotation, and containerd from the second.
 	names := map[string]string{"org.opencontainers.image.ref.name": images[0].Ref, "io.containerd.image.name": images[0].Ref}
 	entry := mutate.AppendManifests(empty.Index, mutate.IndexAddendum{Add: index, Descriptor: v1.Descriptor{Annotations: names}})
 	if _, err := layout.Write(dir, entry); err != nil {

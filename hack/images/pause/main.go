@@ -1,5 +1,5 @@
-// Command pause is the process that holds a pod's namespaces while its containers come and go.
-// It reaps what is left over when a pod shares one process namespace, and ends when asked to.
+// Command pause holds a pod's namespaces open while its containers start and stop. It reaps orphaned processes if the pod
+// shares a PID namespace, and exits on SIGINT or SIGTERM.
 package main
 
 import (

@@ -1,7 +1,8 @@
 // Package home decides where the project is published: its repository, its registry and its site.
 //
-// The sources name the repository Default and its registry. What is published gets the addresses of the repository that
-// publishes it instead. The path of the Go module stays as it is, because programs import it.
+// The source files contain the addresses of the repository Default and its registry. In published files, those are replaced
+// with the addresses of the publishing repository, such as a fork. The path of the Go module stays as it is, because
+// programs import it.
 package home
 
 import (
@@ -12,10 +13,10 @@ import (
 	"strings"
 )
 
-// Default is the repository that the sources name.
+// Default is the GitHub repository whose addresses appear in the source files.
 const Default = "wamp-operator/wamp-operator"
 
-// Home is where the project is published.
+// Home holds the addresses at which the project is published.
 type Home struct {
 	// Repository is OWNER/NAME, and URL its page.
 	Repository, URL string
@@ -27,13 +28,13 @@ type Home struct {
 
 var repositoryName = regexp.MustCompile(`^([A-Za-z0-9][A-Za-z0-9-]*)/([A-Za-z0-9._-]+)$`)
 
-// Of returns the home of a repository on GitHub.
+// Of returns the publishing addresses for a GitHub repository, written as OWNER/NAME.
 func Of(repository string) (Home, error) {
 	parts := repositoryName.FindStringSubmatch(repository)
 	if parts == nil {
 		return Home{}, fmt.Errorf("repository %q is not of the form OWNER/NAME", repository)
 	}
-	owner := strings.ToLower(parts[1]) // the names of images have no upper case
+	owner := strings.ToLower(parts[1]) // image names must be in lower case
 	return Home{
 		Repository: repository,
 		URL:        "https://github.com/" + repository,
@@ -42,12 +43,13 @@ func Of(repository string) (Home, error) {
 	}, nil
 }
 
-// FromEnvironment returns the home of GITHUB_REPOSITORY, which GitHub sets in a workflow, or else that of Default.
+// FromEnvironment returns the publishing addresses for $GITHUB_REPOSITORY, which GitHub Actions sets. If the variable is
+// empty, it uses Default.
 func FromEnvironment() (Home, error) {
 	return Of(cmp.Or(os.Getenv("GITHUB_REPOSITORY"), Default))
 }
 
-// Rewrite returns a text of the sources with the addresses of h.
+// Rewrite replaces the default repository, registry and site addresses in text with those of h.
 func (h Home) Rewrite(text string) string {
 	source, _ := Of(Default)
 	return strings.NewReplacer(source.URL, h.URL, source.Registry+"/", h.Registry+"/", source.Site, h.Site).Replace(text)

@@ -1,8 +1,8 @@
-// Package callsettings has the one lookup from a called URI to the settings of the call. docs/procedures.md states
-// the rule for users.
+// Package callsettings looks up the settings of a call, such as its timeout, from the called URI and the WampProcedures and
+// WampServices. It is the only implementation of that rule, which docs/procedures.md describes for users.
 //
-// To add a setting, add it to Settings and Overrides, fold it in layers.add, read it from the resources in
-// resources.go, and add it to the plain statement of the rule in the test of router/internal/server/realms.
+// To add a setting, add it to Settings and Overrides, merge it in layers.add and layers.over, and read it from the resources
+// in resources.go. Also add it to the reference implementation in the tests of router/internal/server/realms.
 package callsettings
 
 import (
@@ -14,10 +14,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Settings are those of one call. The zero value applies to a call without a declaration.
+// Settings holds the settings that apply to one call. The zero value applies if no WampProcedure or WampService covers the
+// call.
 type Settings struct {
 	Idempotent bool
-	// Hold is how long the call waits for a callee. Ask for it without a registration.
+	// Hold is how long the call may wait while its procedure has no callee. To get it, call Lookup with a nil registration.
 	Hold time.Duration
 	// Timeout and MaxAttempts are 0 if they are not declared.
 	Timeout     time.Duration
@@ -26,10 +27,11 @@ type Settings struct {
 	DuringHandover HandoverPolicy
 }
 
-// None are the settings of a call without a declaration. Like all Settings behind a pointer, they are never modified.
+// None holds the settings of a call that no WampProcedure or WampService covers. Like any *Settings, it must not be
+// modified.
 var None = &Settings{}
 
-// HandoverPolicy is what a planned handover does with an open call.
+// HandoverPolicy selects what happens to an open call during a planned change of the active instance.
 type HandoverPolicy uint8
 
 // The values of duringHandover, which package v1alpha1 describes.
@@ -51,7 +53,8 @@ type Override[T any] struct {
 	Set   bool
 }
 
-// Overrides are the settings that an entry of a WampService, or a WampProcedure inside of one, changes.
+// Overrides holds the settings that replace a WampService's for some of its procedures. They come from an entry of its
+// spec.procedures, or from a WampProcedure that the service covers.
 type Overrides struct {
 	Idempotent  Override[bool]
 	Hold        Override[time.Duration]
@@ -61,31 +64,31 @@ type Overrides struct {
 	DuringHandover Override[HandoverPolicy]
 }
 
-// Declaration is all that is declared under one name.
+// Declaration combines the WampService entry and the WampProcedure for one URI and match policy. Either may be absent.
 type Declaration struct {
 	Name
 	// Service is the id of the WampService that the name belongs to, or "".
 	Service string
-	// Base are the settings of that service, or else those of the WampProcedure.
+	// Base holds the WampService's settings, or the WampProcedure's if Service is empty.
 	Base Settings
-	// Position is that of the service's entry with this name, counted from 1. It is 0 if there is no such entry.
+	// Position is the 1-based index of this name in the service's spec.procedures, or 0 if it is not listed there.
 	Position int
-	// Entry is what that entry changes, and Procedure what a WampProcedure with this name changes in the service.
+	// Entry holds the overrides from the service's spec.procedures, and Procedure those from a WampProcedure with this name.
 	Entry, Procedure Overrides
 }
 
-// Realm has the declarations of one realm. It is immutable and safe for concurrent use. A nil Realm has none.
+// Realm indexes the declared call settings of one realm. It is immutable and safe for concurrent use. A nil Realm is empty.
 type Realm struct {
 	named    map[Name]*Declaration
 	patterns pattern.Index[*Declaration]
-	// listed has the exact URIs of each service, and resends the services in which some call is idempotent.
+	// listed maps a service's ID to its declared exact URIs. resends is the set of services with any idempotent procedure.
 	listed  map[string][]string
 	resends map[string]bool
-	// skipsWait reports that some declaration sets duringHandover to Overlap or End.
+	// hasHandoverPolicy is true if any declaration sets duringHandover to Overlap or End.
 	skipsWait bool
 }
 
-// NewRealm returns the lookup for declarations with distinct names, whose services do not overlap.
+// NewRealm indexes declarations. Their names must be distinct, and their services must not overlap.
 func NewRealm(declarations []Declaration) *Realm {
 	r := &Realm{named: make(map[Name]*Declaration, len(declarations)), listed: map[string][]string{}, resends: map[string]bool{}}
 	for i := range declarations {
@@ -108,7 +111,8 @@ func NewRealm(declarations []Declaration) *Realm {
 	return r
 }
 
-// Lookup returns the settings of a call of the URI. registration is the one that gets the call, or nil if there is none.
+// Lookup returns the settings for a call of uri. registration names the registration that receives the call, or is nil if
+// there is none.
 //
 // The declaration of the registration applies. Without a registration, the most specific declaration that matches
 // the URI applies. In a service, every entry that matches the URI overrides the service, whatever was registered.
@@ -126,14 +130,14 @@ func (r *Realm) Lookup(uri string, registration *Name) Settings {
 	}
 	settings := r.resolve(uri, *registration, own, exact)
 	if settings.Idempotent && exact != nil && exact != own {
-		// A pattern of another declaration must not make a call run twice that is declared by its own name.
+		// If the exact URI is declared as not idempotent, an unrelated idempotent pattern must not make the call run twice.
 		sameService := exact.Service != "" && r.serviceOf(*registration) == exact.Service
 		settings.Idempotent = sameService || r.resolve(uri, exact.Name, exact, exact).Idempotent
 	}
 	return settings
 }
 
-// DuringHandover returns that setting of a call. It needs no lookup in a realm where all calls have the default.
+// DuringHandover returns Lookup(uri, &registration).DuringHandover. It skips the lookup if the whole realm uses the default.
 func (r *Realm) DuringHandover(uri string, registration Name) HandoverPolicy {
 	if r == nil || !r.skipsWait {
 		return Wait
@@ -151,7 +155,7 @@ func (r *Realm) withoutRegistration(uri string, exact *Declaration) Settings {
 	}
 	settings := r.resolve(uri, best.Name, best, exact)
 	if best.Service == "" {
-		// A callee of any matching pattern would take the call, so it waits for each as long as that one allows.
+		// A callee that registers any matching pattern would receive the call, so use the longest hold of those patterns.
 		r.patterns.Each(uri, func(d *Declaration) {
 			settings.Hold = max(settings.Hold, r.resolve(uri, d.Name, d, exact).Hold)
 		})
@@ -159,8 +163,8 @@ func (r *Realm) withoutRegistration(uri string, exact *Declaration) Settings {
 	return settings
 }
 
-// resolve returns the settings that the declaration of a registration gives to a call. own and exact are the
-// declarations with the name of the registration and of the call. Both may be nil.
+// resolve returns the settings for a call of uri that goes to registration. own is the declaration with the registration's
+// name, and exact the declaration of uri itself. Both may be nil.
 func (r *Realm) resolve(uri string, registration Name, own, exact *Declaration) Settings {
 	if own != nil && own.Service == "" {
 		return own.Base
@@ -189,12 +193,14 @@ func (r *Realm) resolve(uri string, registration Name, own, exact *Declaration) 
 	return folded.over(member.Base)
 }
 
-// selects reports whether the entry selects a registration, given that both match one URI.
+// selects reports whether the service entry d makes registration part of its service. It assumes that both match the same
+// URI.
 func (d *Declaration) selects(registration Name) bool {
 	return registration.Match == wamp.Exact || d.Match == wamp.Prefix && strings.HasPrefix(registration.URI, d.URI)
 }
 
-// rank orders the patterns of a service: wildcards as they are listed, then prefixes from short to long.
+// rank returns the precedence of a pattern entry within its service; the highest wins. Wildcards rank lowest, in the order
+// of their listing, followed by prefixes from short to long.
 func (d *Declaration) rank() int {
 	if d.Match == wamp.Wildcard {
 		return d.Position
@@ -202,7 +208,8 @@ func (d *Declaration) rank() int {
 	return prefixRank(d.URI)
 }
 
-// prefixRank is above all positions, and leaves room for a WampProcedure after each prefix.
+// prefixRank returns the precedence of a prefix entry, which is higher than any wildcard's. Ranks are two apart, so that a
+// WampProcedure can rank just above the entry with the same prefix.
 func prefixRank(uri string) int { return 1<<24 + 2*len(uri) }
 
 // serviceOf returns the service that a registration of a pattern belongs to, or "".
@@ -231,8 +238,8 @@ func (r *Realm) Matches(uri string) bool {
 	return found
 }
 
-// MayResend reports whether some call that a registration gets can be idempotent. The calls of other registrations
-// need no lookup for that.
+// MayResend reports whether any call to registration can be idempotent. If not, callers can skip Lookup when they decide
+// whether to resend a call.
 func (r *Realm) MayResend(registration Name) bool {
 	switch {
 	case r == nil:
@@ -255,7 +262,7 @@ func (r *Realm) Listed(service string) []string {
 	return r.listed[service]
 }
 
-// layers has, for each setting, the override with the highest rank so far. So patterns may be added in any order.
+// layers holds the highest-ranking override so far for each setting, so overrides may be added in any order.
 type layers struct {
 	idempotent  layer[bool]
 	hold        layer[time.Duration]
@@ -283,7 +290,7 @@ func (l *layers) over(base Settings) Settings {
 	}
 }
 
-// layer is one setting. Its rank is 0 until an override has set it.
+// layer is the highest-ranking override so far for one setting. Its rank is 0 if there is none.
 type layer[T any] struct {
 	value T
 	rank  int

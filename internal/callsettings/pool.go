@@ -7,42 +7,43 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// Unbounded is the wait of a call that nothing limits.
+// Unbounded is the queue timeout that lets a call wait without limit.
 const Unbounded = time.Duration(math.MaxInt64)
 
-// Pool has the settings for overload and for broken workers. Like the concurrency, they belong to a registration and
-// not to the called URI. The zero value applies without a declaration.
+// Pool holds the settings for overloaded and failing callees. Like the concurrency limit, they apply per registration and
+// not per called URI. The zero value applies to an undeclared procedure.
 type Pool struct {
 	// Queue is nil unless spec.queue is set.
 	Queue *Queue
 	// Errors is outlierDetection.errors, or nil if that is empty.
 	Errors *v1alpha1.ErrorURIs
-	// Reroute treats each callee as if it had announced call_reroute.
+	// Reroute is true if each callee is treated as if it had announced the WAMP feature call_reroute.
 	Reroute bool
-	// InstanceConcurrency is the limit that the registration shares with the others of its session and service. It is
-	// 0 if there is none, or if the registration is exempt.
+	// InstanceConcurrency limits the open calls of one session across all its registrations in the service. It is 0 if there
+	// is no limit, or if this registration is exempt.
 	InstanceConcurrency int
-	// Service is the id of that service. It is "" if InstanceConcurrency is 0.
+	// Service is the ID of the WampService that sets InstanceConcurrency, or "" if InstanceConcurrency is 0.
 	Service string
 }
 
-// NoPool applies to a registration without a declaration. Like every Pool behind a pointer, it is never modified.
+// NoPool holds the settings of an undeclared procedure. Like any *Pool, it must not be modified.
 var NoPool = &Pool{}
 
-// Queue is spec.queue, which package v1alpha1 describes.
+// Queue holds the values of spec.queue, which configures how calls wait for a busy callee.
 type Queue struct {
 	// Timeout is Unbounded if it is not set.
 	Timeout time.Duration
 	// Fairness is the zero value if it is not set.
 	Fairness v1alpha1.QueueFairness
-	// SharesTime reports share: Time.
+	// SharesTime is true if spec.queue.share is Time.
 	SharesTime bool
 }
 
-// SharesTime reports whether the registration has queue.share: Time. p may be nil.
+// SharesTime reports whether spec.queue.share is Time. p may be nil.
 func (p *Pool) SharesTime() bool { return p != nil && p.Queue != nil && p.Queue.SharesTime }
 
-// MaxWait returns how long a call with a timeout, or with 0 for none, may wait for a busy callee.
+// MaxWait returns how long a call may wait for a busy callee: the queue's timeout, but at most half of the call's timeout. A
+// timeout of 0 means that the call has none.
 func (q *Queue) MaxWait(timeout time.Duration) time.Duration {
 	if timeout == 0 {
 		return q.Timeout
@@ -50,7 +51,7 @@ func (q *Queue) MaxWait(timeout time.Duration) time.Duration {
 	return min(q.Timeout, timeout/2)
 }
 
-// PoolOf returns the settings of a procedure, without those that only a service has.
+// PoolOf returns the Pool settings in spec. It leaves InstanceConcurrency and Service empty, which only a WampService sets.
 func PoolOf(spec *v1alpha1.WampProcedureSpec) Pool {
 	pool := Pool{Reroute: spec.Reroute}
 	if len(spec.OutlierDetection.CountedErrors()) > 0 && !spec.Invoke.HasActiveCallee() {

@@ -10,14 +10,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// NameOf returns the name with a valid match policy of the API.
+// NameOf converts a resource's match policy and URI to a Name. match must be valid.
 func NameOf(match v1alpha1.MatchPolicy, uri string) Name {
 	parsed, _ := wamp.ParseMatch(string(match))
 	return Name{Match: parsed, URI: uri}
 }
 
-// Declarations returns what services and procedures declare, by realm. They must have their defaults, and be free of
-// conflicts.
+// Declarations converts WampServices and WampProcedures to declarations, grouped by realm. The resources must be defaulted
+// and free of conflicts.
 func Declarations(all []*v1alpha1.WampService, procedures []*v1alpha1.WampProcedure) map[string][]Declaration {
 	type key struct {
 		realm string
@@ -28,7 +28,7 @@ func Declarations(all []*v1alpha1.WampService, procedures []*v1alpha1.WampProced
 	bases := map[*v1alpha1.WampService]Settings{}
 	for _, service := range all {
 		realm := service.Spec.Realm
-		spec := service.Spec.ProcedureSpec(v1alpha1.PartitionAvailable) // the policy changes no setting of a call
+		spec := service.Spec.ProcedureSpec(v1alpha1.PartitionAvailable) // the partition policy does not affect Settings
 		bases[service] = ofProcedure(&spec).over(Settings{})
 		id := service.ID()
 		for i := range service.Spec.Procedures {
@@ -65,7 +65,8 @@ func ofEntry(entry *v1alpha1.ServiceProcedure) Overrides {
 	return o
 }
 
-// ofProcedure returns what a WampProcedure sets. Its idempotent: false cannot be told from an omitted field.
+// ofProcedure returns the overrides that a WampProcedure sets. "idempotent: false" is treated as unset, because it cannot be
+// distinguished from an omitted field.
 func ofProcedure(spec *v1alpha1.WampProcedureSpec) Overrides {
 	o := Overrides{
 		Idempotent: Override[bool]{Value: spec.Idempotent, Set: spec.Idempotent},
@@ -104,7 +105,7 @@ func (o Overrides) over(base Settings) Settings {
 	return folded.over(base)
 }
 
-// OverridesOf returns the overrides that set every setting.
+// OverridesOf returns Overrides that set every setting to its value in s.
 func OverridesOf(s Settings) Overrides {
 	return Overrides{
 		Idempotent:  Override[bool]{Value: s.Idempotent, Set: true},

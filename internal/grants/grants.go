@@ -1,4 +1,5 @@
-// Package grants applies spec.authGrants, for the operator and for routers that read files.
+// Package grants enforces a WampRealm's spec.authGrants, which allows other realms to use its procedures as authenticators
+// or authorizers. Both the operator and routers that read files use it.
 package grants
 
 import (
@@ -12,11 +13,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/ownuris"
 )
 
-// AttributesAnnotation has the names of all attributes that a realm declares, separated by spaces, if Apply has left out
-// the only log-in with one of them. Otherwise eligible_NAME would believe HELLO while a grant is missing.
+// AttributesAnnotation lists the names of all client attributes that a realm declares, separated by spaces. Apply sets it
+// when it removes the only authenticator that declares one of them. Without it, the publish option eligible_NAME would trust
+// the value that a client claims in HELLO.
 const AttributesAnnotation = "wamp-operator.io/attributes"
 
-// DeclaredAttributes returns the names of the attributes that a realm had before Apply.
+// DeclaredAttributes returns the names of a realm's client attributes, including those of authenticators that Apply has
+// removed.
 func DeclaredAttributes(served *v1alpha1.WampRealm) map[string]bool {
 	names := ownuris.DeclaredAttributes(&served.Spec)
 	for name := range strings.FieldsSeq(served.Annotations[AttributesAnnotation]) {
@@ -25,8 +28,9 @@ func DeclaredAttributes(served *v1alpha1.WampRealm) map[string]bool {
 	return names
 }
 
-// Apply returns a realm without the authenticators and authorizers that lack a grant, and an error for each. Both
-// only add to what the realm allows, so the rest is safe to serve. realms has all realms by spec.realm.
+// Apply returns realm without the authenticators and authorizers that call into another realm without permission in its
+// spec.authGrants, and an error for each. Removing them can only reduce access, so the result is safe to serve. realms maps
+// each spec.realm to its WampRealm.
 func Apply(realm *v1alpha1.WampRealm, realms map[string]*v1alpha1.WampRealm) (served *v1alpha1.WampRealm, missing []error) {
 	if realm.CheckAuthGrants(realms) == nil {
 		return realm, nil

@@ -9,15 +9,17 @@ import (
 )
 
 const (
-	// finishing is how long after its last UNREGISTER an instance may still cause a move or an outage.
+	// maxEffectDelay is how long after an instance's last UNREGISTER a change of the active instance, or an outage, can
+	// still be attributed to it.
 	finishing = 2 * time.Minute
-	// recordingLag is how long after a move the departure that caused it may have been recorded.
+	// recordingLag is how much later an instance's departure may be recorded than the failover or outage that it caused.
 	recordingLag = 3 * time.Second
 )
 
-// withEndings removes the events of kind SessionEnded from a list, and sets Ending in those that the sessions caused.
+// withEndings removes the SessionEnded events from events. It copies their Ending (stopped or crashed) to the departures,
+// failovers and outages that those sessions caused.
 func withEndings(events []*Event) []*Event {
-	endings := map[string]Ending{} // by session
+	endings := map[string]Ending{} // by session ID
 	for _, e := range ofKind(events, SessionEnded) {
 		endings[e.ID] = e.Ending
 	}
@@ -35,7 +37,8 @@ func withEndings(events []*Event) []*Event {
 	return events
 }
 
-// endingBefore returns the ending of the departure that is nearest to a move or an outage, and can have caused it.
+// endingBefore returns whether the instance that caused effect, a failover or an outage, stopped or crashed. It picks the
+// departure closest in time among those that can be the cause, and returns "" if there is none.
 func endingBefore(effect *Event, departures []*Event) Ending {
 	var ending Ending
 	nearest := finishing

@@ -8,8 +8,8 @@ import (
 // KeptFor is how long a Log keeps a change after its end, unless newer ones displace it.
 const KeptFor = 30 * 24 * time.Hour
 
-// Expire drops what ended more than KeptFor ago, and reports whether there was any. An inherited history goes with its
-// newest entry.
+// Expire removes the entries that ended more than KeptFor ago, and reports whether it removed any. A history inherited from
+// a stopped router is removed as a whole, when its newest entry expires.
 func (l *Log) Expire(now time.Time) bool {
 	oldest := now.Add(-KeptFor)
 	oldChange := func(c Change) bool { return c.At.Before(oldest) && c.Until.Before(oldest) }

@@ -1,9 +1,9 @@
-// Package incidents turns what routers have recorded into one entry for each incident. It is the one source for
-// the page and for the command events.
+// Package incidents groups the changes that routers have recorded, such as lost routers and failovers, into incidents. Both
+// the web UI and `wamp events` get their incidents from it.
 //
-// Each router keeps a [Log] of the changes that it sees in the whole cluster, and of the effect that they had
-// on its own callers. It serves that at GET /v1/history. Readers [Merge] the answers. A router that stops passes
-// its history to others, which serve it with their own. So a change is known until the routers that have it are lost.
+// Each router keeps a [Log] of the changes that it sees in the whole cluster, and of their effect on its own callers. It
+// serves the log at GET /v1/history, and readers [Merge] the responses. A stopping router passes its history to other
+// routers, which serve it with their own. So a change is available until all routers that store it are lost.
 package incidents
 
 import (
@@ -16,56 +16,59 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// Kind is the kind of a change.
+// Kind says what happened in a Change.
 type Kind string
 
 // The kinds of changes.
 const (
-	// RouterJoined is a router that has started, or is reachable again.
+	// RouterJoined means that a router has started, or is reachable again.
 	RouterJoined Kind = "RouterJoined"
-	// RouterStopped is a router that has begun to drain.
+	// RouterStopped means that a router has begun a graceful shutdown.
 	RouterStopped Kind = "RouterStopped"
-	// RouterLost is a router that is gone without a drain.
+	// RouterLost means that a router has disappeared without a graceful shutdown.
 	RouterLost Kind = "RouterLost"
-	// InstanceJoined is a session that has registered its first procedure of the subject.
+	// InstanceJoined means that a session has made its first registration for the service or procedure.
 	InstanceJoined Kind = "InstanceJoined"
-	// InstanceLeft is a session that has no registration of the subject any more.
+	// InstanceLeft means that a session's last registration for the service or procedure has ended.
 	InstanceLeft Kind = "InstanceLeft"
-	// Moved is a change of the active instance.
+	// Moved means that another instance has become the active one.
 	Moved Kind = "Moved"
-	// LeaseMoved is a change of the lease holder among instances that share the calls.
+	// LeaseMoved means that the lease for a service's background job has passed to another instance, in a service whose
+	// instances share the calls.
 	LeaseMoved Kind = "LeaseMoved"
-	// OutageBegan is a subject that has lost its last instance.
+	// OutageBegan means that a service or procedure has lost its last instance.
 	OutageBegan Kind = "OutageBegan"
-	// OutageEnded is a subject that has an instance again.
+	// OutageEnded means that a service or procedure has an instance again.
 	OutageEnded Kind = "OutageEnded"
-	// ProblemFound is a problem whose ID is the reason, followed by the router for that of a router, and by how the calls
-	// fail for CallsFail. It lasts until Change.Until.
+	// ProblemFound records a view.Problem, which lasts until Change.Until. Change.ID is the problem's reason. The router's
+	// name is appended for a problem of a router, and the kind of failure for CallsFail.
 	ProblemFound Kind = "Problem"
-	// HandoverDelayed is a procedure whose calls keep a handover waiting until at least Change.Until. Its ID is the URI,
-	// and its Detail the setting that helps.
+	// HandoverDelayed means that open calls of a procedure delay a planned handover, until at least Change.Until. Change.ID
+	// is the procedure's URI, and Change.Detail names the setting that would avoid the delay.
 	HandoverDelayed Kind = "HandoverDelayed"
-	// ManifestsChanged is a new version of the documents, whose hash is the ID.
+	// ManifestsChanged means that the router has loaded changed realms, services or procedures. Change.ID is their hash.
 	ManifestsChanged Kind = "ManifestsChanged"
-	// SessionEnded has the Ending of the session with the ID. Only the session's own router knows it, and tells the
-	// others. Merge adds it to the changes that the session caused, and does not list it.
+	// SessionEnded records whether the session in Change.ID stopped or crashed. Only the session's own router sees that, and
+	// notifies the others. Merge copies the Ending to the changes that the session caused, and omits this change.
 	SessionEnded Kind = "SessionEnded"
 )
 
-// CallsRejected is the ID of the problem of a callee that rejects most calls. No Effect counts these calls as failed.
+// CallsRejected is the Change.ID for the problem that a callee rejects most of its calls. Effect.Failed does not include
+// those calls.
 const CallsRejected = string(view.CallsFail) + " rejected"
 
-// DelayRepeatsWithin is the time within which a handover that is still delayed is reported again.
+// DelayRepeatsWithin is the longest interval between two reports of a handover that is still delayed.
 const DelayRepeatsWithin = 75 * time.Second
 
-// Ending is how an instance left. It is empty if that is not known, or if its router ended the session.
+// Ending says whether an instance stopped cleanly or crashed. It is empty if that is unknown, or if the router ended the
+// session.
 type Ending string
 
-// The endings.
+// The values of Ending.
 const (
-	// Stopped is an instance that unregistered or said GOODBYE.
+	// Stopped means that the instance unregistered or sent GOODBYE.
 	Stopped Ending = "stopped"
-	// Crashed is an instance whose connection ended without GOODBYE.
+	// Crashed means that the instance's connection ended without GOODBYE.
 	Crashed Ending = "crashed"
 )
 
@@ -74,20 +77,21 @@ type Change struct {
 	// At is when the recording router noticed the change, by its clock.
 	At   time.Time `json:"at"`
 	Kind Kind      `json:"kind"`
-	// Subject is empty for a change of a router.
+	// Subject is the affected service or procedure. It is empty if the change concerns a router.
 	view.Subject
-	// Router is the router that has changed, or that of Instance.
+	// Router is the router that has changed, or the router to which Instance is connected.
 	Router string `json:"router,omitempty"`
-	// Instance is the one that joined, left or became active, and From the one that was active before.
+	// Instance names the instance that joined, left or became active. From names the previously active instance.
 	Instance string               `json:"instance,omitempty"`
 	From     string               `json:"from,omitempty"`
 	Cause    v1alpha1.ActiveCause `json:"cause,omitempty"`
 	Term     uint64               `json:"term,omitempty"`
-	// ID is the same on all routers: the member name of a router, or the session or stamp of an instance.
+	// ID lets Merge match the records of this change from different routers. Depending on Kind, it is for example a router's
+	// member name, or an instance's session ID or registration stamp.
 	ID string `json:"id,omitempty"`
-	// More reports that the same happened to further procedures, which were not recorded.
+	// More is true if the same happened to further procedures, which were not recorded.
 	More bool `json:"more,omitempty"`
-	// Ending is that of the instance which left, and thereby caused this change.
+	// Ending says how the instance left, if an instance's departure caused this change.
 	Ending Ending `json:"ending,omitempty"`
 	// Detail states a problem, or names the changed manifests.
 	Detail string `json:"detail,omitempty"`
@@ -101,20 +105,21 @@ func (c *Change) ofRouter() bool {
 
 func (c *Change) ofInstance() bool { return c.Kind == InstanceJoined || c.Kind == InstanceLeft }
 
-// Impact is what the callers at one router noticed around a change.
+// Impact holds the call statistics of one router's callers around the time of a change.
 type Impact struct {
-	// At and Subject are those of the change. An empty Subject stands for the calls of everything that has not
-	// changed itself, after a change of a router. Failed calls for which their router knows no change have their own time.
+	// At and Subject identify the change. After a change of a router, an empty Subject covers all services and procedures
+	// that have no change of their own. If the router knows no change that explains failed calls, At is the time of the
+	// failures.
 	At time.Time `json:"at"`
 	view.Subject
 	Effect
 }
 
-// Effect describes the calls that ended around a change.
+// Effect holds statistics of the calls that ended around the time of a change.
 type Effect struct {
 	Calls uint64 `json:"calls"`
-	// Failed calls got no answer from the application. Calls of unknown URIs, and calls that were never allowed, do not
-	// count at all.
+	// Failed is the number of calls that got no answer from the application. Calls of unknown URIs, and calls that were
+	// never allowed, are in neither Failed nor Calls.
 	Failed uint64 `json:"failed"`
 	// TimedOut is the part of Failed that timed out, or that callers gave up.
 	TimedOut uint64 `json:"timedOut,omitempty"`
@@ -122,7 +127,7 @@ type Effect struct {
 	WaitedSeconds float64 `json:"waitedSeconds"`
 }
 
-// Add adds other calls.
+// Add adds the counts of other to e, and keeps the longer wait.
 func (e *Effect) Add(other Effect) {
 	e.Calls += other.Calls
 	e.Failed += other.Failed
@@ -130,10 +135,10 @@ func (e *Effect) Add(other Effect) {
 	e.WaitedSeconds = max(e.WaitedSeconds, other.WaitedSeconds)
 }
 
-// History is what GET /v1/history answers. With unless=VERSION it has no changes and impacts if that is the
-// current version.
+// History is the response of GET /v1/history. If the query parameter "unless" equals the current Version, the changes and
+// impacts are omitted.
 type History struct {
-	// Router is the name of the router that has recorded it, and Member the name of that run of its process.
+	// Router is the name of the recording router, and Member identifies the run of its process.
 	Router string `json:"router"`
 	Member string `json:"member"`
 	// Since is when the router began to record. It is zero until the router serves.
@@ -141,23 +146,25 @@ type History struct {
 	// Version grows whenever the content changes.
 	Version uint64   `json:"version"`
 	Changes []Change `json:"changes,omitempty"`
-	// Findings are the changes of the kinds that readers before 0.6.0 do not know.
+	// Findings holds the problems, delays, manifest changes and session endings. They are separate from Changes because
+	// readers before 0.6.0 do not support these kinds.
 	Findings []Change `json:"findings,omitempty"`
 	Impacts  []Impact `json:"impacts,omitempty"`
 	// Inherited are the histories of routers that have stopped. They have no Inherited of their own.
 	Inherited []*History `json:"inherited,omitempty"`
 }
 
-// Kept is how many entries each list of a Log has at most.
+// MaxEntries is the maximum length of each list in a Log.
 const Kept = 500
 
-// maxInherited is how many changes and impacts a Log keeps of stopped routers. One history always fits.
+// maxInherited limits the total entries in the histories that a Log inherits from stopped routers. One full history always
+// fits.
 const maxInherited = 12 * Kept
 
 // Log is the bounded history of one router. The zero value is empty. It is not safe for concurrent use.
 type Log struct {
 	version uint64
-	// The kinds have lists of their own, so that an instance that keeps crashing cannot displace a lost router.
+	// Each kind of change has its own list, so that a crash-looping instance cannot displace the record of a lost router.
 	routers   []Change
 	subjects  []Change
 	instances []Change
@@ -165,9 +172,10 @@ type Log struct {
 	manifests []Change
 	endings   []Change
 	impacts   []Impact
-	// unexplained are failed calls without a change. Another router may have recorded their problem.
+	// unexplained holds failed calls that this router cannot attribute to a change. Another router may have recorded the
+	// cause.
 	unexplained []Impact
-	// inherited is sorted by Since, the newest first. Its histories do not change.
+	// inherited holds the immutable histories of stopped routers, sorted by Since, the newest first.
 	inherited []*History
 }
 
@@ -203,7 +211,8 @@ func (l *Log) Extend(problem Change) {
 	}
 }
 
-// Inherit keeps the history of a router that stops, and those that it had inherited. The oldest are dropped first.
+// Inherit stores the history of a stopping router, including the histories which that router had inherited. Beyond
+// maxInherited entries, the oldest histories are dropped.
 func (l *Log) Inherit(stopped *History) {
 	l.version++
 	all := flatten(append(l.inherited, stopped))
@@ -219,7 +228,8 @@ func (l *Log) Inherit(stopped *History) {
 	}
 }
 
-// flatten returns the newest version of the history of each member, sorted by member and without Inherited.
+// flatten expands inherited histories into one list, sorted by Member. It keeps only the newest version for each router
+// process.
 func flatten(histories []*History) []*History {
 	newest := map[string]*History{}
 	for _, holder := range histories {
@@ -238,7 +248,7 @@ func flatten(histories []*History) []*History {
 	return slices.SortedFunc(maps.Values(newest), func(a, b *History) int { return cmp.Compare(a.Member, b.Member) })
 }
 
-// AddImpact adds calls to the impact with the same time and subject, or records a new one.
+// AddImpact adds the counts in impact to the recorded Impact with the same time and subject, or else appends it.
 func (l *Log) AddImpact(impact Impact) {
 	l.version++
 	for i := range slices.Backward(l.impacts) {
@@ -251,14 +261,14 @@ func (l *Log) AddImpact(impact Impact) {
 	l.impacts = appendBounded(l.impacts, impact)
 }
 
-// AddUnexplained records failed calls for which the router knows no change. Merge counts them for an incident of their
-// subject at that time, if there is one.
+// AddUnexplained records failed calls that the router cannot attribute to a change. Merge adds them to an incident of the
+// same service or procedure at that time, if there is one.
 func (l *Log) AddUnexplained(impact Impact) {
 	l.version++
 	l.unexplained = appendBounded(l.unexplained, impact)
 }
 
-// RemoveUnexplained undoes AddUnexplained, for calls that now count for a change.
+// RemoveUnexplained undoes AddUnexplained, once the calls have been attributed to a change.
 func (l *Log) RemoveUnexplained(impact Impact) {
 	l.version++
 	l.unexplained = slices.DeleteFunc(l.unexplained, func(known Impact) bool { return known == impact })
@@ -271,10 +281,10 @@ func appendBounded[T any](list []T, entry T) []T {
 	return append(list, entry)
 }
 
-// Version returns a number that grows with each addition.
+// Version returns a number that grows whenever the log changes.
 func (l *Log) Version() uint64 { return l.version }
 
-// CopyTo sets the lists of a history to copies of those of the log.
+// CopyTo copies the log's changes, findings, impacts and inherited histories into history.
 func (l *Log) CopyTo(history *History) {
 	history.Changes = slices.Concat(l.routers, l.instances, l.subjects)
 	slices.SortStableFunc(history.Changes, func(a, b Change) int { return a.At.Compare(b.At) })

@@ -11,32 +11,33 @@ import (
 )
 
 const (
-	// sameChange is how far apart the times of two routers may be for one change. It covers the time in which a
-	// loss is detected, and clocks that differ.
+	// sameChangeWindow is the largest time difference at which two routers' records are treated as the same change. It
+	// allows for failure detection and clock skew.
 	sameChange = 15 * time.Second
-	// sameManifests replaces sameChange for manifests, which kubelets deliver up to a minute apart.
+	// sameManifestsWindow is the largest time difference at which two routers' records are treated as the same change of
+	// manifests. Kubelets deliver the files up to a minute apart.
 	sameManifests = 2 * time.Minute
-	// quiet is the time without a related change after which an incident is over.
+	// quietPeriod is the time without a related change after which an incident is over.
 	quiet = 15 * time.Second
-	// routerLead is how long before the loss of a router its effects may have been recorded.
+	// lossDetectionLag is how much later the loss of a router may be recorded than its first effects.
 	routerLead = 3 * time.Second
-	// maxEvents is how many events an incident lists.
+	// maxEvents is the maximum length of Incident.Events.
 	maxEvents = 60
 )
 
-// Severity is how much an incident matters.
+// Severity classifies an incident as a failure or as routine.
 type Severity string
 
-// The severities.
+// The values of Severity.
 const (
 	// Failure is the severity of a lost router, a crash, an unplanned take-over or outage, and any incident with
 	// failed calls or jobs.
 	Failure Severity = "failure"
-	// Routine is all else, such as a start, a rolling update or a switchover.
+	// Routine is the severity of an incident without a failure, such as a start, a rolling update or a switchover.
 	Routine Severity = "routine"
 )
 
-// Incident is a group of changes that belong together.
+// Incident is a group of related changes, such as a lost router and the failovers that it caused.
 type Incident struct {
 	// Began and Ended are the times of the first change and of the last one.
 	Began    time.Time `json:"began"`
@@ -44,19 +45,21 @@ type Incident struct {
 	Severity Severity  `json:"severity"`
 	// Summary is one line: "router-0 lost; orders moved from orders-1 to orders-2; calls waited up to 1.2 s".
 	Summary string `json:"summary"`
-	// Title and Clauses divide Summary for the web UI. Title has its first clause and the count of failed calls.
+	// Title and Clauses split Summary for the web UI. Title is its first clause plus the count of failed calls, and Clauses
+	// is the rest.
 	Title   string   `json:"-"`
 	Clauses []string `json:"-"`
 	// Subjects are the services and procedures that have changed.
 	Subjects []view.Subject `json:"subjects,omitempty"`
-	// Callers is what callers noticed. Uncounted are the routers whose part of that is lost.
+	// Callers sums up the incident's effect on calls. Uncounted names the routers whose counts are lost, and so missing from
+	// Callers.
 	Callers   Effect   `json:"callers"`
 	Uncounted []string `json:"uncounted,omitempty"`
 	// Events are the changes, the oldest first. Omitted is the number of those left out in the middle.
 	Events  []Event `json:"events"`
 	Omitted int     `json:"omitted,omitempty"`
 
-	// changes is the beginning of Summary, without what callers noticed.
+	// changes holds the clauses of Summary that describe the changes, without those about the effect on calls.
 	changes []string
 }
 
@@ -75,11 +78,12 @@ type Event struct {
 	// Text states the change in a sentence.
 	Text   string   `json:"text"`
 	SeenBy []string `json:"seenBy"`
-	// Isolated reports that only routers saw it which more routers had lost at that time. It is not in the summary.
+	// Isolated is true if only routers on the smaller side of a network partition saw the event. The summary omits such
+	// events.
 	Isolated bool `json:"isolated,omitempty"`
 
-	members []string // of SeenBy
-	// cutOff is the loss of a router in SeenBy, if the event is Isolated.
+	members []string // the member names of the routers in SeenBy
+	// cutOff is set if Isolated is true. It is the RouterLost event that the larger side recorded for a router in SeenBy.
 	cutOff *Event
 }
 
@@ -103,7 +107,7 @@ func Merge(histories []*History) []Incident {
 	return all
 }
 
-// Since returns when the oldest of the histories began. It is zero if none has.
+// Since returns the earliest time at which any of the histories began recording, or zero if none has begun.
 func Since(histories []*History) time.Time {
 	var since time.Time
 	for _, history := range flatten(histories) {
@@ -114,7 +118,8 @@ func Since(histories []*History) time.Time {
 	return since
 }
 
-// distinct returns each change once, with the earliest of its times, the oldest first.
+// deduplicate merges the routers' records of the same change into one Event, with the earliest recorded time. It returns the
+// oldest event first.
 func distinct(histories []*History) []*Event {
 	type observation struct {
 		Change
@@ -166,14 +171,14 @@ func distinct(histories []*History) []*Event {
 	return events
 }
 
-// markIsolated finds the events that only the smaller side of a split saw. To a router that is cut off or frozen, all
-// others seem lost.
+// markIsolated sets Isolated on the events that only the smaller side of a network partition saw. Such events mislead: to a
+// router that is cut off or frozen, all others seem lost.
 func markIsolated(events []*Event) {
 	type absence struct {
 		loss  *Event
 		until time.Time // zero while the router has not returned
 	}
-	absences := map[string][]absence{} // by member
+	absences := map[string][]absence{} // by the router's member name
 	for _, e := range events {
 		past := absences[e.ID]
 		switch {
@@ -197,11 +202,12 @@ func markIsolated(events []*Event) {
 	}
 }
 
-// eventGroup is an incident while its events are collected.
+// eventGroup collects the events of one incident while it is being built.
 type eventGroup struct {
 	events      []*Event
 	first, last time.Time
-	// departed reports that something has left. routerLeft is when a router last did, or zero.
+	// disrupted is true if any event is more than an arrival, a delayed handover or a change of manifests. routerLeft is
+	// when a router last stopped or was lost, or zero.
 	departed   bool
 	routerLeft time.Time
 	hasRouter  bool
@@ -212,17 +218,19 @@ type eventGroup struct {
 	callers   Effect
 }
 
-// isArrival reports whether a change only adds something.
+// isArrival reports whether a change is the arrival of a router or an instance, or its direct result, such as the end of an
+// outage.
 func (c *Change) isArrival() bool {
 	return c.Kind == RouterJoined || c.Kind == InstanceJoined || c.Kind == OutageEnded || c.Cause == v1alpha1.CauseRegistered
 }
 
 // group divides events into incidents, the oldest first.
 //
-// An event belongs to a recent incident with the same subject or instance, or in which a router has just left. The
-// return of a router and the end of an outage belong to the incident that they end, however old that is. An
-// isolated event belongs to the incident in which its routers were lost. An early return counts as if it had followed the
-// departure. A handover belongs to the incident of its delay.
+// An event joins a recent incident with the same subject or instance, or one in which a router has just left. Special cases:
+//   - The return of a router and the end of an outage join the incident that they end, however old it is.
+//   - An isolated event joins the incident in which the routers that saw it were lost.
+//   - An instance that reconnects before its old session is removed is treated as if it had reconnected afterwards.
+//   - A delayed handover joins the incident that recorded the delay.
 func group(events []*Event) []*eventGroup {
 	returns := earlyReturns(withoutIsolated(events))
 	order := func(e *Event) time.Time {
@@ -284,7 +292,8 @@ func group(events []*Event) []*eventGroup {
 	}
 	for _, e := range events {
 		cause := e
-		for cause.Isolated { // ends, because each step leads to an event that more routers saw
+		// Terminates, because each step leads to an event that more routers saw.
+		for cause.Isolated {
 			cause = cause.cutOff
 		}
 		if e.Isolated {
@@ -294,14 +303,14 @@ func group(events []*Event) []*eventGroup {
 	return all
 }
 
-// endsDelay reports whether an event is the handover that was delayed.
+// endsDelay reports whether e is the handover that the HandoverDelayed event delay refers to.
 func (e *Event) endsDelay(delay *Event) bool {
 	handedOver := e.Kind == Moved || e.Kind == LeaseMoved
 	return handedOver && !e.isFailure() && e.At.Sub(delay.Until) <= DelayRepeatsWithin
 }
 
-// earlyReturns finds the instances that reconnected before the routers had removed their session at a lost router. It
-// returns the departure of the earlier session for the arrival of each new one. events must be in the order of their times.
+// earlyReturns finds the instances that reconnected before their old session at a lost router was removed. It maps the
+// InstanceJoined event of each new session to the InstanceLeft event of the old one. events must be sorted by time.
 func earlyReturns(events []*Event) map[*Event]*Event {
 	type name struct {
 		subject  view.Subject
@@ -333,7 +342,7 @@ func withoutIsolated(events []*Event) []*Event {
 	return slices.DeleteFunc(slices.Clone(events), func(e *Event) bool { return e.Isolated })
 }
 
-// accepts reports whether an event is related to a recent incident.
+// accepts reports whether e is related to the events in g, and so belongs to the same incident.
 func (g *eventGroup) accepts(e *Event) bool {
 	switch {
 	case e.Kind == ManifestsChanged:
@@ -341,7 +350,7 @@ func (g *eventGroup) accepts(e *Event) bool {
 	case e.Kind == ProblemFound || e.Kind == HandoverDelayed:
 		return g.subjects[e.Subject] || e.At.Sub(g.routerLeft) <= quiet || g.hasCaused(e)
 	case !e.isArrival() && !g.departed:
-		return false // a start is not the beginning of a failure
+		return false // a disruption does not join an incident that so far had none
 	case e.ofRouter():
 		return g.hasRouter
 	case !e.isArrival() && e.At.Sub(g.routerLeft) <= quiet:
@@ -350,7 +359,7 @@ func (g *eventGroup) accepts(e *Event) bool {
 	return g.subjects[e.Subject] || g.instances[e.Instance]
 }
 
-// hasCaused reports whether a change of manifests in the incident has caused an event.
+// hasCaused reports whether e is a CallsDenied problem that a change of manifests in g can explain.
 func (g *eventGroup) hasCaused(e *Event) bool {
 	return !g.manifests.IsZero() && e.ID == string(view.CallsDenied)
 }
@@ -386,7 +395,8 @@ func (g *eventGroup) add(e *Event) {
 	}
 }
 
-// attribute adds an impact to the incident that has the nearest change of its subject.
+// attributeImpact adds the call counts in impact to the incident whose change of the same service or procedure is closest in
+// time.
 func attribute(groups []*eventGroup, impact Impact) {
 	var nearest *eventGroup
 	distance := sameChange
@@ -397,7 +407,7 @@ func attribute(groups []*eventGroup, impact Impact) {
 		for _, e := range g.events {
 			apart := e.distanceTo(impact.At)
 			concerned := e.Subject == impact.Subject && e.Kind != InstanceJoined && (e.ofRouter() || e.Subject != view.Subject{})
-			// A failure can be noticed after its first effects. A planned change has none before it.
+			// A failure may be detected after its first effects on calls. A planned change cannot explain earlier effects.
 			explains := !impact.At.Before(e.At) || e.isFailure() || e.ofRouter()
 			if concerned && explains && apart < distance {
 				nearest = g
@@ -410,7 +420,8 @@ func attribute(groups []*eventGroup, impact Impact) {
 	}
 }
 
-// distanceTo returns how far a time is from a change. A problem lasts until its latest failure.
+// distanceTo returns the time between at and the change. For a change that lasts from c.At to c.Until, it is 0 within that
+// interval.
 func (c *Change) distanceTo(at time.Time) time.Duration {
 	if c.Until.After(c.At) {
 		return max(0, c.At.Sub(at), at.Sub(c.Until))

@@ -12,9 +12,11 @@ import (
 )
 
 const (
-	// maxClauses is how many different things a summary states about services and procedures.
+	// maxClauses limits the clauses in an incident's summary about services and procedures, and separately those about
+	// problems.
 	maxClauses = 3
-	// noticeableWait is the shortest wait that a summary names. Shorter ones occur without any change.
+	// noticeableWait is the shortest wait for a callee that a summary mentions. Shorter waits also occur in normal
+	// operation.
 	noticeableWait = 50 * time.Millisecond
 )
 
@@ -32,7 +34,7 @@ var causes = map[v1alpha1.ActiveCause]string{
 	v1alpha1.CauseInstanceDrained: "the instance was drained",
 }
 
-// why returns the cause of a move in words, or "".
+// causeText returns a phrase that explains why the active instance changed, or "".
 func (c *Change) why() string {
 	switch c.Ending {
 	case Stopped:
@@ -97,7 +99,8 @@ func (c *Change) statement() string {
 	return fmt.Sprintf("%s: %s", name, c.Kind) // a kind of a later release
 }
 
-// clauses collects names by what is said about them, in the order of their first mention.
+// clauses groups names by the phrase that describes them, for texts such as "a and b restarted". The phrases keep the order
+// in which they were first added.
 type clauses struct {
 	predicates []string
 	names      map[string][]string
@@ -113,7 +116,7 @@ func (c *clauses) add(name, predicate string) {
 	c.names[predicate] = append(c.names[predicate], name)
 }
 
-// routerClauses states what has happened to routers.
+// routerClauses returns the clauses of an incident's summary about routers, such as "router-0 and router-1 restarted".
 func routerClauses(events []*Event) []string {
 	var routers []string
 	byRouter := map[string][]*Event{}
@@ -153,7 +156,8 @@ func routerPredicate(events []*Event) string {
 	return "joined"
 }
 
-// lossPredicate is routerPredicate for events that begin with their only loss.
+// lossPredicate returns a phrase such as "lost for 5.0 s" for one router's events. The first event must be its only
+// RouterLost.
 func lossPredicate(events []*Event) string {
 	back := slices.IndexFunc(events, func(e *Event) bool { return e.Kind == RouterJoined })
 	if back < 0 {
@@ -166,8 +170,8 @@ func lossPredicate(events []*Event) string {
 	return text
 }
 
-// changeClauses states what has changed. The clauses condense the events, and can leave out the very one that makes the
-// incident a failure, such as a crash after a switchover. The first such event is then added.
+// changeClauses returns the clauses of an incident's summary that describe its changes. Condensing can omit the event that
+// makes the incident a failure, such as a crash after a switchover. The first such event then gets its own clause.
 func changeClauses(events []*Event, subjects []view.Subject) []string {
 	ofSubjects, namesFailure := subjectClauses(events, subjects)
 	out := slices.Concat(manifestClauses(events), routerClauses(events), ofSubjects, problemClauses(events))
@@ -178,10 +182,10 @@ func changeClauses(events []*Event, subjects []view.Subject) []string {
 		return hasClause && !names && e.Kind != ProblemFound
 	})
 	switch {
-	case len(ofKind(events, RouterLost)) > 0: // the loss is stated, and explains what follows it
+	case len(ofKind(events, RouterLost)) > 0: // the lost router is already mentioned, and explains the other failures
 	case hidden >= 0:
 		out = append(out, failures[hidden].statement())
-	case len(failures) > 0 && !slices.ContainsFunc(failures, isNamed): // the summary had no room for any of them
+	case len(failures) > 0 && !slices.ContainsFunc(failures, isNamed): // all failures were cut by maxClauses
 		out = append(out, failures[0].statement())
 	case len(out) == 0:
 		out = append(out, events[0].statement())
@@ -189,15 +193,15 @@ func changeClauses(events []*Event, subjects []view.Subject) []string {
 	return out
 }
 
-// predicate is what a summary says about a subject.
+// predicate is the phrase that follows the name of a service or procedure in a summary, such as "lost all instances".
 type predicate struct {
 	text string
-	// namesFailure reports that the text names an event that makes the incident a failure.
+	// namesFailure is true if text mentions an event that makes the incident a failure.
 	namesFailure bool
 }
 
-// subjectClauses states what has happened to services and procedures, the worst first. For each subject with a clause, it
-// also reports whether that clause names a failure.
+// subjectClauses returns the clauses of a summary about services and procedures, the most severe first. namesFailure has an
+// entry for each subject with a clause, which is true if that clause mentions a failure.
 func subjectClauses(events []*Event, subjects []view.Subject) (out []string, namesFailure map[view.Subject]bool) {
 	bySubject := map[view.Subject][]*Event{}
 	for _, e := range events {
@@ -261,7 +265,7 @@ func outagePredicate(events []*Event) predicate {
 		return predicate{}
 	}
 	var total time.Duration
-	var began time.Time // of the current outage
+	var began time.Time // start of the current outage, or zero
 	for _, e := range events {
 		switch {
 		case e.Kind == OutageBegan && began.IsZero():
@@ -287,8 +291,8 @@ func outagePredicate(events []*Event) predicate {
 	return predicate{text: text, namesFailure: slices.ContainsFunc(outages, (*Event).isFailure)}
 }
 
-// movePredicate names the cause of the last move, unless the summary begins with a lost router. Of several moves, it names
-// only the cause of a failure.
+// movePredicate returns a phrase such as "moved from a to b" for the changes of the active instance. It appends the last
+// change's cause, unless routerLost is true. After several changes, it appends the cause only if the last was a failure.
 func movePredicate(events []*Event, routerLost bool) predicate {
 	moves := ofKind(events, Moved)
 	if len(moves) == 0 {
@@ -354,7 +358,7 @@ func instancePredicate(events []*Event) predicate {
 	return predicate{text: strings.Join(parts, ", "), namesFailure: namesCrash}
 }
 
-// manifestClauses states which manifests have changed.
+// manifestClauses returns a summary clause for each change of manifests.
 func manifestClauses(events []*Event) []string {
 	var out []string
 	for _, e := range ofKind(events, ManifestsChanged) {
@@ -363,8 +367,8 @@ func manifestClauses(events []*Event) []string {
 	return out
 }
 
-// problemClauses states each problem and each delay once. Of too many it states the first, which may have caused the
-// others, and the last ones.
+// problemClauses returns one summary clause for each distinct problem or delayed handover. If there are more than
+// maxClauses, it keeps the first, which may have caused the others, and the last ones.
 func problemClauses(events []*Event) []string {
 	type problem struct {
 		subject view.Subject
@@ -390,8 +394,8 @@ func problemClauses(events []*Event) []string {
 	return append(out, fmt.Sprintf("%d more problems", omitted))
 }
 
-// callerClauses states what callers noticed: remarks such as their longest wait, and the count of failed calls, or "".
-// Without a counted call, the only possible remark is that a router's count is lost.
+// callerClauses describes the incident's effect on calls. It returns remarks such as the longest wait, and a clause with the
+// number of failed calls, or "". If no call was counted, the only possible remark is that a router's count is lost.
 func (g *eventGroup) callerClauses(uncounted []string) (remarks []string, failed string) {
 	if !g.departed || g.callers.Calls == 0 {
 		if len(uncounted) > 0 && !g.hasRouter {
@@ -402,13 +406,14 @@ func (g *eventGroup) callerClauses(uncounted []string) (remarks []string, failed
 	waited := time.Duration(g.callers.WaitedSeconds * float64(time.Second))
 	if waited >= noticeableWait {
 		measured := "calls"
-		if g.callers.TimedOut > 0 { // those may have waited longer
+		if g.callers.TimedOut > 0 { // calls that timed out may have waited longer
 			measured = "answered calls"
 		}
 		remarks = append(remarks, measured+" waited up to "+duration(waited))
 	}
 	isRejection := func(e *Event) bool { return e.Kind == ProblemFound && e.ID == CallsRejected }
-	if g.callers.Failed == 0 && slices.ContainsFunc(g.events, isRejection) { // the problem's own clause states that calls fail
+	// "no call failed" would contradict the clause about the rejected calls.
+	if g.callers.Failed == 0 && slices.ContainsFunc(g.events, isRejection) {
 		return remarks, ""
 	}
 	failed = failedCalls(g.callers.Failed)
@@ -432,7 +437,7 @@ func ofKind(events []*Event, kind Kind) []*Event {
 	return slices.DeleteFunc(slices.Clone(events), func(e *Event) bool { return e.Kind != kind })
 }
 
-// enumerate joins the first names of many.
+// enumerate formats names as "a, b and c", or as "a, b and 5 more" if there are more than three.
 func enumerate(names []string) string {
 	const most = 3
 	switch n := len(names); {

@@ -5,18 +5,19 @@ import (
 	"time"
 )
 
-// endedRun is a run of a router that has ended.
+// endedRun describes a router process that has stopped or was lost.
 type endedRun struct {
 	router string
-	// joined is zero if the run began before the histories did.
+	// joined and left are when the process joined and left the cluster. joined is zero if that was before recording began.
 	joined, left time.Time
-	// known reports that a history of the run exists. That of a lost router ends some time before the loss.
+	// hasHistory is true if the process's own history is available. lost is true if it left without a graceful shutdown; its
+	// history then ends some time before the loss.
 	known, lost bool
 }
 
-// departures returns the runs of routers that have stopped or were lost, and have not returned.
+// departures returns the router processes that have stopped or were lost, and have not rejoined.
 func departures(events []*Event, histories []*History) []endedRun {
-	runs := map[string]*endedRun{} // by member
+	runs := map[string]*endedRun{} // by the router's member name
 	for _, e := range withoutIsolated(events) {
 		if !e.ofRouter() {
 			continue
@@ -45,7 +46,7 @@ func departures(events []*Event, histories []*History) []endedRun {
 	return out
 }
 
-// uncounted returns the routers that had callers during the incident, and whose counts are missing.
+// uncounted returns the names of the routers that ran during the incident and whose call counts are missing or incomplete.
 func (g *eventGroup) uncounted(departed []endedRun) []string {
 	var routers []string
 	for _, run := range departed {

@@ -14,8 +14,8 @@ func Match(pattern, instance, authID string) bool {
 	return MatchName(namePattern, instance)
 }
 
-// Principal returns the authid that the part "@authid" of a pattern is compared with. It is empty for an anonymous
-// session, whose authid proves nothing, unless an authenticator has named the session.
+// Principal returns the authid to compare with the "@authid" part of a pattern. It returns "" for an anonymous session,
+// whose authid is unverified, unless a dynamic authenticator has assigned the authid.
 func Principal(authID, method, provider string) string {
 	named := provider == "dynamic" && !strings.HasPrefix(authID, "anonymous-")
 	if method == "anonymous" && !named {
@@ -24,7 +24,7 @@ func Principal(authID, method, provider string) string {
 	return authID
 }
 
-// MatchName reports whether a name matches a pattern without the part "@authid".
+// MatchName reports whether name matches pattern, in which '*' matches any text. pattern must not have an "@authid" part.
 func MatchName(pattern, name string) bool {
 	head, pattern, found := strings.Cut(pattern, "*")
 	if !found {
@@ -47,7 +47,7 @@ func MatchName(pattern, name string) bool {
 	}
 }
 
-// IsPattern reports whether an entry can match more than one instance name.
+// IsPattern reports whether an entry of failover.prefer or traffic contains '*' in its instance name.
 func IsPattern(entry string) bool {
 	name, _, _ := strings.Cut(entry, "@")
 	return strings.Contains(name, "*")

@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// Reason is why a link broke. It is a label of a metric, so the values do not change.
+// Reason says why a link between two routers broke. It is used as a metric label, so the values must not change.
 type Reason string
 
 const (
@@ -15,24 +15,26 @@ const (
 	Silence Reason = "Silence"
 	// DeadConnection means that one of the link's two connections delivered nothing, while the other one worked.
 	DeadConnection Reason = "DeadConnection"
-	// Stalled means that a write did not end.
+	// Stalled means that a write blocked for too long, because the other router read nothing.
 	Stalled Reason = "Stalled"
-	// Reset means that the network or the other router ended a connection. That router may know a better reason.
+	// Reset means that the network or the other router closed a connection. The other router may have recorded a more
+	// specific reason.
 	Reset Reason = "Reset"
 	// Other is any other error, such as a malformed frame.
 	Other Reason = "Other"
-	// Planned means that the link's relay has stopped as announced. Such an end is never counted.
+	// Planned means that the link ran through a third router, which has shut down gracefully. This is not counted as a
+	// break.
 	Planned Reason = ""
 )
 
-// The errors of a link that this router has given up.
+// The errors with which this router closes a failed link.
 var (
 	ErrSilence        = errors.New("no data arrived on the link")
 	ErrDeadConnection = errors.New("one connection of the link delivers no data while the other one works")
 	ErrStalled        = errors.New("the other router read nothing")
 )
 
-// ReasonOf returns the reason for the error with which a link has ended.
+// ReasonOf classifies the error that ended a link.
 func ReasonOf(err error) Reason {
 	_, ofSocket := errors.AsType[*net.OpError](err)
 	_, ofKernel := errors.AsType[syscall.Errno](err)

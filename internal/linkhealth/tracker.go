@@ -1,8 +1,10 @@
-// Package linkhealth records the breaks and the round trips of one router's links, for the status and the metrics.
+// Package linkhealth records the failures and round-trip times of one router's links to other routers, for the status and
+// the metrics.
 //
-// A link also ends when the other router stops or crashes, which is no fault of the link. So a break counts only when
-// the other process is known to have outlived it: when that process is linked again, or at once if one connection of
-// the link was still working. If another process follows one that had not begun to stop, that counts as a loss of the router.
+// A link also ends when the other router stops or crashes, which is not a failure of the link. So a break is counted only
+// once the other process is known to have survived it: when that process reconnects, or immediately if one of the link's two
+// connections still worked. If a new process connects instead, and the old one had not announced a shutdown, a loss of the
+// router is counted.
 package linkhealth
 
 import (
@@ -14,25 +16,27 @@ import (
 )
 
 const (
-	// RecentFor is the time without a break that ends a series of breaks.
+	// RecentFor is the longest gap between two link failures that belong to the same series.
 	RecentFor = 15 * time.Minute
-	// SlowRoundTrip is the round trip above which a ping is late. A majority has to answer within 0.8 s.
+	// SlowRoundTrip is the round-trip time above which a ping is late. It is below the 0.8 s within which a majority of the
+	// routers must answer.
 	SlowRoundTrip = 500 * time.Millisecond
-	// SlowAfter is how long pings must have been late, all of them or again and again, for a link to be slow.
+	// SlowAfter is how long pings must have been late, continuously or repeatedly, before a link is reported as slow.
 	SlowAfter = 10 * time.Second
-	// lateAgainWithin is how soon a late answer must follow another one. A router that is short of CPU answers in time
-	// between its pauses, and so does a narrow link between large messages.
+	// lateAgainWithin is the longest gap between two late pings of one series. Prompt pings in between do not end the
+	// series, since a router that is short of CPU answers promptly between its pauses, as does a low-bandwidth link between
+	// large messages.
 	lateAgainWithin = 6 * time.Second
-	// keptFor is how long a router without a link is remembered.
+	// keptFor is how long a Tracker keeps the record of a router whose link is down.
 	keptFor = time.Hour
 )
 
-// Breaks is a series of breaks, each within RecentFor of the one before.
+// Breaks is a series of link failures, each within RecentFor of the previous one.
 type Breaks struct {
 	Count uint64    `json:"count"`
 	First time.Time `json:"first"`
 	Last  time.Time `json:"last"`
-	// Reason is that of the last break.
+	// Reason is the cause of the latest failure.
 	Reason Reason `json:"reason"`
 }
 
@@ -45,42 +49,45 @@ func (b *Breaks) add(at time.Time, reason Reason) {
 	b.Reason = reason
 }
 
-// Peer describes the links to one other router.
+// Peer describes the health of the link to one other router.
 type Peer struct {
 	Replica string
-	// Total counts all breaks, and Latest is their latest series.
+	// Total is the number of times that the link has broken. Latest is the most recent series of those breaks.
 	Total  uint64
 	Latest Breaks
-	// Losses is the latest series of links that ended because the router was lost.
+	// Losses is the most recent series of times that the other router was lost and restarted.
 	Losses Breaks
 	// SlowSince is zero unless the link is slow.
 	SlowSince time.Time
 }
 
-// Tracker follows the links of one router. The zero value is empty. It is safe for concurrent use.
+// Tracker records the health of one router's links to other routers. The zero value is ready to use. It is safe for
+// concurrent use.
 type Tracker struct {
 	mu    sync.Mutex
-	peers map[string]*peerState // by replica
+	peers map[string]*peerState // by the other router's name
 }
 
 type peerState struct {
-	// member is the process that was linked last. Reports about other processes are ignored.
+	// member identifies the other router's most recently linked process. Reports about its other processes are ignored.
 	member string
 	total  uint64
 	latest Breaks
 	losses Breaks
-	// stopping reports that member has announced its stop.
+	// stopping is true if the linked process has announced its shutdown.
 	stopping bool
-	// brokeAt is zero while the link is up. uncounted is the reason of that break until it counts.
+	// brokeAt is when the link broke, or zero while it is up. uncounted holds the reason until the break has been counted.
 	brokeAt   time.Time
 	uncounted Reason
 	// lastPrompt is when a ping was last answered in time, or the link came up.
 	lastPrompt time.Time
-	// firstLate and lastLate span the latest series of late answers, each within lateAgainWithin of the one before.
+	// firstLate and lastLate are the start and end of the latest series of late pings, each within lateAgainWithin of the
+	// previous one.
 	firstLate, lastLate time.Time
 }
 
-// Linked records that a link has come up. The end of the previous link to that member must have been recorded.
+// Linked records that a link to the process member of the router replica has come up. Broke must have been called for any
+// previous link to that process.
 func (t *Tracker) Linked(replica, member string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -102,7 +109,7 @@ func (t *Tracker) Linked(replica, member string) {
 	p.lastPrompt = time.Now()
 }
 
-// Stopping records that a member has announced its stop. It is called before Broke.
+// Stopping records that another router's process has announced its shutdown. It must be called before Broke.
 func (t *Tracker) Stopping(replica, member string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -133,7 +140,7 @@ func (p *peerState) countBreak() {
 	p.uncounted = ""
 }
 
-// Answered records the round trip of a ping.
+// Answered records the round-trip time of a ping to the router replica.
 func (t *Tracker) Answered(replica string, roundTrip time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -152,7 +159,8 @@ func (t *Tracker) Answered(replica string, roundTrip time.Duration) {
 	p.lastLate = now
 }
 
-// slowSince returns the value of Peer.SlowSince.
+// slowSince returns the time since which pings have been late. It returns zero if the link is down, or has not been late for
+// more than SlowAfter.
 func (p *peerState) slowSince() time.Time {
 	since := p.lastPrompt
 	if time.Since(p.lastLate) <= lateAgainWithin && p.firstLate.Before(since) {
@@ -164,7 +172,8 @@ func (p *peerState) slowSince() time.Time {
 	return since
 }
 
-// Peers returns the routers that are linked or were recently, sorted by name. It forgets the others.
+// Peers returns the link health for each other router, sorted by name. It first removes routers whose link has been down for
+// more than keptFor.
 func (t *Tracker) Peers() []Peer {
 	t.mu.Lock()
 	defer t.mu.Unlock()

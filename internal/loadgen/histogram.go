@@ -26,7 +26,7 @@ func bucket(d time.Duration) int {
 	return e<<subBits + int(v>>e)
 }
 
-// Since returns what was added after the earlier state before.
+// Since returns a histogram of the durations added since before, which is an earlier copy of h.
 func (h *Histogram) Since(before *Histogram) *Histogram {
 	added := &Histogram{Count: h.Count - before.Count}
 	for i := range h.buckets {

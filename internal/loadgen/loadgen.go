@@ -1,5 +1,5 @@
-// Package loadgen keeps calls in flight or offers them at a rate, and counts their latencies and failures, for wamp bench
-// and the benchmarks.
+// Package loadgen generates calls, at a fixed concurrency or a fixed rate, and records their latencies and failures. `wamp
+// bench` and the benchmarks use it.
 package loadgen
 
 import (
@@ -14,24 +14,25 @@ import (
 )
 
 const (
-	// afterFailure is how long a lane waits after a failed call, to avoid a tight loop.
+	// failureBackoff is how long a worker waits after a failed call, to avoid a tight loop.
 	afterFailure = 10 * time.Millisecond
-	// ending is how long the last calls may take.
+	// stopTimeout is how long Stop waits for open calls.
 	ending = 10 * time.Second
 )
 
-// Generator runs lanes, each of which makes one call after the other. The zero value is ready to use.
+// Generator runs workers, each of which makes one call after another, and records the results. The zero value is ready to
+// use.
 type Generator struct {
 	stopped atomic.Bool
 	lanes   sync.WaitGroup
-	open    atomic.Int64 // offered calls without an answer
+	open    atomic.Int64 // calls started by Offer that have no answer yet
 	buckets [64 << subBits]atomic.Uint64
 
 	mu       sync.Mutex
 	failures map[string]uint64
 }
 
-// Repeat starts a lane with a goroutine of its own.
+// Repeat starts a goroutine that runs call in a loop until Stop.
 func (g *Generator) Repeat(call func() error) {
 	g.lanes.Go(func() {
 		for !g.stopped.Load() {
@@ -42,8 +43,8 @@ func (g *Generator) Repeat(call func() error) {
 	})
 }
 
-// Call starts a lane that calls from the callbacks of c, which costs less than Repeat. check may
-// reject a result, or be nil.
+// Call calls procedure repeatedly until Stop. It sends each call from the previous call's callback, which is cheaper than
+// Repeat. If check is not nil, it can fail a call by returning an error.
 func (g *Generator) Call(c *client.Client, check func(*client.Result) error, procedure string, args ...any) {
 	var sent time.Time
 	var answered func(*client.Result, error)
@@ -105,8 +106,8 @@ func (g *Generator) Failures() map[string]uint64 {
 	return maps.Clone(g.failures)
 }
 
-// Stop ends the lanes and waits for their last calls. If any stays unanswered, it counts one failure,
-// or one for each offered call.
+// Stop stops making calls and waits up to stopTimeout for the open ones. After a timeout it records a failure for each open
+// call of Offer, and at least one.
 func (g *Generator) Stop() {
 	g.stopped.Store(true)
 	ended := make(chan struct{})

@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// maxOpen bounds the memory of offered calls that get no answer.
+// maxOpen limits the number of unanswered calls of Offer, to bound memory use.
 const maxOpen = 100_000
 
 var errTooManyOpen = errors.New("not sent: too many calls are open")
 
-// Offer starts calls at a steady rate per second, whether or not earlier ones are answered. Unlike lanes, it can overload a
-// server. call gets the number of its call, and runs in a goroutine of its own.
+// Offer starts rate calls per second, whether or not earlier calls are answered. Unlike Repeat and Call, it can overload a
+// server. Each call runs in its own goroutine, with its sequence number n.
 //
-// A latency counts from the time at which the call was due, so a generator that falls behind hides no wait.
+// Latency is measured from the time at which a call was due, so it includes any delay in the generator itself.
 func (g *Generator) Offer(rate float64, call func(n int) error) {
 	began := time.Now()
 	g.lanes.Go(func() {
@@ -35,7 +35,7 @@ func (g *Generator) Offer(rate float64, call func(n int) error) {
 	})
 }
 
-// sleepUntil waits for a time, and reports false if the generator was stopped before.
+// sleepUntil sleeps until due. It returns false if the generator is stopped first.
 func (g *Generator) sleepUntil(due time.Time) bool {
 	const checkEvery = 50 * time.Millisecond
 	for !g.stopped.Load() {

@@ -1,5 +1,5 @@
-// Package majority decides whether some routers are a majority, for slot claims, votes, leases and calls. [Side] has
-// the rule, and explains why it is safe.
+// Package majority decides whether a set of routers is a majority of the cluster. Routers need one for claiming slots, and
+// for votes, leases and calls. [Side] states the rule, and explains why it is safe.
 //
 // This package and the operator's package scaling use these terms:
 //
@@ -17,19 +17,20 @@ import (
 	"strings"
 )
 
-// NoSize is the [Voter.Size] of a router that has not read its documents. Such a router is part of no majority.
+// NoSize is the [Voter.Size] of a router that has not yet loaded the snapshot with the cluster size. Such a router is part
+// of no majority.
 const NoSize = -1
 
-// Voter is what the rule knows of a router.
+// Voter holds the properties of a router that decide whether it contributes to a majority.
 type Voter struct {
 	// MinSize is the smallest cluster size that includes the router: its ordinal plus one, or 0 if it has no ordinal.
 	MinSize int64
-	// Size is the cluster size in its documents, or NoSize. It is 0 if they do not have the policy Majority.
+	// Size is the cluster size in the router's snapshot, or NoSize. It is 0 unless the partition policy is Majority.
 	Size int64
 }
 
-// MinSize returns the [Voter.MinSize] of a router. Its name has an ordinal if it consists of the prefix and digits, and the
-// prefix is not empty.
+// MinSize returns the ordinal in a router's name plus one, for [Voter.MinSize]. It returns 0 unless name consists of a
+// non-empty prefix followed by digits.
 func MinSize(prefix, name string) int64 {
 	digits, hasPrefix := strings.CutPrefix(name, prefix)
 	number, err := strconv.ParseUint(digits, 10, 62)
@@ -39,7 +40,7 @@ func MinSize(prefix, name string) int64 {
 	return int64(number) + 1
 }
 
-// Side is a set of routers that support one router.
+// Side is the set of routers that support one router, for example by voting for it or by being connected to it.
 //
 // A router is eligible for the cluster size n if n includes it, and its own cluster size is at most n. A side is a majority
 // of n if it has more than n/2 eligible routers. Two values of n are tried: the cluster size of the supported router, and
@@ -56,13 +57,15 @@ func MinSize(prefix, name string) int64 {
 // Shrinking takes the same steps backwards. Package scaling of the operator takes these steps, and its tests check every
 // order of them against this type.
 type Side struct {
-	// own is the cluster size of the supported router. largest is the largest of own and those on the side.
+	// own is the cluster size of the router for which the side is counted. largest is the maximum of own and the added
+	// routers' cluster sizes.
 	own, largest int64
-	// all has the routers that have read their documents, and inOwn those of them that are eligible for own.
+	// all holds the added routers that know their cluster size. inOwn holds the subset whose Size and MinSize are at most
+	// own.
 	all, inOwn tally
 }
 
-// NewSide returns an empty side for a router with the given cluster size. 0 stands for the policy Available.
+// NewSide returns an empty Side for a router with the given cluster size. size is 0 with the partition policy Available.
 func NewSide(size int64) Side { return Side{own: size, largest: size} }
 
 // Add adds a router.
@@ -77,27 +80,28 @@ func (s *Side) Add(v Voter) {
 	}
 }
 
-// IsMajority reports whether the side may decide. With the policy Available every side may.
+// IsMajority reports whether the added routers are a majority. It is always true with the partition policy Available.
 func (s *Side) IsMajority() bool {
 	return s.own == 0 || 2*s.inOwn.within(s.own) > s.own || s.ExceedsHalfOf(s.largest)
 }
 
-// ExceedsHalfOf reports whether the side has more than half of the routers that a cluster size includes, whether or not
-// they are eligible for it. That alone does not make a majority.
+// ExceedsHalfOf reports whether the side contains more than half of the routers of a cluster of the given size. It ignores
+// the routers' own cluster sizes, so a true result does not imply IsMajority.
 func (s *Side) ExceedsHalfOf(size int64) bool { return 2*s.all.within(size) > size }
 
-// IsComplete reports whether the side has every router that its largest cluster size includes. It is false with the
-// policy Available.
+// IsComplete reports whether the side contains all routers, going by the largest cluster size that any of them has loaded.
+// It is false with the partition policy Available.
 func (s *Side) IsComplete() bool { return s.own != 0 && s.all.within(s.largest) >= s.largest }
 
-// lowNumbers is how many ordinals a tally tells apart. The operator runs no more routers than that.
+// trackedOrdinals is the number of ordinals for which a routerSet has a bit. The operator never runs more routers than that.
 const lowNumbers = 64
 
-// tally is a set of routers. It does not allocate, because each call of an exclusive procedure needs one.
+// routerSet is a set of routers. It must not allocate, because every call of an exclusive procedure builds one.
 type tally struct {
-	// low has a bit for each ordinal below lowNumbers, so that a router that has restarted is not added twice.
+	// low has a bit for each ordinal below trackedOrdinals, so that a restarted router is not counted twice.
 	low uint64
-	// high is the number of routers with larger ordinals. highMinSize is the smallest cluster size that includes them all.
+	// high is the number of routers with ordinals of trackedOrdinals and above. highMinSize is their largest ordinal plus
+	// one.
 	high, highMinSize int64
 	unnumbered        int64
 }
@@ -114,8 +118,8 @@ func (t *tally) add(minSize int64) {
 	}
 }
 
-// within returns how many of the routers a cluster size includes. If it leaves out one of those in high, all of those
-// are left out.
+// within returns the number of routers whose ordinal is below size, plus those without an ordinal. The routers in t.high are
+// counted only if all their ordinals are below size.
 func (t *tally) within(size int64) int64 {
 	count := t.unnumbered + int64(bits.OnesCount64(t.low&(1<<uint64(size)-1)))
 	if t.highMinSize <= size {

@@ -27,8 +27,8 @@ func Hide(document []byte) ([]byte, error) {
 	return hidden, nil
 }
 
-// Reveal returns content with its optional documents restored. Line numbers do not change. Text in other documents
-// is not affected, because the lines of a YAML string are indented.
+// Reveal undoes Hide for all hidden documents in content. Line numbers do not change. Strings in other documents are not
+// affected, because the lines of a YAML string are indented.
 func Reveal(content []byte) []byte {
 	content = bytes.TrimPrefix(content, []byte(marker))
 	return bytes.ReplaceAll(content, []byte("\n"+marker), []byte("\n"))

@@ -14,12 +14,13 @@ type Finding struct {
 	// Field is the path of the field, such as spec.principals[0].authid.
 	Field string
 	Text  string
-	// Uncertain reports that the finding applies only if a token's roleClaim names a role with the placeholder, which no
-	// manifest shows.
+	// Uncertain is true if the finding applies only when a token's roleClaim selects a role that uses {authid}. The
+	// manifests do not show whether that happens.
 	Uncertain bool
 }
 
-// Flaw returns why an authid is not one plain component of a URI, as the end of a sentence about it, or "".
+// ComponentProblem returns a phrase such as "has a dot" that explains why authID cannot be a single component of a URI. It
+// returns "" if it can.
 func Flaw(authID string) string {
 	switch {
 	case Plain(authID):
@@ -30,7 +31,8 @@ func Flaw(authID string) string {
 	return "is not valid as a component of a URI"
 }
 
-// Warnings returns the clients of a realm that the placeholders do not serve, or do not keep apart.
+// Warnings finds the settings of a realm with which {authid} or {attribute:NAME} grants a client nothing, or lets different
+// clients share URIs.
 func Warnings(realm *v1alpha1.WampRealmSpec) []Finding {
 	return slices.Concat(authIDWarnings(realm), attributeWarnings(realm))
 }
@@ -76,7 +78,7 @@ func authIDWarnings(realm *v1alpha1.WampRealmSpec) (found []Finding) {
 	return found
 }
 
-// confinedRoles returns the names of the roles that have a permission with the placeholder.
+// rolesUsingAuthID returns the names of the roles with {authid} in a permission.
 func confinedRoles(realm *v1alpha1.WampRealmSpec) (names []string) {
 	for i := range realm.Roles {
 		if slices.ContainsFunc(realm.Roles[i].Permissions, Has) {
@@ -86,11 +88,11 @@ func confinedRoles(realm *v1alpha1.WampRealmSpec) (names []string) {
 	return names
 }
 
-// braces matches what looks like a placeholder.
+// braces matches any text in braces, which may be meant as a placeholder.
 var braces = regexp.MustCompile(`\{[^{}]*\}`)
 
-// Notes returns the placeholders of a WampRealm, WampProcedure or WampService that are misspelled, or in a place where
-// they stand for nothing. It also returns the Warnings of a realm that are Uncertain.
+// Notes finds placeholders such as {authid} in a WampRealm, WampProcedure or WampService that are misspelled, or are in a
+// field where they are not expanded. For a realm, it also returns the Warnings that are Uncertain.
 func Notes(object any) (found []Finding) {
 	outside := func(field, uri string) {
 		if word := braces.FindString(uri); word != "" {

@@ -38,7 +38,8 @@ func attributeWarnings(realm *v1alpha1.WampRealmSpec) (found []Finding) {
 	return found
 }
 
-// permissionFlaw returns why a placeholder of an attribute in a permission stands for nothing, or "".
+// permissionProblem explains why an {attribute:NAME} in p has no effect, or returns "". declared is the set of the realm's
+// attribute names.
 func permissionFlaw(p v1alpha1.Permission, declared map[string]bool) string {
 	for component := range strings.SplitSeq(p.URI, ".") {
 		switch name := AttributeIn(component); {
@@ -52,8 +53,8 @@ func permissionFlaw(p v1alpha1.Permission, declared map[string]bool) string {
 	return ""
 }
 
-// flawedValues returns the principals whose value cannot stand in a URI. byRole has the attribute that each role uses.
-// The findings are logged, so they omit the values.
+// unusableValues finds the principals whose attribute value cannot be a component of a URI. byRole maps each role to the
+// attribute that its permissions use. The findings are logged, so they omit the values.
 func flawedValues(principals []v1alpha1.Principal, byRole map[string]string) (found []Finding) {
 	for i := range principals {
 		p := &principals[i]
@@ -71,8 +72,8 @@ func flawedValues(principals []v1alpha1.Principal, byRole map[string]string) (fo
 	return found
 }
 
-// rivalIssuers returns the issuers that can give their users the same value of an attribute as an earlier issuer, and a
-// role that uses it.
+// overlappingIssuers finds the token issuers whose users can get the same value of the attribute name as an earlier issuer's
+// users, and so share their URIs. It skips issuers that cannot assign a role that uses the attribute.
 func rivalIssuers(issuers []v1alpha1.TokenIssuer, name string, byRole map[string]string) (found []Finding) {
 	first := ""
 	for i := range issuers {

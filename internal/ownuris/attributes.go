@@ -15,16 +15,16 @@ type Attributes interface {
 	Get(name string) string
 }
 
-// Value is the Attributes of a supposed client, which has this value for whichever attribute its role uses.
+// Value implements Attributes for a hypothetical client. It returns the same value for every attribute.
 type Value string
 
 // Get implements Attributes.
 func (v Value) Get(string) string { return string(v) }
 
-// AttributePlaceholder returns the component that stands for the value of an attribute.
+// AttributePlaceholder returns "{attribute:NAME}" for the given name.
 func AttributePlaceholder(name string) string { return attributePrefix + name + "}" }
 
-// AttributeIn returns the name of the attribute that a component of a URI stands for, or "".
+// AttributeIn returns NAME if the URI component is "{attribute:NAME}", or else "".
 func AttributeIn(component string) string {
 	rest, opened := strings.CutPrefix(component, attributePrefix)
 	name, closed := strings.CutSuffix(rest, "}")
@@ -34,10 +34,10 @@ func AttributeIn(component string) string {
 	return name
 }
 
-// HasAttribute reports whether the URI of a permission has the placeholder of an attribute.
+// HasAttribute reports whether the permission's URI has a component {attribute:NAME}.
 func HasAttribute(p v1alpha1.Permission) bool { return len(AttributesOf(p)) > 0 }
 
-// AttributesOf returns the names of the attributes in some permissions, each once.
+// AttributesOf returns the distinct attribute names that the permissions' URIs use as {attribute:NAME}.
 func AttributesOf(permissions ...v1alpha1.Permission) (names []string) {
 	for _, p := range permissions {
 		for component := range strings.SplitSeq(p.URI, ".") {
@@ -49,7 +49,8 @@ func AttributesOf(permissions ...v1alpha1.Permission) (names []string) {
 	return names
 }
 
-// ValueFlaw is Flaw for the value of an attribute, which is JSON text if it was a list or an object.
+// ValueProblem returns a phrase that explains why an attribute's value cannot be a component of a URI, or "" if it can.
+// Lists and objects arrive as JSON text.
 func ValueFlaw(value string) string {
 	switch {
 	case value == "":
@@ -60,8 +61,8 @@ func ValueFlaw(value string) string {
 	return Flaw(value)
 }
 
-// Served returns a role as routers apply it. The permissions of a role may refer to only one attribute. If they refer to
-// several, no permission that contains an attribute allows anything.
+// EffectiveRole returns role as routers enforce it. A role's permissions may use only one attribute. If they use several,
+// all permissions with {attribute:NAME} are removed.
 func Served(role v1alpha1.Role) v1alpha1.Role {
 	if len(AttributesOf(role.Permissions...)) > 1 {
 		return without(role, HasAttribute)
@@ -69,7 +70,7 @@ func Served(role v1alpha1.Role) v1alpha1.Role {
 	return role
 }
 
-// DeclaredAttributes returns the names of the attributes that any log-in of a realm can give to a session.
+// DeclaredAttributes returns the set of attribute names that a realm's principals, token issuers and authenticators declare.
 func DeclaredAttributes(realm *v1alpha1.WampRealmSpec) map[string]bool {
 	names := map[string]bool{}
 	add := func(byName map[string]string) {

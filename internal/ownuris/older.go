@@ -8,16 +8,17 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// A realm in a snapshot has its roles in up to three forms, and each router takes the fullest one that it knows.
-// spec.roles has no placeholders. The annotations have roles as JSON.
+// A snapshot contains a realm's roles in up to three forms, and each router uses the most complete form that its release
+// supports. spec.roles contains no placeholders. The other two forms are JSON in these annotations.
 const (
-	// RolesAnnotation has the roles with {authid} and without attributes, for routers since 0.6.0.
+	// RolesAnnotation holds the roles with {authid} but without {attribute:NAME}, for routers since 0.6.0.
 	RolesAnnotation = "wamp-operator.io/roles"
-	// AttributeRolesAnnotation has the roles as declared, if they use attributes, for routers since 0.8.0.
+	// AttributeRolesAnnotation holds the unmodified roles if they use {attribute:NAME}, for routers since 0.8.0.
 	AttributeRolesAnnotation = "wamp-operator.io/roles-with-attributes"
 )
 
-// ForSnapshot returns spec.roles and the annotations of a realm in a snapshot.
+// ForSnapshot encodes a realm's roles for routers of all releases. It returns roles without placeholders for spec.roles, and
+// annotations with the complete roles for newer routers.
 func ForSnapshot(declared []v1alpha1.Role) (roles []v1alpha1.Role, annotations map[string]string, err error) {
 	roles = declared
 	annotations = map[string]string{}
@@ -39,7 +40,8 @@ func ForSnapshot(declared []v1alpha1.Role) (roles []v1alpha1.Role, annotations m
 	return roles, annotations, nil
 }
 
-// reduce returns roles without the unknown permissions, or nil if they have none.
+// reduce returns a copy of roles without the permissions for which unknown returns true. It returns nil if there are no such
+// permissions.
 func reduce(roles []v1alpha1.Role, unknown func(v1alpha1.Permission) bool) []v1alpha1.Role {
 	var reduced []v1alpha1.Role
 	for i := range roles {
@@ -54,11 +56,11 @@ func reduce(roles []v1alpha1.Role, unknown func(v1alpha1.Permission) bool) []v1a
 	return reduced
 }
 
-// without returns a role without the unknown permissions that allows no more than the given one.
+// without removes the permissions for which unknown returns true from role. The result never allows more than role does.
 //
-// Older routers take a placeholder for text. They would miss what such a permission takes away from a wider one, and
-// would ask the authorizer in its place. So a pattern that may overlap it keeps only the actions that both allow, and the
-// role loses its authorizer.
+// Older routers read a placeholder as literal text, so they cannot enforce such a permission. But it may restrict a broader
+// pattern, or keep the authorizer from being asked. So each pattern that may overlap it keeps only the actions that both
+// allow, and the role loses its authorizer.
 func without(role v1alpha1.Role, unknown func(v1alpha1.Permission) bool) v1alpha1.Role {
 	rest := slices.DeleteFunc(slices.Clone(role.Permissions), unknown)
 	for _, own := range role.Permissions {
@@ -80,12 +82,13 @@ func without(role v1alpha1.Role, unknown func(v1alpha1.Permission) bool) v1alpha
 func restrict(p *v1alpha1.Permission, allowed []v1alpha1.Action) {
 	p.Allow = slices.DeleteFunc(slices.Clone(p.Allow), func(a v1alpha1.Action) bool { return !slices.Contains(allowed, a) })
 	sends := slices.Contains(p.Allow, v1alpha1.ActionCall) || slices.Contains(p.Allow, v1alpha1.ActionPublish)
-	if p.Disclose == v1alpha1.DiscloseAlways && !sends { // routers would refuse the whole snapshot
+	// Routers would refuse the whole snapshot for "disclose: Always" without call or publish.
+	if p.Disclose == v1alpha1.DiscloseAlways && !sends {
 		p.Disclose = ""
 	}
 }
 
-// mayOverride reports whether a permission with the placeholder may decide on a URI that another one matches. An exact
+// mayOverride reports whether own, a permission with a placeholder, may take precedence over other for some URI. An exact
 // permission is never overridden.
 func mayOverride(own, other v1alpha1.Permission) bool {
 	if other.Match != v1alpha1.PatternPrefix && other.Match != v1alpha1.PatternWildcard {
@@ -95,7 +98,7 @@ func mayOverride(own, other v1alpha1.Permission) bool {
 	return strings.HasPrefix(a, b) || strings.HasPrefix(b, a)
 }
 
-// LiteralHead returns a text with which all URIs of a permission begin.
+// LiteralHead returns the fixed prefix of all URIs that p matches: its URI up to the first placeholder or wildcard.
 func LiteralHead(p v1alpha1.Permission) string {
 	head, _, _ := strings.Cut(p.URI, Placeholder)
 	head, _, _ = strings.Cut(head, attributePrefix)

@@ -10,21 +10,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// Placeholder stands for the authid of a client, where it is a whole component.
+// Placeholder is replaced with the client's authid when it is a whole component of a permission's URI.
 const Placeholder = "{authid}"
 
-// Has reports whether the URI of a permission has the placeholder.
+// HasAuthID reports whether the permission's URI has the component {authid}.
 func Has(p v1alpha1.Permission) bool {
 	return strings.Contains(p.URI, Placeholder) && slices.Contains(strings.Split(p.URI, "."), Placeholder)
 }
 
-// Plain reports whether an authid is one plain component of a URI.
+// IsPlainComponent reports whether authID can be used as a single component of a URI.
 func Plain(authID string) bool {
 	return authID != "" && authID != Placeholder && utf8.ValidString(authID) &&
 		!strings.ContainsFunc(authID, func(r rune) bool { return r == '.' || r == '#' || r == ' ' || !unicode.IsPrint(r) })
 }
 
-// HasAny reports whether the URI of a permission has a placeholder for the authid or for an attribute.
+// HasPlaceholder reports whether the permission's URI has the component {authid} or {attribute:NAME}.
 func HasAny(p v1alpha1.Permission) bool { return Has(p) || HasAttribute(p) }
 
 func isPlaceholder(component string) bool {
@@ -36,11 +36,11 @@ func EndsWithPlaceholder(uri string) bool {
 	return isPlaceholder(uri[strings.LastIndexByte(uri, '.')+1:])
 }
 
-// StandIn is a plain authid or value that no permission is likely to name.
+// DummyValue is a valid authid or attribute value that no real permission is likely to contain.
 const StandIn = "\u2205"
 
-// Expand returns a URI with an authid and an attribute's value in place of their placeholders. It reports false if one
-// that it needs is empty, or would turn the URI into one of the meta API.
+// Expand replaces {authid} in uri with authID, and {attribute:NAME} with value. It reports false if a needed replacement is
+// empty, or would make "wamp" the first component, which is reserved for the meta API.
 func Expand(uri, authID, value string) (string, bool) {
 	components := strings.Split(uri, ".")
 	for i, component := range components {

@@ -7,8 +7,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// StarWarning returns the warning about a URI with a star, which is a wildcard in other routers and in shells. It is ""
-// without a star.
+// StarWarning returns a warning if uri contains '*', or else "". The character is literal here, but a wildcard in other
+// routers and in shells.
 func StarWarning(match, uri string) string {
 	if !strings.Contains(uri, "*") {
 		return ""
@@ -21,7 +21,7 @@ func StarWarning(match, uri string) string {
 	return fmt.Sprintf("the uri %q matches '*' alone, not any text: write %s", uri, instead)
 }
 
-// PatternWarnings returns the URIs of a realm in which a star or the placeholder is only text.
+// PatternWarnings finds the URIs of a realm that contain '*' or a misplaced {authid}, both of which match only literally.
 func PatternWarnings(realm *v1alpha1.WampRealmSpec) (found []Finding) {
 	checkStar := func(field, match, uri string) {
 		if text := StarWarning(match, uri); text != "" {

@@ -8,11 +8,12 @@ import (
 	"sync"
 )
 
-// piped has what each pipe has last delivered, by its path. Like the pipes, it belongs to the process.
+// piped maps the path of each named pipe to the content last read from it. It is global, because a read drains the pipe for
+// the whole process.
 var piped sync.Map
 
-// File is os.ReadFile for a file that each log-in reads. A drained pipe, such as the <(command) of a shell, yields
-// its previous content.
+// File is like os.ReadFile, for a file that is read again at each log-in. For a drained pipe, such as a shell's <(command),
+// it returns the previous content.
 func File(file string) ([]byte, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -27,11 +28,12 @@ func File(file string) ([]byte, error) {
 	return text, nil
 }
 
-// Files returns a function that calls read, which parses the files, each time. It fails if the first reading does.
+// Files returns a function that calls read each time, to parse the current content of files. Files itself calls read once,
+// and returns that call's error.
 //
-// If a later one fails, the previous value stays in use and the failure is logged once: the files may be half replaced, or
+// If a later read fails, the previous value stays in use and the failure is logged once: the files may be half replaced, or
 // a program may have deleted them on purpose. A pipe, such as /dev/stdin, can be read only once, so its value never changes.
-// The function is safe for concurrent use.
+// The returned function is safe for concurrent use.
 func Files[T any](read func() (T, error), files ...string) (func() T, error) {
 	last, err := read()
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/bom"
 )
 
-// Certificate is Files for a certificate and its key.
+// Certificate returns a function that reloads a certificate and its key at each call. It handles errors as Files does.
 func Certificate(certFile, keyFile string) (func() *tls.Certificate, error) {
 	return Files(func() (*tls.Certificate, error) {
 		certificate, err := readPEM(certFile)
@@ -33,17 +33,19 @@ func readPEM(file string) ([]byte, error) {
 	return []byte(bom.Trim(string(text))), err
 }
 
-// sources maps a weak pointer to each pool of Authorities to its source. tls.Config has no callback for a client's
-// authorities, and programs clone it or pass it on. So only the pool itself can lead back to its file.
+// sources maps a weak pointer to each CertPool that Authorities has returned to its source. tls.Config has no callback for a
+// client's root CAs, and programs clone it or pass it on, so the pool is the only key by which Current can find the file.
 var sources sync.Map
 
-// source is the file of a pool.
+// source reloads the CA file from which a CertPool was created.
 type source struct {
-	original *x509.CertPool // a copy of the pool, which shows whether the program has added to it
+	// A copy of the pool, to detect whether the program has added certificates.
+	original *x509.CertPool
 	content  func() []byte
 }
 
-// Authorities returns the certificates of a file in PEM, as a value for tls.Config.RootCAs that Current renews.
+// Authorities loads the CA certificates in a PEM file, for tls.Config.RootCAs. Current reloads the file for a Config with
+// that pool.
 func Authorities(file string) (*x509.CertPool, error) {
 	content, err := Files(func() ([]byte, error) {
 		text, err := readPEM(file)
@@ -63,8 +65,9 @@ func Authorities(file string) (*x509.CertPool, error) {
 	return pool, nil
 }
 
-// Current returns the configuration for one connection. If its RootCAs come from Authorities, that is a copy which trusts
-// what the file holds now. A pool to which the program has added certificates stays trusted too. cfg may be nil.
+// Current returns the TLS configuration for one connection. If cfg.RootCAs comes from Authorities, it returns a copy with
+// the CA file's current certificates; otherwise it returns cfg, which may be nil. If the program has added certificates to
+// the pool, the whole pool stays trusted too.
 func Current(cfg *tls.Config) *tls.Config {
 	if cfg == nil || cfg.RootCAs == nil {
 		return cfg

@@ -15,8 +15,9 @@ type Violation struct {
 	Line    int
 	Path    string
 	Message string
-	// Misread reports that a router would serve something else than was written: it cuts off a fraction, takes a missing
-	// value for zero and an unknown word for the default, and keeps only one of two entries with the same key.
+	// Misread is true if a router would silently use a different value than the file says. That happens when it truncates a
+	// fraction, reads a missing value as zero or an unknown enum value as the default, or keeps only one of two entries with
+	// the same key.
 	Misread bool
 }
 
@@ -37,7 +38,7 @@ func (c *checker) refuse(n *yaml.Node, path, format string, args ...any) {
 	c.found = append(c.found, Violation{Line: n.Line, Path: path, Message: fmt.Sprintf(format, args...)})
 }
 
-// misread is refuse for a value that a router would not serve as it is written.
+// misread records a Violation with Misread set: a router would silently use a different value than the file says.
 func (c *checker) misread(n *yaml.Node, path, format string, args ...any) {
 	c.refuse(n, path, format, args...)
 	c.found[len(c.found)-1].Misread = true
@@ -50,7 +51,7 @@ func resolved(n *yaml.Node) *yaml.Node {
 	return n
 }
 
-// booleanWords are the plain scalars that are booleans in YAML 1.1, which kubectl reads, and texts in YAML 1.2.
+// booleanWords are the unquoted scalars that are booleans in YAML 1.1, which kubectl reads, but strings in YAML 1.2.
 var booleanWords = strings.Fields("y Y yes Yes YES n N no No NO on On ON off Off OFF")
 
 // typeOf returns the type of a value in the JSON that kubectl sends for it.
@@ -88,12 +89,13 @@ var typeNames = map[string]string{
 	"object": "a map", "array": "a list", "boolean": "true or false", "integer": "a whole number", "number": "a number", "string": "a text",
 }
 
-// value checks a value, and returns it as rules see it: with the defaults, and without nulls and unknown fields.
+// value validates n against s. It returns the value as CEL rules see it: with defaults, and without nulls and unknown
+// fields.
 func (c *checker) value(n *yaml.Node, s *Schema, path string) any {
 	n = resolved(n)
 	before := len(c.found)
 	value := c.typed(n, s, path)
-	// Rules rely on the types and limits, and would repeat what is already reported.
+	// Skip the CEL rules after a violation. They assume valid types and limits, and would report the same error again.
 	if len(c.found) == before {
 		c.rules(n, s, path, value)
 	}
@@ -130,10 +132,10 @@ func (c *checker) typed(n *yaml.Node, s *Schema, path string) any {
 		return n.Decode(&value) == nil && value
 	}
 	c.number(n, s, path)
-	return int64(numberOf(n)) // the CRDs have no fractions
+	return int64(numberOf(n)) // the CRDs have no floating-point fields
 }
 
-// fieldsOf returns the fields of a map. The API server drops those that are null.
+// fieldsOf returns the keys of a YAML map in order, and their values. It drops null fields, as the API server does.
 func fieldsOf(n *yaml.Node) (names []string, values map[string]*yaml.Node) {
 	values = make(map[string]*yaml.Node, len(n.Content)/2)
 	for i := 0; i+1 < len(n.Content); i += 2 {
@@ -205,7 +207,7 @@ func (c *checker) list(n *yaml.Node, s *Schema, path string) []any {
 	return items
 }
 
-// keyOf returns what must be unique in an item of a set or of a list with keys.
+// keyOf returns the key that must be unique among the items of a list whose x-kubernetes-list-type is set or map.
 func (s *Schema) keyOf(item *yaml.Node) string {
 	key := item.Value
 	_, values := fieldsOf(item)
@@ -224,7 +226,7 @@ func (c *checker) text(n *yaml.Node, s *Schema, path string) {
 	switch {
 	case s.Enum != nil && !slices.Contains(s.Enum, any(n.Value)):
 		report := c.misread
-		if n.Value == "" { // a router takes it for absent
+		if n.Value == "" { // a router treats "" as unset
 			report = c.refuse
 		}
 		report(n, path, "%q is not one of %v", n.Value, s.Enum)

@@ -10,7 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 )
 
-// metadataSchema has the part of the metadata that users write. The CRDs leave it to the API server.
+// metadataSchema describes the metadata fields that users write. CRDs contain no schema for them, because the API server
+// validates metadata itself.
 var metadataSchema = &Schema{Type: "object", Properties: map[string]*Schema{
 	"name":        {Type: "string"},
 	"namespace":   {Type: "string"},
@@ -18,7 +19,7 @@ var metadataSchema = &Schema{Type: "object", Properties: map[string]*Schema{
 	"annotations": {Type: "object", Values: &Schema{Type: "string"}},
 }}
 
-// metadata checks the rules that the API server has for the metadata of every kind.
+// metadata validates a document's name, namespace, labels and annotations as the API server does.
 func (c *checker) metadata(document *yaml.Node) {
 	_, top := fieldsOf(resolved(document))
 	if top["metadata"] == nil {
@@ -46,7 +47,7 @@ func (c *checker) metadata(document *yaml.Node) {
 		for _, err := range errs {
 			messages = append(messages, err.ErrorBody())
 		}
-		slices.Sort(messages) // those about a map come in a random order
+		slices.Sort(messages) // errors about labels and annotations come in random order
 		for _, message := range messages {
 			c.refuse(n, path.String(), "%s", message)
 		}

@@ -13,7 +13,8 @@ type Rule struct {
 	Source    string `yaml:"rule"`
 	Message   string `yaml:"message"`
 	FieldPath string `yaml:"fieldPath"`
-	// program is nil for a rule about changes, which does not apply to a new object.
+	// program is the compiled rule. It is nil for a transition rule (one that uses oldSelf), which does not apply to a new
+	// object.
 	program *cel.Program
 }
 

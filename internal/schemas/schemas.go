@@ -1,5 +1,5 @@
-// Package schemas has the OpenAPI schemas of the CRDs, so that files are checked with the rules that the API server
-// has. A program must import config/crd, which embeds the CRDs.
+// Package schemas validates manifest files against the OpenAPI schemas of the CRDs, as the API server would. A program that
+// uses it must import config/crd, which embeds the CRDs.
 package schemas
 
 import (
@@ -57,7 +57,8 @@ var (
 // Register sets the folder of the CRDs. It is called once, when the program starts.
 func Register(folder fs.FS) { files = folder }
 
-// Of returns the schema of a kind of the operator. It panics for any other kind. The result must not be modified.
+// Of returns the schema of one of the operator's kinds, such as WampRealm. It panics for any other kind. The result must not
+// be modified.
 func Of(kind string) *Schema {
 	mu.Lock()
 	defer mu.Unlock()

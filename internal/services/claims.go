@@ -12,9 +12,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// Conflict describes why a declaration cannot be served together with an earlier one.
+// Conflict describes why a WampService or WampProcedure cannot be served together with an older one.
 type Conflict struct {
-	// Kind and With are the kind of the earlier declaration and the object.
+	// With is the older resource, and Kind is its kind.
 	Kind string
 	With metav1.Object
 	// Reason states the conflict and its remedy, as a clause that follows the name of the earlier declaration.
@@ -31,7 +31,7 @@ type Claims struct {
 	procedures map[string]*names[*v1alpha1.WampProcedure] // by realm
 }
 
-// AddService admits a service, or returns its conflict.
+// AddService accepts a service and returns nil, or returns its conflict with a resource that was added earlier.
 func (c *Claims) AddService(service *v1alpha1.WampService) *Conflict {
 	realm := service.Spec.Realm
 	for i := range service.Spec.Procedures {
@@ -57,7 +57,8 @@ func (c *Claims) AddService(service *v1alpha1.WampService) *Conflict {
 	return nil
 }
 
-// proceduresIn returns the admitted procedures that a service selects, once for each entry that selects them.
+// proceduresIn returns the accepted WampProcedures that belong to service, once for each entry of spec.procedures that
+// selects them.
 func (c *Claims) proceduresIn(service *v1alpha1.WampService) iter.Seq[*v1alpha1.WampProcedure] {
 	return func(yield func(*v1alpha1.WampProcedure) bool) {
 		admitted := c.procedures[service.Spec.Realm]
@@ -75,7 +76,7 @@ func (c *Claims) proceduresIn(service *v1alpha1.WampService) iter.Seq[*v1alpha1.
 	}
 }
 
-// AddProcedure admits a procedure, or returns its conflict.
+// AddProcedure accepts a procedure and returns nil, or returns its conflict with a service that was added earlier.
 func (c *Claims) AddProcedure(procedure *v1alpha1.WampProcedure) *Conflict {
 	service := c.ServiceOf(procedure)
 	if service != nil {
@@ -105,11 +106,12 @@ func (c *Claims) ServiceOf(procedure *v1alpha1.WampProcedure) *v1alpha1.WampServ
 	return selecting[0].service
 }
 
-// checkRefinement returns an error if a procedure inside a service sets more than limits.
+// checkRefinement returns an error if a WampProcedure contradicts the WampService that covers it. The procedure may override
+// limits, but not service-wide settings such as invoke, traffic and failover.
 //
-// invoke: single is the default of a WampProcedure, and cannot be told from an omitted field. It is accepted in a
-// service with one active instance. In a pool it is not, because a procedure that is meant to have one callee would
-// silently get several.
+// "invoke: single" is the default of a WampProcedure, and cannot be distinguished from an omitted field. So it is accepted
+// in a service with one active instance. It is refused if the instances share the calls, because a procedure that is meant
+// to have one callee would silently get several.
 func checkRefinement(service *v1alpha1.WampService, procedure *v1alpha1.WampProcedure, policy v1alpha1.PartitionPolicy) error {
 	want := service.Spec.ProcedureSpec(policy)
 	have := &procedure.Spec

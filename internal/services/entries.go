@@ -15,7 +15,7 @@ type entry struct {
 	position int
 }
 
-// entries are those of the services of one realm.
+// entries indexes the spec.procedures of all services in one realm.
 type entries struct{ names[entry] }
 
 // add adds the entries of a service.
@@ -26,7 +26,8 @@ func (e *entries) add(service *v1alpha1.WampService) {
 	}
 }
 
-// specificity orders the entries that select one registration: wildcards, prefixes from short to long, the exact one.
+// specificity returns a sort key for entries that select the same registration. Wildcards come first, then prefixes from
+// short to long, then the exact URI.
 func (e entry) specificity() int {
 	switch e.Match {
 	case v1alpha1.MatchWildcard:
@@ -64,7 +65,7 @@ func Selects(entry *v1alpha1.ServiceProcedure, match v1alpha1.MatchPolicy, uri s
 	return entry.Match == match && entry.URI == uri
 }
 
-// wildcardsMeet reports whether some URI matches both patterns. A URI is a pattern without empty components.
+// wildcardsOverlap reports whether some URI matches both wildcard patterns. Either may be a plain URI.
 func wildcardsMeet(a, b string) bool {
 	for {
 		componentA, restA, moreA := strings.Cut(a, ".")
@@ -93,7 +94,7 @@ func Overlap(a, b *v1alpha1.ServiceProcedure) bool {
 	return Selects(a, b.Match, b.URI) || Selects(b, a.Match, a.URI)
 }
 
-// overlapping returns an entry that selects a registration that other selects too.
+// overlapping returns an entry that selects some of the same registrations as other, if there is one.
 func (e *entries) overlapping(other *v1alpha1.ServiceProcedure) (found entry, ok bool) {
 	if e == nil {
 		return entry{}, false

@@ -50,9 +50,9 @@ func addService(realms map[string]*entries, service *v1alpha1.WampService) {
 	realms[service.Spec.Realm].add(service)
 }
 
-// Lookup returns the service that a registration belongs to, or nil, and the settings of the procedure: those of
-// the service, overridden by the entries that select it and then by its WampProcedure, if there is one. The
-// settings share memory with these objects. The cost does not grow with the number of entries.
+// Lookup returns the service that a registration belongs to, or nil, and the procedure's effective settings. Those are the
+// service's settings, overridden by the matching entries of spec.procedures and then by the WampProcedure, if there is one.
+// The result shares memory with these objects. The cost does not grow with the number of entries.
 func (x *Index) Lookup(realm string, match v1alpha1.MatchPolicy, uri string) (*v1alpha1.WampService, v1alpha1.WampProcedureSpec) {
 	if x == nil {
 		return nil, v1alpha1.WampProcedureSpec{}
@@ -75,8 +75,8 @@ func (x *Index) Lookup(realm string, match v1alpha1.MatchPolicy, uri string) (*v
 	return service, spec
 }
 
-// Optional reports whether a registration is selected by an entry with optional: true. A successor need not have
-// such a procedure. The cost is that of Lookup.
+// Optional reports whether an entry of spec.procedures with "optional: true" selects the registration. An instance can take
+// over without having registered such a procedure. Optional costs as much as Lookup.
 func (x *Index) Optional(realm string, match v1alpha1.MatchPolicy, uri string) bool {
 	if x == nil {
 		return false
@@ -84,8 +84,8 @@ func (x *Index) Optional(realm string, match v1alpha1.MatchPolicy, uri string) b
 	return slices.ContainsFunc(x.realms[realm].selecting(match, uri), func(e entry) bool { return e.Optional })
 }
 
-// InstanceConcurrency returns the limit that a registration shares with the others of its service. It returns 0 if
-// there is none, or if an entry with exempt: true selects the registration. The cost is that of Lookup.
+// InstanceConcurrency returns the limit on an instance's open calls across all procedures of the registration's service. It
+// returns 0 if there is none, or if an entry with "exempt: true" selects the registration. It costs as much as Lookup.
 func (x *Index) InstanceConcurrency(realm string, match v1alpha1.MatchPolicy, uri string) int {
 	if x == nil {
 		return 0
@@ -97,7 +97,7 @@ func (x *Index) InstanceConcurrency(realm string, match v1alpha1.MatchPolicy, ur
 	return int(ptr.Deref(selecting[0].service.Spec.InstanceConcurrency, 0))
 }
 
-// override applies an entry of spec.procedures.
+// override copies the fields that an entry of spec.procedures sets into spec.
 func override(spec *v1alpha1.WampProcedureSpec, entry *v1alpha1.ServiceProcedure) {
 	if entry.Idempotent != nil {
 		spec.Idempotent = *entry.Idempotent
@@ -125,8 +125,8 @@ func mergeQueues(over, base *v1alpha1.CallQueue) *v1alpha1.CallQueue {
 	}
 }
 
-// refine applies a WampProcedure inside a service. The API server fills in defaults, so a field that has its
-// default counts as unset.
+// refine overrides a service's settings in spec with those of the WampProcedure by. The API server fills in defaults, so a
+// field with its default value is treated as unset.
 func refine(spec, by *v1alpha1.WampProcedureSpec) {
 	spec.Idempotent = spec.Idempotent || by.Idempotent
 	spec.DuringHandover = cmp.Or(by.DuringHandover, spec.DuringHandover)
@@ -146,6 +146,7 @@ func refine(spec, by *v1alpha1.WampProcedureSpec) {
 		spec.Rotation = by.Rotation
 	}
 	if by.Failover != nil && by.Failover.MaxAttempts != nil {
-		spec.Failover.MaxAttempts = by.Failover.MaxAttempts // ProcedureSpec made spec.Failover for this lookup
+		// Safe to modify: ProcedureSpec allocated spec.Failover for this lookup.
+		spec.Failover.MaxAttempts = by.Failover.MaxAttempts
 	}
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// names finds, among URIs and patterns, the few that may have a URI in common with another one. It returns
-// candidates in a fixed order, possibly more than once, and the caller compares each. So n declarations are checked
-// against each other without n² comparisons. The zero value is empty.
+// uriIndex stores values by URI or pattern, and finds the few that may overlap a given URI or pattern. It returns candidates
+// in a fixed order, possibly more than once, and the caller must check each. So n declarations can be checked against each
+// other without n² comparisons. The zero value is empty.
 type names[T any] struct {
 	byName map[name][]T
 	// prefixLengths are the distinct lengths of the prefixes, ascending.
@@ -46,8 +46,8 @@ func (n *names[T]) add(match v1alpha1.MatchPolicy, uri string, value T) {
 	}
 }
 
-// above returns candidates for the patterns that select a registration, and the values with its own name. Each
-// value is returned once.
+// covering returns the values stored under exactly this match policy and URI, and those under patterns that may cover it.
+// Each value is returned once.
 func (n *names[T]) above(match v1alpha1.MatchPolicy, uri string) iter.Seq[T] {
 	var lists [][]T
 	for _, length := range n.prefixLengths {
@@ -68,7 +68,8 @@ func (n *names[T]) above(match v1alpha1.MatchPolicy, uri string) iter.Seq[T] {
 	return chain(lists)
 }
 
-// near returns candidates for all names that have a URI in common with a name, or that begin with it if it is a prefix.
+// overlapCandidates returns the values of all URIs and patterns that may overlap the given one. For a prefix, that includes
+// all that begin with it.
 func (n *names[T]) near(match v1alpha1.MatchPolicy, uri string) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		more := true
@@ -112,14 +113,16 @@ func chain[T any](lists [][]T) iter.Seq[T] {
 	}
 }
 
-// components indexes names by each of their components. Two names meet only if at every position they have the same
-// component or one of them leaves it open, so the position with the fewest such names has all candidates.
+// components indexes URIs and patterns by each of their dot-separated components. Two patterns overlap only if, at every
+// position, their components are equal or one is a wildcard. So a search needs only the position with the fewest matches.
 type components[T any] struct {
-	// at has the names with a component at a position. The component "" is the open one of a wildcard.
+	// at maps a position and a component's text to the values whose URI has that component. A wildcard component has the
+	// text "".
 	at map[component][]T
-	// whole has the URIs and wildcards by their number of components.
+	// whole groups the values of exact URIs and wildcard patterns by their number of components.
 	whole map[int][]T
-	// prefixes has the prefixes by their number of complete components. They leave all further positions open.
+	// prefixes groups the values of prefix patterns by their number of complete components. A prefix may match anything at
+	// later positions.
 	prefixes [][]T
 	all      []T
 }
@@ -129,7 +132,7 @@ type component struct {
 	text     string
 }
 
-// complete returns the components of a name, without the last one of a prefix, which a URI may continue.
+// complete returns the dot-separated components of n.uri. For a prefix it omits the last, which may be partial.
 func (n name) complete() []string {
 	parts := strings.Split(n.uri, ".")
 	if n.match == v1alpha1.MatchPrefix {
@@ -159,7 +162,8 @@ func (c *components[T]) add(added name, value T) {
 	c.prefixes[len(parts)] = append(c.prefixes[len(parts)], value)
 }
 
-// meeting returns disjoint lists that have all names that meet another one.
+// candidates returns disjoint lists that together contain the values of all URIs and patterns that overlap other, and
+// possibly more.
 func (c *components[T]) meeting(other name) [][]T {
 	if len(c.all) == 0 {
 		return nil

@@ -1,4 +1,5 @@
-// Package shellwords keeps names that clients choose from being run by an administrator's shell.
+// Package shellwords checks and quotes client-chosen names, so that they cannot inject commands into an administrator's
+// shell.
 package shellwords
 
 import (
@@ -15,9 +16,9 @@ func IsPlainName(name string) bool {
 	return isWordCharacter(first) && consistsOf(name, "-./:@+")
 }
 
-// Line joins words into a command for a POSIX shell or fish. It returns false if a word has a character that does not
-// print. Quotes do not contain such a character, because a terminal acts on a pasted Ctrl-C or Ctrl-U before the shell
-// reads the line.
+// Line quotes words and joins them into a command for a POSIX shell or fish. It returns false if a word has a non-printable
+// character. Quoting cannot make such a character safe, because a terminal acts on a pasted Ctrl-C or Ctrl-U before the
+// shell reads the line.
 func Line(words ...string) (string, bool) {
 	quoted := make([]string, len(words))
 	for i, word := range words {
@@ -29,7 +30,8 @@ func Line(words ...string) (string, bool) {
 	return strings.Join(quoted, " "), true
 }
 
-// escapes puts quotes and backslashes outside the quotes, where a backslash means the same to fish as to other shells.
+// escapes escapes quotes and backslashes in a single-quoted word. It moves them outside the quotes, because only there does
+// fish treat a backslash as other shells do.
 var escapes = strings.NewReplacer(`'`, `'\''`, `\`, `'\\'`)
 
 func quote(word string) string {

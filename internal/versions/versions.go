@@ -26,6 +26,6 @@ func Compare(a, b string) int {
 var lowest = version.MustParseSemantic("0.0.0-0")
 
 func parse(text string) *version.Version {
-	parsed, _ := version.ParseSemantic(text) // nil for any other text
+	parsed, _ := version.ParseSemantic(text) // nil if text is not a semantic version
 	return cmp.Or(parsed, lowest)
 }

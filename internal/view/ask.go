@@ -2,8 +2,8 @@ package view
 
 import "sync"
 
-// AskAll calls ask for every router, for at most together of them at a time. It returns the answers that are not nil
-// and the errors, both by the name of the router.
+// AskAll calls ask for every router, with at most parallelism calls at a time. It returns the non-nil answers and the
+// errors, both keyed by the router's name.
 func AskAll[Router, T any](routers map[string]Router, together int, ask func(Router) (*T, error)) (map[string]*T, map[string]error) {
 	answers := map[string]*T{}
 	failures := map[string]error{}

@@ -6,28 +6,29 @@ import (
 )
 
 const (
-	// leastUnanswered is how many log-ins in a row must get no answer from an authenticator that is called silent.
+	// minUnanswered is the number of consecutive log-ins that an authenticator must leave unanswered before
+	// AuthenticatorSilent is reported.
 	leastUnanswered = 3
-	// AnsweringFor is how long after an answer an authenticator is not silent, whatever happens to other log-ins.
+	// AnsweringFor is how long any answer from an authenticator suppresses the problem AuthenticatorSilent.
 	AnsweringFor = 10 * time.Second
 )
 
 // concurrencyAdvice is the remedy for log-ins that time out in the queue of an authenticator.
 const concurrencyAdvice = "If the authenticator works on only a few log-ins at a time, register it with that number as the option concurrency."
 
-// AuthenticatorTimeout ends the CallGroup.Detail of log-ins that an authenticator has not answered in time.
+// AuthenticatorTimeout is the suffix of CallGroup.Detail for log-ins that an authenticator has not answered in time.
 const AuthenticatorTimeout = " (timed out)"
 
-// Authenticator is the procedure that decides on the log-ins of a realm, as one router sees it.
+// Authenticator is one router's view of a procedure that authenticates the clients of a realm.
 type Authenticator struct {
-	// Serves is the realm of the clients. Realm is that of the procedure.
+	// Serves is the realm that the clients log in to. Realm and URI identify the authenticator's procedure.
 	Serves, Realm, URI string
 	Registered         bool
 	// Unanswered counts the log-ins that have got no answer since the last answer. The first and the last of them
 	// ended at FirstUnanswered and LastUnanswered.
 	Unanswered                      uint64
 	FirstUnanswered, LastUnanswered time.Time
-	// LastAnswer is the time of the last admission or refusal, or zero.
+	// LastAnswer is when the authenticator last accepted or refused a log-in, or zero.
 	LastAnswer time.Time
 }
 
@@ -37,7 +38,8 @@ func (a *Authenticator) Name() string { return a.URI + " in " + a.Realm }
 // IsAnswering reports whether the authenticator has recently answered anyone.
 func (a *Authenticator) IsAnswering(now time.Time) bool { return now.Sub(a.LastAnswer) < AnsweringFor }
 
-// JudgeAuthenticator returns the problem of an authenticator that is missing or silent. A refusal counts as an answer.
+// EvaluateAuthenticator returns a problem if the authenticator is not registered or does not answer. Refusing a log-in is an
+// answer.
 func JudgeAuthenticator(a *Authenticator, now time.Time) []Problem {
 	p := Problem{Subject: Subject{Realm: a.Serves}, Cause: a.Name()}
 	switch {

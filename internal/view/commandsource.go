@@ -1,10 +1,10 @@
 package view
 
-// CommandSource is a ui.Source that knows how its user reaches the cluster from a shell.
+// CommandSource is optionally implemented by a ui.Source, so that the web UI can suggest shell commands for the cluster.
 type CommandSource interface {
-	// CommandLine returns the words that begin a command, or nil if the user has no such command.
+	// CommandLine returns the first words of the command line for verb, or nil if the user has no such command.
 	//
-	// For calls, events, rebalance, switchover and top they select the cluster. For drain, undrain and explain, a resource and
-	// its namespace follow. For describe, the name of a router follows.
+	// For the verbs calls, events, rebalance, switchover and top, the words select the cluster. For drain, undrain and
+	// explain, the caller appends a resource and its namespace. For describe, it appends the name of a router.
 	CommandLine(verb string) []string
 }

@@ -7,11 +7,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// Concentrations returns the services whose instances are all connected to one router, and the same for all clients,
-// although other routers are ready. States has the routers that responded, by name.
+// SingleRouterRisks returns a warning for each service whose instances are all connected to one router although others are
+// ready, and a warning if that is true of all clients. states maps the name of each responding router to its state.
 //
-// These are risks and no faults: a load balancer produces them by chance, and all calls are served. So they have
-// no Reason, and neither alerts nor status --check count them.
+// These are risks, not faults: a load balancer causes them by chance, and all calls are served. So they have no Reason,
+// raise no alert, and do not fail `status --check`.
 func Concentrations(services []v1alpha1.RouterServiceState, states map[string]*v1alpha1.RouterReplicaState) []Problem {
 	ready := 0
 	members := 0

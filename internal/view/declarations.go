@@ -6,8 +6,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// Declarations is what GET /v1/declarations answers: what a router serves. It takes the place of the API server
-// for routers that run without Kubernetes.
+// Declarations is the response of GET /v1/declarations: the realms, procedures and services that a router serves. Without
+// Kubernetes, tools read it instead of querying the API server.
 type Declarations struct {
 	// Cluster is cluster.name of the router's configuration; empty for a router that runs alone.
 	Cluster string `json:"cluster,omitempty"`
@@ -24,7 +24,7 @@ func (d *Declarations) AddProcedure(p *v1alpha1.WampProcedure) {
 	d.Procedures = append(d.Procedures, v1alpha1.WampProcedure{ObjectMeta: nameOf(&p.ObjectMeta), Spec: spec})
 }
 
-// AddService adds a service.
+// AddService adds the name, namespace and spec of a service.
 func (d *Declarations) AddService(s *v1alpha1.WampService) {
 	d.Services = append(d.Services, v1alpha1.WampService{ObjectMeta: nameOf(&s.ObjectMeta), Spec: s.Spec})
 }

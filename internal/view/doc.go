@@ -1,4 +1,6 @@
-// Package view describes what a cluster of routers looks like. It reads the routers' administration ports, folds their
-// state streams, merges their reports and judges the result. Conditions, metrics, commands and the page only format
-// what it returns. It imports no Kubernetes client.
+// Package view computes the state of a cluster of routers. It reads the routers' admin ports, accumulates their state
+// streams, merges their reports and detects problems. Status conditions, metrics, commands and the web UI only format its
+// results. It imports no Kubernetes client.
+//
+// A problem fails `wamp status --check` and can raise an alert. A notice uses the same type, Problem, but is only displayed.
 package view

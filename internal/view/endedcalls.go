@@ -28,11 +28,11 @@ const (
 	CauseNoCallee Cause = "NoCallee"
 	// CauseRefused is a call or a result that a router refused, for example because of a limit.
 	CauseRefused Cause = "Refused"
-	// CausePermissionRemoved is a denied call that the caller's role could recently make.
+	// CausePermissionRemoved is a call that was denied because the caller's role has recently lost the permission.
 	CausePermissionRemoved Cause = "PermissionRemoved"
-	// CauseDenied is any other denied call.
+	// CauseDenied is a call that was denied, unless CausePermissionRemoved applies.
 	CauseDenied Cause = "Denied"
-	// CauseUnknownURI is a call of a URI that is not registered, and that no manifest or earlier instance promises.
+	// CauseUnknownURI is a call of an unregistered URI that no manifest declares and no earlier instance had registered.
 	CauseUnknownURI Cause = "UnknownURI"
 )
 
@@ -44,8 +44,9 @@ const (
 	CauseSlow Cause = "Slow"
 	// CauseLoginFailed is a refused log-in. Its group has no URI, and Role is the authentication method.
 	CauseLoginFailed Cause = "LoginFailed"
-	// CauseHandoverDelayed is a call that has delayed a handover, or a stream that a handover has given up. The callee's router
-	// records it. URI is that of the registration, Caller is the callee, and Detail names the setting that would help.
+	// CauseHandoverDelayed is a call that delayed a planned change of the active instance, or a stream that such a handover
+	// ended. The callee's router records it. In its CallGroup, URI is the registration's URI, Caller names the callee, and
+	// Detail names the setting that would help.
 	CauseHandoverDelayed Cause = "HandoverDelayed"
 )
 
@@ -54,7 +55,7 @@ const (
 	SlowAfter = time.Second
 	// GivenUpAfter is how long a caller must have waited for a canceled call to count as failed.
 	GivenUpAfter = 2 * time.Second
-	// CallsPerGroup is how many single calls a CallGroup has at most.
+	// CallsPerGroup is the maximum length of CallGroup.Latest.
 	CallsPerGroup = 3
 )
 
@@ -63,8 +64,8 @@ func (c Cause) IsFailedCall() bool {
 	return c != CauseApplicationError && c != CauseSlow && c != CauseLoginFailed && c != CauseHandoverDelayed
 }
 
-// IsListed reports whether the list of failed calls, or that of slow ones, has a cause. The first includes the errors of
-// the application.
+// IsListed reports whether calls with this cause belong in a listing. failed selects failed calls and application errors,
+// and slow selects slow calls.
 func (c Cause) IsListed(failed, slow bool) bool {
 	if c == CauseSlow {
 		return slow
@@ -72,14 +73,14 @@ func (c Cause) IsListed(failed, slow bool) bool {
 	return failed && c != CauseLoginFailed && c != CauseHandoverDelayed
 }
 
-// EndedCalls is what GET /v1/ended answers: the recent failed and slow calls of this router's callers.
+// EndedCalls is the response of GET /v1/ended: the recent failed and slow calls of this router's callers.
 type EndedCalls struct {
-	// Groups are in the order of Sort.
+	// Groups holds the calls, grouped by CallKind and ordered by EndedCalls.Sort.
 	Groups []CallGroup `json:"groups"`
 	// Totals counts by cause since the router started, including the calls of groups that were dropped.
 	Totals map[Cause]uint64 `json:"totals"`
-	// Delays has the groups with CauseHandoverDelayed in a router's answer, because readers of 0.6.0 take a group with an
-	// unknown cause for failed calls. MergeEndedCalls returns them among Groups.
+	// Delays holds the groups with CauseHandoverDelayed in a router's response. They are separate because readers of 0.6.0
+	// treat any unknown cause as failed calls. MergeEndedCalls moves them back to Groups.
 	Delays []CallGroup `json:"delays,omitempty"`
 }
 
@@ -95,21 +96,21 @@ func (e *EndedCalls) SeparateDelays() {
 	delete(e.Totals, CauseHandoverDelayed)
 }
 
-// CallKind is what the calls of a group have in common.
+// CallKind is the key by which failed and slow calls are grouped.
 type CallKind struct {
 	Cause Cause  `json:"cause"`
 	Realm string `json:"realm"`
-	// URI is the one that was called, and Error the URI of the error that the caller got.
+	// URI is the called URI, and Error is the error URI that the caller received.
 	URI   string `json:"uri,omitempty"`
 	Error string `json:"error,omitempty"`
 	// Role is the caller's role in a denied call.
 	Role string `json:"role,omitempty"`
 }
 
-// CallGroup counts the calls of one kind. It has neither arguments nor results.
+// CallGroup summarizes the calls with the same CallKind. It stores neither arguments nor results.
 type CallGroup struct {
 	CallKind
-	// Declared is the declaration that covers the URI, or nil.
+	// Declared identifies the WampService or WampProcedure that covers the URI, or is nil.
 	Declared *Subject  `json:"declared,omitempty"`
 	Count    uint64    `json:"count"`
 	First    time.Time `json:"first"`
@@ -118,9 +119,9 @@ type CallGroup struct {
 	Nearest string `json:"nearest,omitempty"`
 	// Permission is the entry of the role's permissions that would allow a denied call.
 	Permission string `json:"permission,omitempty"`
-	// AuthID is the proven authid of the latest denied caller, which {authid} in a permission stands for.
+	// AuthID is the authenticated authid of the latest denied caller. It replaces {authid} in permissions.
 	AuthID string `json:"authid,omitempty"`
-	// Attributes are those of that caller, or nil. They do not leave its router.
+	// Attributes holds the attributes of the latest denied caller, or nil. They never leave the caller's router.
 	Attributes ownuris.Attributes `json:"-"`
 	// Detail is the router's reason for the latest refusal or denial.
 	Detail string `json:"detail,omitempty"`
@@ -128,27 +129,28 @@ type CallGroup struct {
 	Latest []EndedCall `json:"latest"`
 }
 
-// EndedCall is one call of a group.
+// EndedCall describes one failed or slow call in a CallGroup.
 type EndedCall struct {
 	At time.Time `json:"at"`
-	// Caller is the instance of the caller, else its authid. Router is the caller's.
+	// Caller is the caller's instance name, or else its authid. Session and Router are the caller's too.
 	Caller  string `json:"caller"`
 	Session uint64 `json:"session,omitempty"`
 	Router  string `json:"router"`
-	// Instance and CalleeRouter are empty if no callee had the call, or its router does not remember the call.
+	// Instance and CalleeRouter identify the callee. They are empty if the call reached no callee, or if the callee's router
+	// no longer has a record of it.
 	Instance     string `json:"instance,omitempty"`
 	CalleeRouter string `json:"calleeRouter,omitempty"`
-	// WaitedSeconds is the time until a callee had the call, and RanSeconds the time at the callee.
+	// WaitedSeconds is the time until the call reached a callee, and RanSeconds the time that it spent there.
 	WaitedSeconds float64 `json:"waitedSeconds"`
 	RanSeconds    float64 `json:"ranSeconds"`
 	TraceID       string  `json:"traceId,omitempty"`
-	// TimedOutWaiting is true if no callee had the call when its timeout ended.
+	// TimedOutWaiting is true if the call timed out while it was waiting for a callee.
 	TimedOutWaiting bool `json:"timedOutWaiting,omitempty"`
 	// Names identify the call in GET /v1/deliveries.
 	Names []string `json:"names,omitempty"`
 }
 
-// MergeEndedCalls returns the calls of a cluster from the answers of its routers, by their names.
+// MergeEndedCalls combines the failed and slow calls of all routers. answers maps each router's name to its response.
 func MergeEndedCalls(answers map[string]*EndedCalls) *EndedCalls {
 	out := &EndedCalls{Groups: []CallGroup{}, Totals: map[Cause]uint64{}}
 	position := map[CallKind]int{}
@@ -171,12 +173,12 @@ func MergeEndedCalls(answers map[string]*EndedCalls) *EndedCalls {
 	return out
 }
 
-// leadingGroups is how many groups with one cause and one declaration are listed among the newest ones.
+// leadingGroups is how many groups with the same cause and declaration Sort keeps at the front of the list.
 const leadingGroups = 5
 
-// Sort orders the groups by their latest call, the newest first. Of the groups with the same cause, realm and
-// declaration, only leadingGroups take part in that, and those with repeated calls are preferred. The others follow at the
-// end, so that a flood of different URIs pushes nothing down.
+// Sort orders the groups by their latest call, the newest first. If more than leadingGroups share a cause, realm and
+// declaration, the excess moves to the end, starting with groups of a single call. So a flood of different URIs cannot push
+// other groups down the list.
 func (e *EndedCalls) Sort() {
 	newestFirst := func(a, b CallGroup) int {
 		return cmp.Or(b.Last.Compare(a.Last), cmp.Compare(a.URI, b.URI), cmp.Compare(a.Cause, b.Cause), cmp.Compare(a.Error, b.Error))

@@ -6,7 +6,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// Changes is what a line of the state stream has changed in a Report.
+// Changes lists the procedures and services of a Report that one line of the state stream has changed.
 type Changes struct {
 	Procedures []ProcedureKey
 	// Services are WampService.IDs.
@@ -18,8 +18,8 @@ func KeyOf(p *v1alpha1.RouterProcedureState) ProcedureKey {
 	return ProcedureKey{Realm: p.Realm, URI: p.URI, Match: p.Match}
 }
 
-// Fold adds a line of the state stream. It ignores the lines before the first complete one, and reports false for them.
-// A complete line replaces the maps of the report, and any other line changes them.
+// Fold merges a line of a router's state stream into the report. A line with the full state (line.Complete) replaces the
+// report's maps, and any other line updates them. Lines before the first full state are ignored; applied is then false.
 func (r *Report) Fold(line *v1alpha1.RouterState) (changes Changes, heard bool) {
 	if r.Procedures == nil && !line.Complete {
 		return changes, false
@@ -41,8 +41,8 @@ func (r *Report) Fold(line *v1alpha1.RouterState) (changes Changes, heard bool) 
 	return changes, true
 }
 
-// foldEntries applies the entries of a line, and returns the keys whose entries differ. prepare clears what is no part
-// of an entry's state, and returns its key and whether it exists.
+// foldEntries updates before with entries, or replaces it if complete is true, and returns the keys that changed. prepare
+// clears the fields that must not be compared, and returns the entry's key and whether the entry still exists.
 func foldEntries[Key comparable, Entry any](before map[Key]Entry, entries []Entry, complete bool, prepare func(*Entry) (Key, bool)) (after map[Key]Entry, changed []Key) {
 	after = before
 	if complete || after == nil {

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// sameCall is how far apart the caller's and the callee's router may have recorded the end of one call. A router that
-// has restarted uses the same names again.
+// sameCallWindow is the largest difference between the end times that the caller's and the callee's router may record for
+// one call. Matching by the call's name alone is not enough, since a restarted router reuses names.
 const sameCall = 30 * time.Second
 
-// DeliveriesQuery returns the query of GET /v1/deliveries that asks which callees had the calls of groups.
+// DeliveriesQuery returns the query for GET /v1/deliveries that asks which callees received the latest calls in groups.
 func DeliveriesQuery(groups []CallGroup) url.Values {
 	query := url.Values{"ended": {"true"}}
 	for i := range groups {
@@ -20,7 +20,8 @@ func DeliveriesQuery(groups []CallGroup) url.Values {
 	return query
 }
 
-// NameCallees adds the instances and their times to the calls of groups, from the routers' answers to DeliveriesQuery.
+// NameCallees fills in the callee and the running time of the latest calls in groups, from the routers' responses to
+// DeliveriesQuery.
 func NameCallees(groups []CallGroup, answers map[string]*Deliveries) {
 	for i := range groups {
 		for j := range groups[i].Latest {
@@ -29,7 +30,8 @@ func NameCallees(groups []CallGroup, answers map[string]*Deliveries) {
 	}
 }
 
-// nameCallee uses the last delivery: a call may have been sent again after its callee was lost.
+// nameCallee fills in the call's callee and running time. It uses the last delivery, because a call may have been resent
+// after its callee was lost.
 func (c *EndedCall) nameCallee(answers map[string]*Deliveries) {
 	var last Delivery
 	for router, deliveries := range answers {

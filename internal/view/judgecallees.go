@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// JudgeProcedure returns the problems in the callee list of a declared procedure that belongs to no service.
+// EvaluateProcedure returns the problems with the callees of a declared procedure that belongs to no service.
 func JudgeProcedure(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.RouterProcedureState) []Problem {
 	subject := Subject{Realm: spec.Realm, URI: spec.URI, Match: spec.Match}
 	found := ofCallees(subject, spec, RosterOfCallees(state.Callees))
@@ -21,7 +21,8 @@ func JudgeProcedure(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.RouterProc
 	return found
 }
 
-// JudgeService returns the problems of a service as a whole. The state is the zero value without instances.
+// EvaluateService returns the problems of a service as a whole. If the service has no instances, state must point to the
+// zero value.
 func JudgeService(service *v1alpha1.WampService, state *v1alpha1.RouterServiceState) []Problem {
 	subject := Subject{Realm: service.Spec.Realm, Service: service.ID()}
 	spec := service.Spec.ProcedureSpec("")
@@ -47,20 +48,21 @@ func JudgeService(service *v1alpha1.WampService, state *v1alpha1.RouterServiceSt
 	return found
 }
 
-// ScaledToZero is the reason in the conditions of a declaration that has no callee and needs none.
+// ScaledToZero is the condition reason for a WampProcedure or WampService that has no callee and needs none.
 const ScaledToZero = "ScaledToZero"
 
-// NeedsNoCallee reports whether a declaration is healthy without callees. Conditions and problems both use this rule. The
-// callees of an HTTP service are the routers, which no autoscaler starts.
+// NeedsNoCallee reports whether a procedure is healthy without callees, because an autoscaler starts them. Status conditions
+// and problems both use this rule. It is false with spec.http, where the routers themselves are the callees.
 func NeedsNoCallee(spec *v1alpha1.WampProcedureSpec) bool {
 	return spec.ScalesToZero && spec.HTTP == nil
 }
 
-// ofCallees judges the callees of a procedure, or the instances of a service.
+// calleeProblems returns a problem if a procedure's callees, or a service's instances, are missing, failing or too few.
 func ofCallees(subject Subject, spec *v1alpha1.WampProcedureSpec, roster *Roster) []Problem {
 	wanted := Wanted(spec)
 	if roster.Len() == 0 {
-		// Manifests without scalesToZero rely on standbys: 0 with a hold to raise no problem; see Vacancy.
+		// Some autoscaled manifests use "standbys: 0" and a hold instead of scalesToZero. They must raise no problem; see
+		// Vacancy.
 		if NeedsNoCallee(spec) || holdsWithoutStandbys(spec) {
 			return nil
 		}
@@ -96,7 +98,8 @@ func ofCallees(subject Subject, spec *v1alpha1.WampProcedureSpec, roster *Roster
 		if fit <= 1 {
 			problem.Summary = "no standby"
 		}
-		if fit == 1 && !spec.Invoke.HasActiveCallee() { // scripts look for "no standby" in pools too
+		// Append to the summary, because scripts look for "no standby" in pools too.
+		if fit == 1 && !spec.Invoke.HasActiveCallee() {
 			problem.Summary += " (only one worker)"
 		}
 		problem.Text = fmt.Sprintf("%d of the %d wanted callees can get calls%s. Start %d more, or lower spec.standbys.", fit, wanted, why, wanted-fit)
@@ -110,7 +113,7 @@ func ofCallees(subject Subject, spec *v1alpha1.WampProcedureSpec, roster *Roster
 	return []Problem{problem}
 }
 
-// describe returns the name of each callee with a predicate.
+// describe returns each callee's name followed by predicate, such as " is drained".
 func describe(callees []v1alpha1.RouterCalleeState, predicate string) []string {
 	texts := make([]string, len(callees))
 	for i := range callees {

@@ -12,37 +12,41 @@ import (
 const (
 	// leastCalls is the minimum number of affected calls for which a problem is reported.
 	leastCalls = 5
-	// failingShare and lateShare are the shares of the calls that may fail, and may exceed latencyTarget.
+	// failingShare is the fraction of calls that may fail before a problem is reported. lateShare is the same for calls that
+	// exceed latencyTarget.
 	failingShare = 0.05
 	lateShare    = 0.01
-	// namedWithin is how long before the latest failure a URI must have failed to be named.
+	// exampleWindow limits the example URIs in a problem's text to those that failed within this time before the latest
+	// failure.
 	namedWithin = 15 * time.Second
 )
 
 // CallCounts counts the recent calls of a procedure, by how they ended.
 type CallCounts struct {
-	// Routers are those whose callers made the calls.
+	// Routers names the routers whose callers made the calls.
 	Routers []string `json:"routers"`
 	All     uint64   `json:"all"`
-	// Errors were answered with ERROR by the callee, and Lost ended with the callee or its router.
+	// Errors counts the calls that the callee answered with ERROR. Lost counts the calls whose callee, or its router, was
+	// lost.
 	Errors   uint64 `json:"errors,omitempty"`
 	Timeouts uint64 `json:"timeouts,omitempty"`
 	Lost     uint64 `json:"lost,omitempty"`
-	// Unserved found no callee, or none that accepted them.
+	// Unserved counts the calls that found no callee, or that no callee accepted.
 	Unserved uint64 `json:"unserved,omitempty"`
 	// ApplicationErrors is the part of Errors with an error URI of the application. Those calls have not failed.
 	ApplicationErrors uint64 `json:"applicationErrors,omitempty"`
 	// GivenUp is the part of Timeouts that the callers ended themselves.
 	GivenUp uint64 `json:"givenUp,omitempty"`
-	// Refused could not be passed on, or their results could not.
+	// Refused counts the calls that a router could not forward, or whose results it could not forward.
 	Refused uint64 `json:"refused,omitempty"`
-	// Failing and Missing are some called URIs of the failed and of the unserved calls.
+	// Failing lists example URIs of the failed calls, and Missing of the calls that found no callee.
 	Failing []string `json:"failing,omitempty"`
 	Missing []string `json:"missing,omitempty"`
-	// LastFailed and LastUnserved are when the latest of those calls ended, if that is known.
+	// LastFailed is when the latest failed call ended, and LastUnserved when a call last found no callee. Each is zero if
+	// unknown.
 	LastFailed   time.Time `json:"lastFailed,omitzero"`
 	LastUnserved time.Time `json:"lastUnserved,omitzero"`
-	// Late took longer than latencyTarget.
+	// Late counts the calls that took longer than latencyTarget.
 	Late uint64 `json:"late,omitempty"`
 }
 
@@ -70,8 +74,8 @@ func (c *CallCounts) plus(other *CallCounts) *CallCounts {
 	}
 }
 
-// Name sets the URIs and the times from the groups of the counted calls. A group that ended long before the latest one
-// is not named.
+// SetExamples sets Failing, Missing, LastFailed and LastUnserved from groups. It omits the URIs of groups that ended more
+// than exampleWindow before the latest one.
 func (c *CallCounts) Name(groups []CallGroup) {
 	for i := range groups {
 		if groups[i].Cause == CauseNoCallee {
@@ -91,7 +95,7 @@ func (c *CallCounts) Name(groups []CallGroup) {
 	}
 }
 
-// someOf returns the first few of the URIs, sorted.
+// firstURIs returns the alphabetically first three distinct URIs of uris and more.
 func someOf(uris []string, more ...string) []string {
 	const most = 3
 	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(uris, more))))
@@ -105,7 +109,7 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// JudgeCalls returns the problems that the recent calls of a procedure show.
+// EvaluateCalls returns a problem for each threshold that a procedure's recent calls exceed: unserved, failed or slow.
 func JudgeCalls(subject Subject, recent *CallCounts) []Problem {
 	exceeds := func(n uint64, share float64) bool { return n >= leastCalls && float64(n) > share*float64(recent.All) }
 	var found []Problem
@@ -142,7 +146,7 @@ func callProblem(reason Reason, subject Subject, c *CallCounts) Problem {
 	return p
 }
 
-// calledURIs returns the sentence that names what was called below a pattern, or "".
+// calledURIs returns a sentence that lists uris as examples. It returns "" if there are none, or if subject is an exact URI.
 func calledURIs(subject Subject, uris []string) string {
 	if len(uris) == 0 || subject.Match == v1alpha1.MatchExact {
 		return ""
@@ -166,7 +170,7 @@ func (p *Problem) Gist() string {
 	return "calls" + ofURIs(c.Failing) + " " + c.MainFailure()
 }
 
-// MainFailure returns how most of the failed calls ended, as the predicate of a sentence about them.
+// MainFailure returns a phrase for the most frequent kind of failure, such as "get no answer in time".
 func (c *CallCounts) MainFailure() string {
 	raised := c.Errors - c.ApplicationErrors
 	switch max(raised, c.Timeouts, c.Lost, c.Refused) {
@@ -187,7 +191,7 @@ func ofURIs(uris []string) string {
 	return " of " + strings.Join(uris, ", ")
 }
 
-// causes lists how the calls failed.
+// causes returns the counts of each kind of failure as text, such as "3 timed out, 2 were refused by a router".
 func (c *CallCounts) causes() string {
 	var causes []string
 	add := func(n uint64, how string) {
@@ -203,7 +207,8 @@ func (c *CallCounts) causes() string {
 	return strings.Join(causes, ", ")
 }
 
-// errorURI names the error of the failed calls. Routers before 0.6.0 count every error, and report no time.
+// errorURI returns the error URI of the failed calls, in parentheses. It returns "" for routers before 0.6.0, which count
+// every error as a failure and are recognized by a zero LastFailed.
 func (c *CallCounts) errorURI() string {
 	if c.LastFailed.IsZero() {
 		return ""
@@ -211,8 +216,8 @@ func (c *CallCounts) errorURI() string {
 	return " (wamp.error.runtime_error)"
 }
 
-// JudgeHangingCalls returns the problem of the calls that are open at unreachable instances, unless a setting of the
-// procedure ends them.
+// EvaluateHangingCalls returns a problem if calls are open at unreachable instances, and the procedure has neither failover
+// nor a timeout to end them.
 func JudgeHangingCalls(spec *v1alpha1.WampProcedureSpec, instances []string, open int) []Problem {
 	if open == 0 || spec.Failover != nil || spec.Timeout != nil && spec.Timeout.Duration > 0 {
 		return nil

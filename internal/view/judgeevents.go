@@ -7,16 +7,17 @@ import (
 )
 
 const (
-	// leastRepeats is how often a job must fail, or an instance crash, to be a problem.
+	// minRepeats is how many times a job must fail, or an instance crash, before a problem is reported.
 	leastRepeats = 3
-	// repeatMargin is added to the time within which the next repeat is expected.
+	// repeatMargin is added to the expected time until the next failure, before a series of failures is considered over.
 	repeatMargin = 10 * time.Second
-	// RecentFor is how long denied calls and refusals of a full router remain a problem.
+	// RecentFor is how long a problem stays reported after the last denied call, unanswered log-in or refusal by a full
+	// router.
 	RecentFor = time.Minute
 	// JobAbsentAfter is how long a requested lease must have had no holder before the job is reported as not running.
 	JobAbsentAfter = 8 * time.Second
-	// MaxJobPause and MaxCrashPause are the longest pauses within one series. Packages restart a failed job after at
-	// most 30 s, and Kubernetes a crashed container after at most five minutes.
+	// MaxJobPause and MaxCrashPause are the longest gaps within one series of job failures or crashes. The client libraries
+	// restart a failed job after at most 30 s, and Kubernetes a crashed container after at most five minutes.
 	MaxJobPause   = time.Minute
 	MaxCrashPause = 6 * time.Minute
 )
@@ -43,12 +44,13 @@ func (r *Repeats) Add(instance string, at time.Time, maxPause time.Duration) {
 	r.pause = pause
 }
 
-// continues reports whether another failure must be expected. Restarts double their pause.
+// continues reports whether there have been minRepeats failures and the next may still be due. It assumes that the restart
+// backoff doubles each time.
 func (r *Repeats) continues(now time.Time, maxPause time.Duration) bool {
 	return r.Count >= leastRepeats && now.Sub(r.Last) <= min(2*r.pause+repeatMargin, maxPause)
 }
 
-// JudgeCrashes returns the problem of an instance that keeps crashing, if it does.
+// EvaluateCrashes returns a problem if an instance keeps crashing.
 func JudgeCrashes(subject Subject, crashes *Repeats, now time.Time) []Problem {
 	if !crashes.continues(now, MaxCrashPause) {
 		return nil
@@ -60,7 +62,7 @@ func JudgeCrashes(subject Subject, crashes *Repeats, now time.Time) []Problem {
 	}}
 }
 
-// JudgeJobFailures returns the problem of a job that keeps failing, if it does.
+// EvaluateJobFailures returns a problem if a service's background job keeps failing.
 func JudgeJobFailures(subject Subject, failures *Repeats, now time.Time) []Problem {
 	if !failures.continues(now, MaxJobPause) {
 		return nil
@@ -87,7 +89,8 @@ func JobRefused(subject Subject, instance, uri string, since time.Time) Problem 
 	}
 }
 
-// JudgeDenials returns the problem that the groups of one subject with CausePermissionRemoved show, if any.
+// EvaluateDenials returns a problem if at least minAffectedCalls calls were denied after a permission was removed. groups
+// must be the subject's groups with CausePermissionRemoved.
 func JudgeDenials(subject Subject, groups []CallGroup) []Problem {
 	p := Problem{Reason: CallsDenied, Subject: subject, Summary: "calls are denied"}
 	var denied uint64

@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// JudgeRouter returns the problems that the state and the links of a router show. States has the routers
-// that responded, by name.
+// EvaluateRouter returns the problems in the named router's state and in its links to other routers. states maps the name of
+// each responding router to its state.
 func JudgeRouter(name string, links []v1alpha1.RouterLinkState, states map[string]*v1alpha1.RouterReplicaState) []Problem {
 	self := states[name]
 	var found []Problem
@@ -52,7 +52,8 @@ func JudgeRouter(name string, links []v1alpha1.RouterLinkState, states map[strin
 	return found
 }
 
-// linkAdvice returns what to check about a link that is down. Older routers do not report the address.
+// linkAdvice returns troubleshooting advice for a link that is down. It includes the dialed address, except for older
+// routers, which do not report it.
 func linkAdvice(l v1alpha1.RouterLinkState) string {
 	const port = "The port for links (TCP 7947 by default) must be open in both directions."
 	if l.Address == "" {
@@ -62,8 +63,9 @@ func linkAdvice(l v1alpha1.RouterLinkState) string {
 		l.Replica, l.Address, port)
 }
 
-// JudgeStandalone returns the problems of routers without Kubernetes that the operator's conditions would otherwise show.
-// States has the routers that responded, and unlisted is the number of those whose address the reader lacks.
+// EvaluateStandalone checks routers that run without Kubernetes for the problems that the operator would otherwise report in
+// conditions. states maps the name of each responding router to its state. unlisted is the number of routers that --admin
+// omits.
 func JudgeStandalone(states map[string]*v1alpha1.RouterState, unlisted int) []Problem {
 	var found []Problem
 	byHash := map[string][]string{}
@@ -93,7 +95,8 @@ func JudgeStandalone(states map[string]*v1alpha1.RouterState, unlisted int) []Pr
 	return found
 }
 
-// unseenBy returns the ready routers that a ready router does not have among its members, sorted.
+// unseenBy returns the sorted names of the ready routers that are missing from self.Members. It returns nil if self is not
+// ready.
 func unseenBy(self *v1alpha1.RouterReplicaState, states map[string]*v1alpha1.RouterReplicaState) []string {
 	var unseen []string
 	for _, other := range states {
@@ -105,7 +108,7 @@ func unseenBy(self *v1alpha1.RouterReplicaState, states map[string]*v1alpha1.Rou
 	return unseen
 }
 
-// firstLine returns the first line of a text, with the number of further ones.
+// firstLine returns the first line of text, followed by "(and N more)" if there are further lines.
 func firstLine(text string) string {
 	lines := strings.Split(strings.TrimSpace(text), "\n")
 	if len(lines) == 1 {

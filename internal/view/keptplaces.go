@@ -8,18 +8,20 @@ import (
 	"time"
 )
 
-// CallsUnanswered is the reason of the notice for KeptPlaces. That is no problem, because the callee may still work on them.
+// CallsUnanswered is the reason for timed-out or canceled calls that still use up a callee's concurrency limit. It is only a
+// notice, because the callee may still be working on them.
 const CallsUnanswered Reason = "CallsUnanswered"
 
 const (
-	// KeptPlaceAge is how long ago a call must have ended to count in KeptPlaces. Healthy callees answer a little late too.
+	// KeptPlaceAge is how long a timed-out or canceled call must stay unanswered before KeptPlaces includes it. Healthy
+	// callees also answer a little late.
 	KeptPlaceAge = 10 * time.Second
-	// maxKeptPlaceNotices is how many KeptPlaces are notices.
+	// maxKeptPlaceNotices is the maximum number of notices that KeptPlaceNotices returns.
 	maxKeptPlaceNotices = 10
 )
 
-// KeptPlaces describes the calls of a procedure that have ended for their callers, and still count for the concurrency of
-// callees that have not answered them.
+// KeptPlaces describes a procedure's calls that timed out or were canceled, but still occupy a place in a callee's
+// concurrency limit because the callee has not answered.
 type KeptPlaces struct {
 	Subject
 	Calls int `json:"calls"`
@@ -27,11 +29,11 @@ type KeptPlaces struct {
 	OldestMillis int64  `json:"oldestMillis"`
 	Instance     string `json:"instance,omitempty"`
 	Session      uint64 `json:"session"`
-	// Unbounded reports that some of the places stay until the callee answers or leaves.
+	// Unbounded is true if some of the calls use up concurrency until the callee answers or leaves, with no time limit.
 	Unbounded bool `json:"unbounded,omitempty"`
 }
 
-// Add adds further calls of the procedure.
+// Add merges the calls in more, which must concern the same procedure, into k.
 func (k *KeptPlaces) Add(more KeptPlaces) {
 	k.Calls += more.Calls
 	k.Unbounded = k.Unbounded || more.Unbounded
@@ -42,7 +44,8 @@ func (k *KeptPlaces) Add(more KeptPlaces) {
 	}
 }
 
-// MergeKeptPlaces returns one entry for each subject. It returns at most MaxProblems, those with the most calls first.
+// MergeKeptPlaces sums up the entries for each procedure. It returns at most MaxProblems entries, those with the most calls
+// first.
 func MergeKeptPlaces(parts []KeptPlaces) []KeptPlaces {
 	bySubject := map[Subject]KeptPlaces{}
 	for _, part := range parts {
@@ -55,7 +58,8 @@ func MergeKeptPlaces(parts []KeptPlaces) []KeptPlaces {
 	return all[:min(len(all), MaxProblems)]
 }
 
-// KeptPlaceNotices returns the notices for the first entries of a result of MergeKeptPlaces.
+// KeptPlaceNotices returns notices about unanswered calls that use up concurrency, at most maxKeptPlaceNotices. all must
+// come from MergeKeptPlaces.
 func KeptPlaceNotices(all []KeptPlaces) []Problem {
 	var found []Problem
 	for _, k := range all[:min(len(all), maxKeptPlaceNotices)] {

@@ -15,21 +15,21 @@ const (
 	LinkSlow   Reason = "LinkSlow"
 )
 
-// sameBreak is how far apart the times may be at which the two routers of a link record one break.
+// sameBreakWindow is the largest difference between the times at which the two routers of a link record the same break.
 const sameBreak = 6 * time.Second
 
-// LinkTrouble describes a link that has recently broken, or is slow.
+// UnhealthyLink describes a link between two routers that has recently broken, or is slow.
 type LinkTrouble struct {
-	// Routers are the two ends, sorted.
+	// Routers holds the names of the link's two routers, sorted.
 	Routers [2]string         `json:"routers"`
 	Breaks  linkhealth.Breaks `json:"breaks,omitzero"`
-	// Losses has, for each of Routers, the losses of that router which the other one has seen.
+	// Losses[i] records how often Routers[i] was lost and restarted, as seen by the other router.
 	Losses [2]linkhealth.Breaks `json:"losses,omitzero"`
 	// SlowSince is zero unless the link is slow.
 	SlowSince time.Time `json:"slowSince,omitzero"`
 }
 
-// LinkEnds returns the value of LinkTrouble.Routers.
+// LinkEnds returns two router names in sorted order, for UnhealthyLink.Routers.
 func LinkEnds(a, b string) [2]string { return [2]string{min(a, b), max(a, b)} }
 
 // MergeLinks returns one entry for each pair of routers, those with the most breaks first.
@@ -55,7 +55,8 @@ func MergeLinks(parts []LinkTrouble) []LinkTrouble {
 	return all
 }
 
-// mergeBreaks combines what the two ends have recorded of the same breaks. If one gave up the link, the other saw a reset.
+// mergeBreaks combines two routers' records of the same link failures. It prefers a specific reason to Reset: when one
+// router closes a link, the other only sees a reset.
 func mergeBreaks(earlier, later linkhealth.Breaks) linkhealth.Breaks {
 	if earlier.Last.After(later.Last) {
 		earlier, later = later, earlier
@@ -70,7 +71,7 @@ func mergeBreaks(earlier, later linkhealth.Breaks) linkhealth.Breaks {
 	return later
 }
 
-// LinkNotices returns the notices for the result of MergeLinks.
+// LinkNotices returns notices about restarting routers, broken links and slow links. links must come from MergeLinks.
 func LinkNotices(links []LinkTrouble, now time.Time) []Problem {
 	var broken, slow []Problem
 	for _, l := range links {
@@ -98,7 +99,8 @@ func LinkNotices(links []LinkTrouble, now time.Time) []Problem {
 	return slices.Concat(firstLinkNotices(restartNotices(links, now)), firstLinkNotices(broken), firstLinkNotices(slow))
 }
 
-// firstLinkNotices limits the notices of one reason, since the fault of one node affects all of its links.
+// firstLinkNotices truncates all to six notices and mentions the number omitted. One faulty node would otherwise cause a
+// notice for each of its links.
 func firstLinkNotices(all []Problem) []Problem {
 	const most = 6
 	if len(all) <= most {

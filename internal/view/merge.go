@@ -9,18 +9,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// Report is what one router has reported.
+// Report is the state that one router has reported: its own, and that of the cluster's procedures and services.
 type Report struct {
 	// Name is the name of the router.
 	Name   string
 	Router *v1alpha1.RouterReplicaState
-	// Procedures are those that have callees.
+	// Procedures holds the procedures that have callees.
 	Procedures map[ProcedureKey]v1alpha1.RouterProcedureState
-	// Services are those that have instances, by v1alpha1.WampService.ID.
+	// Services holds the services that have instances, keyed by v1alpha1.WampService.ID.
 	Services map[string]v1alpha1.RouterServiceState
 }
 
-// side returns the size of the router's side of a split, or -1 for a minority.
+// partitionSize returns the number of cluster members that the router sees, or -1 if it is in a minority.
 func (r *Report) side() int {
 	if r.Router.Minority {
 		return -1
@@ -28,7 +28,8 @@ func (r *Report) side() int {
 	return len(r.Router.Members)
 }
 
-// AllProcedures returns the procedures of a cluster, from one complete state of each router by its name.
+// AllProcedures merges the routers' states into the procedures of the cluster. states maps each router's name to its full
+// state.
 func AllProcedures(states map[string]*v1alpha1.RouterState) map[ProcedureKey]Procedure {
 	var reports []Report
 	keys := map[ProcedureKey]struct{}{}
@@ -62,9 +63,8 @@ func AllProcedures(states map[string]*v1alpha1.RouterState) map[ProcedureKey]Pro
 	return out
 }
 
-// OneProcedure returns a procedure from the reports of the routers, which are sorted by name, and reports whether
-// the procedure has callees. The callees of a router with a report are those in that report, and those of
-// other routers are in any report.
+// OneProcedure merges the routers' reports of one procedure, and reports whether it has callees. reports must be sorted by
+// name. Each router is the authority on its own callees; other reports are used only for routers without a report.
 func OneProcedure(key ProcedureKey, reports []Report) (Procedure, bool) {
 	var out Procedure
 	type id struct {
@@ -103,8 +103,8 @@ func hasReport(reports []Report, router string) bool {
 	return found
 }
 
-// mergeActive copies the active callee and its history from the most reliable report: not that of a
-// minority, then that of the largest side of a split, then the one that goes back furthest.
+// mergeActive copies the active callee and its history from the most reliable report. It prefers a router that is not in a
+// minority, then the router that sees the most members, then the history that reaches back furthest.
 func (p *Procedure) mergeActive(key ProcedureKey, reports []Report) {
 	since := func(r *Report) int64 {
 		if changes := r.Procedures[key].ActiveChanges; len(changes) > 0 {

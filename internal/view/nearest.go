@@ -3,7 +3,7 @@ package view
 // maxTypos is the largest edit distance at which a URI is suggested for another one.
 const maxTypos = 3
 
-// Nearest finds the URI that a mistyped one most likely stands for.
+// Nearest finds the candidate URI with the smallest edit distance to a mistyped URI.
 type Nearest struct {
 	typed string
 	// URI is the best candidate so far, or "". Its edit distance is distance.
@@ -11,12 +11,12 @@ type Nearest struct {
 	distance int
 }
 
-// NewNearest begins a search. A short URI allows fewer typos.
+// NewNearest starts a search for the URI closest to typed. The shorter typed is, the fewer typos are allowed.
 func NewNearest(typed string) *Nearest {
 	return &Nearest{typed: typed, distance: min(maxTypos, 1+len(typed)/6)}
 }
 
-// Consider compares a candidate. Of equally near ones the first in alphabetical order wins.
+// Consider stores candidate in n.URI if it is the closest so far. On a tie, the alphabetically first candidate wins.
 func (n *Nearest) Consider(candidate string) {
 	limit := n.distance
 	if n.URI != "" && candidate > n.URI {
@@ -28,8 +28,8 @@ func (n *Nearest) Consider(candidate string) {
 	}
 }
 
-// within reports whether a number of edits turns a into b. An edit inserts, deletes or replaces a byte, or swaps two
-// adjacent ones.
+// withinEditDistance reports whether at most edits edits turn a into b. An edit inserts, deletes or replaces a byte, or
+// swaps two adjacent bytes.
 func within(a, b string, edits int) bool {
 	if max(len(a)-len(b), len(b)-len(a)) > edits {
 		return false

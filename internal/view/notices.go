@@ -10,15 +10,15 @@ import (
 )
 
 const (
-	// noticeFor is how long after its last call a group is a notice.
+	// noticeFor is how long a CallGroup is shown as a notice after its last call.
 	noticeFor = 5 * time.Minute
-	// noticesPerCause is how many groups of one cause are notices.
+	// noticesPerCause is the maximum number of notices with the same Cause.
 	noticesPerCause = 3
 )
 
-// Notices returns the recent errors that are no problems: those that any client can cause, the application's own
-// errors, the failures of procedures that nothing declares, and calls that have delayed a handover. The Reason of a notice
-// is the Cause of its calls. Neither alerts nor status --check count notices.
+// Notices returns the recent errors that are shown for information only: errors that any client can cause, application
+// errors, failures of undeclared procedures, and calls that delayed a handover. A notice's Reason is the Cause of its calls.
+// Notices raise no alert, and do not fail `status --check`.
 func Notices(ended *EndedCalls, now time.Time) []Problem {
 	byCause := map[Cause][]*CallGroup{}
 	for i := range ended.Groups {
@@ -82,7 +82,7 @@ func (g *CallGroup) notice() Problem {
 	return p
 }
 
-// predicate completes a sentence that begins with the called URI.
+// predicate returns the phrase that follows the called URI in a notice, such as "is not registered".
 func (c Cause) predicate() string {
 	switch c {
 	case CauseUnknownURI:
@@ -99,7 +99,7 @@ func (c Cause) predicate() string {
 	return "fails"
 }
 
-// Hint returns the sentences that help to correct the calls of a group, or "".
+// Hint returns advice on why the group's calls failed, such as a similar registered URI or the missing permission, or "".
 func (g *CallGroup) Hint() string {
 	switch {
 	case g.Nearest != "":
@@ -114,7 +114,7 @@ func (g *CallGroup) Hint() string {
 	return ""
 }
 
-// count returns a number of things.
+// pluralize formats a count with its noun, such as "1 call" or "2 calls".
 func count(n uint64, one string) string {
 	if n == 1 {
 		return "1 " + one

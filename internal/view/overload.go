@@ -8,11 +8,12 @@ import (
 	"time"
 )
 
-// Overloaded is the reason of the notice for an Overload. That is no problem, because a batch may cause it on purpose.
+// Overloaded is the reason for callees that are at their concurrency limit. It is only a notice, because a batch job may
+// cause it on purpose.
 const Overloaded Reason = "Overloaded"
 
-// Healthy pools have short waits too. A backlog is shown if one call has waited for longWait, or if it has leastCalls
-// and one of them has waited for shortWait.
+// Short waits are normal. So a backlog is reported only if a call has waited for longWait, or if at least minAffectedCalls
+// calls are queued and one has waited for shortWait.
 const (
 	shortWait = 100 * time.Millisecond
 	longWait  = time.Second
@@ -28,18 +29,18 @@ type Overload struct {
 	RecentRefusals uint64 `json:"recentRefusals,omitempty"`
 	// RecentlyGivenUp is the number of calls that their callers have canceled or left in the last minute, before any result.
 	RecentlyGivenUp uint64 `json:"recentlyGivenUp,omitempty"`
-	// Remedy is the result of Capacity.Remedy.
+	// Remedy is advice for the user, from Capacity.Remedy.
 	Remedy string `json:"remedy"`
 }
 
-// Capacity reports which settings a procedure has.
+// Capacity records which of the settings that affect overload a procedure uses.
 type Capacity struct {
-	// Pool reports that all callees get calls.
+	// Pool is true if the callees share the calls, instead of one being active.
 	Pool                                    bool
 	Concurrency, InstanceConcurrency, Queue bool
 }
 
-// Remedy returns the sentences that name what would help against an overload.
+// Remedy returns advice on which settings to change to relieve an overload.
 func (c Capacity) Remedy() string {
 	limit := "the callees' option concurrency"
 	switch {
@@ -86,7 +87,8 @@ func MergeOverloads(parts []Overload) []Overload {
 	return all[:min(len(all), MaxProblems)]
 }
 
-// OverloadNotices returns a notice for each merged overload that is more than a short wait.
+// OverloadNotices returns a notice for each overload with refused calls or a significant wait. all must come from
+// MergeOverloads.
 func OverloadNotices(all []Overload) []Problem {
 	var found []Problem
 	for _, o := range all {

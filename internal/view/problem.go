@@ -14,7 +14,7 @@ import (
 // Reason is the kind of a problem. It is a label of the metric, so the values do not change.
 type Reason string
 
-// The reasons of procedures and services.
+// The reasons for problems. Unless noted, they concern a procedure or service.
 const (
 	NoCallee          Reason = "NoCallee"
 	NoUsableCallee    Reason = "NoUsableCallee"
@@ -33,14 +33,15 @@ const (
 	JobBehindHistory  Reason = "JobBehindHistory"
 	JobNotRunning     Reason = "JobNotRunning"
 	CallsHang         Reason = "CallsHang"
-	// AuthenticatorMissing and AuthenticatorSilent are the reasons of a realm whose log-ins fail.
+	// AuthenticatorMissing and AuthenticatorSilent mean that a realm's log-ins fail, because its authenticator is not
+	// registered or does not answer.
 	AuthenticatorMissing Reason = "AuthenticatorMissing"
 	AuthenticatorSilent  Reason = "AuthenticatorSilent"
-	// RouterFull is the reason of a router. Its problem has no Subject.
+	// RouterFull means that a router refuses clients or requests because of one of its limits. The problem has no Subject.
 	RouterFull Reason = "RouterFull"
 )
 
-// bySeverity has the reasons, the most severe first.
+// bySeverity lists the reasons for problems, the most severe first.
 var bySeverity = []Reason{
 	RouterFull, AuthenticatorMissing, AuthenticatorSilent, NoCallee, NoUsableCallee, ProceduresMissing,
 	CallsUnserved, CallsDenied, CallsFail, CallsHang, JobLostEvents, JobFails, JobNotRunning, JobBehindHistory,
@@ -59,9 +60,8 @@ func (r Reason) IsOfCallees() bool {
 	return slices.Contains([]Reason{NoCallee, NoUsableCallee, ProceduresMissing, PolicyDiffers, CalleesFailing, StandbyMissing, GuaranteeLimited}, r)
 }
 
-// Subject is the procedure or service that has a problem. A procedure of a service has all fields, and a
-// service as a whole has no URI and no Match. With only Realm it stands for the log-ins and the undeclared procedures
-// of that realm.
+// Subject identifies the procedure or service that a problem concerns. A procedure in a service sets all fields, and a whole
+// service sets neither URI nor Match. If only Realm is set, the subject is that realm's log-ins and undeclared procedures.
 type Subject struct {
 	Realm string `json:"realm,omitempty"`
 	// Service is a WampService.ID.
@@ -73,25 +73,26 @@ type Subject struct {
 // IsProcedure reports whether the subject is one procedure.
 func (s Subject) IsProcedure() bool { return s.Match != "" }
 
-// Problem is something that needs attention.
+// Problem describes a fault or a risk in a cluster, with advice for the user.
 type Problem struct {
-	// Reason and Subject are empty for a problem that a reader finds in the state of a router.
+	// Reason and Subject are empty for problems that a tool derives from a router's state, as EvaluateRouter does.
 	Reason Reason `json:"reason,omitempty"`
 	Subject
-	// Router is set for RouterFull.
+	// Router names the affected router if Reason is RouterFull.
 	Router string `json:"router,omitempty"`
 	// Summary states the problem in a few words, without the subject: "no standby".
 	Summary string `json:"summary"`
-	// Cause names the limit of RouterFull, the role and the URI of CallsDenied, an authenticator, or the error of
-	// rejected calls.
+	// Cause adds a detail that depends on Reason: the limit for RouterFull, the role and URI for CallsDenied, the name of a
+	// failing authenticator, or the error URI of rejected calls.
 	Cause string `json:"cause,omitempty"`
-	// Text has the facts and what to do, in sentences.
+	// Text explains the problem and its remedy in full sentences.
 	Text string `json:"text"`
-	// Since is zero if the beginning is not known.
+	// Since is when the problem began, or zero if that is unknown.
 	Since time.Time `json:"since,omitzero"`
 	// Last is the time of the latest failure, for a problem that consists of failures.
 	Last time.Time `json:"last,omitzero"`
-	// Calls are the counts behind CallsUnserved, CallsFail and CallsSlow. CallsFail has none for rejected calls.
+	// Calls holds the counts for CallsUnserved, CallsFail and CallsSlow. It is nil for a CallsFail that EvaluateRejections
+	// returns.
 	Calls *CallCounts `json:"calls,omitempty"`
 }
 
@@ -110,10 +111,10 @@ func (p *Problem) Title() string {
 	return p.Summary
 }
 
-// MaxProblems is how many problems a Problems has at most.
+// MaxProblems is the maximum length of Problems.Problems.
 const MaxProblems = 200
 
-// Problems is what GET /v1/problems answers.
+// Problems is the response of GET /v1/problems.
 type Problems struct {
 	// Problems are sorted, the most severe first.
 	Problems []Problem `json:"problems"`
@@ -121,17 +122,20 @@ type Problems struct {
 	Omitted int `json:"omitted,omitempty"`
 	// Answering has the sorted names of the authenticators that have answered the router within AnsweringFor.
 	Answering []string `json:"answering,omitempty"`
-	// Overloads are apart from Problems, because readers of every release fail status --check for any of those.
+	// Overloads lists the procedures whose callees are at their concurrency limit. It is separate from Problems, because any
+	// entry there fails `status --check` in every release.
 	Overloads []Overload `json:"overloads,omitempty"`
-	// KeptPlaces are those of the callees, and are apart for the same reason.
+	// KeptPlaces lists the ended calls that still use up the callees' concurrency. It is separate from Problems so that it
+	// does not fail `status --check`.
 	KeptPlaces []KeptPlaces `json:"keptPlaces,omitempty"`
-	// Vacancies are apart for the same reason.
+	// Vacancies lists the services and procedures with "standbys: 0" that have no callee. It is separate from Problems so
+	// that it does not fail `status --check`.
 	Vacancies []Vacancy `json:"vacancies,omitempty"`
-	// Readings are those of the jobs that read events.
+	// Jobs holds the progress of the background jobs that consume events.
 	Readings []Reading `json:"readings,omitempty"`
 	// Links are the links between routers that have recently broken, or are slow.
 	Links []LinkTrouble `json:"links,omitempty"`
-	// RetainedLosses are those within RetainedLossFor.
+	// RetainedLosses lists the realms in which retained events were dropped within the last RetainedLossFor.
 	RetainedLosses []RetainedLoss `json:"retainedLosses,omitempty"`
 }
 
@@ -148,9 +152,9 @@ func NewProblems(all []Problem) *Problems {
 	return &Problems{Problems: append([]Problem{}, sorted[:listed]...), Omitted: len(sorted) - listed}
 }
 
-// MergeProblems returns the problems of a cluster from the answers of its routers, by their names. A problem
-// that several routers report is listed once, with the sum of their calls. An authenticator that answers any router is
-// not silent.
+// MergeProblems combines the problems of all routers. answers maps each router's name to its response. A problem that
+// several routers report is listed once, with the sum of their calls. AuthenticatorSilent is dropped if the authenticator
+// answers any router.
 func MergeProblems(answers map[string]*Problems) *Problems {
 	type identity struct {
 		reason  Reason
@@ -204,7 +208,7 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 	return list
 }
 
-// some joins the first names of many.
+// abbreviateList joins up to three names with commas, and appends "and N more" for the rest.
 func some(names []string) string {
 	const most = 3
 	if len(names) <= most {

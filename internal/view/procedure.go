@@ -6,7 +6,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// ProcedureKey is what tells one procedure of a cluster from another.
+// ProcedureKey identifies a procedure within a cluster.
 type ProcedureKey struct {
 	Realm string
 	URI   string
@@ -22,13 +22,14 @@ func ProcedureKeyOf(p *v1alpha1.WampProcedure) ProcedureKey {
 	return ProcedureKey{Realm: p.Spec.Realm, URI: p.Spec.URI, Match: match}
 }
 
-// Procedure is one procedure as the whole cluster has it.
+// Procedure is the state of one procedure, merged from the reports of all routers.
 type Procedure struct {
 	Registration uint64
 	Invoke       v1alpha1.InvocationPolicy
-	// Callees in the order of the list.
+	// Callees is sorted by stamp, which is the order of registration.
 	Callees []v1alpha1.RouterCalleeState
-	// ActiveStamp, Term and ActiveChanges are Active, Term and ActiveChanges of v1alpha1.RouterProcedureState.
+	// ActiveStamp is the Stamp of the active callee. Term grows with each change of the active callee, and ActiveChanges
+	// lists the recent changes. See v1alpha1.RouterProcedureState.
 	ActiveStamp, Term uint64
 	ActiveChanges     []v1alpha1.RouterActiveChange
 	// Lease is the state of the active callee's lease.
@@ -48,7 +49,8 @@ func (p Procedure) Active() *v1alpha1.RouterCalleeState {
 	if p.Invoke == v1alpha1.InvokeLast {
 		slices.Reverse(callees)
 	}
-	// Routers that have just lost a callee may report that all others are ejected.
+	// Fall back to the first callee if none is healthy. Just after losing a callee, routers may report all others as
+	// ejected.
 	return &callees[max(0, slices.IndexFunc(callees, func(c v1alpha1.RouterCalleeState) bool { return IsHealthy(&c) }))]
 }
 

@@ -10,12 +10,11 @@ const outcomeOK = "ok"
 
 // Tally counts calls that have ended.
 //
-// An error is a call that ended without a result, whatever the reason: the application's own errors and canceled calls
-// are errors too. All figures and charts of that name use this definition. Problems count only the calls that have
-// failed; see Cause.IsFailedCall.
+// Errors counts every call that ended without a result, including application errors and canceled calls. All figures and
+// charts labeled "errors" use this definition. Problems use the narrower Cause.IsFailedCall.
 type Tally struct{ Calls, Errors uint64 }
 
-// TallyOf returns the tally of calls that are counted by their outcome.
+// TallyOf sums up a map from outcomes to numbers of calls. Every outcome but "ok" is an error.
 func TallyOf(outcomes map[string]uint64) Tally {
 	var t Tally
 	for outcome, n := range outcomes {
@@ -27,7 +26,7 @@ func TallyOf(outcomes map[string]uint64) Tally {
 	return t
 }
 
-// Since returns the calls after an earlier tally. If the count has begun anew, those are all calls.
+// Since returns the difference between t and the earlier tally before. If the counters were reset in between, it returns t.
 func (t Tally) Since(before Tally) Tally {
 	if before.Calls > t.Calls {
 		return t
@@ -35,29 +34,29 @@ func (t Tally) Since(before Tally) Tally {
 	return Tally{Calls: t.Calls - before.Calls, Errors: t.Errors - min(before.Errors, t.Errors)}
 }
 
-// Rates are calls a second, and the errors among them.
+// Rates holds calls per second and errors per second. Calls includes the errors.
 type Rates struct{ Calls, Errors float64 }
 
-// Per returns the rates of calls that ended within some seconds.
+// Per divides the counts by seconds.
 func (t Tally) Per(seconds float64) Rates {
 	return Rates{Calls: float64(t.Calls) / seconds, Errors: float64(t.Errors) / seconds}
 }
 
-// Point returns the point of a series for the calls of the step that ends at a time, in seconds since 1970.
+// Point converts the tally to a time-series point for the interval that ends at the Unix time at.
 func (t Tally) Point(at int64) Point {
 	return Point{At: at, Calls: uint32(t.Calls), Errors: uint32(t.Errors)}
 }
 
-// Sample is what was read at a time.
+// Sample is a value with the time at which it was read.
 type Sample[T any] struct {
 	At    time.Time
 	Value T
 }
 
-// Window has the samples from which rates are computed, the oldest first.
+// Window is a sliding window of samples for computing rates, the oldest first.
 type Window[T any] []Sample[T]
 
-// Add returns the window with a further sample. It drops the samples that are not needed to cover a span of time.
+// Add returns the window with value appended. It drops the old samples that are not needed to reach back for span.
 func (w Window[T]) Add(at time.Time, value T, span time.Duration) Window[T] {
 	for len(w) > 1 && at.Sub(w[1].At) >= span {
 		w = w[1:]
@@ -79,7 +78,8 @@ func (w Window[T]) Seconds(atLeast time.Duration) float64 {
 	return w[len(w)-1].At.Sub(w[0].At).Seconds()
 }
 
-// From returns the samples from the first one on whose value matches, or none.
+// From returns the rest of the window, starting at the first sample for which match is true. It returns nil if there is
+// none.
 func (w Window[T]) From(match func(T) bool) Window[T] {
 	at := slices.IndexFunc(w, func(s Sample[T]) bool { return match(s.Value) })
 	if at < 0 {

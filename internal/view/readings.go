@@ -8,40 +8,44 @@ import (
 )
 
 const (
-	// GapShownFor is how long a job's gap remains a notice, and its loss a problem.
+	// GapShownFor is how long it stays reported that a background job has missed events, or may have.
 	GapShownFor = 5 * time.Minute
-	// leastBacklog is the number of unhandled events from which a job is said to be behind.
+	// minBacklog is the number of unhandled events from which a background job is reported as behind.
 	leastBacklog = 10
-	// warningShare is the share of the history from which a notice warns. The alert WampJobFallsBehind has the same.
+	// warningShare is the fraction of the event history that a job's backlog may use before its notice becomes a warning.
+	// The alert WampJobFallsBehind has the same threshold.
 	warningShare = 0.5
-	// maxReadingNotices is how many readings are notices.
+	// maxJobProgressNotices is the maximum number of notices that JobProgressNotices returns.
 	maxReadingNotices = 10
 
 	historyAdvice = "Raise the limit of the topic's eventHistory above the largest backlog, or make the job faster."
 )
 
-// The reasons of notices about readings.
+// The reasons for notices about a background job that lags behind its events, or may have missed some.
 const (
 	JobBehind Reason = "JobBehind"
 	JobGap    Reason = "JobGap"
 )
 
-// Reading is how far the job of a service has read a topic or pattern.
+// JobProgress describes how far a service's background job has consumed the events of a topic or pattern.
 type Reading struct {
 	Subject
 	Topic string `json:"topic"`
 	// Backlog is the number of events that the job has yet to handle.
 	Backlog int `json:"backlog"`
-	// HistoryShare is the part of the history, from 0 to 1, that a successor would need. It is 0 without a history.
+	// HistoryShare is the fraction of the event history, from 0 to 1, that another instance would have to replay to take
+	// over the job. It is 0 without a history.
 	HistoryShare float64 `json:"historyShare"`
-	// Uncovered reports that the history has dropped an event of the backlog.
+	// Uncovered is true if the event history has already dropped an event that the job has not handled.
 	Uncovered bool `json:"uncovered,omitempty"`
-	// LastGap is the time of the last gap notice, and LastLoss that of the last one with a proven loss.
+	// LastGap is when the job was last notified that it may have missed events. LastLoss is when it last certainly missed
+	// some.
 	LastGap  time.Time `json:"lastGap,omitzero"`
 	LastLoss time.Time `json:"lastLoss,omitzero"`
 }
 
-// MergeReadings returns one reading for each subject and topic, with the worst figures. They are sorted by name.
+// MergeJobProgress returns one entry for each subject and topic, with the worst values reported. The result is sorted by
+// subject and topic.
 func MergeReadings(all []Reading) []Reading {
 	order := func(a, b Reading) int {
 		return cmp.Or(
@@ -89,7 +93,8 @@ func JudgeReadings(readings []Reading, now time.Time) []Problem {
 	return found
 }
 
-// ReadingNotices returns the backlogs and gaps that are no problems, those with the largest share of a history first.
+// JobProgressNotices returns notices about jobs that are behind or may have missed events, except for the cases that
+// EvaluateJobProgress reports. The largest HistoryShare comes first.
 func ReadingNotices(readings []Reading, now time.Time) []Problem {
 	byShare := func(a, b Reading) int { return cmp.Compare(b.HistoryShare, a.HistoryShare) }
 	var found []Problem

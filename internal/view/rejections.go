@@ -7,20 +7,22 @@ import (
 )
 
 const (
-	// leastSurplus is by how many calls the rejected ones must outnumber the others to be a problem.
+	// minSurplus is the margin by which a callee's rejected calls must outnumber its other calls before a problem is
+	// reported.
 	leastSurplus = 10
-	// maxSurplus bounds that lead, so that a callee which works again is soon no problem any more.
+	// maxSurplus caps the margin of rejected calls over other calls, so that the problem clears soon after the callee
+	// recovers.
 	maxSurplus = 2 * leastSurplus
-	// lastingRun is how long a run must last to be a problem although most of the callee's recent calls were good. A shorter
-	// one is probably the burst of one caller.
+	// lastingRun is how long a streak of rejections must last to be reported if most of the callee's recent calls succeeded.
+	// A shorter streak is probably one caller's burst.
 	lastingRun = 10 * time.Second
-	// RejectionsCountFor is how long rejections count without a further one.
+	// RejectionsCountFor is the time after the last rejected call at which a streak of rejections expires.
 	RejectionsCountFor = 5 * time.Minute
 )
 
-// IsRejection reports whether a callee that answers with an error rejects the call. A rejection is an error of the
-// protocol, such as wamp.error.invalid_argument. The caller may be at fault, so one such call has not failed. The errors
-// that are left out have causes of their own.
+// IsRejection reports whether a callee's error is a standard WAMP error such as wamp.error.invalid_argument. The caller may
+// be at fault, so a single rejection is not treated as a failed call. Errors with their own Cause, such as
+// wamp.error.timeout, are not rejections.
 func IsRejection(errorURI string) bool {
 	name, ofProtocol := strings.CutPrefix(errorURI, "wamp.error.")
 	switch name {
@@ -51,23 +53,24 @@ func (c *RecentCount) Add(now time.Duration) {
 // Calls returns the count at the time of the last call.
 func (c *RecentCount) Calls() uint64 { return uint64(c.current) + uint64(c.previous) }
 
-// Rejections is a run of the calls of one procedure at one callee, most of which the callee has rejected. The run ends
-// when the other calls have caught up. The zero value is empty.
+// Rejections tracks a streak of calls of one procedure, most of which one callee has rejected (see IsRejection). The streak
+// ends when other calls have offset the rejected ones. The zero value is empty.
 type Rejections struct {
-	// Error is the URI of the last rejection.
+	// Error is the error URI of the last rejected call.
 	Error       string
 	First, Last time.Time
 	count       uint64
-	// before and calls are the callee's numbers of ended calls before the first rejection and with the last one.
+	// before is the callee's total of ended calls before the first rejection. calls is that total including the last
+	// rejection.
 	before, calls uint64
-	// recentBefore is how many of the calls in before were recent at the first rejection.
+	// recentBefore is the callee's RecentCount just before the first rejection.
 	recentBefore uint64
-	// surplus is the lead of the rejected calls at the last rejection.
+	// surplus is the margin of rejected calls over other calls as of the last rejection, at most maxSurplus.
 	surplus uint64
 }
 
-// Add adds a rejection. calls is the number of all calls that have ended at the callee, and recent that of its
-// RecentCount. Both include this call.
+// Add records a rejected call. calls is the callee's total of ended calls, and recent is the value of its RecentCount. Both
+// include this call.
 func (r *Rejections) Add(errorURI string, calls, recent uint64, now time.Time) {
 	surplus := r.surplusAt(calls-1, now)
 	if surplus == 0 {
@@ -87,10 +90,10 @@ func (r *Rejections) surplusAt(calls uint64, now time.Time) uint64 {
 	return r.surplus - min(r.surplus, calls-r.calls)
 }
 
-// IsOver reports whether the run has ended, given the current number of calls at the callee.
+// IsOver reports whether the streak of rejections has ended. calls is the callee's current total of ended calls.
 func (r *Rejections) IsOver(calls uint64, now time.Time) bool { return r.surplusAt(calls, now) == 0 }
 
-// JudgeRejections returns the problem of a callee that keeps rejecting most calls, if it does.
+// EvaluateRejections returns a problem if a callee keeps rejecting most of its calls.
 func JudgeRejections(subject Subject, instance string, r *Rejections, calls uint64, now time.Time) []Problem {
 	if r.surplusAt(calls, now) < leastSurplus {
 		return nil

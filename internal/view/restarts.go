@@ -11,7 +11,8 @@ import (
 // RouterRestarts is the reason of the notice about a router that keeps crashing. Between two crashes it looks healthy.
 const RouterRestarts Reason = "RouterRestarts"
 
-// RestartsRepeatedly reports whether the losses of a router deserve a notice. A single loss is only an incident.
+// RestartsRepeatedly reports whether a router has recently been lost more than once. A single loss gets no notice, and
+// appears only in the list of incidents.
 func RestartsRepeatedly(losses linkhealth.Breaks, now time.Time) bool {
 	return losses.Count > 1 && now.Sub(losses.Last) <= linkhealth.RecentFor
 }

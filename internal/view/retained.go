@@ -10,7 +10,7 @@ import (
 const (
 	// RetainedLossFor is how long routers report a loss of retained events.
 	RetainedLossFor = time.Hour
-	// maxRetainedLosses is how many losses a report has.
+	// maxRetainedLosses is the maximum number of entries that MergeRetainedLosses returns.
 	maxRetainedLosses = 10
 )
 
@@ -23,7 +23,7 @@ const (
 // RetainedLoss counts the retained events of a realm that a router has dropped for lack of room since its start.
 type RetainedLoss struct {
 	Realm string `json:"realm"`
-	// Testaments reports whether the events were testaments.
+	// Testaments is true if the dropped events were testaments.
 	Testaments bool   `json:"testaments,omitempty"`
 	Events     uint64 `json:"events"`
 	// Last, Topic and Cause describe the latest loss.
@@ -39,8 +39,8 @@ func (l *RetainedLoss) reason() Reason {
 	return RetainedEventsDropped
 }
 
-// MergeRetainedLosses returns one loss for each realm and kind, those of testaments last. All routers store the same
-// events, so it takes the largest count instead of the sum.
+// MergeRetainedLosses returns one entry for each realm's events, followed by one for each realm's testaments. All routers
+// store the same events, so it uses the largest count instead of the sum.
 func MergeRetainedLosses(all []RetainedLoss) []RetainedLoss {
 	sorted := slices.SortedFunc(slices.Values(all), func(a, b RetainedLoss) int {
 		return cmp.Or(cmp.Compare(a.reason(), b.reason()), cmp.Compare(a.Realm, b.Realm), cmp.Compare(b.Events, a.Events), b.Last.Compare(a.Last))
@@ -49,7 +49,8 @@ func MergeRetainedLosses(all []RetainedLoss) []RetainedLoss {
 	return merged[:min(len(merged), maxRetainedLosses)]
 }
 
-// RetainedNotices returns a notice for each merged loss.
+// RetainedNotices returns a notice about dropped retained events for each entry of losses, which must come from
+// MergeRetainedLosses.
 func RetainedNotices(losses []RetainedLoss) []Problem {
 	var found []Problem
 	for _, l := range losses {

@@ -14,19 +14,20 @@ const (
 	RoleStandby = "standby"
 	// RoleServing shares the calls with others.
 	RoleServing = "serving"
-	// RoleDrained has percent 0 in traffic.
+	// RoleDrained is taken out of service, by "percent: 0" in spec.traffic.
 	RoleDrained = "drained"
-	// RoleAway reconnects, and its place is kept.
+	// RoleAway is reconnecting, and keeps its position in the order of succession meanwhile.
 	RoleAway = "away"
-	// RoleUnreachable is on a silent host.
+	// RoleUnreachable is on a host that does not respond.
 	RoleUnreachable = "unreachable"
 	// RoleEjected has failed several calls in a row.
 	RoleEjected = "ejected"
-	// RoleIncomplete would be a standby, but lacks a procedure that is served.
+	// RoleIncomplete would be a standby, but has not registered all procedures that the service currently serves.
 	RoleIncomplete = "incomplete"
 )
 
-// RoleOf returns the role of an instance in a service with this policy and active stamp.
+// RoleOf returns an instance's role, such as RoleStandby. invoke is the service's policy, and active is the Stamp of its
+// active instance.
 func RoleOf(instance *v1alpha1.RouterInstanceState, invoke v1alpha1.InvocationPolicy, active uint64) string {
 	isActive := invoke.HasActiveCallee() && instance.Stamp == active
 	switch {
@@ -53,27 +54,28 @@ func RoleOfCallee(callee *v1alpha1.RouterCalleeState, invoke v1alpha1.Invocation
 	return RoleOf(&v1alpha1.RouterInstanceState{RouterCalleeState: *callee}, invoke, active)
 }
 
-// IsAvailable reports whether a callee gets calls if no other one can. Routers ignore ejections then.
+// IsAvailable reports whether a callee is neither drained nor unreachable. It may be ejected, since routers use ejected
+// callees when there is no other.
 func IsAvailable(callee *v1alpha1.RouterCalleeState) bool {
 	return !callee.Drained && !callee.Unreachable
 }
 
-// IsHealthy reports whether routers choose a callee for calls.
+// IsHealthy reports whether a callee is neither drained, unreachable nor ejected, so that routers can choose it for calls.
 func IsHealthy(callee *v1alpha1.RouterCalleeState) bool {
 	return IsAvailable(callee) && callee.EjectedUntil == 0
 }
 
-// Roster divides the callees of a procedure, or the instances of a service. Each is in exactly one list, the first
-// that applies. An instance that is away counts as it did before it left, so that a router's stop raises no alarm.
+// Roster groups the callees of a procedure, or the instances of a service, by health. Each is only in the first list that
+// applies. A reconnecting instance stays in its previous list, so that stopping a router raises no alarm.
 type Roster struct {
 	Drained, Unreachable, Ejected []v1alpha1.RouterCalleeState
-	// Incomplete are healthy, and lack a procedure that is served.
+	// Incomplete lists the healthy instances that have not registered all procedures that the service currently serves.
 	Incomplete []v1alpha1.RouterCalleeState
-	// Fit can serve the whole service.
+	// Fit lists the healthy instances that can serve all procedures.
 	Fit []v1alpha1.RouterCalleeState
 }
 
-// RosterOf returns the roster of the instances of a service.
+// RosterOf groups the instances of a service by health.
 func RosterOf(instances []v1alpha1.RouterInstanceState) *Roster {
 	r := &Roster{}
 	for i := range instances {
@@ -82,7 +84,7 @@ func RosterOf(instances []v1alpha1.RouterInstanceState) *Roster {
 	return r
 }
 
-// RosterOfCallees returns the roster of the callees of a procedure.
+// RosterOfCallees groups the callees of a procedure by health.
 func RosterOfCallees(callees []v1alpha1.RouterCalleeState) *Roster {
 	r := &Roster{}
 	for i := range callees {
@@ -106,14 +108,14 @@ func (r *Roster) add(callee *v1alpha1.RouterCalleeState, incomplete bool) {
 	*list = append(*list, *callee)
 }
 
-// Healthy returns how many callees routers choose for calls.
+// Healthy returns the number of callees that are neither drained, unreachable nor ejected.
 func (r *Roster) Healthy() int { return len(r.Fit) + len(r.Incomplete) }
 
-// Available returns how many callees get calls if no other one can.
+// Available returns the number of healthy and ejected callees. Routers use ejected callees when there is no other.
 func (r *Roster) Available() int { return r.Healthy() + len(r.Ejected) }
 
 // Len returns the number of all callees.
 func (r *Roster) Len() int { return r.Available() + len(r.Drained) + len(r.Unreachable) }
 
-// Wanted returns how many fit callees a declaration asks for.
+// WantedCallees returns the number of healthy callees that spec asks for: one plus spec.standbys.
 func Wanted(spec *v1alpha1.WampProcedureSpec) int { return 1 + int(ptr.Deref(spec.Standbys, 1)) }

@@ -10,37 +10,37 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// MaxPage is how many undeclared procedures one answer has at most.
+// MaxPage is the maximum number of undeclared procedures in one response of GET /v1/state.
 const MaxPage = 10_000
 
-// Selection is the query of GET /v1/state that leaves undeclared procedures out. The answer has all services and all
-// declared procedures, and those undeclared ones that the fields select. The zero value selects none, and its cost does
-// not depend on their number. Routers before 0.6.0 ignore a selection, and answer with all procedures.
+// Selection is a query for GET /v1/state that filters and paginates undeclared procedures. The response contains all
+// services, all declared procedures, and the selected undeclared procedures. The zero value selects none, at a cost that
+// does not depend on their number. Routers before 0.6.0 ignore the query and return all procedures.
 type Selection struct {
 	// URI selects the procedures with exactly this URI or pattern, in any realm.
 	URI string
 	// Limit is the size of a page of procedures, in the order of CompareKeys. Realm, Text and After apply to that page.
 	Limit int
 	Realm string
-	// Text has words that must all be in the URI, in any case.
+	// Text holds space-separated words that must all occur in the URI, ignoring case.
 	Text string
-	// After is the last procedure of the previous page. With it, the answer has nothing but the page.
+	// After is the last procedure of the previous page. If it is set, the response omits services and declared procedures.
 	After ProcedureKey
 }
 
-// Beginning is the After of a first page that is wanted without the services and the declared procedures.
+// Beginning is a value for Selection.After that requests the first page, without services and declared procedures.
 var Beginning = ProcedureKey{Match: v1alpha1.MatchExact}
 
-// State is one line of the state stream.
+// State is one line of a router's response to GET /v1/state.
 type State struct {
 	v1alpha1.RouterState
-	// Totals is set if the router has applied a Selection and the line describes the router.
+	// Totals is set if the request had a Selection and this line includes the router's own state.
 	Totals *Totals `json:"totals,omitempty"`
 }
 
-// Totals counts what a Selection may have left out.
+// Totals holds counts of procedures and registrations, including those that a Selection omits from the response.
 type Totals struct {
-	// Undeclared is the number of registered procedures in the cluster that nothing declares.
+	// Undeclared is the number of registered procedures in the cluster without a WampProcedure or WampService.
 	Undeclared int `json:"undeclared"`
 	// Registrations is the number of registrations of the router's own callees.
 	Registrations int `json:"registrations"`
@@ -80,7 +80,7 @@ func ParseSelection(query url.Values) (*Selection, error) {
 	}, nil
 }
 
-// Matcher returns a function that reports whether a procedure belongs to the page, or to a following one.
+// Matcher returns a function that reports whether a procedure matches s.Realm and s.Text, and sorts after s.After.
 func (s Selection) Matcher() func(ProcedureKey) bool {
 	words := strings.Fields(strings.ToLower(s.Text))
 	return func(key ProcedureKey) bool {
@@ -104,11 +104,11 @@ func CompareKeys(a, b ProcedureKey) int {
 	return cmp.Or(strings.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match))
 }
 
-// Lister is the part of a router that applies selections.
+// Lister filters and paginates a router's procedures for GET /v1/state.
 type Lister interface {
 	// Select returns the selected procedures. Some of them may have no callee.
 	Select(Selection) ([]ProcedureKey, *Totals)
-	// Totals returns the totals without a page.
+	// Totals returns the counts without selecting a page, so Matching and Next are unset.
 	Totals() *Totals
 	// IsDeclared reports whether a WampService or WampProcedure declares a procedure.
 	IsDeclared(ProcedureKey) bool

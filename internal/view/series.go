@@ -5,39 +5,39 @@ import (
 )
 
 const (
-	// SeriesStep is the time between two points of a series. Routers take them at multiples of it, so that the points
-	// of several routers can be added.
+	// SeriesStep is the interval between two points of a Series. All routers sample at multiples of it, so that their points
+	// can be added.
 	SeriesStep = 5 * time.Second
 	// SeriesLength is how far a series reaches back.
 	SeriesLength = 15 * time.Minute
 )
 
-// Series is what GET /v1/series answers: the recent calls of the callers at one router.
+// Series is the response of GET /v1/series: a time series of the calls made by one router's callers.
 //
-// Without a query it has all calls, the resources of the router, and Recent. With realm and service, or with realm,
-// uri and match, it has the calls of that service or declared procedure.
+// Without a query it covers all calls, and includes MemoryBytes, CPU and Recent. With the parameters realm and service, or
+// realm, uri and match, it covers the calls of that service or declared procedure.
 type Series struct {
-	// First and Latest are the times of the first step that the router knows and of the last, in seconds since 1970.
-	// Both are 0 before the first step has ended.
+	// First and Latest are the Unix times of the oldest and the newest interval that the router has recorded. Both are 0
+	// until the first interval has ended.
 	First  int64 `json:"first"`
 	Latest int64 `json:"latest"`
-	// Points are sorted by time. Steps without calls may be missing.
+	// Points is sorted by time. Intervals without calls may be missing.
 	Points []Point `json:"points,omitempty"`
-	// MemoryBytes is the memory that the process has from the operating system.
+	// MemoryBytes is the memory that the router's process has obtained from the operating system.
 	MemoryBytes uint64 `json:"memoryBytes,omitempty"`
-	// CPU is the number of processors that the process used in the last step. It is nil if that is not known.
+	// CPU is the process's CPU usage in the last SeriesStep, in cores. It is nil if unknown.
 	CPU *float64 `json:"cpu,omitempty"`
-	// Recent has the calls in the last RecentSteps of each service, and of each declared procedure outside of services.
-	// Those without calls are missing.
+	// Recent sums up the last RecentSteps points for each service, and for each declared procedure outside of services. It
+	// omits those without calls.
 	Recent []RecentCalls `json:"recent,omitempty"`
 }
 
-// RecentSteps is how many steps Series.Recent covers.
+// RecentSteps is the number of SeriesStep intervals that Series.Recent covers.
 const RecentSteps = 2
 
-// Point is the calls that ended in one step.
+// Point holds the statistics of the calls that ended in one SeriesStep interval.
 type Point struct {
-	// At is the end of the step, in seconds since 1970.
+	// At is the end of the interval, in Unix seconds.
 	At     int64  `json:"at"`
 	Calls  uint32 `json:"calls"`
 	Errors uint32 `json:"errors,omitempty"`
@@ -45,14 +45,14 @@ type Point struct {
 	P99 float32 `json:"p99,omitempty"`
 }
 
-// Add adds the calls of another point. The higher P99 stays, which is an upper bound of that of all calls.
+// Add adds the counts of other to p. It keeps the higher P99, which is an upper bound for the combined calls.
 func (p *Point) Add(other Point) {
 	p.Calls += other.Calls
 	p.Errors += other.Errors
 	p.P99 = max(p.P99, other.P99)
 }
 
-// RecentCalls is the sum of the latest points of a subject.
+// RecentCalls holds the call statistics of one service or procedure over the last RecentSteps intervals.
 type RecentCalls struct {
 	Subject
 	Point

@@ -7,9 +7,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// Service is one WampService as the whole cluster has it. The fields are those of v1alpha1.RouterServiceState.
+// Service is the state of one WampService, merged from the reports of all routers. v1alpha1.RouterServiceState documents the
+// fields.
 type Service struct {
-	// Procedure has the instances as its callees, and the active instance with its term and history.
+	// Procedure presents the service as one procedure: its callees are the instances, and its active callee is the active
+	// instance.
 	Procedure
 	Realm     string
 	Exclusive bool
@@ -23,7 +25,7 @@ type Service struct {
 	Comparisons  []v1alpha1.RouterSetComparison
 }
 
-// Active returns the active instance, or nil if there is none or the policy has none.
+// Active returns the active instance. It returns nil if none is active, or if the instances share the calls.
 func (s Service) Active() *v1alpha1.RouterCalleeState {
 	at := slices.IndexFunc(s.Callees, func(c v1alpha1.RouterCalleeState) bool { return c.Stamp == s.ActiveStamp })
 	if at < 0 || s.ActiveStamp == 0 {
@@ -32,7 +34,8 @@ func (s Service) Active() *v1alpha1.RouterCalleeState {
 	return &s.Callees[at]
 }
 
-// Standbys returns the fit instances that are not active. In a pool these are all fit instances but one.
+// Standbys returns the healthy, inactive instances that can serve all procedures. If the instances share the calls, it
+// returns all such instances but one.
 func (s Service) Standbys() (standbys []v1alpha1.RouterCalleeState) {
 	standbys = slices.DeleteFunc(RosterOf(s.Instances).Fit, func(c v1alpha1.RouterCalleeState) bool { return c.Stamp == s.ActiveStamp })
 	if !s.Invoke.HasActiveCallee() && len(standbys) > 0 {
@@ -41,8 +44,8 @@ func (s Service) Standbys() (standbys []v1alpha1.RouterCalleeState) {
 	return standbys
 }
 
-// AllServices returns the services of a cluster that have instances, by v1alpha1.WampService.ID, from one complete
-// state of each router by its name.
+// AllServices merges the routers' states into the services that have instances, keyed by v1alpha1.WampService.ID. states
+// maps each router's name to its full state.
 func AllServices(states map[string]*v1alpha1.RouterState) map[string]Service {
 	reports := ServiceReports(states)
 	ids := map[string]bool{}
@@ -61,7 +64,8 @@ func AllServices(states map[string]*v1alpha1.RouterState) map[string]Service {
 	return out
 }
 
-// ServiceReports returns the reports without procedures, from one complete state of each router by its name.
+// ServiceReports converts the routers' states to Reports without procedures, sorted by name. states maps each router's name
+// to its full state.
 func ServiceReports(states map[string]*v1alpha1.RouterState) (reports []Report) {
 	for _, name := range slices.Sorted(maps.Keys(states)) {
 		state := *states[name]
@@ -75,8 +79,8 @@ func ServiceReports(states map[string]*v1alpha1.RouterState) (reports []Report) 
 	return reports
 }
 
-// OneService returns a service from the reports of the routers, which are sorted by name, and reports whether the
-// service has instances. It merges them by the rules of OneProcedure. A router that does not support services has no say.
+// OneService merges the routers' reports of one service as OneProcedure does, and reports whether it has instances. reports
+// must be sorted by name. Routers that do not support services are ignored.
 func OneService(id string, reports []Report) (Service, bool) {
 	type session struct {
 		router string
@@ -115,7 +119,7 @@ func OneService(id string, reports []Report) (Service, bool) {
 	from := best.Services[id]
 	procedure.Invoke = from.Invoke
 	if !from.Invoke.HasActiveCallee() {
-		// A pool has a term and a lease for its job, and no active instance.
+		// Instances that share the calls have no active one, but their background job still has a term and a lease.
 		procedure.ActiveStamp = 0
 		procedure.Term = from.Term
 		procedure.Lease = from.Lease
@@ -138,8 +142,9 @@ func OneService(id string, reports []Report) (Service, bool) {
 	return out, true
 }
 
-// ServiceState is OneService in the form of one router's report, which JudgeService takes. Unlike Service it names the
-// instance of a pool that may have the lease. It returns the zero value for a service without instances.
+// ServiceState is like OneService, but returns the type that EvaluateService needs. If the instances share the calls, its
+// field Active still identifies the instance that may hold the lease. It returns the zero value for a service without
+// instances.
 func ServiceState(id string, reports []Report) v1alpha1.RouterServiceState {
 	service, found := OneService(id, reports)
 	if !found {

@@ -7,8 +7,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// SurplusRisks returns one risk if a router reports routers for which replicas has no room. States has the routers that
-// responded, by name. All calls are served meanwhile, so status --check does not count it.
+// SurplusRisks returns a warning if any router sees more routers, or higher ordinals, than the setting "replicas" allows.
+// states maps the name of each responding router to its state. All calls are still served, so the warning does not fail
+// `status --check`.
 func SurplusRisks(states map[string]*v1alpha1.RouterReplicaState) []Problem {
 	for _, name := range slices.Sorted(maps.Keys(states)) {
 		surplus := states[name].Surplus

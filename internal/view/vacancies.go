@@ -7,25 +7,28 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// CalleeMissing is the reason of the notice for a Vacancy.
+// CalleeMissing is the reason of the notice that a service or procedure with "standbys: 0" has no callee.
 const CalleeMissing Reason = "CalleeMissing"
 
-// maxVacancyNotices is how many vacancies are notices. The others would displace all further notices of a status.
+// maxVacancyNotices is the maximum number of notices that VacancyNotices returns. More would crowd the other notices out of
+// the status.
 const maxVacancyNotices = 5
 
-// Vacancy is a service or procedure with standbys: 0 that has no callee, and whose hold is too short for a cold start. It
-// has probably died. It is no problem, because some manifests for autoscalers look the same, and must pass status --check.
+// Vacancy is a service or procedure with "standbys: 0" that has no callee, and whose spec.hold is too short for a cold
+// start. Its callee has probably died. It is only a notice, because some autoscaled manifests look the same and must pass
+// `status --check`.
 type Vacancy struct {
 	Subject
 	Invoke v1alpha1.InvocationPolicy `json:"invoke"`
 }
 
-// IsProcedureVacant reports whether a declared procedure that belongs to no service is a Vacancy.
+// IsProcedureVacant reports whether a declared procedure outside of services has "standbys: 0" and no callee, and does not
+// look autoscaled. See Vacancy.
 func IsProcedureVacant(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.RouterProcedureState) bool {
 	return len(state.Callees) == 0 && expectsOneCallee(spec)
 }
 
-// IsServiceVacant reports whether a service is a Vacancy.
+// IsServiceVacant reports whether a service has "standbys: 0" and no instance, and does not look autoscaled. See Vacancy.
 func IsServiceVacant(service *v1alpha1.WampService, state *v1alpha1.RouterServiceState) bool {
 	spec := service.Spec.ProcedureSpec("")
 	startsCold := func(entry v1alpha1.ServiceProcedure) bool {
@@ -38,7 +41,7 @@ func expectsOneCallee(spec *v1alpha1.WampProcedureSpec) bool {
 	return !spec.ScalesToZero && holdsWithoutStandbys(spec) && spec.Hold.Duration <= v1alpha1.DefaultServiceHold
 }
 
-// holdsWithoutStandbys reports whether a declaration has standbys: 0 and a hold.
+// holdsWithoutStandbys reports whether spec.standbys is 0 and spec.hold is positive.
 func holdsWithoutStandbys(spec *v1alpha1.WampProcedureSpec) bool {
 	return Wanted(spec) == 1 && spec.Hold != nil && spec.Hold.Duration > 0
 }
@@ -52,7 +55,8 @@ func MergeVacancies(parts []Vacancy) []Vacancy {
 	return all[:min(len(all), MaxProblems)]
 }
 
-// VacancyNotices returns the notices for the first entries of a result of MergeVacancies.
+// VacancyNotices returns a "no callee" notice for each of the first maxVacancyNotices entries. all must come from
+// MergeVacancies.
 func VacancyNotices(all []Vacancy) []Problem {
 	var found []Problem
 	for _, v := range all[:min(len(all), maxVacancyNotices)] {

@@ -13,7 +13,7 @@ var (
 	textInRule   = regexp.MustCompile(`(?:duration|quantity)\('([^']+)'\)`)
 )
 
-// times have the format date-time as the API server reads it. Go reads only the first two.
+// times are extreme values that the API server accepts for the format date-time. Go can parse only the first two.
 var times = []any{"0001-01-01T00:00:00Z", "9999-12-31T23:59:59.999999999-23:59", "2030-01-01t00:00:00z", "2030-01-01T00:00:00+99:99"}
 
 // Extremes returns values at and beyond the bounds of a field's type and of its rules. An API server refuses many of them.
@@ -38,7 +38,8 @@ func Extremes(f Field) []any {
 		values = append(values, int64(math.MinInt64), int64(math.MaxInt32), int64(math.MaxInt32)+1, int64(math.MaxInt64))
 	case s.IntOrString:
 		values = append(values, int64(math.MaxInt64), "1e999", "1e1.5", strings.Repeat("9", 200))
-		if rules == "" { // a rule would occupy the API server itself
+		// Evaluating a CEL rule on this quantity would stall the API server itself.
+		if rules == "" {
 			values = append(values, "1e-999999999")
 		}
 	case strings.Contains(rules, "duration("):

@@ -19,20 +19,20 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/schemas"
 )
 
-// Kinds are those with a CRD.
+// Kinds lists the operator's custom resource kinds.
 var Kinds = []string{v1alpha1.KindWampCluster, v1alpha1.KindWampRealm, v1alpha1.KindWampProcedure, v1alpha1.KindWampService}
 
-// Item is the step of a path into the first item of a list.
+// Item is the element of a Field.Path that descends into a list's item.
 const Item = "[]"
 
-// Field is a place in the documents of a kind.
+// Field identifies a field of a custom resource by its path.
 type Field struct {
-	// Path begins with "spec" or "status", and Schemas has the schema of each step.
+	// Path begins with "spec" or "status". Schemas holds the schema for each element of Path.
 	Path    []string
 	Schemas []*schemas.Schema
 }
 
-// Schema returns that of the field itself.
+// Schema returns the schema of the field.
 func (f Field) Schema() *schemas.Schema { return f.Schemas[len(f.Schemas)-1] }
 
 func (f Field) String() string { return strings.ReplaceAll(strings.Join(f.Path, "."), "."+Item, Item) }
@@ -42,7 +42,8 @@ func (f Field) Contains(other Field) bool {
 	return len(other.Path) > len(f.Path) && slices.Equal(other.Path[:len(f.Path)], f.Path)
 }
 
-// Fields returns the spec of a kind and all that is in it, parents first. A map has one key, "key".
+// Fields returns the spec of a kind and all fields nested in it, parents first. A map's values are represented by the single
+// key "key".
 func Fields(kind string) []Field {
 	return Field{}.child("spec", schemas.Of(kind).Properties["spec"]).walk()
 }
@@ -71,10 +72,10 @@ func (f Field) walk() []Field {
 	return all
 }
 
-// Document is an object as JSON values.
+// Document is a Kubernetes object, decoded from JSON into generic values.
 type Document map[string]any
 
-// JSON returns the document as a file.
+// JSON returns the document encoded as JSON.
 func (d Document) JSON() []byte {
 	text, err := json.Marshal(d)
 	if err != nil {
@@ -95,7 +96,7 @@ func Clone[T any](value T) (clone T) {
 	return clone
 }
 
-// Examples returns the valid documents of a kind in the test data of the API. root is that of the repository.
+// Examples returns the documents of a kind in api/v1alpha1/testdata/accepted.yaml. root is the repository's root directory.
 func Examples(t *testing.T, root, kind string) (examples []Document) {
 	t.Helper()
 	content, err := os.ReadFile(filepath.Join(root, "api", "v1alpha1", "testdata", "accepted.yaml"))
@@ -136,11 +137,11 @@ func get(value any, path []string) any {
 	return nil
 }
 
-// Absent is the value that removes a field.
+// Absent is passed to Document.With to remove a field.
 type Absent struct{}
 
-// With returns a copy in which a field has a value. In each list it changes the item that Get reads, or the first
-// one. Missing parents are made with their required fields.
+// With returns a copy of d in which f is set to value. In each list it changes the item that Get reads, or else the first
+// item. Missing parents are created with their required fields.
 func (d Document) With(f Field, value any) Document {
 	return set(map[string]any(Clone(d)), f.Path, f.Schemas, value).(map[string]any)
 }
@@ -197,7 +198,7 @@ func Minimal(s *schemas.Schema) any {
 	return 1
 }
 
-// Depth returns how many steps of the path of a field the document has.
+// Depth returns how many leading elements of f.Path exist in the document.
 func (d Document) Depth(f Field) int {
 	for depth := len(f.Path); depth > 0; depth-- {
 		if get(map[string]any(d), f.Path[:depth]) != nil {
@@ -207,13 +208,13 @@ func (d Document) Depth(f Field) int {
 	return 0
 }
 
-// Nearest returns the examples, those first that have most of the path of a field.
+// Nearest returns the examples sorted by how much of f.Path they contain, the most first.
 func Nearest(examples []Document, f Field) []Document {
 	return slices.SortedStableFunc(slices.Values(examples), func(a, b Document) int { return b.Depth(f) - a.Depth(f) })
 }
 
-// Around returns a copy without the optional lists and objects that are not on the path of a field. The result may
-// break rules that concern several fields.
+// TrimmedTo returns a copy of d without the optional lists and objects that are not on f.Path. The result may violate rules
+// that concern several fields.
 func (d Document) Around(f Field) Document {
 	spec := schemas.Of(d["kind"].(string)).Properties["spec"]
 	var path []string
@@ -226,7 +227,8 @@ func (d Document) Around(f Field) Document {
 	return smaller
 }
 
-// trim removes from a value what is neither required nor on a path. It keeps the scalars, which rules often refer to.
+// trim removes the nested objects and lists of value that are neither required nor on path. It keeps scalars, which CEL
+// rules often refer to.
 func trim(value any, s *schemas.Schema, path []string) any {
 	if len(path) == 0 {
 		path = []string{""}

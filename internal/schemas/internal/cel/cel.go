@@ -18,7 +18,7 @@ func (p Program) Holds(self any) bool {
 	return p.root(&scope{name: "self", value: self}) == true
 }
 
-// scope is a variable, and those that are declared outside of it.
+// scope binds one variable, and links to the enclosing scope.
 type scope struct {
 	name  string
 	value any
@@ -82,7 +82,8 @@ func conditional(condition, then, otherwise expression) expression {
 	}
 }
 
-// logical returns || if decisive is true, and && if it is false. A decisive operand wins over an error in the other.
+// logical returns the expression left || right if decisive is true, and left && right if it is false. If either operand
+// equals decisive, an error in the other is ignored.
 func logical(decisive bool, left, right expression) expression {
 	return func(s *scope) any {
 		first := left(s)

@@ -18,7 +18,8 @@ import (
 // quantity is the value of a resource.Quantity. It is exact up to 2^53, which is far above the bounds in the CRDs.
 type quantity float64
 
-// The functions by their number of arguments. The receiver of a method is its first argument.
+// The supported CEL functions and operators, grouped by their number of arguments. A method's receiver is its first
+// argument.
 var (
 	unaryFunctions = map[string]func(any) any{
 		"!":        unary(func(b bool) any { return !b }),
@@ -47,7 +48,7 @@ var (
 	}
 )
 
-// unary returns a function that is an error for an argument of another type.
+// unary adapts f to untyped CEL values. The adapter returns nil, the error value, if its argument is not an A.
 func unary[A any](f func(A) any) func(any) any {
 	return func(argument any) any {
 		a, ok := argument.(A)
@@ -58,7 +59,7 @@ func unary[A any](f func(A) any) func(any) any {
 	}
 }
 
-// binary returns a function that is an error for arguments of other types.
+// binary adapts f to untyped CEL values. The adapter returns nil, the error value, if its arguments are not an A and a B.
 func binary[A, B any](f func(A, B) any) func(any, any) any {
 	return func(first, second any) any {
 		a, isA := first.(A)
@@ -179,7 +180,8 @@ func isURL(text string) any {
 	return err == nil
 }
 
-// patterns has the regular expressions that were used, by their text. All of them are constants of the CRDs.
+// patterns caches compiled regular expressions by their source. It stays small, because all of them are constants in the
+// CRDs.
 var patterns sync.Map
 
 func matches(text, pattern string) any {

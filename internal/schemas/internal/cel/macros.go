@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// macro folds the values that an expression has for the elements of a list, or for the keys of a map.
+// macro implements a CEL macro such as "all". It reduces the results of the macro's body, one for each list element or map
+// key, to a single value.
 type macro func(results iter.Seq[any]) any
 
 var macros = map[string]macro{
@@ -46,7 +47,8 @@ func elementsOf(value any) (elements []any, ok bool) {
 	return nil, false
 }
 
-// quantifier returns exists if decisive is true, and all if it is false. A decisive result wins over errors.
+// quantifier returns the macro "exists" if decisive is true, and "all" if it is false. If any result equals decisive, errors
+// in the others are ignored.
 func quantifier(decisive bool) macro {
 	return func(results iter.Seq[any]) any {
 		var undecided any = !decisive

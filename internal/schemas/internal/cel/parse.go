@@ -15,7 +15,7 @@ var token = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`'(?:[^'\\]|\\.)*'|\w+|&&|\|\||[=!<>]=|\S`)
 })
 
-// Compile returns the program of an expression whose only variable is self.
+// Compile compiles a CEL expression whose only variable is self.
 func Compile(source string) (Program, error) {
 	p := parser{tokens: token().FindAllString(source, -1), variables: []string{"self"}}
 	root := p.expression()
@@ -28,9 +28,9 @@ func Compile(source string) (Program, error) {
 	return Program{root: root}, nil
 }
 
-// parser descends the grammar of CEL, with one method for each level of precedence.
+// parser is a recursive-descent parser for CEL, with one method for each level of precedence.
 type parser struct {
-	// tokens are those that remain. The first error empties them, which ends every loop.
+	// tokens holds the unparsed input. The first error clears it, which ends every parsing loop.
 	tokens    []string
 	variables []string
 	err       error
@@ -207,7 +207,7 @@ func (p *parser) literal(text string) expression {
 	return constant(value.String())
 }
 
-// has parses the argument of has, which is a variable and a path of fields.
+// has parses the argument of CEL's has() macro, such as self.a.b.
 func (p *parser) has() expression {
 	p.expect("(")
 	object := p.primary()

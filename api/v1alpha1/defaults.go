@@ -8,8 +8,7 @@ import (
 	"k8s.io/utils/ptr"
 )
 
-// Default fills in what the API server fills in from the schema, for documents that come from a
-// file.
+// Default sets the defaults of the CRD's schema. It is for objects read from a file, which no API server has defaulted.
 func (r *WampRealm) Default() {
 	for i := range r.Spec.Principals {
 		p := &r.Spec.Principals[i]
@@ -52,8 +51,7 @@ func (r *WampRealm) Default() {
 	}
 }
 
-// Default fills in what the API server fills in from the schema, for documents that come from a
-// file.
+// Default sets the defaults of the CRD's schema. It is for objects read from a file, which no API server has defaulted.
 func (p *WampProcedure) Default() {
 	if p.Spec.Match == "" {
 		p.Spec.Match = MatchExact
@@ -85,8 +83,8 @@ func (t *HTTPTarget) setDefaults() {
 	t.Timeout = cmp.Or(t.Timeout, &metav1.Duration{Duration: 30 * time.Second})
 }
 
-// Default fills in what the API server fills in from the schema, of what routers read: how many
-// replicas there are, and what they do that cannot reach one another.
+// Default sets the CRD's defaults for spec.replicas and spec.partitionPolicy, which routers read. It leaves all other fields
+// unchanged.
 func (c *WampCluster) Default() {
 	if c.Spec.Replicas == nil {
 		c.Spec.Replicas = ptr.To[int32](3)

@@ -1,9 +1,9 @@
-// Package v1alpha1 is the one schema of wamp-operator: the resources WampCluster, WampRealm, WampProcedure
-// and WampService, the configuration file of a router, and the state that a router reports.
+// Package v1alpha1 defines all of wamp-operator's schema: the resources WampCluster, WampRealm, WampProcedure and
+// WampService, the configuration file of a router, and the state that a router reports.
 //
-// Operator and router both import it and nothing else of each other. What the API server checks
-// by the rules in the markers, Validate checks in Go with the same sentences, so that a router
-// that reads the documents from a file refuses what kubectl apply refuses.
+// The operator and the router both import it, and do not import each other. The Validate methods repeat the checks of the
+// validation markers, with the same messages. So a router that reads resources from files refuses the same ones as kubectl
+// apply.
 //
 // +kubebuilder:object:generate=true
 // +kubebuilder:ac:generate=true

@@ -6,8 +6,8 @@ import (
 	"sort"
 )
 
-// HashDocuments returns the hash by which operator and router agree on what is served: over
-// the names and the contents of the files, in the order of their names.
+// HashDocuments returns a hash of the files' names and contents. The operator compares it with the hash that a router
+// reports, to learn whether the router serves the current snapshot.
 func HashDocuments(files map[string][]byte) string {
 	names := make([]string, 0, len(files))
 	for name := range files {

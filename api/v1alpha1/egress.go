@@ -17,7 +17,8 @@ const KubernetesAPIHost = "kubernetes.default.svc"
 
 const anyPublicHost = "*"
 
-// protectedRanges are reached only by a rule that lies within them.
+// protectedRanges lists sensitive networks that broad egress rules such as 0.0.0.0/0 do not allow. A rule's range must lie
+// within the protected range.
 var protectedRanges = []netip.Prefix{
 	netip.MustParsePrefix("127.0.0.0/8"), netip.MustParsePrefix("::1/128"), // loopback
 	netip.MustParsePrefix("0.0.0.0/8"), netip.MustParsePrefix("::/128"), // unspecified, which leads to loopback
@@ -28,17 +29,18 @@ var protectedRanges = []netip.Prefix{
 	netip.MustParsePrefix("100.100.100.200/32"), netip.MustParsePrefix("168.63.129.16/32"),
 }
 
-// internalRanges are not public, and some clusters use them for pods and Services.
+// internalRanges lists non-public networks that netip's IsPrivate omits. Some clusters use them for pods and Services, so
+// the egress rule "*" excludes them.
 var internalRanges = []netip.Prefix{
 	netip.MustParsePrefix("100.64.0.0/10"), netip.MustParsePrefix("198.18.0.0/15"), netip.MustParsePrefix("240.0.0.0/4"),
 	netip.MustParsePrefix("64:ff9b:1::/48"),
 }
 
-// nat64 has IPv4 addresses in its last four bytes (RFC 6052).
+// nat64 is the prefix of the IPv6 addresses that embed an IPv4 address in their last four bytes (RFC 6052).
 var nat64 = netip.MustParsePrefix("64:ff9b::/96")
 
-// CheckURL returns why no request can go to a URL, as far as that is known without DNS. A nil Egress
-// allows nothing.
+// CheckURL returns an error if the URL is malformed or the egress settings forbid requests to it. It makes no DNS lookup. A
+// nil Egress allows nothing.
 func (e *Egress) CheckURL(text string) error {
 	u, err := url.Parse(text)
 	if err != nil {
@@ -70,8 +72,8 @@ func PortOf(u *url.URL) (uint16, error) {
 	return uint16(port), nil
 }
 
-// CheckHost returns why the host of a URL is not allowed. Each address of an allowed host needs
-// CheckAddress too.
+// CheckHost returns an error unless a rule allows the host and port. The caller must also pass each resolved address to
+// CheckAddress.
 func (e *Egress) CheckHost(host string, port uint16) error {
 	host = canonicalHost(host)
 	if address, err := netip.ParseAddr(host); err == nil {
@@ -86,8 +88,8 @@ func (e *Egress) CheckHost(host string, port uint16) error {
 	return notAllowed("host "+host, port)
 }
 
-// CheckAddress returns why a connection to an address of a host is not allowed. api is the address of the
-// Kubernetes API, or zero if it is not known.
+// CheckAddress returns an error unless a rule allows a connection to the address to, which host has resolved to. api is the
+// address of the Kubernetes API, or zero if it is unknown.
 func (e *Egress) CheckAddress(host string, to netip.AddrPort, api netip.Addr) error {
 	host = canonicalHost(host)
 	address := canonicalAddress(to.Addr())
@@ -116,8 +118,8 @@ func (e *Egress) CheckAddress(host string, to netip.AddrPort, api netip.Addr) er
 	return notAllowed("address "+address.String(), to.Port())
 }
 
-// CheckAPIServer returns why a server that was recognized as the Kubernetes API is not allowed: a rule has
-// to name the API, or exactly this address.
+// CheckAPIServer is like CheckAddress, for a server that has been recognized as the Kubernetes API. A rule must name the
+// API's host, or exactly this address.
 func (e *Egress) CheckAPIServer(host string, to netip.AddrPort) error {
 	if err := e.CheckAddress(host, to, canonicalAddress(to.Addr())); err != nil {
 		return fmt.Errorf("the server is the Kubernetes API: %w", err)
@@ -129,7 +131,7 @@ func notAllowed(what string, port uint16) error {
 	return fmt.Errorf("the %s (port %d) is not allowed: add it to spec.egress.allow of the WampCluster", what, port)
 }
 
-// has reports whether a rule for the port satisfies f.
+// anyRule reports whether f is true for any rule that allows port.
 func (e *Egress) has(port uint16, f func(EgressRule) bool) bool {
 	return e != nil && slices.ContainsFunc(e.Allow, func(r EgressRule) bool {
 		return (len(r.Ports) == 0 || slices.Contains(r.Ports, int32(port))) && f(r)
@@ -140,7 +142,7 @@ func (r EgressRule) matchesName(host string) bool {
 	return r.Host == host || strings.HasPrefix(r.Host, "*.") && strings.HasSuffix(host, r.Host[1:])
 }
 
-// addresses returns the range of a rule. It is invalid for a rule with a name.
+// addresses returns the rule's IP range. The result is invalid if the rule's host is a name.
 func (r EgressRule) addresses() netip.Prefix {
 	if address, err := netip.ParseAddr(r.Host); err == nil && address.Zone() == "" {
 		return netip.PrefixFrom(address, address.BitLen())
@@ -165,7 +167,7 @@ func isAPIHost(host string) bool {
 
 func canonicalHost(host string) string { return strings.ToLower(strings.TrimSuffix(host, ".")) }
 
-// canonicalAddress removes the zone, and returns an IPv4 address that is written as IPv6 as IPv4.
+// canonicalAddress removes the zone, and converts IPv4-mapped and NAT64 addresses to IPv4.
 func canonicalAddress(address netip.Addr) netip.Addr {
 	address = address.WithZone("").Unmap()
 	if nat64.Contains(address) {

@@ -137,23 +137,23 @@ type ActiveChange struct {
 	Cause ActiveCause `json:"cause"`
 }
 
-// RouterActiveChange is a change of the active callee, as one replica saw it. The return of an instance
-// within returnWithin is not a change.
+// RouterActiveChange is a change of the active callee, as one router saw it. An instance that reconnects within
+// failover.returnWithin causes no change.
 type RouterActiveChange struct {
-	// At is the time by the clock of this replica, in microseconds since 1970. It grows with each change.
+	// At is the time by the reporting router's clock, in microseconds since 1970. It grows with each change.
 	At int64 `json:"at"`
 	// From and To name the callees as RouterCalleeState.Name does. They are empty for no callee.
 	From string `json:"from,omitempty"`
 	To   string `json:"to,omitempty"`
-	// FromStamp and ToStamp are the stamps of the callees, and Term is that of the new one. They are the
-	// same on all replicas.
+	// FromStamp and ToStamp identify the old and the new callee by RouterCalleeState.Stamp. Term is the new callee's term.
+	// All three are the same on every router.
 	FromStamp uint64      `json:"fromStamp,omitempty"`
 	ToStamp   uint64      `json:"toStamp,omitempty"`
 	Term      uint64      `json:"term,omitempty"`
 	Cause     ActiveCause `json:"cause"`
 }
 
-// Name returns the instance of the callee, else authid@address.
+// Name returns the callee's instance name, or else authid@address.
 func (c RouterCalleeState) Name() string {
 	switch {
 	case c.Instance != "":

@@ -17,8 +17,8 @@ const (
 
 var namespacePattern = regexp.MustCompile(`^([*]|[-a-z0-9]+)$`)
 
-// CheckAuthGrants returns an error if an authenticator or authorizer is in a realm of another namespace that
-// has no grant for it. realms has the WampRealms of the cluster by spec.realm.
+// CheckAuthGrants returns an error if r uses an authenticator or authorizer in a realm of another namespace, and that
+// realm's spec.authGrants does not allow it. realms maps each spec.realm in the cluster to its WampRealm.
 func (r *WampRealm) CheckAuthGrants(realms map[string]*WampRealm) error {
 	for _, a := range r.Spec.Authenticators {
 		if err := realms[a.Realm].checkAuthGrant("authenticator", a.Procedure, r.Namespace); err != nil {
@@ -55,7 +55,8 @@ func (r *WampRealm) CheckProcedureNamespace(namespace string) error {
 		r.Spec.Realm, namespace, r.Namespace, r.Name)
 }
 
-// isIn reports whether the realm is in a namespace. A manifest without a namespace can be applied to any.
+// isIn reports whether the realm is in namespace. An empty namespace matches any, since such a manifest can be applied
+// anywhere.
 func (r *WampRealm) isIn(namespace string) bool {
 	return r.Namespace == namespace || r.Namespace == "" || namespace == ""
 }

@@ -6,7 +6,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// Kinds, as they stand in documents.
+// The values of the field "kind" in manifests.
 const (
 	KindWampCluster         = "WampCluster"
 	KindWampRealm           = "WampRealm"
@@ -17,7 +17,7 @@ const (
 )
 
 var (
-	// GroupVersion is what stands in apiVersion: wamp-operator.io/v1alpha1.
+	// GroupVersion is the apiVersion of these resources: wamp-operator.io/v1alpha1.
 	GroupVersion = schema.GroupVersion{Group: "wamp-operator.io", Version: "v1alpha1"}
 
 	// SchemeGroupVersion is the name that generated code uses for GroupVersion.

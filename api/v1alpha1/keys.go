@@ -10,12 +10,12 @@ import (
 	"strings"
 )
 
-// maxKeys bounds the keys of a file: two are all that a replacement needs.
+// maxKeys is the maximum number of keys in the gossip key file. A key rotation needs only two.
 const maxKeys = 8
 
 // KeyFileError says what is wrong with the file that RouterClusterConfiguration.KeyFile names.
 type KeyFileError struct {
-	Line    int // from 1; 0 when it is the file as a whole
+	Line    int // 1-based; 0 if the error concerns the whole file
 	Message string
 }
 
@@ -26,9 +26,9 @@ func (e *KeyFileError) Error() string {
 	return fmt.Sprintf("line %d: %s", e.Line, e.Message)
 }
 
-// ParseKeys reads the file that RouterClusterConfiguration.KeyFile names: a key of 16, 24 or 32
-// bytes in base64 a line, at most 8 of them; empty lines and lines that begin with # do not count,
-// nor does a key that stands there again. The error is a *KeyFileError and repeats no key.
+// ParseKeys parses the file that RouterClusterConfiguration.KeyFile names. Each line holds a base64-encoded key of 16, 24 or
+// 32 bytes, and there may be at most 8 keys. Empty lines, lines that begin with # and duplicate keys are ignored. The error
+// is a *KeyFileError, and never contains a key.
 func ParseKeys(content []byte) ([][]byte, error) {
 	var keys [][]byte
 	number := 0
@@ -60,7 +60,7 @@ func ParseKeys(content []byte) ([][]byte, error) {
 	return keys, nil
 }
 
-// FormatKeys writes what ParseKeys reads.
+// FormatKeys encodes keys in base64, one per line, as ParseKeys expects.
 func FormatKeys(keys [][]byte) []byte {
 	lines := make([]string, len(keys))
 	for i, key := range keys {
@@ -69,7 +69,7 @@ func FormatKeys(keys [][]byte) []byte {
 	return []byte(strings.Join(lines, "\n"))
 }
 
-// KeyFingerprints are what RouterReplicaState.Keys tells of keys.
+// KeyFingerprints returns the first 16 hex digits of each key's SHA-256, as reported in RouterReplicaState.Keys.
 func KeyFingerprints(keys [][]byte) []string {
 	var out []string
 	for _, key := range keys {

@@ -8,13 +8,12 @@ import (
 	"fmt"
 )
 
-// SnapshotHeader is the first line of what the operator tells routers to serve. Where that does not fit
-// into one file, the line of the first file goes on: how many parts there are, and the SHA-256 of the
-// whole.
+// SnapshotHeader is the first line of a snapshot, the file of resources that the operator publishes to routers. If the
+// snapshot is split into several files, the line continues with the number of parts and the SHA-256 of the whole.
 const SnapshotHeader = "# Written by wamp-operator; changes are overwritten."
 
-// MaxSnapshotParts is how many parts a snapshot has at most. Each is a ConfigMap, and every router pod
-// names them all, so that a snapshot that grows restarts nobody.
+// MaxSnapshotParts is the maximum number of ConfigMaps into which a snapshot is split. Every router pod mounts all of them,
+// so that a growing snapshot restarts no pod.
 const MaxSnapshotParts = 16
 
 const (
@@ -22,7 +21,7 @@ const (
 	documentMarker = "---\n"
 )
 
-// SnapshotFileName is the name of a part, which counts from 0: snapshot.yaml, snapshot-1.yaml and so on.
+// SnapshotFileName returns the file name for a zero-based part of a snapshot: snapshot.yaml, snapshot-1.yaml and so on.
 func SnapshotFileName(part int) string {
 	if part == 0 {
 		return "snapshot.yaml"
@@ -30,9 +29,9 @@ func SnapshotFileName(part int) string {
 	return fmt.Sprintf("snapshot-%d.yaml", part)
 }
 
-// SplitSnapshot cuts a snapshot, which begins with SnapshotHeader and a line feed, between documents into
-// parts of at most maxBytes. One that fits is its own only part. There are more than MaxSnapshotParts,
-// or a larger one, when it does not fit; see SnapshotFits.
+// SplitSnapshot splits content between YAML documents into parts of at most maxBytes. content must begin with SnapshotHeader
+// and a line feed, and is returned as a single part if it fits. The result can have too many parts, or an oversized one, so
+// check it with SnapshotFits.
 func SplitSnapshot(content []byte, maxBytes int) [][]byte {
 	if len(content) <= maxBytes {
 		return [][]byte{content}
@@ -50,15 +49,15 @@ func SplitSnapshot(content []byte, maxBytes int) [][]byte {
 	return parts
 }
 
-// cut returns where the part ends that begins a piece of a snapshot: before the last document that would
-// go beyond room bytes, but not before the first.
+// partLength returns the length of the longest run of whole YAML documents at the start of piece that fits into room bytes.
+// It always includes the first document, even if that is too large.
 func cut(piece []byte, room int) int {
 	if len(piece) <= room {
 		return len(piece)
 	}
 	marker := []byte("\n" + documentMarker)
 	if room > 0 {
-		// The marker of the next document may begin just where the room ends.
+		// Search slightly past room, because the next document's "---" may begin exactly there.
 		if at := bytes.LastIndex(piece[:min(room+len(documentMarker), len(piece))], marker); at > 0 {
 			return at + 1
 		}
@@ -69,7 +68,7 @@ func cut(piece []byte, room int) int {
 	return len(piece)
 }
 
-// SnapshotFits reports whether parts can be published.
+// SnapshotFits reports whether there are at most MaxSnapshotParts parts, each of at most maxBytes.
 func SnapshotFits(parts [][]byte, maxBytes int) bool {
 	for _, part := range parts {
 		if len(part) > maxBytes {
@@ -79,8 +78,8 @@ func SnapshotFits(parts [][]byte, maxBytes int) bool {
 	return len(parts) <= MaxSnapshotParts
 }
 
-// SnapshotParts tells of how many parts the snapshot is that begins with this one; false when it was
-// not written by an operator.
+// SnapshotParts reads the number of parts from the header of a snapshot's first part. written is false if the file lacks the
+// operator's header.
 func SnapshotParts(first []byte) (parts int, written bool) {
 	line, _, _ := bytes.Cut(first, []byte("\n"))
 	if !bytes.HasPrefix(line, []byte(SnapshotHeader)) {
@@ -93,11 +92,11 @@ func SnapshotParts(first []byte) (parts int, written bool) {
 	return parts, true
 }
 
-// errMixed says that parts are not of one snapshot.
+// errMixed means that the files are parts of different snapshots.
 var errMixed = errors.New("these are parts of two snapshots; the rest is on its way")
 
-// JoinSnapshot puts the parts of a snapshot together again. It fails when they are not of the same one: a
-// pod sees its ConfigMaps change one after the other.
+// JoinSnapshot reverses SplitSnapshot. It fails if the parts belong to different snapshots, which happens while a pod's
+// ConfigMaps are updated one by one.
 func JoinSnapshot(parts [][]byte) ([]byte, error) {
 	if len(parts) == 1 {
 		if n, _ := SnapshotParts(parts[0]); n > 1 {

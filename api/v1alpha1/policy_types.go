@@ -57,7 +57,7 @@ const (
 	SelectLeastBusy SelectionRule = "LeastBusy"
 )
 
-// BusyKeyPolicy is what happens to a call whose key belongs to a callee at its concurrency limit.
+// BusyKeyPolicy selects what happens to a call when the callee for its key is at its concurrency limit.
 // +kubebuilder:validation:Enum=Spill;Wait
 type BusyKeyPolicy string
 
@@ -68,14 +68,15 @@ const (
 	BusyKeyWait BusyKeyPolicy = "Wait"
 )
 
-// HandoverPolicy is what a planned handover does with an open call.
+// HandoverPolicy selects what happens to an open call during a planned change of the active instance.
 // +kubebuilder:validation:Enum=Wait;Overlap;End
 type HandoverPolicy string
 
 const (
 	// HandoverWait waits for the call, up to failover.finishWithin.
 	HandoverWait HandoverPolicy = "Wait"
-	// HandoverOverlap lets the call finish at the old instance, while the successor has the new calls and the job.
+	// HandoverOverlap lets the call finish at the old instance, while the new instance already gets the new calls and runs
+	// the background job.
 	HandoverOverlap HandoverPolicy = "Overlap"
 	// HandoverEnd ends the call with wamp.error.canceled.
 	HandoverEnd HandoverPolicy = "End"
@@ -98,7 +99,7 @@ const (
 type EnforcementPolicy string
 
 const (
-	// EnforceRequire refuses it with
+	// EnforceRequire refuses a REGISTER that asks for another policy, with
 	// wamp.error.procedure_exists_with_different_invocation_policy.
 	EnforceRequire EnforcementPolicy = "Require"
 	// EnforceOverride applies the declared policy whatever the callee asked for.

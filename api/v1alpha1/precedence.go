@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// NarrowedPermissions returns a sentence for each permission with match: prefix of which one with match:
-// wildcard takes something away: where both match, only what both allow is allowed. The sentences are in the
-// order of the roles. Call Default first.
+// NarrowedPermissions returns a warning for each prefix permission that an overlapping wildcard permission restricts. For a
+// URI that matches both, only the actions that both list are allowed. The warnings are in the order of the roles. Call
+// Default first.
 func (r *WampRealm) NarrowedPermissions() (sentences []string) {
-	if r.Spec.Dialect == DialectCrossbar { // the wildcard decides alone
+	if r.Spec.Dialect == DialectCrossbar { // there, a wildcard simply overrides a prefix
 		return nil
 	}
 	for i := range r.Spec.Roles {
@@ -28,7 +28,8 @@ func (r *WampRealm) NarrowedPermissions() (sentences []string) {
 						role.Name, wildcard.uri, strings.Join(lost, ", "), prefix.uri))
 				}
 				if strings.HasPrefix(LiteralHead(wildcard.uri), prefix.uri) {
-					break // shorter prefixes decide on nothing that the wildcard matches
+					// This prefix covers the whole wildcard, so shorter prefixes never apply to the wildcard's URIs.
+					break
 				}
 			}
 		}
@@ -36,13 +37,13 @@ func (r *WampRealm) NarrowedPermissions() (sentences []string) {
 	return sentences
 }
 
-// grant is what the permissions of one pattern allow together.
+// patternRights combines all of a role's permissions with the same URI pattern.
 type grant struct {
 	uri   string
-	gives []string // actions, and how clients are named
+	gives []string // the allowed actions and disclosure settings
 }
 
-// grants returns what a role may do by patterns of one kind, in the order in which they are declared.
+// rightsByPattern groups a role's permissions with the given match policy by URI, in the order of their declaration.
 func grants(role *Role, match PatternMatch) (all []grant) {
 	for i := range role.Permissions {
 		p := &role.Permissions[i]
@@ -64,13 +65,13 @@ func grants(role *Role, match PatternMatch) (all []grant) {
 	return all
 }
 
-// without returns what g gives and other does not.
+// without returns the actions and disclosure settings that g has and other lacks.
 func (g grant) without(other grant) (lost []string) {
 	for _, what := range g.gives {
 		of, named := strings.CutPrefix(what, "disclose: Always of ")
 		switch {
 		case slices.Contains(other.gives, what) || slices.Contains(lost, what):
-		case named && !slices.Contains(other.gives, of): // the action itself is lost
+		case named && !slices.Contains(other.gives, of): // the loss of the action itself is reported instead
 		default:
 			lost = append(lost, what)
 		}
@@ -95,7 +96,7 @@ func PrefixMeetsWildcard(prefix, wildcard string) bool {
 	}
 }
 
-// LiteralHead returns what every URI that matches the wildcard pattern begins with.
+// LiteralHead returns the part of a wildcard pattern before its first empty component. Every matching URI begins with it.
 func LiteralHead(wildcard string) string {
 	if strings.HasPrefix(wildcard, ".") {
 		return ""

@@ -16,29 +16,29 @@ type CallQueue struct {
 	// fairness lets the waiting calls of different callers take turns. If unset, the oldest call goes first.
 	// +optional
 	Fairness *QueueFairness `json:"fairness,omitempty"`
-	// share is what turns divide evenly, among the flows of fairness and among the procedures of instanceConcurrency.
-	// With Calls, each gets the same number of calls. With Time, each occupies the callees for the same time, so slow
-	// calls do not crowd out quick ones. If unset, Calls applies.
+	// share selects what is divided evenly among the groups of callers that fairness defines, and among the procedures that
+	// share instanceConcurrency. With Calls, each gets the same number of calls. With Time, each occupies the callees for
+	// the same time, so slow calls do not crowd out quick ones. If unset, Calls applies.
 	// +optional
 	Share QueueShare `json:"share,omitempty"`
 }
 
-// QueueShare is what the turns of waiting calls divide evenly.
+// QueueShare selects whether a fair queue divides the number of calls or the callees' time evenly.
 // +kubebuilder:validation:Enum=Calls;Time
 type QueueShare string
 
 const (
-	// ShareCalls divides the number of calls.
+	// ShareCalls lets each group of waiting calls run the same number of calls.
 	ShareCalls QueueShare = "Calls"
-	// ShareTime divides the time for which calls count toward a concurrency limit.
+	// ShareTime lets each group of waiting calls occupy the callees for the same time.
 	ShareTime QueueShare = "Time"
 )
 
 // QueueFairness divides waiting calls into flows, which take turns. Each flow keeps its order.
 // +kubebuilder:validation:XValidation:rule="has(self.attribute) == (self.by == 'Attribute')",message="attribute must be set when by is Attribute, and only then",fieldPath=".attribute"
 type QueueFairness struct {
-	// by is what the calls of a flow have in common: the caller's Session, its AuthID, or the value of an Attribute.
-	// Callers without a verified authid, or without the attribute, share one flow.
+	// by selects how waiting calls are grouped into flows: by the caller's Session, its AuthID, or the value of an
+	// Attribute. Callers without a verified authid, or without the attribute, share one flow.
 	// +required
 	By FlowSource `json:"by"`
 	// attribute is the name of the session's attribute, for example tenant. It is required when by is Attribute.
@@ -48,15 +48,15 @@ type QueueFairness struct {
 	Attribute string `json:"attribute,omitempty"`
 }
 
-// FlowSource is the property of a caller that assigns its calls to a flow.
+// FlowSource is the property of a caller by which a fair queue groups waiting calls into flows.
 // +kubebuilder:validation:Enum=Session;AuthID;Attribute
 type FlowSource string
 
 const (
-	// FlowBySession gives each session a flow.
+	// FlowBySession groups waiting calls by the caller's session.
 	FlowBySession FlowSource = "Session"
-	// FlowByAuthID gives each verified authid a flow.
+	// FlowByAuthID groups waiting calls by the caller's verified authid.
 	FlowByAuthID FlowSource = "AuthID"
-	// FlowByAttribute gives each value of an attribute a flow.
+	// FlowByAttribute groups waiting calls by the value of an attribute of the caller.
 	FlowByAttribute FlowSource = "Attribute"
 )

@@ -31,7 +31,8 @@ type RealmLimit struct {
 	Memory *resource.Quantity `json:"memory,omitempty"`
 }
 
-// LimitOfRealm returns the entry of realmLimits that applies to a realm. It has no limits if there is none.
+// LimitOfRealm returns the entry of realmLimits that applies to a realm. If there is none, it returns the zero value, which
+// sets no limits.
 func (s *WampClusterSpec) LimitOfRealm(realm string) RealmLimit {
 	var found RealmLimit
 	for _, limit := range s.RealmLimits {

@@ -1,44 +1,44 @@
 package v1alpha1
 
-// RouterActivity is what GET /v1/activity on the admin port answers: what changes with each call. With
-// registrations=ID,ID,… it has the rotations of these procedures, MaxRouterActivity at most.
+// RouterActivity is the response of GET /v1/activity on the admin port: the counters that change with each call. With the
+// query registrations=ID,ID,… it includes the round-robin state of up to MaxRouterActivity procedures.
 type RouterActivity struct {
-	// Replica is the name of the replica that answers.
+	// Replica is the name of the responding router.
 	Replica string `json:"replica"`
-	// Calls is the number of calls of this replica's callers that ended since it started, and Errors how
-	// many of them ended with an ERROR.
+	// Calls is the number of calls by this router's callers that have ended since the router started. Errors is how many of
+	// them ended with an ERROR.
 	Calls  uint64 `json:"calls"`
 	Errors uint64 `json:"errors"`
-	// Open is the number of calls of this replica's callers that have no answer yet.
+	// Open is the number of calls by this router's callers that have no answer yet.
 	Open int `json:"open"`
-	// Rotations are those that this replica deals the turns of.
+	// Rotations holds the round-robin state of the requested procedures for which this router chooses the next callee.
 	Rotations []RouterRotation `json:"rotations,omitempty"`
 }
 
-// MaxRouterActivity is how many registrations GET /v1/activity takes.
+// MaxRouterActivity is the maximum number of registration IDs in a request for GET /v1/activity.
 const MaxRouterActivity = 200
 
-// RouterRotation is the state of the rotation of a procedure.
+// RouterRotation is the state of a procedure's round-robin rotation.
 type RouterRotation struct {
 	Registration uint64 `json:"registration"`
-	// Epoch grows when another replica continues the rotation, and Turns counts the turns of an epoch.
+	// Epoch grows when another router takes over the rotation. Turns counts the calls assigned to callees since then.
 	Epoch uint64 `json:"epoch"`
 	Turns uint64 `json:"turns"`
-	// LastTurn is the stamp of the callee that got the last turn; 0 when there was none yet.
+	// LastTurn is the RouterCalleeState.Stamp of the callee that got the last call, or 0 if there was no call yet.
 	LastTurn uint64 `json:"lastTurn"`
 }
 
-// RouterRealms is what GET /v1/realms on the admin port answers.
+// RouterRealms is the response of GET /v1/realms on the admin port.
 type RouterRealms struct {
 	// Realms are the names of the served realms, sorted.
 	Realms []string `json:"realms"`
 }
 
-// MaxRouterRealmItems is how many sessions and how many topics RouterRealm has at most.
+// MaxRouterRealmItems is the maximum length of RouterRealm.Sessions and of RouterRealm.Topics.
 const MaxRouterRealmItems = 500
 
-// RouterRealm is what GET /v1/realm?realm=R on the admin port answers: the sessions and topics of a realm in the
-// whole cluster. With match=TEXT it has those whose names contain the text.
+// RouterRealm is the response of GET /v1/realm?realm=R on the admin port: a realm's sessions and topics in the whole
+// cluster. With match=TEXT it lists only those whose names contain TEXT.
 type RouterRealm struct {
 	Realm string `json:"realm"`
 	// Sessions are sorted by authid, and Topics by URI. There may be more than are listed.
@@ -52,12 +52,12 @@ type RouterRealm struct {
 type RouterRealmSession struct {
 	RouterSessionState `json:",inline"`
 	Session            uint64 `json:"session"`
-	// Replica is the one that the client is connected to.
+	// Replica is the name of the router that the client is connected to.
 	Replica string `json:"replica"`
 	// Instance is the name that the client has given itself, and Address where it has connected from.
 	Instance string `json:"instance,omitempty"`
 	Address  string `json:"address,omitempty"`
-	// Joined is when the session began, in seconds since 1970. Only the answer of its own router has it.
+	// Joined is when the session began, in seconds since 1970. Only the session's own router reports it.
 	Joined int64 `json:"joined,omitempty"`
 }
 

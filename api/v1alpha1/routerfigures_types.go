@@ -1,30 +1,30 @@
 package v1alpha1
 
-// RouterFigures is what GET /v1/figures on the administration port answers: what became of the calls of
-// declared procedures, as far as this replica counts it. Counts grow from when the router began to count
-// them, so readers subtract those of an earlier answer.
+// RouterFigures is the response of GET /v1/figures on the admin port: this router's call statistics for declared procedures.
+// The counters are cumulative, so readers compute rates by subtracting an earlier response.
 //
-// GET /v1/figures?realm=R&uri=U&match=M answers that procedure only, with its callees at this replica;
-// match is exact when it is absent.
+// GET /v1/figures?realm=R&uri=U&match=M returns only that procedure, including its callees at this router. match defaults to
+// exact.
 type RouterFigures struct {
-	// Replica is the name of this replica.
+	// Replica is the name of the responding router.
 	Replica string `json:"replica"`
 	// Procedures are sorted by realm, URI and match.
 	Procedures []RouterProcedureFigures `json:"procedures,omitempty"`
 }
 
-// RouterProcedureFigures are the figures of one procedure.
+// RouterProcedureFigures holds one router's call statistics for one procedure.
 type RouterProcedureFigures struct {
-	// RouterProcedureLoad is what GET /v1/load has.
+	// RouterProcedureLoad holds the current load, as in GET /v1/load.
 	RouterProcedureLoad `json:",inline"`
-	// Outcomes are the numbers of calls by callers at this replica, by the outcomes that the metric
-	// wamp_router_procedure_calls_total has.
+	// Outcomes counts the calls of this router's callers by outcome. The keys are the outcomes of the metric
+	// wamp_router_procedure_calls_total.
 	Outcomes map[string]uint64 `json:"outcomes,omitempty"`
-	// Times are from CALL to the answer.
+	// Times is a histogram of the durations from CALL to the answer.
 	Times RouterTimes `json:"times"`
-	// Sessions are the callees that are connected to this replica, 1000 at most.
+	// Sessions holds the statistics of up to 1000 callees that are connected to this router.
 	Sessions []RouterCalleeFigures `json:"sessions,omitempty"`
-	// Traffic has the figures of the callees at this replica by entry of traffic. It is empty without that field.
+	// Traffic holds the statistics of this router's callees, grouped by entry of spec.traffic. It is empty if spec.traffic
+	// is unset.
 	Traffic []RouterTrafficFigures `json:"traffic,omitempty"`
 	// Backlog is the part of Waiting that waits for callees at their concurrency limit, and BacklogMillis is how long
 	// the oldest of these calls has waited.
@@ -32,13 +32,13 @@ type RouterProcedureFigures struct {
 	BacklogMillis int64 `json:"backlogMillis,omitempty"`
 	// RecentRefusals is the number of calls that the queue has refused in the last minute.
 	RecentRefusals uint64 `json:"recentRefusals,omitempty"`
-	// Remedy names the settings that would help, in sentences. It is empty without a backlog and recent refusals.
+	// Remedy is advice on which settings would relieve the overload. It is empty if Backlog and RecentRefusals are 0.
 	Remedy string `json:"remedy,omitempty"`
 }
 
-// RouterTrafficFigures are the figures of the callees that one entry of traffic applies to.
+// RouterTrafficFigures holds the call statistics of the callees that match one entry of spec.traffic.
 type RouterTrafficFigures struct {
-	// Instances is the field of the entry. It is empty for the callees that match no entry.
+	// Instances is the name pattern in the entry of spec.traffic. It is empty for the callees that match no entry.
 	Instances string `json:"instances,omitempty"`
 	// Errors, Timeouts and Times are as in RouterCalleeFigures, and include callees that have left.
 	Errors   uint64      `json:"errors"`
@@ -46,30 +46,30 @@ type RouterTrafficFigures struct {
 	Times    RouterTimes `json:"times"`
 }
 
-// RouterCalleeFigures are the figures of one callee.
+// RouterCalleeFigures holds the call statistics of one callee.
 type RouterCalleeFigures struct {
 	Session uint64 `json:"session"`
 	AuthID  string `json:"authid,omitempty"`
 	// Peer is the address of the client, as the router sees it.
 	Peer string `json:"peer,omitempty"`
-	// Running is the number of calls that it works on, and Waiting that of calls queued for it.
+	// Running is the number of calls that the callee is working on, and Waiting the number queued for it.
 	Running int `json:"running"`
 	Waiting int `json:"waiting"`
-	// Errors is the number of calls that it answered with ERROR, and Timeouts that of calls that were
-	// taken from it because their timeout was over.
+	// Errors is the number of calls that the callee answered with ERROR, and Timeouts the number that timed out while it had
+	// them.
 	Errors   uint64 `json:"errors"`
 	Timeouts uint64 `json:"timeouts"`
-	// Times are from INVOCATION to the answer, or until the call was taken from it.
+	// Times is a histogram of the durations from INVOCATION until the callee answered or the router ended the call.
 	Times RouterTimes `json:"times"`
 }
 
-// RouterTimes are durations, counted in buckets.
+// RouterTimes is a histogram of durations.
 type RouterTimes struct {
-	// Count is the number of all durations, and Short that of those up to 2^-14 s (61 µs).
+	// Count is the number of all durations, and Short the number of durations up to 2^-14 s (61 µs).
 	Count uint64 `json:"count"`
 	Short uint64 `json:"short,omitempty"`
-	// Seconds is their sum.
+	// Seconds is the sum of all durations.
 	Seconds float64 `json:"seconds"`
-	// Buckets are the others. Bucket N has durations above 2^((N-1)/4) s, up to 2^(N/4) s.
+	// Buckets counts the durations that are not in Short. Bucket N covers those above 2^((N-1)/4) s, up to 2^(N/4) s.
 	Buckets map[int]int64 `json:"buckets,omitempty"`
 }

@@ -2,45 +2,45 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// RouterLinks is what GET /v1/links on the admin port answers: with which other replicas this one
-// is linked. A replica that gossip knows and that no link stands with is in it, with Up false.
+// RouterLinks is the response of GET /v1/links on the admin port: this router's links to the other routers. A router that
+// gossip has discovered but that has no link is listed with Up false.
 type RouterLinks struct {
-	// Replica is the name of the one that speaks.
+	// Replica is the name of the responding router.
 	Replica string `json:"replica"`
-	// Links by the names of the other replicas.
+	// Links is sorted by the names of the other routers.
 	Links []RouterLinkState `json:"links,omitempty"`
 }
 
-// RouterLinkState is the link with one other replica.
+// RouterLinkState describes the TCP link to one other router.
 type RouterLinkState struct {
-	// Replica is the other's name and Member its name in the cluster.
+	// Replica is the other router's stable name, and Member identifies the current run of its process.
 	Replica string `json:"replica"`
 	Member  string `json:"member"`
-	// Address is the address for links that the other has announced. It is empty if that is not known.
+	// Address is the link address that the other router has announced, or empty if unknown.
 	Address string `json:"address,omitempty"`
-	// Up: calls can be sent to it: the link stands, and is not silent at the moment.
+	// Up is true if calls can be sent to the other router: the link is established and is receiving data.
 	Up bool `json:"up"`
-	// Via is the replica that relays, because the two cannot connect directly.
+	// Via names the router that relays this link if the two routers cannot connect directly.
 	Via string `json:"via,omitempty"`
 	// Since is when the link came up, or when it broke.
 	Since metav1.Time `json:"since,omitzero"`
-	// SinceAgo is how many microseconds ago that was.
+	// SinceAgo is the time elapsed since Since, in microseconds.
 	SinceAgo int64 `json:"sinceAgo,omitempty"`
 }
 
-// MaxRouterCallees is how many callees RouterCallees has at most.
+// MaxRouterCallees is the maximum number of callees that a RouterCallees lists.
 const MaxRouterCallees = 1000
 
-// RouterCallees is what GET /v1/callees?realm=R&uri=U&match=M on the admin port answers; match is
-// exact when it is absent. A procedure that nobody has registered has no callees.
+// RouterCallees is the response of GET /v1/callees?realm=R&uri=U&match=M on the admin port. match defaults to exact. For an
+// unregistered procedure, the list of callees is empty.
 type RouterCallees struct {
 	RouterProcedureState `json:",inline"`
 	// Sessions describes the callees' sessions, in the order of Callees.
 	Sessions []RouterSessionState `json:"sessions,omitempty"`
 	// Omitted is how many callees beyond MaxRouterCallees there are.
 	Omitted int `json:"omitted,omitempty"`
-	// Deals: this replica deals the turns of the cluster's rotation at the moment, and LastTurn is the
-	// stamp of the callee that got the last one; 0 when none was dealt yet. Only with roundrobin.
+	// Deals is true if this router currently chooses the callees in the procedure's cluster-wide round-robin rotation.
+	// LastTurn is then the Stamp of the callee that got the last call, or 0 if there was no call yet.
 	Deals    bool   `json:"deals,omitempty"`
 	LastTurn uint64 `json:"lastTurn,omitempty"`
 }

@@ -1,24 +1,23 @@
 package v1alpha1
 
-// RouterLoad is what GET /v1/load on the administration port answers: the load of the declared
-// procedures, as far as this replica counts it. Each call and each callee is counted by one replica,
-// so the sums over all replicas are those of the cluster. A call on its way between two replicas is
-// missing for that moment.
+// RouterLoad is the response of GET /v1/load on the admin port: this router's part of the load of the declared procedures.
+// Each call and each callee is counted by exactly one router, so the sum over all routers is the cluster's load. A call in
+// transit between two routers is briefly not counted.
 //
 // GET /v1/load?watch=true answers one line of JSON with all declared procedures. Further lines have
 // the procedures that changed. They come at most once a second, and at once when a call begins to
 // wait for a procedure without callees. An empty line comes every 5 s when nothing changes.
 type RouterLoad struct {
-	// Complete reports that all declared procedures are listed.
+	// Complete is true if this line lists all declared procedures, and not only those that changed.
 	Complete bool `json:"complete,omitempty"`
-	// Replica is the name of this replica.
+	// Replica is the name of the responding router.
 	Replica string `json:"replica"`
 	// Procedures are sorted by realm, URI and match. One that is no longer declared is listed once
 	// more, with zeros.
 	Procedures []RouterProcedureLoad `json:"procedures,omitempty"`
 }
 
-// RouterProcedureLoad is the load of one procedure.
+// RouterProcedureLoad holds one router's counts of a procedure's callees and calls.
 type RouterProcedureLoad struct {
 	Realm string      `json:"realm"`
 	URI   string      `json:"uri"`
@@ -28,11 +27,11 @@ type RouterProcedureLoad struct {
 	Service string `json:"service,omitempty"`
 	// Callees is the number of callees that are connected to this replica.
 	Callees int `json:"callees"`
-	// Running is the number of calls that these callees work on.
+	// Running is the number of calls that this router's callees are working on.
 	Running int `json:"running"`
-	// Waiting is the number of calls that have reached no callee yet. They are queued for a callee of
-	// this replica, or their caller is connected to this replica and they are held (hold), wait for
-	// the least busy callee, or keep their caller's connection from being read.
+	// Waiting is the number of calls that have not reached a callee yet. It includes the calls queued for this router's
+	// callees. It also includes the calls of this router's callers that wait for a callee to register (spec.hold), wait for
+	// the least busy callee, or have paused the reading of the caller's connection.
 	Waiting int `json:"waiting"`
 	// Unmet estimates how many more calls would be running if the queue had refused no call of a caller at
 	// this replica.

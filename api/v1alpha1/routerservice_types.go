@@ -6,36 +6,36 @@ import "strings"
 type RouterFeature string
 
 const (
-	// FeatureServices is the kind WampService.
+	// FeatureServices is support for the kind WampService.
 	FeatureServices RouterFeature = "services"
-	// FeatureLeases is failover.leaseDuration.
+	// FeatureLeases is support for spec.failover.leaseDuration.
 	FeatureLeases RouterFeature = "leases"
-	// FeaturePreferPatterns is '*' in failover.prefer.
+	// FeaturePreferPatterns is support for '*' in spec.failover.prefer.
 	FeaturePreferPatterns RouterFeature = "preferPatterns"
-	// FeatureTraffic is the field traffic.
+	// FeatureTraffic is support for spec.traffic.
 	FeatureTraffic RouterFeature = "traffic"
-	// FeatureOptionalProcedures is optional in an entry of a WampService's procedures.
+	// FeatureOptionalProcedures is support for spec.procedures[].optional in a WampService.
 	FeatureOptionalProcedures RouterFeature = "optionalProcedures"
-	// FeatureDuringHandover is the field duringHandover.
+	// FeatureDuringHandover is support for spec.duringHandover.
 	FeatureDuringHandover RouterFeature = "duringHandover"
-	// FeaturePools is the fields queue, reroute, instanceConcurrency and outlierDetection.errors.
+	// FeaturePools is support for the spec fields queue, reroute, instanceConcurrency and outlierDetection.errors.
 	FeaturePools RouterFeature = "pools"
-	// FeatureQueueShare is the field queue.share.
+	// FeatureQueueShare is support for spec.queue.share.
 	FeatureQueueShare RouterFeature = "queueShare"
-	// FeatureScalesToZero is the field scalesToZero.
+	// FeatureScalesToZero is support for spec.scalesToZero.
 	FeatureScalesToZero RouterFeature = "scalesToZero"
 )
 
-// MaxMissingProcedures is how many missing procedures a RouterServiceState and the status of a WampService name.
+// MaxMissingProcedures is the maximum length of RouterServiceState.Missing and WampServiceStatus.MissingProcedures.
 const MaxMissingProcedures = 20
 
-// MaxLackedProcedures is how many lacked procedures a RouterInstanceState and an InstanceStatus name.
+// MaxLackedProcedures is the maximum number of URIs in RouterInstanceState.Lacked and InstanceStatus.LackedProcedures.
 const MaxLackedProcedures = 5
 
 // URIList is a list of URIs, separated by spaces. Unlike a slice, it keeps the structs that have it comparable.
 type URIList string
 
-// NewURIList returns the list of some URIs.
+// NewURIList joins uris with spaces.
 func NewURIList(uris ...string) URIList { return URIList(strings.Join(uris, " ")) }
 
 // URIs returns the elements of the list.
@@ -47,7 +47,7 @@ type RouterServiceState struct {
 	Service string           `json:"service"`
 	Realm   string           `json:"realm"`
 	Invoke  InvocationPolicy `json:"invoke"`
-	// Exclusive reports that the service is exclusive, by its spec or by default.
+	// Exclusive is true if spec.failover.exclusive applies to the service, explicitly or by default.
 	Exclusive bool `json:"exclusive,omitempty"`
 	// Procedures is the number of procedures that at least one instance has registered.
 	Procedures int `json:"procedures,omitempty"`
@@ -55,38 +55,41 @@ type RouterServiceState struct {
 	// MaxRouterCallees. The active instance is always listed. Omitted is the number of further instances.
 	Instances []RouterInstanceState `json:"instances,omitempty"`
 	Omitted   int                   `json:"omitted,omitempty"`
-	// ChangedAgo is the age of the change, in microseconds, when this line of a stream is written. The first line
-	// does not have it.
+	// ChangedAgo is the time in microseconds from the service's change until this line of the stream was written. It is
+	// unset in the first line.
 	ChangedAgo int64 `json:"changedAgo,omitempty"`
-	// Active is the stamp of the active instance of single, first or last, or during a change that of the next one.
-	// It is 0 if there is none.
+	// Active is the Stamp of the active instance, or of its successor during a handover. With roundrobin and random it
+	// identifies the instance that may hold the lease. It is 0 if there is none.
 	Active uint64 `json:"active,omitempty"`
-	// Term identifies the activation of that instance. It is 0 until the instance is activated.
+	// Term is the active instance's fencing token, which grows with each activation. It is 0 until the instance is
+	// activated.
 	Term uint64 `json:"term,omitempty"`
-	// Lease is the state of the active instance's lease. A renewal is not a change.
+	// Lease is the state of the active instance's lease for background work. Renewing the lease produces no line in the
+	// stream.
 	Lease LeaseState `json:"lease,omitempty"`
 	// ActiveChanges are the last changes of the active instance, at most 8, the oldest first.
 	ActiveChanges []RouterActiveChange `json:"activeChanges,omitempty"`
-	// Missing are the URIs of the procedures that are not served, sorted, at most MaxMissingProcedures. They are
-	// those that an exact entry of spec.procedures names or any instance has registered, and that the active
-	// instance has not registered; with roundrobin and random, that only drained instances have, or none. Optional
-	// procedures are left out. MissingCount counts all.
+	// Missing lists the URIs of up to MaxMissingProcedures expected procedures that are not served, sorted. MissingCount is
+	// their total. A procedure is expected if an exact entry of spec.procedures names it or any instance has registered it,
+	// unless it is optional. It is served if the active instance has registered it or, with roundrobin and random, any
+	// instance that is not drained.
 	Missing      []string `json:"missing,omitempty"`
 	MissingCount int      `json:"missingCount,omitempty"`
 	// Limitations has a sentence for each guarantee of the service that does not hold at present, with its cause,
 	// such as a router of an earlier release. At most 8.
 	Limitations []string `json:"limitations,omitempty"`
-	// Comparisons has an entry for each ordered pair of different values of ProcedureSet, among the first 8 values in
-	// Instances.
+	// Comparisons describes how the instances' sets of registered procedures differ. It has an entry for each ordered pair
+	// of the first 8 distinct ProcedureSet values in Instances.
 	Comparisons []RouterSetComparison `json:"comparisons,omitempty"`
 }
 
-// RouterSetComparison is what the instances with one ProcedureSet lack of the instances with another.
+// RouterSetComparison lists the procedures that instances with the ProcedureSet Other have registered, and instances with
+// Set have not.
 type RouterSetComparison struct {
 	Set   string `json:"set"`
 	Other string `json:"other"`
-	// Lacks is the number of procedures that Other has and Set has not. Optional procedures do not count. Lacked are
-	// the first of their URIs, sorted, at most MaxLackedProcedures.
+	// Lacks is the number of non-optional procedures that are in Other but not in Set. Lacked lists up to
+	// MaxLackedProcedures of their URIs, sorted.
 	Lacks  int     `json:"lacks,omitempty"`
 	Lacked URIList `json:"lacked,omitempty"`
 }
@@ -97,16 +100,16 @@ type RouterInstanceState struct {
 	RouterCalleeState `json:",inline"`
 	// Procedures is the number of procedures of the service that the instance has registered.
 	Procedures int `json:"procedures,omitempty"`
-	// ProcedureSet is a fingerprint of these procedures, the same on all routers. Two instances with the same value
-	// lack nothing of each other. Routers before 0.6.0 leave it empty.
+	// ProcedureSet is a fingerprint of the procedures that the instance has registered, the same on all routers. If two
+	// instances have the same value, neither lacks a procedure of the other. Routers before 0.6.0 leave it empty.
 	ProcedureSet string `json:"procedureSet,omitempty"`
-	// Lacks is the number of procedures that are served and that this instance has not registered. Served are those of
-	// the active instance; with roundrobin and random, those of all instances that are not drained. Optional procedures
-	// do not count. Lacked are the first of their URIs, sorted, at most MaxLackedProcedures.
+	// Lacks is the number of non-optional procedures that the active instance has registered and this instance has not. With
+	// roundrobin and random, it compares with all instances that are not drained. Lacked lists up to MaxLackedProcedures of
+	// their URIs, sorted.
 	Lacks  int     `json:"lacks,omitempty"`
 	Lacked URIList `json:"lacked,omitempty"`
-	// LacksListed and LackedListed are the same for the procedures that an exact entry of spec.procedures names,
-	// whether or not they are served.
+	// LacksListed and LackedListed are like Lacks and Lacked, but compare with the exact entries of spec.procedures instead
+	// of with other instances.
 	LacksListed  int     `json:"lacksListed,omitempty"`
 	LackedListed URIList `json:"lackedListed,omitempty"`
 }

@@ -1,60 +1,59 @@
 package v1alpha1
 
-// RouterState is one line of a router's state stream: GET /v1/state on the admin port
-// answers one line of JSON that is complete; GET /v1/state?watch=true goes on with a line
-// each time something changed (at most one every 50 ms), and an empty line every 5 s when
-// nothing did. The first line of a stream has Complete true and holds everything; later ones
-// hold Router whenever it changed and the procedures that changed. With procedures=declared only those
-// procedures are in it that a WampProcedure declares, and with procedures=none no procedures. Services
-// are listed like procedures, except with procedures=none.
+// RouterState is one line of JSON in a router's state stream. GET /v1/state on the admin port returns one line with the full
+// state, in which Complete is true. With watch=true, further lines follow with only the changed parts, at most one every 50
+// ms. An empty line follows every 5 s without a change.
+//
+// With procedures=declared, only declared procedures are listed. With procedures=none, procedures and services are omitted.
 type RouterState struct {
-	// Complete reports whether this line lists all procedures and services, and not only those that changed.
+	// Complete is true if this line lists all procedures and services, and not only those that changed.
 	Complete bool `json:"complete,omitempty"`
 	// Router describes the router that wrote this line.
 	Router *RouterReplicaState `json:"router,omitempty"`
-	// Procedures are registrations as this replica knows them, cluster-wide; one without
-	// callees is gone.
+	// Procedures is this router's view of the registrations in the whole cluster. An entry without callees means that the
+	// procedure was unregistered.
 	Procedures []RouterProcedureState `json:"procedures,omitempty"`
-	// Services are the WampServices as this replica knows them, cluster-wide; one without instances is gone.
+	// Services is this router's view of the WampServices in the whole cluster. An entry without instances means that the
+	// last instance has left.
 	Services []RouterServiceState `json:"services,omitempty"`
 }
 
-// RouterReplicaState describes one replica as it sees itself.
+// RouterReplicaState is the state that a router reports about itself.
 type RouterReplicaState struct {
-	// Replica is its name (the pod's name) and Member the name it has in the cluster for
-	// this run of the process: the replica's name and a random boot id.
+	// Replica is the router's stable name, which is its pod's name. Member identifies this run of its process, and consists
+	// of Replica and a random boot ID.
 	Replica string `json:"replica"`
 	Member  string `json:"member"`
 	// Version is the version of the router's binary.
 	Version string `json:"version"`
-	// Ready: joined, configuration loaded, not draining.
+	// Ready is true if the router has joined the cluster, has loaded its configuration, and is not draining.
 	Ready    bool `json:"ready"`
 	Draining bool `json:"draining"`
-	// Documents is what the replica serves now.
+	// Documents describes the snapshot of realms, services and procedures that the router has loaded.
 	Documents RouterDocumentsState `json:"documents"`
-	// Members are the replicas it sees alive, itself included, by replica name, sorted.
+	// Members lists the sorted names of the routers that this router considers alive, including itself.
 	Members []string `json:"members"`
-	// ListHash is a hash of every registration it knows: equal on all replicas at rest.
+	// ListHash is a hash of all registrations in the router's registry. It is equal on all routers once changes have
+	// propagated.
 	ListHash string `json:"listHash"`
 	Sessions int    `json:"sessions"`
-	// Minority: with partitionPolicy Majority, this replica has not been able to reach more than
-	// half of the replicas; it refuses registrations and rotations of the cluster.
+	// Minority is true if partitionPolicy is Majority and this router does not reach a majority of the routers. It then
+	// refuses registrations and cluster-wide round-robin calls.
 	Minority bool `json:"minority,omitempty"`
-	// Surplus describes, with partitionPolicy Majority, that routers run for which spec.replicas has no room. It is empty
-	// otherwise, and also for the one numbered router that a step of scaling adds or removes, while all others run.
+	// Surplus is a message that is set if partitionPolicy is Majority and routers run beyond those that spec.replicas
+	// provides for. It stays empty for the single router that a scaling step adds or removes, as long as all others run.
 	Surplus string `json:"surplus,omitempty"`
-	// Keys are fingerprints of the keys of gossip and links that it accepts, the one it uses first:
-	// the first 16 hexadecimal digits of their SHA-256. Empty when these are in the clear.
+	// Keys lists the fingerprints (see KeyFingerprints) of the keys that the router accepts for gossip and links. The key
+	// that it uses comes first. The list is empty if that traffic is unencrypted.
 	Keys []string `json:"keys,omitempty"`
 	// KeysError is the reason why the router cannot use the current key file. It is empty if the file is in use.
 	KeysError string `json:"keysError,omitempty"`
-	// Waiting is what the replica waits for before it serves with the others; empty when it does.
+	// Waiting explains why the router has not yet joined or formed a cluster. It is empty once it has.
 	Waiting string `json:"waiting,omitempty"`
-	// Lookup is what is wrong with the host names by which the replica looks for others; absent when
-	// each address behind them led to a replica.
+	// Lookup describes failures to find other routers by DNS. It is nil if a router answered at every resolved address.
 	Lookup *RouterLookupState `json:"lookup,omitempty"`
-	// UnknownTokenKeys has, by issuer, when a token last came whose key the replica does not have, in
-	// seconds since 1970. The operator reads the keys of the issuer again when the time changes.
+	// UnknownTokenKeys maps a token issuer to the Unix time at which a client last presented a token with an unknown signing
+	// key. When the time changes, the operator fetches the issuer's keys again.
 	UnknownTokenKeys map[string]int64 `json:"unknownTokenKeys,omitempty"`
 	// CPUShortage describes how much the router was throttled by its CPU limit in the last ten minutes. It is empty
 	// unless the throttling delayed heartbeats.
@@ -79,23 +78,22 @@ type RouterRefusedRegistration struct {
 	At int64 `json:"at"`
 }
 
-// RouterLookupState is what is wrong with the host names of the other replicas.
+// RouterLookupState describes a router's failures to find other routers by DNS.
 type RouterLookupState struct {
-	// Error is why a name has no address: there is none, or DNS does not answer.
+	// Error explains why a host name could not be resolved: it has no address, or DNS does not answer.
 	Error string `json:"error,omitempty"`
-	// Unreached are IP addresses behind the names at which no replica answers, ten at most.
+	// Unreached lists up to ten resolved IP addresses at which no router answers.
 	Unreached []string `json:"unreached,omitempty"`
 }
 
-// RouterDocumentsState describes the documents that a router serves.
+// RouterDocumentsState describes the snapshot of realms, services and procedures that a router has loaded.
 type RouterDocumentsState struct {
 	// Hash is the result of HashDocuments for the files that are served.
 	Hash string `json:"hash"`
 	// Error is the reason why the newest files were refused, with file and line. It is empty if they are served.
 	Error string `json:"error,omitempty"`
-	// Warnings is what does not keep the documents from being served: a line for each principal
-	// that cannot log in, because its Secret is missing, say, and for each field of procedures that
-	// this version of the router does not know. At most 20 lines.
+	// Warnings lists up to 20 non-fatal problems in the loaded files, one per line. Examples are a principal whose Secret is
+	// missing, and a procedure's field that this router's version does not support.
 	Warnings string `json:"warnings,omitempty"`
 }
 
@@ -107,13 +105,14 @@ type RouterProcedureState struct {
 	Invoke       InvocationPolicy    `json:"invoke"`
 	Registration uint64              `json:"registration"`
 	Callees      []RouterCalleeState `json:"callees,omitempty"`
-	// ChangedAgo is the age of the change of the callees, in microseconds, when this line of a stream is
-	// written. The first line does not have it.
+	// ChangedAgo is the time in microseconds from the change of the callees until this line of the stream was written. It is
+	// unset in the first line.
 	ChangedAgo int64 `json:"changedAgo,omitempty"`
-	// Active is the stamp of the active callee of single, first or last, or during a change that of the
-	// next one. It is 0 if the router does not report it.
+	// Active is the Stamp of the active callee with the policies single, first and last, or of its successor during a
+	// handover. It is 0 if the router does not report it.
 	Active uint64 `json:"active,omitempty"`
-	// Term identifies the activation of that callee; 0 without failover, and until it is activated.
+	// Term is the active callee's fencing token, which grows with each activation. It is 0 without spec.failover, and until
+	// the callee is activated.
 	Term uint64 `json:"term,omitempty"`
 	// ActiveChanges are the last changes of the active callee of a declared procedure, at most 8, the
 	// oldest first.
@@ -124,31 +123,32 @@ type RouterProcedureState struct {
 	Lease LeaseState `json:"lease,omitempty"`
 }
 
-// RouterCalleeState is one callee, in the order of the list.
+// RouterCalleeState describes one callee of a procedure.
 type RouterCalleeState struct {
-	// Stamp orders the callees of a procedure the same way on every replica; it is about
-	// the time of the registration in microseconds since 1970.
+	// Stamp orders the callees of a procedure in the same way on every router. It is approximately the time of the
+	// registration, in microseconds since 1970.
 	Stamp   uint64 `json:"stamp"`
 	Replica string `json:"replica"`
 	Session uint64 `json:"session"`
 	// EjectedUntil is when an ejected callee gets calls again, in seconds since 1970; 0 for others.
 	EjectedUntil int64 `json:"ejectedUntil,omitempty"`
-	// EjectionIgnored reports that the callee gets calls although it is ejected, because too many callees are
-	// ejected. EjectedUntil is 0 then. It is never set for a procedure's only callee, or by routers before 0.6.0.
+	// EjectionIgnored is true if outlier detection has ejected the callee, but it still gets calls because too many callees
+	// are ejected. EjectedUntil is 0 then. It is never set for a procedure's only callee, or by routers before 0.6.0.
 	EjectionIgnored bool `json:"ejectionIgnored,omitempty"`
 	// Instance, AuthID and Address describe the callee's session.
 	Instance string `json:"instance,omitempty"`
 	AuthID   string `json:"authid,omitempty"`
 	Address  string `json:"address,omitempty"`
-	// Unreachable reports that the callee's host does not acknowledge TCP.
+	// Unreachable is true if the callee's host does not acknowledge TCP.
 	Unreachable bool `json:"unreachable,omitempty"`
-	// Away reports that the callee was sent away, and its place is kept.
+	// Away is true if a router has disconnected the callee, and the routers keep its position in the list while it
+	// reconnects; see failover.returnWithin.
 	Away bool `json:"away,omitempty"`
-	// Traffic is the field instances of the entry of traffic that applies to the callee, if any. Drained reports
-	// that its percent is 0.
+	// Traffic is the "instances" pattern of the entry in spec.traffic that matches the callee, if any. Drained is true if
+	// that entry's percent is 0.
 	Traffic string `json:"traffic,omitempty"`
 	Drained bool   `json:"drained,omitempty"`
-	// PodNamespace is the namespace of the callee's ServiceAccount token, if that token is bound to a pod. Instance
-	// is then the name of that pod. It never comes from what a client merely states.
+	// PodNamespace is the namespace of the callee's ServiceAccount token, if that token is bound to a pod. Instance is then
+	// the name of that pod. PodNamespace is never taken from a client's unverified claims.
 	PodNamespace string `json:"podNamespace,omitempty"`
 }

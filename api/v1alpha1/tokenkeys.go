@@ -6,15 +6,15 @@ import (
 	"encoding/json"
 )
 
-// IssuerKeysName is the name of the document, among the credentials of the routers, with the keys that the
-// operator has read from token issuers. Kubernetes allows no Secret with this name.
+// IssuerKeysName is the name of a pseudo-Secret in the routers' credentials, which holds the public keys that the operator
+// has fetched from token issuers. It is not a valid Kubernetes name, so it cannot collide with a real Secret.
 const IssuerKeysName = "keys of token issuers"
 
-// serviceAccountKeys is the key of the ServiceAccountIssuer in that document.
+// serviceAccountKeys is the data key under which the pseudo-Secret IssuerKeysName stores the ServiceAccountIssuer.
 const serviceAccountKeys = "ServiceAccounts"
 
-// KeysPlace returns where routers find the keys of the issuer: in the Secret that keysRef names, or among
-// those that the operator has read.
+// KeysPlace returns the Secret key in which routers find the issuer's public keys. It is keysRef if that is set, or else an
+// entry of the pseudo-Secret IssuerKeysName.
 func (t *TokenIssuer) KeysPlace() SecretKeyReference {
 	switch {
 	case t.KeysRef != nil:
@@ -22,7 +22,7 @@ func (t *TokenIssuer) KeysPlace() SecretKeyReference {
 	case t.CertificateAuthority == "" && t.DiscoveryURL == "":
 		return SecretKeyReference{Name: IssuerKeysName, Key: t.Issuer}
 	}
-	// Realms that trust other authorities or discovery documents must not share keys.
+	// Realms with different CAs or discovery URLs for the same issuer must not share its keys.
 	trusted := sha256.Sum256([]byte(t.CertificateAuthority + t.DiscoveryURL))
 	return SecretKeyReference{Name: IssuerKeysName, Key: t.Issuer + " " + hex.EncodeToString(trusted[:8])}
 }
@@ -32,8 +32,8 @@ func ServiceAccountKeys() SecretKeyReference {
 	return SecretKeyReference{Name: IssuerKeysName, Key: serviceAccountKeys}
 }
 
-// ServiceAccountIssuer is what routers need to verify the tokens of ServiceAccounts: a JSON Web Key Set
-// with the issuer and the audience of the WampCluster.
+// ServiceAccountIssuer holds the data with which routers verify ServiceAccount tokens: a JSON Web Key Set, the issuer, and
+// the WampCluster's audience.
 // +kubebuilder:object:generate=false
 type ServiceAccountIssuer struct {
 	Issuer   string            `json:"issuer"`

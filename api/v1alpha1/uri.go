@@ -2,11 +2,11 @@ package v1alpha1
 
 import "strings"
 
-// MaxURILength is the longest URI, in characters, that a realm, a procedure or a permission has.
+// MaxURILength is the maximum length, in characters, of the URI of a realm, a procedure or a permission.
 const MaxURILength = 255
 
-// The sentences are those of the rules in the schema: a person sees the same from the API server
-// and from a router that reads a file.
+// These messages match the CRDs' validation rules, so that users get the same error from the API server and from a router
+// that reads a file.
 const (
 	sayRealmURI         = "must be a URI of dot-separated components, without white space and '#', for example realm1 or com.example.realm"
 	sayRealmReserved    = "must not begin with 'wamp.', which is reserved; use another realm, for example realm1"
@@ -31,19 +31,19 @@ func validPrefix(uri string) bool {
 	return !hasForbidden(uri) && !strings.HasPrefix(uri, ".") && !strings.Contains(uri, "..")
 }
 
-// validWildcard reports whether uri is a pattern in which empty components stand for any (WAMP
-// advanced profile, "Pattern-based Registration").
+// validWildcard reports whether uri is a valid wildcard pattern, which may have empty components (WAMP advanced profile,
+// "Pattern-based Registration").
 func validWildcard(uri string) bool {
 	return uri != "" && !hasForbidden(uri)
 }
 
-// hasForbidden finds what no URI contains. White space is that of the expression \s in the
-// schema: tab, line feed, form feed, carriage return, space.
+// hasForbidden reports whether uri contains '#' or white space. White space is defined as \s in the CRDs' patterns: tab,
+// line feed, form feed, carriage return and space.
 func hasForbidden(uri string) bool {
 	return strings.ContainsAny(uri, "\t\n\f\r #")
 }
 
-// reservedURI reports whether the protocol keeps uri for itself.
+// reservedURI reports whether uri is in the namespace "wamp", which the protocol reserves.
 func reservedURI(uri string) bool {
 	return uri == "wamp" || strings.HasPrefix(uri, "wamp.")
 }

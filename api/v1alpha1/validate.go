@@ -30,7 +30,7 @@ const (
 	sayReplicas      = "must be between 0 and 64"
 )
 
-// Bounds of the schema.
+// These limits match the CRDs' validation markers.
 const (
 	maxRoles       = 32
 	maxPermissions = 128
@@ -47,9 +47,8 @@ const (
 
 var roleName = regexp.MustCompile(`^[A-Za-z0-9]([-_.A-Za-z0-9]*[A-Za-z0-9])?$`)
 
-// Validate checks a document by itself, as the schema of the API server does; call Default
-// first. The error is an errors.Aggregate of *field.Error, whose Field is the path of what is
-// wrong and whose Detail says what to write instead.
+// Validate applies the CRD's validation rules to the realm, without regard to other objects. Call Default first. The error
+// is an errors.Aggregate of *field.Error, each with the invalid field's path in Field and advice in Detail.
 func (r *WampRealm) Validate() error {
 	var errs field.ErrorList
 	spec := field.NewPath("spec")
@@ -79,9 +78,8 @@ func (r *WampRealm) Validate() error {
 	return errs.ToAggregate()
 }
 
-// Validate checks a document by itself, as the schema of the API server does; call Default
-// first. The error is an errors.Aggregate of *field.Error, whose Field is the path of what is
-// wrong and whose Detail says what to write instead.
+// Validate applies the CRD's validation rules to the procedure, without regard to other objects. Call Default first. The
+// error is an errors.Aggregate of *field.Error, each with the invalid field's path in Field and advice in Detail.
 func (p *WampProcedure) Validate() error {
 	var errs field.ErrorList
 	spec := field.NewPath("spec")
@@ -158,9 +156,8 @@ func (s *WampProcedureSpec) validateLimits(spec *field.Path) (errs field.ErrorLi
 	return append(errs, s.Queue.validate(spec.Child("queue"))...)
 }
 
-// Validate checks what routers read of a WampCluster, as the schema of the API server does; call
-// Default first. The error is an errors.Aggregate of *field.Error, whose Field is the path of what is
-// wrong and whose Detail says what to write instead.
+// Validate applies the CRD's validation rules to the fields of a WampCluster that routers read. Call Default first. The
+// error is an errors.Aggregate of *field.Error, each with the invalid field's path in Field and advice in Detail.
 func (c *WampCluster) Validate() error {
 	spec := field.NewPath("spec")
 	errs := validateName(c.Name)
@@ -290,7 +287,8 @@ func validateName(name string) (errs field.ErrorList) {
 	return errs
 }
 
-// validateLength counts characters, as the schema does.
+// validateLength checks that value has at most limit characters. Like the CRDs' maxLength, it counts characters and not
+// bytes.
 func validateLength(path *field.Path, value string, limit int) (errs field.ErrorList) {
 	if n := utf8.RuneCountInString(value); n > limit {
 		errs = append(errs, field.Invalid(path, value, fmt.Sprintf("has %d characters: must have at most %d", n, limit)))

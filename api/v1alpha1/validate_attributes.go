@@ -14,7 +14,7 @@ const MaxAttributesLength = 1024
 
 const maxAttributes = 16
 
-// The sentences are those of the rules in the schema.
+// These messages match the CRD's validation rules.
 const (
 	sayAttributeName    = "each name must have 1 to 63 letters, digits and '_', with a letter first, for example tenant"
 	sayAttributePath    = "each value must be a path of 1 to 255 characters, for example org.id"

@@ -2,10 +2,11 @@ package v1alpha1
 
 import "k8s.io/apimachinery/pkg/util/validation/field"
 
-// sayAuthorizerURI is the sentence of the rule in the schema.
+// msgAuthorizerURI matches the message of the CRD's validation rule.
 const sayAuthorizerURI = "must be a URI of dot-separated components, without white space and '#', for example com.example.authorize"
 
-// maxAuthorizerLength leaves room for the topic PROCEDURE.clear.
+// maxAuthorizerLength limits an authorizer's URI so that the topic PROCEDURE.clear, which clears its cached answers, fits
+// into MaxURILength.
 const maxAuthorizerLength = MaxURILength - len(".clear")
 
 func validateAuthorizer(at *field.Path, a *Authorizer) (errs field.ErrorList) {

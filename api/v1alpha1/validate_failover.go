@@ -13,7 +13,7 @@ const (
 	maxPreferredLength = 512
 )
 
-// setDefaults fills in what the API server fills in from the schema.
+// setDefaults sets the defaults of the CRD's schema. f may be nil.
 func (f *Failover) setDefaults() {
 	if f == nil {
 		return

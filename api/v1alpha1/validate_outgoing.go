@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 )
 
-// The sentences are those of the rules in the schema.
+// These messages match the CRDs' validation rules.
 const (
 	sayEgressHost     = "must be a host in lower case without scheme and port, for example api.example.com, *.example.com, 10.8.0.1, 10.8.0.0/16 or *"
 	sayEgressPorts    = "must be between 1 and 65535"
@@ -29,7 +29,7 @@ const (
 // MaxWebhooks is how many webhooks a realm can have.
 const MaxWebhooks = 64
 
-// Bounds of the schema.
+// These limits match the CRDs' validation markers.
 const (
 	maxEgressRules        = 128
 	maxEgressPorts        = 16

@@ -16,7 +16,7 @@ const (
 	maxCountedErrors       = 32
 )
 
-// setDefaults fills in what the API server fills in from the schema.
+// setDefaults sets the defaults of the CRD's schema. o may be nil.
 func (o *OutlierDetection) setDefaults() {
 	if o == nil {
 		return

@@ -8,9 +8,8 @@ import (
 
 const maxServiceProcedures = 2000
 
-// Validate checks a document by itself, as the schema of the API server does; call Default
-// first. The error is an errors.Aggregate of *field.Error, whose Field is the path of what is
-// wrong and whose Detail says what to write instead.
+// Validate applies the CRD's validation rules to the service, without regard to other objects. Call Default first. The error
+// is an errors.Aggregate of *field.Error, each with the invalid field's path in Field and advice in Detail.
 func (s *WampService) Validate() error {
 	spec := field.NewPath("spec")
 	settings := s.Spec.ProcedureSpec(PartitionAvailable)

@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 )
 
-// The sentences are those of the rules in the schema.
+// These messages match the CRD's validation rules.
 const (
 	sayTokenRole    = "the role of each entry of tokens must be listed in roles"
 	sayNoTokenRole  = "must set at least one of role, roleClaim"
@@ -22,7 +22,7 @@ const (
 	sayAccountNamed = "must be the name of a ServiceAccount"
 )
 
-// Bounds of the schema.
+// These limits match the CRD's validation markers.
 const (
 	maxTokenIssuers = 8
 	maxIssuerLength = 512

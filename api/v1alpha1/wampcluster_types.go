@@ -169,7 +169,7 @@ type NetworkPolicyMode string
 const (
 	// NetworkPolicyManaged creates a NetworkPolicy for the routers.
 	NetworkPolicyManaged NetworkPolicyMode = "Managed"
-	// NetworkPolicyNone creates none, and deletes one that the operator created.
+	// NetworkPolicyNone creates no NetworkPolicy, and deletes one that the operator created earlier.
 	NetworkPolicyNone NetworkPolicyMode = "None"
 )
 
@@ -200,7 +200,7 @@ type DisruptionBudgetMode string
 const (
 	// DisruptionBudgetManaged creates a PodDisruptionBudget that allows one eviction at a time.
 	DisruptionBudgetManaged DisruptionBudgetMode = "Managed"
-	// DisruptionBudgetNone creates none, and deletes one that the operator created.
+	// DisruptionBudgetNone creates no PodDisruptionBudget, and deletes one that the operator created earlier.
 	DisruptionBudgetNone DisruptionBudgetMode = "None"
 )
 
@@ -219,7 +219,7 @@ type PodMonitorMode string
 const (
 	// PodMonitorAuto creates a PodMonitor if its CRD is installed.
 	PodMonitorAuto PodMonitorMode = "Auto"
-	// PodMonitorNone creates none, and deletes one that the operator created.
+	// PodMonitorNone creates no PodMonitor, and deletes one that the operator created earlier.
 	PodMonitorNone PodMonitorMode = "None"
 )
 
@@ -254,7 +254,7 @@ const (
 	PlacementRepairNone PlacementRepairMode = "None"
 )
 
-// MaxReplicas is the most routers one cluster has: every router keeps links to every other.
+// MaxReplicas is the maximum number of routers in a cluster. It is limited because every router connects to every other.
 const MaxReplicas = 64
 
 // WampClusterSpec describes a set of routers that act as one.
@@ -375,13 +375,14 @@ type WampClusterSpec struct {
 	Paused bool `json:"paused,omitempty"`
 }
 
-// AnnotationRotateGossipKey on a WampCluster asks for another gossip key: when its value, which may be
-// any, is not the one of status.gossipKey.rotated, the key is replaced while the routers go on.
+// AnnotationRotateGossipKey on a WampCluster requests a new gossip key. Its value is arbitrary. Whenever it differs from
+// status.gossipKey.rotated, the operator rotates the key while the routers keep serving.
 const AnnotationRotateGossipKey = "wamp-operator.io/rotate-gossip-key"
 
-// AnnotationForceUpdate on a WampCluster orders one rolling update to go on. Its value is status.updateRevision of the
-// StatefulSet, so it has no effect on other updates. The operator then neither checks for room nor waits for the trial
-// of an image, and deletes a pod whose eviction is refused. It still replaces one router at a time.
+// AnnotationForceUpdate on a WampCluster forces a blocked rolling update to proceed. Its value must be the StatefulSet's
+// status.updateRevision, so it has no effect on other updates. The operator then neither checks that new pods fit on a node
+// nor waits for the trial run of a new image, and deletes a pod whose eviction is refused. It still replaces one router at a
+// time.
 const AnnotationForceUpdate = "wamp-operator.io/force-update"
 
 // GossipKeyStatus reports the state of the gossip encryption key.
@@ -414,7 +415,7 @@ type WampClusterStatus struct {
 	// snapshotHash is the hash of the realms and procedures published to the routers.
 	// +optional
 	SnapshotHash string `json:"snapshotHash,omitempty"`
-	// programmedReplicas is the number of routers that serve that snapshot.
+	// programmedReplicas is the number of routers that serve the snapshot identified by snapshotHash.
 	// +optional
 	ProgrammedReplicas int32 `json:"programmedReplicas"`
 	// realms is the number of realms in the snapshot.

@@ -68,10 +68,10 @@ type WampProcedureSpec struct {
 	// failover configures how a standby takes over. An empty object enables it with the defaults.
 	// +optional
 	Failover *Failover `json:"failover,omitempty"`
-	// duringHandover is what a planned handover does with open calls. Wait waits for them, up to failover.finishWithin.
-	// Overlap lets them finish at the old instance with their old term, while the successor has the new calls and the job;
-	// that holds with failover.exclusive too, and does not suit calls with fenced writes. End ends them with
-	// wamp.error.canceled, which suits endless streams. If unset, Wait applies. It needs failover.
+	// duringHandover selects what happens to open calls during a planned handover. Wait waits for them, up to
+	// failover.finishWithin. Overlap lets them finish at the old instance with their old term, while the successor gets the
+	// new calls and runs the job. Overlap applies even with failover.exclusive, and does not suit calls with fenced writes.
+	// End ends them with wamp.error.canceled, which suits endless streams. If unset, Wait applies. It needs failover.
 	// +optional
 	DuringHandover HandoverPolicy `json:"duringHandover,omitempty"`
 	// traffic assigns a percentage of the calls to each listed group of instances, for example to a canary. An instance
@@ -172,11 +172,10 @@ type CallKey struct {
 	Keyword string `json:"keyword,omitempty"`
 }
 
-// MaxListedCallees is how many callees the status of a WampProcedure lists; the number in
-// callees counts all.
+// MaxListedCallees is the maximum length of a WampProcedure's status.calleeList. status.callees still counts all callees.
 const MaxListedCallees = 20
 
-// CalleeStatus is one callee, in the order in which the invocation policy sees it.
+// CalleeStatus describes one callee of a procedure.
 type CalleeStatus struct {
 	// replica is the router pod that the callee is connected to.
 	Replica string `json:"replica"`

@@ -23,8 +23,8 @@ const (
 	DefaultServiceMaxAttempts       = 3
 )
 
-// Default fills in what the API server fills in from the schema, for documents that come from a file. The default
-// of failover.exclusive depends on the WampCluster; see [WampServiceSpec.Exclusive].
+// Default sets the defaults of the CRD's schema, for objects read from a file. The default of failover.exclusive depends on
+// the WampCluster; see [WampServiceSpec.Exclusive].
 func (s *WampService) Default() {
 	spec := &s.Spec
 	spec.Invoke = cmp.Or(spec.Invoke, InvokeFirst)
@@ -53,7 +53,7 @@ func durationOr(d *metav1.Duration, otherwise time.Duration) *metav1.Duration {
 	return cmp.Or(d, &metav1.Duration{Duration: otherwise})
 }
 
-// Exclusive reports whether the service is exclusive in a WampCluster with the given partition policy.
+// Exclusive returns the effective value of failover.exclusive in a WampCluster with the given partition policy.
 func (s *WampServiceSpec) Exclusive(policy PartitionPolicy) bool {
 	if s.Failover != nil && s.Failover.Exclusive != nil {
 		return *s.Failover.Exclusive

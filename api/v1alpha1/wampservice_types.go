@@ -59,10 +59,10 @@ type WampServiceSpec struct {
 	// +optional
 	// +kubebuilder:default={}
 	Failover *ServiceFailover `json:"failover,omitempty"`
-	// duringHandover is what a planned handover does with open calls. Wait waits for them, up to failover.finishWithin.
-	// Overlap lets them finish at the old instance with their old term, while the successor has the new calls and the job;
-	// that holds with failover.exclusive too, and does not suit calls with fenced writes. End ends them with
-	// wamp.error.canceled, which suits endless streams. If unset, Wait applies.
+	// duringHandover selects what happens to open calls during a planned handover. Wait waits for them, up to
+	// failover.finishWithin. Overlap lets them finish at the old instance with their old term, while the successor gets the
+	// new calls and runs the job. Overlap applies even with failover.exclusive, and does not suit calls with fenced writes.
+	// End ends them with wamp.error.canceled, which suits endless streams. If unset, Wait applies.
 	// +optional
 	DuringHandover HandoverPolicy `json:"duringHandover,omitempty"`
 	// traffic assigns a percentage of the calls to each listed group of instances, for example to a canary. An instance
@@ -279,7 +279,7 @@ type InstanceStatus struct {
 	// procedures do not count.
 	// +optional
 	Lacks int32 `json:"lacks,omitempty"`
-	// lackedProcedures has the URIs of the first five of these procedures, separated by spaces.
+	// lackedProcedures lists the URIs of the first five procedures counted in lacks, separated by spaces.
 	// +optional
 	LackedProcedures URIList `json:"lackedProcedures,omitempty"`
 }

@@ -7,7 +7,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 type RouterLinks struct {
 	// Replica is the name of the responding router.
 	Replica string `json:"replica"`
-	// Links is sorted by the names of the other routers.
+	// Links has an entry for each known process of another router.
 	Links []RouterLinkState `json:"links,omitempty"`
 }
 

@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 )
 
-// The sentences are those of the rules in the schema.
+// These messages match the CRD's validation rules.
 const (
 	sayAuthID            = "must be an authid of 1 to 255 characters without white space, for example alice or sensor-7@example.com"
 	sayPrincipalRole     = "the role of each principal must be listed in roles"
@@ -33,7 +33,7 @@ const (
 	sayAnonymousDeclared = "anonymous and an authenticator for the method anonymous are mutually exclusive"
 )
 
-// Bounds of the schema.
+// These limits match the CRD's validation markers.
 const (
 	maxPrincipals     = 512
 	maxAuthenticators = 4
@@ -46,7 +46,7 @@ const (
 	maxMemory         = 4194304 // KiB
 )
 
-// White space is that of hasForbidden.
+// The formats of a principal's fields. White space means the same characters as in hasForbidden.
 var (
 	authID      = regexp.MustCompile(`^[^\t\n\f\r ]+$`)
 	scramSalt   = regexp.MustCompile(`^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$`)

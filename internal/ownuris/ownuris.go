@@ -36,7 +36,7 @@ func EndsWithPlaceholder(uri string) bool {
 	return isPlaceholder(uri[strings.LastIndexByte(uri, '.')+1:])
 }
 
-// DummyValue is a valid authid or attribute value that no real permission is likely to contain.
+// StandIn is a dummy authid or attribute value. It is valid, but no real permission is likely to contain it.
 const StandIn = "\u2205"
 
 // Expand replaces {authid} in uri with authID, and {attribute:NAME} with value. It reports false if a needed replacement is

@@ -1,4 +1,4 @@
-// Package redact removes secrets from what clients print.
+// Package redact masks passwords in the router addresses that clients print.
 package redact
 
 import (
@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// mask is what url.URL.Redacted writes too.
+// mask replaces a password. url.URL.Redacted uses the same text.
 const mask = "xxxxx"
 
 // Address returns the address of a router without its password. It also handles an invalid URL, since the
@@ -29,7 +29,7 @@ func Address(address string) string {
 		}
 		end = len(address) // a list of addresses was split at a comma in the password
 	}
-	// A name without a password is hidden too: it is a token, or the rest of such a password.
+	// Without a colon, mask the whole user part: it is a token, or the tail of a password that was split at a comma.
 	start += strings.Index(address[start:end], ":") + 1
 	return address[:start] + mask + address[end:]
 }
@@ -44,7 +44,8 @@ func portMayBeginPassword(u *url.URL) bool {
 // listEntry matches an optional [scheme://]user:password@, and the text up to the next comma.
 var listEntry = regexp.MustCompile(`(([^,:]*://)?[^,:/?#@]*:[^:/?#@]*@)?[^,]*`)
 
-// Split splits a list of addresses at commas, but not inside a password, whose parts [Address] could not recognize.
+// Split splits a list of addresses at commas. It does not split inside a password, because [Address] could not recognize and
+// mask the pieces.
 func Split(list string) []string { return listEntry.FindAllString(list, -1) }
 
 // Fields is [Split] for a list in which white space separates addresses too. It omits empty entries.

@@ -1,8 +1,8 @@
 // Package succession decides which instance of a service is active.
 //
-// Routers use [Choose] for every change: take-over, return, failback, drain and switchover. The status uses it to name
-// the instance that would take over. [Missing] is the rule for what an instance must have registered, for these changes
-// and for the readiness gate. Both are pure, so all who know the same instances get the same answer.
+// Routers use [Choose] for every change: take-over, return, failback, drain and switchover. The status uses it to name the
+// instance that would take over. [Missing] finds the required procedures that an instance has not registered, for these
+// changes and for the readiness gate. Both are pure functions, so all callers with the same instances get the same answer.
 package succession
 
 import (
@@ -14,67 +14,73 @@ import (
 // Health is how well an instance can serve. A smaller value is better.
 type Health int
 
-// The degrees of health.
+// The values of Health, from best to worst.
 const (
 	Healthy     Health = iota
-	Leaving            // it is drained, or its router stops and it is not expected to return
-	Ejected            // it has failed several calls in a row
-	Unreachable        // its host is silent
-	Lost               // its router is out of reach
+	Leaving            // drained, or its router is stopping and it is not expected to reconnect
+	Ejected            // has failed several calls in a row
+	Unreachable        // its host does not respond
+	Lost               // its router cannot be reached
 )
 
 // Instance is a session that has registered procedures of a service, or a callee of a single procedure.
 type Instance struct {
-	// ID is the caller's number for the instance. It decides between instances that are otherwise equal.
+	// ID is a number that the user of this package assigns. It breaks ties between otherwise equal instances.
 	ID int
-	// Stamp orders the registrations. Place is the stamp of the instance's first registration, which it keeps when it
-	// returns in another session.
+	// Stamp is the sequence number of the instance's current registration. Position is the Stamp of its first registration,
+	// and sets its position in the order of succession. The instance keeps it when it reconnects.
 	Stamp, Place uint64
 	Health       Health
-	// Incomplete reports that another instance, which is at least as healthy, has more of the required procedures that
-	// the manifest lists, or else of those that the latest active instance has served.
+	// Incomplete is true if another, at least equally healthy instance has registered more of the required procedures. The
+	// procedures that the manifest lists are compared first, then those that the latest active instance served.
 	Incomplete bool
-	// Listed and Served count those two kinds of procedures. They order incomplete instances, and may be 0 for all.
+	// Listed is how many of the manifest's required procedures the instance has registered, and Served how many of the
+	// latest active instance's. They rank incomplete instances, and may be 0 for all instances.
 	Listed, Served int
-	// Supersedes reports that the procedures of a standby are a reason to replace the active instance now.
+	// Supersedes is true if this standby should replace the active instance now, because of the procedures that it has
+	// registered.
 	Supersedes bool
-	// Rank is higher for an instance that is preferred more. Settled reports that failbackAfter is over.
+	// Rank is higher for an instance that failover.prefer favors more. Settled is true once failover.failbackAfter has
+	// passed for the instance.
 	Rank    int
 	Settled bool
-	// Requested reports that a switchover names the instance.
+	// Requested is true if a switchover to this instance has been requested.
 	Requested bool
 }
 
-// Active is the active instance.
+// Active describes the active instance, and the circumstances of its activation.
 type Active struct {
 	Instance
-	// Left reports that its registration has ended, and Drained that spec.traffic gives it no calls.
+	// Left is true if the instance's registration has ended. Drained is true if spec.traffic assigns it 0 percent.
 	Left, Drained bool
-	// Pinned reports that a switchover chose it. Then only a newcomer replaces it by preference.
+	// Pinned is true if a switchover chose the instance. A preferred instance then replaces it only if it joined after the
+	// switchover.
 	Pinned bool
-	// Forced reports that it was incomplete at that switchover. Then only a newcomer replaces it for that reason.
+	// Forced is true if a switchover chose the instance although it lacked procedures. A more complete instance then
+	// replaces it only if it joined after the switchover.
 	Forced bool
-	// Horizon is the latest place that was known at its activation. An instance behind it is a newcomer.
+	// Horizon is the largest Position that existed when the instance became active. Instances with a larger Position joined
+	// afterwards.
 	Horizon uint64
 }
 
 // Reason is why a standby becomes active.
 type Reason uint8
 
-// The reasons.
+// The values of Reason.
 const (
 	Stay         Reason = iota // no standby becomes active
 	Vacant                     // no instance is active, or the active one has left
 	Requested                  // a switchover names the standby
 	Drained                    // the active instance is drained
 	Healthier                  // the standby has better health
-	MoreComplete               // the standby supersedes the active instance
+	MoreComplete               // the standby's procedures justify a change; see Instance.Supersedes
 	Preferred                  // the standby has a higher rank
 	Newer                      // the policy is last, and the standby has registered later
 )
 
-// Compare orders instances by health, then by completeness, then by rank, then by place. The first one should be active.
-// last reports that the policy prefers a later place.
+// Compare orders instances by health, completeness, rank and then Position. The instance that sorts first should be active.
+// last is true for the invocation policy "last", which prefers the later Position.
 func Compare(a, b Instance, last bool) int {
 	order := cmp.Or(cmp.Compare(a.Place, b.Place), cmp.Compare(a.Stamp, b.Stamp), cmp.Compare(a.ID, b.ID))
 	if last {
@@ -112,7 +118,7 @@ func Choose(active *Active, standbys iter.Seq[Instance], last bool) (Instance, R
 	return best, reason
 }
 
-// yieldsTo returns why a standby may replace the active instance, which may be nil.
+// yieldsTo returns the reason why standby may replace the active instance a, or Stay. a may be nil.
 func (a *Active) yieldsTo(standby Instance, last bool) Reason {
 	switch {
 	case a == nil:
@@ -139,15 +145,16 @@ func (a *Active) yieldsTo(standby Instance, last bool) Reason {
 	return Stay
 }
 
-// NeedsAll reports whether a change for this reason is left undone while [Missing] finds a procedure that the standby
-// lacks. The other changes are carried out, because they are orders or restore what matters more.
+// NeedsAllProcedures reports whether a change for this reason must not happen while [Missing] finds a procedure that the
+// standby lacks. The other changes happen regardless, because a user has ordered them or because they restore more important
+// service.
 func (r Reason) NeedsAll() bool {
 	return r == Requested || r == Healthier || r == Preferred || r == Newer
 }
 
-// Missing returns, sorted and each once, the wanted procedures that an instance has not registered and that are not
-// optional. A successor is wanted to have the procedures of its predecessor. A new pod is wanted to have those as well
-// as the ones that the manifest lists. optional may be nil.
+// Missing returns the wanted procedures that are neither registered nor optional, sorted and without duplicates. For a
+// successor, wanted holds its predecessor's procedures. For a new pod, it also holds those that the manifest lists. optional
+// may be nil.
 func Missing[P any](wanted iter.Seq[P], registered, optional func(P) bool, compare func(a, b P) int) []P {
 	var missing []P
 	for procedure := range wanted {
@@ -159,13 +166,14 @@ func Missing[P any](wanted iter.Seq[P], registered, optional func(P) bool, compa
 	return slices.CompactFunc(missing, func(a, b P) bool { return compare(a, b) == 0 })
 }
 
-// Difference counts what a change from one instance to another would do to some procedures.
+// Difference counts the procedures that would be gained and lost by switching from one instance to another.
 type Difference struct {
-	// Gained are those that only the second instance has, and Lost those that only the first one has.
+	// Gained counts the procedures that only the new instance has registered, and Lost those that only the old one has.
 	Gained, Lost int
 }
 
-// Differ returns the Difference between two instances for some procedures.
+// Differ counts how many of procedures a switch between two instances would gain and lose. from and to report whether the
+// old and the new instance have registered a procedure.
 func Differ[P any](procedures []P, from, to func(P) bool) (d Difference) {
 	for _, procedure := range procedures {
 		had := from(procedure)

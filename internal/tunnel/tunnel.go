@@ -69,7 +69,8 @@ func Dial(ctx context.Context, proxy *url.URL, address string) (net.Conn, error)
 	return conn, nil
 }
 
-// connect asks an HTTP proxy for a tunnel. The router does not send first, so no data is left in the buffer.
+// connect sends CONNECT to an HTTP proxy and reads the response. Discarding the read buffer loses no data, because a router
+// sends nothing until the client has.
 func connect(conn net.Conn, user *url.Userinfo, address string) error {
 	request := &http.Request{Method: http.MethodConnect, URL: &url.URL{Opaque: address}, Host: address, Header: http.Header{}}
 	if user != nil {

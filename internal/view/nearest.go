@@ -28,8 +28,8 @@ func (n *Nearest) Consider(candidate string) {
 	}
 }
 
-// withinEditDistance reports whether at most edits edits turn a into b. An edit inserts, deletes or replaces a byte, or
-// swaps two adjacent bytes.
+// withinEditDistance reports whether the edit distance between a and b is at most edits. An edit inserts, deletes or
+// replaces a byte, or swaps two adjacent bytes.
 func within(a, b string, edits int) bool {
 	if max(len(a)-len(b), len(b)-len(a)) > edits {
 		return false

@@ -2,44 +2,45 @@ package view
 
 import "time"
 
-// MaxOpenCalls is how many calls an answer has at most.
+// MaxOpenCalls is the maximum length of OpenCalls.Calls.
 const MaxOpenCalls = 200
 
-// OpenCalls is what GET /v1/calls answers: the open calls of this router's callers, the oldest first. The parameters
-// realm and procedure select those of a realm, and those whose called or declared URI contains a text or that have no
-// declaration.
+// OpenCalls is the response of GET /v1/calls: the open calls of this router's callers, the oldest first. The parameter
+// "realm" selects one realm. The parameter "procedure" selects the calls whose called or declared URI contains its text, and
+// all calls of undeclared procedures.
 type OpenCalls struct {
 	Calls []OpenCall `json:"calls"`
 	// Omitted is the number of younger calls beyond MaxOpenCalls.
 	Omitted int `json:"omitted,omitempty"`
 }
 
-// OpenCall is an open call, without its payload.
+// OpenCall describes a call that has no final answer yet, without its payload.
 type OpenCall struct {
 	Realm string `json:"realm"`
-	// Declared is the URI or pattern of the declaration that counts the call; empty without one.
+	// Declared is the declared URI or pattern under which the call is counted. It is empty for an undeclared procedure.
 	Declared string `json:"declared,omitempty"`
 	Session  uint64 `json:"session"`
-	// Caller is the instance of the caller, else its authid.
+	// Caller is the caller's instance name, or else its authid.
 	Caller     string  `json:"caller"`
 	AgeSeconds float64 `json:"ageSeconds"`
-	// Here names the call at a callee of this router, and Elsewhere at a callee of another one.
+	// Here and Elsewhere identify the call in GET /v1/deliveries: Here at this router, and Elsewhere at any other.
 	Here      string `json:"here"`
 	Elsewhere string `json:"elsewhere,omitempty"`
 }
 
-// Deliveries is what GET /v1/deliveries?call=NAME&call=… answers: those of the named calls that a callee of this
-// router has, by name. The router of a caller does not know which callee another router has chosen.
+// Deliveries is the response of GET /v1/deliveries?call=NAME&call=…. It maps the name of each requested call that is at one
+// of this router's callees to its Delivery. Tools must ask for it because a caller's router does not know which callee
+// another router has chosen.
 type Deliveries map[string]Delivery
 
-// Delivery is a call at its callee.
+// Delivery describes a call as the callee's router sees it.
 type Delivery struct {
 	Procedure string `json:"procedure"`
-	// Instance is the instance of the callee, else its authid.
+	// Instance is the callee's instance name, or else its authid.
 	Instance string `json:"instance"`
 	// Running is false while the call is queued for the callee.
 	Running bool `json:"running"`
-	// Ended and RanSeconds are set in the answer to ended=true, which has the calls that ended with an error or late.
+	// Ended and RanSeconds are set only for the query ended=true, which returns calls that ended with an error or were slow.
 	Ended      time.Time `json:"ended,omitzero"`
 	RanSeconds float64   `json:"ranSeconds,omitempty"`
 }

@@ -5,27 +5,29 @@ import (
 	"time"
 )
 
-// A call that was handed back by a stopping router arrives here with the time at which it began there. Calls are sorted
-// by position and not by time. So the machine notes now and then which position it has reached, and ranks such a call at
-// the first position after its time. That can put it behind slightly younger calls, but not before older ones.
+// A call that a stopping router has handed back to its caller arrives at this router with its original start time: it
+// inherits its age. But waiting calls are sorted by Call.Position, not by time. So the machine periodically samples the
+// highest position, and ranks such a call at the first position sampled after its start time. That can put the call behind
+// slightly younger calls, but not before older ones.
 
 const (
-	// sampleInterval is the least time between two samples.
+	// sampleInterval is the minimum time between two samples of a timeline.
 	sampleInterval = 10 * time.Millisecond
-	// maxSamples is the number of samples at which they are thinned out.
+	// maxSamples is the number of samples at which a timeline is thinned out.
 	maxSamples = 2048
-	// samplePrecision is the age of a sample, divided by its least distance from the previous one after thinning.
+	// samplePrecision controls the thinning of a timeline: a sample is kept only if the gap since the previous kept sample
+	// is at least its age divided by samplePrecision.
 	samplePrecision = 100
 )
 
-// timeline maps times to positions.
+// timeline maps past times to the highest Call.Position at each time, so that a call can be ranked by its start time.
 type timeline struct {
 	// samples is sorted both by time and by position.
 	samples []sample
-	// highest is the highest position so far.
+	// highest is the highest Call.Position recorded so far.
 	highest uint64
-	// used is when a call was last ranked. Thinning raises ranks, so it waits until the earlier calls of that caller,
-	// which other routers may still return, have theirs.
+	// lastRanked is when a call was last ranked. Thinning raises the results of rank, so it is postponed until that caller's
+	// earlier calls, which other routers may still return, have been ranked too.
 	used time.Time
 }
 
@@ -34,7 +36,7 @@ type sample struct {
 	position uint64
 }
 
-// note records that a call begins to wait.
+// note records the position of a call that begins to wait. It adds at most one sample per sampleInterval.
 func (t *timeline) note(position uint64, now time.Time) {
 	t.highest = max(t.highest, position)
 	n := len(t.samples)
@@ -66,7 +68,7 @@ func (t *timeline) reset() {
 	}
 }
 
-// rank returns the rank of a call that has its position now, but began earlier.
+// rank returns the position by which to sort a call that started at since, but was only now assigned position.
 func (t *timeline) rank(position uint64, since, now time.Time) uint64 {
 	t.used = now
 	at := sort.Search(len(t.samples), func(i int) bool { return t.samples[i].at.After(since) })
@@ -76,7 +78,7 @@ func (t *timeline) rank(position uint64, since, now time.Time) uint64 {
 	return min(position, t.samples[at].position)
 }
 
-// begin sets the age and the rank of a call that waits for the first time.
+// begin sets Call.Since and the sort rank of a call that waits for the first time.
 func (m *Machine) begin(c *Call, q *Queue) {
 	m.timeline.note(c.Position, m.now)
 	c.begun = true
@@ -86,8 +88,9 @@ func (m *Machine) begin(c *Call, q *Queue) {
 	}
 	c.lead = c.Position - m.timeline.rank(c.Position, c.Since, m.now)
 	if q.usesHold && len(q.unrouted) > 0 {
-		// The inherited call goes before calls that have used a part of their hold, and only the first call of a lane is
-		// checked for the end of its hold. So it counts as having waited for a callee too, or those calls would fail late.
+		// A call with an inherited age is sorted before calls that have used a part of their hold time, and only the first
+		// call of a lane is checked for expiry. So treat it as having waited for a callee too, or the calls behind it would
+		// fail late.
 		c.absent = max(c.absent, min(m.now.Sub(c.Since), q.unrouted[0].first().HoldUsed()))
 	}
 }

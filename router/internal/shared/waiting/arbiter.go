@@ -9,84 +9,86 @@ import (
 )
 
 const (
-	// Unlimited is the room of a callee without a concurrency.
+	// Unlimited is the number of further calls that a callee without a concurrency limit accepts.
 	Unlimited = math.MaxInt32
-	// CreditBytes bounds the calls that are sent for one credit. A single call may be larger.
+	// CreditBytes limits the total size of the calls that are sent for one credit. A single call may be larger.
 	CreditBytes = 256 << 10
-	// Renewal is how often a queue repeats a ticket, which may have been lost with a link.
+	// Renewal is the interval at which a queue repeats a credit request, because requests are lost when a link breaks.
 	Renewal = time.Second
 
-	// ticketLife is how long an arbiter keeps a ticket that is not repeated.
+	// requestTTL is how long an arbiter keeps a credit request that is not repeated.
 	ticketLife = 3 * Renewal
-	// creditLife is how long an arbiter reserves room for a credit.
+	// creditTTL is how long an arbiter reserves a callee's capacity for a credit that is not settled.
 	creditLife = Renewal
-	// spareCalls is added to a credit for calls that arrive while it is in transit. Without them a queue
-	// with steady arrivals would never end.
+	// spareCalls is added to a credit, for calls that arrive while the credit is in transit. Without it, a queue with steady
+	// arrivals would never become empty.
 	spareCalls = 8
 )
 
-// Ticket describes the calls that a router has for a callee. One without calls withdraws the
-// previous one.
+// CreditRequest asks a callee's arbiter for permission to send the calls that wait at one router. A request with no calls
+// withdraws the previous request.
 type Ticket struct {
 	Calls, Bytes int
-	// Waited is how long the oldest call has waited. It is no time of day, since clocks may differ.
+	// Waited is how long the oldest call has waited. It is not a timestamp, because the routers' clocks may differ.
 	Waited time.Duration
-	// Reason is why they wait, as far as the router knows.
+	// Reason is why the calls wait, as far as the requesting router knows.
 	Reason Reason
-	// Settles returns what is left of the last credit.
+	// Settles is true if the router has finished using its last credit, so that the arbiter can release the unused part.
 	Settles bool
-	// Flows is the number of flows that the calls belong to. It is 0 without fairness.
+	// Flows is the number of flows (groups of callers under queue.fairness) with waiting calls. It is 0 without fairness.
 	Flows int
-	// Occupancy is what the router assumes. Unless it is 0, the arbiter corrects it.
+	// Occupancy is the requesting router's assumption about whether the callee is at its concurrency limit. The arbiter
+	// corrects a wrong value. 0 asks for no correction.
 	Occupancy Occupancy
 }
 
-// Credit allows a router to send calls. It is answered with a Ticket that settles it. A credit
-// without calls only corrects the reason or the occupancy.
+// Credit allows a router to send a number of calls to a callee. The router answers with a CreditRequest in which Settles is
+// true. A credit with no calls only corrects the request's Reason or Occupancy.
 type Credit struct {
 	Calls     int
 	Reason    Reason
 	Occupancy Occupancy
 }
 
-// Grant is a credit for a router.
+// Grant is a Credit together with the router to send it to.
 type Grant[R comparable] struct {
 	To R
 	Credit
 }
 
-// Arbiter shares the room of one callee among the routers R whose calls wait for it. It is at the
-// callee's router. The zero value has no tickets. It is not safe for concurrent use.
+// Arbiter divides the free capacity of one callee among the routers R whose calls wait for it. It runs at the callee's
+// router. The zero value is ready to use. It is not safe for concurrent use.
 type Arbiter[R comparable] struct {
 	// Random returns a number from 0 to n-1. It is used only with fairness, and may be nil.
 	Random func(n int) int
 
-	// round is when the last call that got a credit was due; see weights.go.
+	// round is the virtual time of stride scheduling: the round in which the last credited call was due. See weights.go.
 	round float64
-	// claims has at most one claim of each router, sorted by since.
+	// claims holds the latest credit request of each waiting router, sorted by claim.since.
 	claims []*claim[R]
-	// ledger is nil without queue.share: Time.
+	// usage records how long each router's calls have occupied the callee. It is nil without queue.share: Time.
 	ledger *routerLedger[R]
 }
 
-// claim is the latest ticket of a router. Its Calls are reduced by those that arrive for a credit.
+// claim is an arbiter's record of one router's latest credit request. Calls is decremented as credited calls arrive.
 type claim[R comparable] struct {
 	Ticket
 	from    R
-	since   time.Time // when its oldest call began to wait
+	since   time.Time // when the router's oldest call began to wait
 	expires time.Time
-	// credited reports that a credit was sent and is not settled. reserved is how many calls of that
-	// credit have not arrived. No other call may use their room.
+	// credited is true if a credit was sent and the router has not settled it yet. reserved is the number of that credit's
+	// calls that have not arrived. No other call may use the capacity reserved for them.
 	credited bool
 	reserved int
-	// due is the round of its next call.
+	// due is the virtual time (see Arbiter.round) at which the router's next call should be served.
 	due float64
-	// account is that of its router. ShareTime sets it.
+	// account is the router's entry in Arbiter.usage. ShareTime sets it.
 	account *routerAccount[R]
 }
 
-// held returns the room that a credited claim keeps from other routers. A router with further calls keeps room for one
-// until it has settled the credit. Otherwise it would lose its turn whenever a call ends before the next ticket arrives.
+// held returns how many of the callee's places a credited claim withholds from other routers. A router with further calls
+// keeps one place until it has settled the credit. Otherwise it would be passed over whenever a call ends before its next
+// credit request arrives.
 func (c *claim[R]) held() int {
 	if c.Calls > 0 {
 		return max(c.reserved, 1)
@@ -94,17 +96,17 @@ func (c *claim[R]) held() int {
 	return c.reserved
 }
 
-// Empty reports whether no router waits.
+// Empty reports whether no router has a pending credit request.
 func (a *Arbiter[R]) Empty() bool { return len(a.claims) == 0 }
 
-// Ask stores the ticket of a router in place of its previous one.
+// Ask stores a router's credit request, replacing its previous request.
 func (a *Arbiter[R]) Ask(from R, t Ticket, now time.Time) {
 	at := slices.IndexFunc(a.claims, func(c *claim[R]) bool { return c.from == from })
 	var previous *claim[R]
 	if at >= 0 {
 		previous = a.claims[at]
 		if previous.credited && !t.Settles && t.Calls > 0 {
-			// The router sent this ticket before it received the credit. The ticket that settles the credit follows.
+			// The router sent this request before it received the credit. The request that settles the credit will follow.
 			return
 		}
 		a.claims = slices.Delete(a.claims, at, at+1)
@@ -124,7 +126,8 @@ func (a *Arbiter[R]) Ask(from R, t Ticket, now time.Time) {
 	a.claims = slices.Insert(a.claims, at, added)
 }
 
-// free returns what credits leave of the callee's room.
+// free returns room, the callee's free capacity, minus the part that unsettled credits reserve. It returns 0 if the credited
+// requests total CreditBytes or more.
 func (a *Arbiter[R]) free(room int) int {
 	bytes := 0
 	for _, c := range a.claims {
@@ -139,8 +142,7 @@ func (a *Arbiter[R]) free(room int) int {
 	return room
 }
 
-// Grant returns the credits to send. room is how many more calls the callee takes. If that is 0,
-// why is the reason.
+// Grant returns the credits to send. room is how many more calls the callee accepts. If room is 0, why is the reason.
 func (a *Arbiter[R]) Grant(room int, why Reason, now time.Time) (grants []Grant[R]) {
 	var parts []int
 	if a.weighs() {
@@ -186,7 +188,8 @@ func (a *Arbiter[R]) Grant(room int, why Reason, now time.Time) (grants []Grant[
 	return grants
 }
 
-// occupancyOf returns the occupancy for the arguments of Grant. spare is how many more calls a router could have got.
+// occupancyOf returns the Occupancy to report to a router. room and why are as for Grant, and spare is how many more calls
+// the router could have been granted.
 func occupancyOf(room int, why Reason, spare int) Occupancy {
 	switch {
 	case room == Unlimited || why != 0 && why != Limit:
@@ -197,8 +200,8 @@ func occupancyOf(room int, why Reason, spare int) Occupancy {
 	return Occupied
 }
 
-// Admit returns 0 if a call may pass, else why it has to wait. A call without a credit passes only
-// if it overtakes no waiting call and takes no reserved room.
+// Admit returns 0 if a call may be delivered, and otherwise why it has to wait. A call without a credit is admitted only if
+// it overtakes no waiting call and uses no reserved capacity.
 func (a *Arbiter[R]) Admit(from R, credited bool, room int) Reason {
 	passes := a.free(room) > 0
 	for _, c := range a.claims {
@@ -212,14 +215,13 @@ func (a *Arbiter[R]) Admit(from R, credited bool, room int) Reason {
 	switch {
 	case passes || a.Empty():
 		return 0
-	case a.claims[0].Reason == Limit && room != Unlimited: // the reason of a ticket may be its sender's guess
+	case a.claims[0].Reason == Limit && room != Unlimited: // the request's Reason may be its sender's guess
 		return Limit
 	}
 	return Busy
 }
 
-// Expire removes the tickets and credits that are too old, and those of routers that are lost. It
-// reports whether there were any.
+// Expire removes expired credit requests and credits, and those of lost routers. It reports whether it removed any.
 func (a *Arbiter[R]) Expire(now time.Time, lost func(R) bool) bool {
 	before := len(a.claims)
 	a.claims = slices.DeleteFunc(a.claims, func(c *claim[R]) bool { return now.After(c.expires) || lost(c.from) })

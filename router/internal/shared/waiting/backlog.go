@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// AtLimit returns the number of calls that wait for callees at their concurrency, and when the oldest of them began to
-// wait. It visits every lane, so it is for reports and not for the path of a call.
+// AtLimit returns the number of calls whose callees are at their concurrency limit, and when the oldest of these calls began
+// to wait. It visits every lane, so use it for reports, not once per call.
 func (q *Queue) AtLimit() (calls int, since time.Time) {
 	if !slices.ContainsFunc(q.tickets, (*ticket).atLimit) {
 		return 0, time.Time{}

@@ -10,36 +10,37 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
-// BarLife is how long a bar lasts after the last call that it was raised for. Its recall may be lost.
+// BarLife is how long a bar (see Bars) lasts after it was last raised. Bars must expire, because the recall message that
+// lifts a bar may be lost.
 const BarLife = 2 * time.Second
 
-// Way identifies calls that must not overtake each other. Fields that do not matter are 0.
+// OrderKey identifies calls that must not overtake each other. Fields that do not matter are 0.
 type Way struct {
-	// Origin is the router of the callers.
+	// Origin is the hash of the callers' router.
 	Origin    uint64
 	Procedure uint64
-	// Callee is a stamp, or without a Procedure a session.
+	// Callee is the stamp of the callee's registration, or its session ID if Procedure is 0.
 	Callee uint64
 }
 
-// Bars keep calls in order. A router that has returned a call also returns those that were sent
-// behind it, even if there is room by then. The origin's recall names the last of them. The zero value
-// has no bars. It is safe for concurrent use.
+// Bars keep calls in order. A router that has returned a call to its origin raises a bar: it also returns the calls that
+// were sent behind it, even if the callee has room by then. The origin then sends a recall message with the number of the
+// last such call, which lifts the bar for later calls. The zero value has no bars. It is safe for concurrent use.
 type Bars struct {
-	n    atomic.Int32 // so that calls need no lock if there are none
+	n    atomic.Int32 // len(bars), so that Check needs no lock if it is 0
 	mu   sync.Mutex
 	bars map[Way]bar
 }
 
 type bar struct {
 	why       Reason
-	procedure uint64 // whose recall ends it
+	procedure uint64 // a recall for this procedure lifts the bar
 	last      uint64
 	expires   time.Time
 }
 
-// Raise bars a way, because a call of the procedure was returned. It reports whether this is the
-// first bar. Expire must then be called from time to time.
+// Raise makes Check refuse further calls with the key w, because a call of procedure was returned. It reports whether no bar
+// existed before, in which case the caller must begin to call Expire periodically.
 func (b *Bars) Raise(w Way, procedure, call uint64, why Reason, now time.Time) (first bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -57,7 +58,7 @@ func (b *Bars) Raise(w Way, procedure, call uint64, why Reason, now time.Time) (
 	return first
 }
 
-// Check returns why the call with this number must be returned, or 0.
+// Check returns why the call with the number call must be returned to its origin, or 0 if no bar applies.
 func (b *Bars) Check(w Way, call uint64) Reason {
 	if b.n.Load() == 0 || flaw.Is(flaw.NoBars) {
 		return 0
@@ -71,7 +72,7 @@ func (b *Bars) Check(w Way, call uint64) Reason {
 	return 0
 }
 
-// Recall ends the bars of a procedure for the origin's calls after last.
+// Recall lifts the bars of procedure for those calls from origin whose numbers are greater than last.
 func (b *Bars) Recall(origin, procedure, last uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

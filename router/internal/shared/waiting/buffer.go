@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// Buffers between these powers of two are recycled. A burst of large calls fills a link again and again,
-// and each call waits only for a moment.
+// Buffers with a size between these powers of two are pooled. Otherwise a burst of large calls, which fills a link again and
+// again, would allocate a buffer for each brief wait.
 const leastRecycled, mostRecycled = 12, 20
 
 var buffers [mostRecycled + 1]sync.Pool
@@ -14,8 +14,8 @@ var buffers [mostRecycled + 1]sync.Pool
 // Buffer holds the arguments of a waiting call.
 type Buffer struct{ Bytes []byte }
 
-// NewBuffer returns an empty buffer for size bytes. It is at most an eighth larger, since only size is
-// counted.
+// NewBuffer returns an empty buffer for size bytes. Its capacity is at most an eighth larger, since memory accounting covers
+// only size.
 func NewBuffer(size int) *Buffer {
 	pool := poolFor(size)
 	if pool != nil {
@@ -37,7 +37,7 @@ func (b *Buffer) Add(p []byte) []byte {
 	return b.Bytes[from:len(b.Bytes):len(b.Bytes)]
 }
 
-// Free ends the use of the buffer and its copies.
+// Free returns the buffer to its pool. Neither the buffer nor the slices from Add may be used afterwards.
 func (b *Buffer) Free() {
 	pool := poolFor(cap(b.Bytes))
 	if pool != nil {

@@ -8,9 +8,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// WAMP orders the calls of one caller to one callee across procedures. So a call that waits only because
-// the way to its callee is full or changing holds up the caller's later calls to that callee. One that
-// waits for concurrency does not: the open invocations may depend on those calls.
+// WAMP orders the calls of one caller to one callee across procedures. So a call that waits only because the path to its
+// callee is full or changing holds up the caller's later calls to that callee. A call that waits at a concurrency limit does
+// not, because the callee's open invocations may depend on those later calls.
 
 // chainKey identifies the calls of one caller to the session of one callee.
 type chainKey struct {
@@ -18,10 +18,12 @@ type chainKey struct {
 	callee wamp.ID
 }
 
-// chain has waiting calls of any queues, sorted by compare. Each call in Behind has a predecessor in its chain.
+// chain holds one caller's waiting calls to one callee, across queues, sorted by compare. Each call in the state Behind has
+// a predecessor in its chain.
 type chain []*Call
 
-// chainedCallee returns the callee in whose chain a call belongs, or nil.
+// chainedCallee returns the callee at which c must stay in order with its caller's other calls. It returns nil if the order
+// does not matter, or if several callees could receive c.
 func (q *Queue) chainedCallee(c *Call) *registry.Entry {
 	if c.Caller == nil {
 		return nil
@@ -29,7 +31,7 @@ func (q *Queue) chainedCallee(c *Call) *registry.Entry {
 	return c.Request.SoleCallee(q.callees)
 }
 
-// chain moves a call to the chain of a callee, or out of its chain if that is nil.
+// chain moves c to the chain of its caller's calls to callee. If callee is nil, it only removes c from its current chain.
 func (m *Machine) chain(c *Call, callee *registry.Entry) {
 	var key chainKey
 	if callee != nil && c.Caller != nil && !flaw.Is(flaw.NoChains) {
@@ -49,7 +51,7 @@ func (m *Machine) chain(c *Call, callee *registry.Entry) {
 	}
 }
 
-// unchain removes a call from its chain, and routes the call that waited behind it.
+// unchain removes c from its chain, and schedules the call that waited behind it for routing.
 func (m *Machine) unchain(c *Call) {
 	calls := m.chains[c.chain]
 	at, _ := slices.BinarySearchFunc(calls, c, compare)
@@ -72,8 +74,8 @@ func (m *Machine) unchain(c *Call) {
 	}
 }
 
-// staysBehind reports whether a call would overtake an earlier one to its callee. If so, the call waits
-// for that one. An earlier call that waits for room in the same queue is sent first anyway.
+// staysBehind reports whether c would overtake an earlier call of its caller to callee. If so, it moves c to the state
+// Behind. An earlier call in ForRoom in the same queue is ignored, because it is sent first anyway.
 func (q *Queue) staysBehind(c *Call, callee *registry.Entry) bool {
 	if callee == nil {
 		q.m.chain(c, nil)

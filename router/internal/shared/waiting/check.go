@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// Check verifies the invariants that stand at the fields of Machine, Queue and Call. It visits every call,
-// so only tests use it.
+// Check verifies the invariants that are documented at the fields of Machine, Queue and Call. It visits every call, so only
+// tests use it.
 func (m *Machine) Check() error {
 	if len(m.queues) != len(m.deadlines) {
 		return fmt.Errorf("%d queues have %d deadlines", len(m.queues), len(m.deadlines))
@@ -57,7 +57,7 @@ func (q *Queue) checkSchedule() error {
 	return nil
 }
 
-// checkLanes adds the calls of each caller to waiting.
+// checkLanes verifies the queue's lanes and call counts, and adds each caller's number of calls to waiting.
 func (q *Queue) checkLanes(waiting map[*Caller]int32) error {
 	var calls [states]int
 	var broken error
@@ -145,7 +145,7 @@ func (q *Queue) checkTickets() error {
 		return fmt.Errorf("it has %d tickets with reason Limit and counts %d", limited, q.limited)
 	}
 	if q.invalid || q.hashReach(q.procedure, q.callees) != q.reach {
-		return nil // the next step takes the tickets
+		return nil // the next step updates the blocked callees
 	}
 	for _, l := range q.shared {
 		for i := range q.callees.Entries {
@@ -158,7 +158,8 @@ func (q *Queue) checkTickets() error {
 	return nil
 }
 
-// checkPolicy verifies that the stopwatches and flows have exactly the calls of the lanes.
+// checkPolicy verifies that the indexes for spec.queue (stopwatches and flows) contain exactly the calls in the queue's
+// lanes.
 func (q *Queue) checkPolicy() error {
 	if q.policy == nil {
 		return nil
@@ -215,7 +216,8 @@ func (l *flowLedger) check() error {
 	return nil
 }
 
-// checkIndexes adds the calls of each flow to members, and returns the number of calls with a limited wait.
+// checkIndexes verifies that the calls of l are in the lane's rotation and stopwatch. It adds each flow's number of calls to
+// members, and returns the number of calls with a queue timeout.
 func (q *Queue) checkIndexes(l *lane, members map[*flow]int) (timed int, err error) {
 	for _, c := range l.calls {
 		state := cmp.Or(c.policy, &policyState{})

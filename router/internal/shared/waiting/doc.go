@@ -17,56 +17,59 @@
 //
 // At the caller's router:
 //
-//   - A [Queue] has the waiting calls of one procedure. The queues of a realm form a [Machine], which does its work in
+//   - A [Queue] holds the waiting calls of one procedure. The queues of a realm form a [Machine], which does its work in
 //     steps ([Machine.Step]).
-//   - A lane has the calls of a queue that wait for the same thing, such as any callee, or the callee of their key. If the
-//     first call of a lane cannot be sent, none can.
-//   - A flow has the calls of a queue that count as one under queue.fairness, such as those of a tenant.
-//   - A [Ticket] asks for room at one callee. It says how many calls wait, and how long the oldest has waited.
+//   - A lane holds the calls of a queue that wait for the same thing, such as any callee, or the callee that their key
+//     selects. If the first call of a lane cannot be sent, none can.
+//   - A flow is a group of calls that get one share under queue.fairness, such as the calls of a tenant.
+//   - A callee is blocked for a queue after it had no room for a call. The queue then sends it calls only with a credit.
+//   - A [CreditRequest] asks for room at one blocked callee. It says how many calls wait, and how long the oldest has
+//     waited.
 //
 // At the callee's router:
 //
 //   - A place is the room for one call at a callee. A callee with a concurrency of 4 has four places.
 //   - An [Arbiter] divides the places of one callee among the routers.
-//   - A claim is the latest ticket of one router, as the arbiter keeps it.
-//   - A [Credit] answers a ticket. It reserves places for some calls of that router.
+//   - A claim is the arbiter's record of the latest credit request of one router.
+//   - A [Credit] answers a credit request. It reserves places for some calls of the requesting router.
 //
-// Only with queue.share: Time (ledger.go):
+// Only with queue.share: Time (usage.go):
 //
-//   - Rivals compete for the same places: the flows of a queue, the routers at an arbiter, or the procedures of a session.
-//   - A rival's stake is how many places it holds, whether it waits for more, and its weight. A router's weight is
-//     its number of flows, and any other rival has the weight 1.
-//   - A rival's account has its stake and its level. The level is the time for which the rival has held places, divided
-//     by its weight. A rival that has been idle is raised to the level of the others, so it cannot save up time.
-//   - A ledger has the accounts of rivals that compete with each other.
+//   - Competitors share the same places. They are the flows of a queue, the routers at an arbiter, or the procedures of a
+//     session.
+//   - A router's weight is its number of flows. Any other competitor has the weight 1.
+//   - A competitor's account records how many places it holds, whether it waits for more, its weight, and its level. The
+//     level is the time for which the competitor has held places, divided by its weight. A competitor that has been idle is
+//     raised to the level of the others, so it cannot save up time.
+//   - A usage table holds the accounts of one set of competitors.
 //
-// # The way of one call
+// # Example: one waiting call
 //
 // A caller at router C calls a procedure whose only callee is at router A, and is full.
 //
 //  1. Package calls sends the call without asking for room, and A returns it. C puts it into the procedure's queue
 //     ([Machine.Return]). A call that finds other calls waiting is queued at once ([Machine.Add]).
 //  2. The machine routes the call ([Queue.route]). The callee has no room, so the call enters a lane in the state
-//     [ForRoom], and the queue sends a ticket to A.
-//  3. The callee's arbiter stores the ticket as the claim of C, beside those of other routers ([Arbiter.Ask]).
+//     [ForRoom], and the queue sends a credit request to A.
+//  3. The callee's arbiter stores the request as the claim of C, beside those of other routers ([Arbiter.Ask]).
 //  4. The callee answers a call, which frees a place. The arbiter reserves the place for the claim with the oldest call,
 //     and sends that router a credit ([Arbiter.Grant]).
 //  5. When C gets the credit ([Machine.Credit]), its queue sends the first call of the lanes that wait for this callee.
 //     The function compare in call.go defines "first", which is normally the oldest call. At A, the call takes the reserved
 //     place ([Arbiter.Admit]).
-//  6. C sends another ticket, which settles the credit: it returns unused places, and asks for the calls that still wait.
+//  6. C sends another request, which settles the credit: it returns unused places, and asks for the calls that still wait.
 //
-// So a call gets its turn when its router has the claim with the oldest call, and the call is the first at that router.
-// With several callees, the queue sends a ticket to each one that may take the call, and uses the first credit that comes.
+// So a call is sent when its router's claim has the oldest call, and the call is first in that router's queue. With several
+// callees, the queue sends a credit request for each eligible callee, and uses the first credit that arrives.
 //
-// A call leaves without a credit only if both hold: the queue has no ticket for its callee ([Queue.Blocked]), and the
-// call has not waited for room, or among more than [CreditBytes] of held calls ([Call.NeedsCredit]). Tickets and credits can be lost with a
-// link. Therefore tickets are repeated, and the arbiter forgets those that are not.
+// A call is sent without a credit only if its callee is not blocked ([Queue.Blocked]), and the call has waited neither for
+// room nor among more than [CreditBytes] of held calls ([Call.NeedsCredit]). Credit requests and credits can be lost when a
+// link breaks. Therefore queues repeat their requests, and the arbiter drops a request that is not repeated.
 //
-// A call without any callee waits in the state [ForCallee], and is routed again when the callees change. Only time in that
-// state without a reachable callee counts for the hold. CANCEL, the timeout and the end of the caller's session end a call
-// in any state. A procedure has a queue only while calls wait, a callee is known to be full, or a running call counts for
-// the level of a flow.
+// A call without any callee waits in the state [ForCallee], and is routed again when the callees change. It uses up its hold
+// time only while it is in that state and no callee is reachable. CANCEL, the timeout and the end of the caller's session
+// end a call in any state. A procedure has a queue only while calls wait, a callee is known to be full, or a flow is being
+// charged for a running call.
 //
 // # Overload
 //
@@ -76,19 +79,19 @@
 //   - With fairness, the flows of a queue take turns (flows.go), and an arbiter serves routers in proportion to their flows
 //     instead of by age (weights.go).
 //   - With instanceConcurrency, an [InstanceArbiter] divides the places of a session among the arbiters of its procedures.
-//   - With share: Time, a free place goes to the rival that holds the fewest places for its weight, and among those to the one
-//     with the lowest level (ledger.go).
+//   - With share: Time, a free place goes to the competitor that holds the fewest places for its weight. In a tie, the
+//     lowest level wins (usage.go).
 //
 // A procedure without these fields has none of that state.
 //
 // # The machine and its driver
 //
-// The machine does no I/O, reads no clock, takes no lock and starts no goroutine. Its driver, calls/queues.go, passes
-// inputs to it, calls [Machine.Step], and sets one timer for [Machine.Deadline]. Outputs go through [Router] and [Request].
-// They are calls and not a list, because the result of one delivery decides the next one.
+// The machine does no I/O, reads no clock, takes no lock and starts no goroutine. Its driver, calls/queues.go, passes inputs
+// to it, calls [Machine.Step], and sets one timer for [Machine.Deadline]. The outputs are method calls on [Router] and
+// [Request], not a returned list of actions, because the result of one delivery decides the next delivery.
 //
-// The machine has no rule of selection. It asks the [Request], and calls/choose.go answers for calls
-// that wait and for those that do not.
+// The machine does not choose callees itself, but asks the [Request]. So the same code, in calls/choose.go, chooses for
+// waiting calls and for all other calls.
 //
 // # Order: bars and recalls
 //
@@ -106,18 +109,17 @@
 //
 // # Work
 //
-// A step sorts, routes and sends a bounded number of calls. A backlog that has to be routed again changes its state as
-// a whole ([Queue.reroute]), and its calls are visited over the next steps. Two passes over a backlog are not divided,
-// because other calls must not see half of their result: moving calls to the chains of their new callees
+// A step sorts, routes and sends a bounded number of calls. A backlog that has to be routed again changes its state as a
+// whole ([Queue.reroute]), and its calls are visited over the next steps. Two passes over a backlog always finish within one
+// step, because other calls must not see a partial result: moving calls to the chains of their new callees
 // ([Queue.refreshChains]), and comparing keys with a new callee. Neither routes a call.
 //
-// Adding or removing a call, and a credit, cost O(log n) in the number of waiting calls, whatever the number of
-// callees. A change of the callees costs O(callees).
-// Waiting calls are routed again only if they wait for one certain callee, and that may have changed. A backlog
-// follows the active callee as a whole (follow.go). Calls with keys are compared with a new callee, and only
-// those that it wins are routed again (keys.go). A new pattern finds its queues in an index (patterns.go).
-// Package growth tests these bounds.
+// Adding a call, removing a call and applying a credit each cost O(log n) in the number of waiting calls, whatever the
+// number of callees. A change of the callees costs O(callees). Waiting calls are routed again only if they wait for one
+// specific callee, and the choice of that callee may have changed. A backlog moves to a new active callee as a whole
+// (follow.go). When a callee joins, calls with keys are routed again only if their keys prefer the new callee (keys.go). The
+// queues that a new pattern affects are found in an index (patterns.go). Package growth tests these bounds.
 //
-// The invariants stand at the fields that they bind. [Machine.Check] verifies them, and the simulation
-// calls it after each step.
+// The invariants are documented at the fields to which they apply. [Machine.Check] verifies them, and the simulation calls
+// it after each step.
 package waiting

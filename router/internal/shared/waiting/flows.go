@@ -6,41 +6,42 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 )
 
-// With queue.fairness, the calls of a queue are divided into flows, which take turns. A lane in ForRoom has a rotation
-// of the flows that have calls in it. A credit goes to the flow that has waited longest for its turn, and there to
-// its first call of any lane that the callee may take. All calls of a session are in one flow, so they keep their order.
+// With queue.fairness, the calls of a queue are divided into flows, which take turns. A lane in ForRoom has a rotation of
+// the flows that have calls in it. A credit goes to the flow that has waited longest for its turn. The flow uses it for its
+// first call, in any lane, that the callee may receive. All calls of a session are in one flow, so they keep their order.
 //
 // A turn costs the same however many flows wait. A flow exists only while it has calls. With queue.share: Time,
 // flowtime.go decides which flow has the turn.
 
-// flow is the calls of a queue that share a turn.
+// flow counts the waiting calls that get one share under queue.fairness, such as the calls of one tenant.
 type flow struct {
 	key contract.Flow
-	// calls is never 0. bytes is the sum of their sizes.
+	// calls is the number of the flow's waiting calls, which is never 0. bytes is their total size.
 	calls, bytes int
 }
 
 // flowSet is the state of a queue for queue.fairness.
 type flowSet struct {
-	// flows is nil if there are none, since a map does not shrink.
+	// flows holds the flows with waiting calls. It is set to nil when empty, because a Go map does not shrink.
 	flows map[contract.Flow]*flow
-	// turns is the last value of laneFlow.turn.
+	// turns is the highest laneFlow.turn assigned so far.
 	turns uint64
-	// ledgers is empty without queue.share: Time.
+	// usageTables records how long each flow's calls have occupied the callees. It is empty without queue.share: Time.
 	ledgers map[ledgerKey]*flowLedger
 }
 
-// rotation has the flows of one lane.
+// rotation is the round-robin order of the flows that have calls in one lane.
 type rotation struct {
-	// order and byFlow have the same *laneFlow. order is sorted by turn.
+	// order and byFlow contain the same *laneFlow values. order is sorted by laneFlow.turn.
 	order  list.List
 	byFlow map[*flow]*laneFlow
-	// ledger is nil if turns count calls. Otherwise byTime has the same *laneFlow as order.
+	// usage is nil without queue.share: Time. Otherwise byTime contains the same values as order, with the least-served flow
+	// first.
 	ledger *flowLedger
 	byTime indexedHeap[*laneFlow]
 }
 
-// front returns the part that has the turn in the lane.
+// front returns the flow that is served next in the lane.
 func (r *rotation) front() *laneFlow {
 	if r.ledger != nil {
 		return r.byTime[0]
@@ -51,18 +52,19 @@ func (r *rotation) front() *laneFlow {
 // laneFlow is the part of a flow that is in one lane.
 type laneFlow struct {
 	flow *flow
-	// members is never empty.
+	// members holds the flow's calls in the lane. It is never empty.
 	members indexedHeap[*flowMember]
-	// turn orders the flows of different lanes.
+	// turn is a queue-wide sequence number, assigned when the flow joins the lane or is served. The lowest number is served
+	// next, also across lanes.
 	turn     uint64
 	element  *list.Element
 	rotation *rotation
-	// account is nil if turns count calls. Otherwise the part is in rotation.byTime, at index.
+	// account is nil without queue.share: Time. Otherwise index is the position of this laneFlow in rotation.byTime.
 	account *flowAccount
 	index   int
 }
 
-// flowMember is a call in its flow.
+// flowMember links a waiting call to its flow under queue.fairness.
 type flowMember struct {
 	call *Call
 	// flow is nil unless the call waits in a queue with fairness.
@@ -77,7 +79,7 @@ func (m *flowMember) before(other *flowMember) bool { return compare(m.call, oth
 
 func (q *Queue) isFair() bool { return q.policy != nil && q.policy.Fairness.By != "" }
 
-// FlowOf returns the number and the size of the waiting calls in the flow of a request. Both are 0 without fairness.
+// FlowOf returns the number and total size of the waiting calls in the same fairness flow as r. Both are 0 without fairness.
 func (q *Queue) FlowOf(r Request) (calls, bytes int) {
 	if !q.isFair() {
 		return 0, 0
@@ -89,7 +91,8 @@ func (q *Queue) FlowOf(r Request) (calls, bytes int) {
 	return f.calls, f.bytes
 }
 
-// join adds a call that has entered a lane to a flow. A flow that is new in the lane gets the last turn.
+// join adds a call that has just entered a lane to the flow with the given key. A flow that is new in the lane goes to the
+// end of the lane's rotation.
 func (s *flowSet) join(m *flowMember, key contract.Flow) {
 	f := s.flows[key]
 	if f == nil {
@@ -154,7 +157,7 @@ func (r *rotation) remove(m *flowMember) {
 	m.part = nil
 }
 
-// nextTurn returns the call that has the turn at a ticket's callee, and how many flows wait for that callee.
+// nextTurn returns the call that queue.fairness sends next to the callee t, and how many flows wait for that callee.
 func (q *Queue) nextTurn(t *ticket) (c *Call, flows int) {
 	var due *laneFlow
 	for l := range q.lanesFor(t) {
@@ -177,7 +180,7 @@ func (q *Queue) nextTurn(t *ticket) (c *Call, flows int) {
 	return first.call, min(flows, len(q.policy.flows)) // a flow may be in several lanes
 }
 
-// endTurn moves the flow of a call that was sent to a ticket's callee behind the other flows that wait there.
+// endTurn moves the flow of c, which was just sent to the callee t, behind the other flows that wait for that callee.
 func (q *Queue) endTurn(c *Call, t *ticket) {
 	if !q.isFair() {
 		return

@@ -7,26 +7,30 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 )
 
-// This file applies ledger.go to the flows of a queue. A flow is charged for each call that it sends for a credit, until that
-// call ends for its caller or comes back. A turn costs O(log n) in the number of flows.
+// This file implements queue.share: Time (see usage.go) for the flows of a queue. A flow is charged for each call that it
+// sends with a credit, until that call ends for its caller or is returned. Choosing the next flow costs O(log n) in the
+// number of flows.
 
-// forgetAtOnce is how many settled accounts one change removes at most. A change makes at most one account idle.
+// maxPrunedAccounts is the maximum number of idle accounts that one update removes. That keeps up, because an update makes
+// at most one account idle.
 const forgetAtOnce = 2
 
-// ledgerKey identifies the callees that some flows compete for. Time at other callees says nothing about their shares.
+// usageKey identifies the callees that some flows compete for. Each set of callees has its own usage table, because time
+// spent at other callees must not affect the shares.
 type ledgerKey struct {
 	group int
 	// stamp identifies the one callee to which the selection keys of the calls lead. It is 0 if any callee may take them.
 	stamp uint64
 }
 
-// flowLedger has the accounts of flows. It exists while one of them is active.
+// flowUsageTable records how long each flow has occupied one set of callees. It exists while any of the flows has waiting or
+// running calls.
 type flowLedger struct {
 	ledger
 	key      ledgerKey
 	queue    *Queue
 	accounts map[contract.Flow]*flowAccount
-	// idle has exactly the accounts that are not active, the one with the least debt first.
+	// idle holds exactly the accounts without waiting or running calls, with the lowest used time first.
 	idle indexedHeap[*flowAccount]
 }
 
@@ -34,9 +38,9 @@ type flowAccount struct {
 	account
 	flow   contract.Flow
 	ledger *flowLedger
-	// parts are those of the flow in the lanes of this ledger.
+	// parts holds the flow's laneFlow in each lane that uses this usage table.
 	parts []*laneFlow
-	// index is the position in flowLedger.idle.
+	// index is the position in flowUsageTable.idle.
 	index int
 }
 
@@ -45,7 +49,7 @@ func (a *flowAccount) before(other *flowAccount) bool { return a.used < other.us
 
 func (p *laneFlow) position() *int { return &p.index }
 
-// before reports whether a part has its turn before another one, which may be in another lane.
+// before reports whether p is served before other, which may be in another lane.
 func (p *laneFlow) before(other *laneFlow) bool {
 	if p.account == nil || other.account == nil || p.account.ledger != other.account.ledger {
 		return p.turn < other.turn
@@ -53,10 +57,11 @@ func (p *laneFlow) before(other *laneFlow) bool {
 	return cmp.Or(p.account.compare(&other.account.account), cmp.Compare(p.turn, other.turn)) < 0
 }
 
-// hasAccounts reports whether a flow waits or is being charged. The queue stays open until none is.
+// hasAccounts reports whether any flow has waiting or running calls under queue.share: Time. The queue stays open meanwhile.
 func (q *Queue) hasAccounts() bool { return q.policy != nil && len(q.policy.ledgers) > 0 }
 
-// ledgerFor returns the ledger for the lane of a call, or nil if turns count calls. An account must be opened in it.
+// usageTableFor returns the usage table for the lane of c, creating it if necessary, or nil without queue.share: Time. The
+// caller must add an account to the table.
 func (q *Queue) ledgerFor(c *Call) *flowLedger {
 	if !q.policy.SharesTime {
 		return nil
@@ -76,7 +81,7 @@ func (q *Queue) ledgerFor(c *Call) *flowLedger {
 	return q.policy.ledgers[key]
 }
 
-// add links a new part to the account of its flow.
+// add links a new laneFlow to the account of its flow, and creates the account if necessary.
 func (l *flowLedger) add(part *laneFlow) {
 	a := l.accounts[part.flow.key]
 	if a == nil {
@@ -99,7 +104,8 @@ func (l *flowLedger) remove(part *laneFlow) {
 	a.hold(0)
 }
 
-// hold updates an account after its parts have changed, or after it has taken (1) or released (-1) a place.
+// adjust updates the account after a change. places is 1 if one of the flow's calls was sent, -1 if one has ended, and 0 if
+// only a.parts has changed.
 func (a *flowAccount) hold(places int) {
 	l := a.ledger
 	l.update(&a.account, stake{places: a.places + places, weight: 1, waits: len(a.parts) > 0}, l.queue.m.now)
@@ -115,7 +121,7 @@ func (a *flowAccount) hold(places int) {
 	l.forgetSettled()
 }
 
-// forgetSettled removes accounts without a debt, and the whole ledger if no flow is left to which a debt is owed.
+// prune removes idle accounts that have not used more than their share. It removes the whole table if no flow is active.
 func (l *flowLedger) forgetSettled() {
 	if l.weight == 0 {
 		delete(l.queue.policy.ledgers, l.key)
@@ -131,7 +137,8 @@ func (l *flowLedger) forgetSettled() {
 	}
 }
 
-// Place is the place at a callee that one call holds for its flow.
+// Place is the place in a callee's concurrency limit that one running call occupies. The call's flow is charged for the time
+// until Release.
 type Place struct {
 	// account is nil once the place is released.
 	account *flowAccount
@@ -144,7 +151,8 @@ func (a *flowAccount) takePlace(c *Call) {
 	c.Request.ReleaseAtEnd(c.policy.place)
 }
 
-// Release ends the charge for a place. It is an input of the machine, and may be repeated. p may be nil.
+// Release stops charging the flow for the call. It changes the Machine's state like any other input. It is idempotent, and p
+// may be nil.
 func (p *Place) Release() {
 	if p != nil && p.account != nil {
 		p.account.hold(-1)

@@ -6,29 +6,31 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// With the policies single, first and last, all calls of a lane wait for the same callee. A backlog that waits
-// for concurrency is in no chain, so nothing in its calls depends on which callee that is. Its lanes therefore
-// follow the active callee as a whole, also through the pause of a handover, and no call is visited.
+// With the policies single, first and last, all calls of a lane wait for the same callee. Calls that wait at a concurrency
+// limit are in no chain, so none of their state depends on which callee that is. Their lanes therefore move to a new active
+// callee as a whole, also through the pause of a handover, without any work per call.
 
-// followsActive reports whether the lanes of a ticket can move, and change their reason, as a whole.
+// followsActive reports whether the lanes that wait for t can move to a new active callee, or change their reason for
+// waiting, without routing each call again.
 func (q *Queue) followsActive(t *ticket) bool {
 	return !q.callees.Open() && !q.callees.AllDrained() && (t.reason == Limit || t.reason == Paused && t.backlog)
 }
 
-// followsNewerList reports whether the callee of a backlog is missing from a list that the queue has not adopted yet.
-// The next refresh moves the backlog and ends the ticket. An arbiter's answer that the callee is gone must not come first,
-// since it would route each call.
+// followsNewerList reports whether followsActive holds for t, and the callee is missing from a callee list that the queue
+// has not adopted yet. The next refresh then moves the lanes and removes t. The arbiter's answer Gone must not be applied
+// before that, since it would route each call separately.
 func (q *Queue) followsNewerList(t *ticket) bool {
 	return q.followsActive(t) && q.procedure.Callees().FindAt(t.callee.Member, t.callee.Stamp) == nil
 }
 
-// mayPassPause reports whether some calls may be delivered to a paused callee, so that each has to be visited.
+// mayPassPause reports whether some calls may be delivered to callee although it is paused, so that each call has to be
+// checked.
 func (q *Queue) mayPassPause(callee *registry.Entry) bool {
 	return q.m.router.Calling(callee) || q.m.router.TakesCallbacks(q.callees, callee)
 }
 
-// followActive moves each backlog to the ticket of the callee that gets its calls now. It runs before
-// refreshTickets, which would route the calls of a callee that is gone one by one.
+// followActive moves whole lanes to the callee that is active now. It runs before refreshBlocked, which would route the
+// calls of a departed callee one by one.
 func (q *Queue) followActive() {
 	if q.callees.Open() {
 		return
@@ -49,8 +51,8 @@ func (q *Queue) followActive() {
 	}
 }
 
-// follow moves a lane of a ticket to that of its callee, and returns that one. It returns nil if the calls have to be
-// routed instead. began is the ticket to which the previous lane has moved, or nil.
+// follow moves l from the blocked callee from to the callee that now gets its calls, and returns the destination. It returns
+// nil if the calls have to be routed separately instead. previous is the destination of the previous lane, or nil.
 func (q *Queue) follow(l *lane, from, began *ticket) *ticket {
 	callee := l.first().Request.SoleCallee(q.callees)
 	if callee == nil {
@@ -64,9 +66,9 @@ func (q *Queue) follow(l *lane, from, began *ticket) *ticket {
 		return nil
 	}
 	to := q.byStamp[callee.Stamp]
-	// Lanes that are there already may have the same class, and their calls may be in chains because of the ticket's
-	// reason. A set has one lane for each class, and a ticket has one reason. Neither concerns lanes that came from the
-	// same ticket.
+	// Do not merge with lanes that already wait for the destination. They may have the same class, and a set allows one lane
+	// per class. Their calls may also be in chains because of to.reason, which would be overwritten. Neither problem arises
+	// with lanes that came from the same callee.
 	if to != nil && to != from && to != began && (to.reason == Gone || len(to.lanes) > 0) {
 		return nil
 	}

@@ -2,38 +2,38 @@ package waiting
 
 import "slices"
 
-// InstanceArbiter shares the instanceConcurrency of one session among its procedures P. The Arbiter of each procedure
-// shares that procedure's part among the routers. Procedures with waiting calls stand in a line, and get the free places
-// in its order. A procedure goes to the end when one of its calls is delivered.
+// InstanceArbiter divides the instanceConcurrency of one session among its procedures P. The Arbiter of each procedure then
+// divides that procedure's share among the routers. Procedures with waiting calls get the free places in round-robin order:
+// a procedure moves to the end when one of its calls is delivered.
 //
 // The zero value has no procedures. It is not safe for concurrent use.
 type InstanceArbiter[P comparable] struct {
-	// line has no entry with the zero Demand.
+	// order lists the procedures with waiting calls, starting with the next to be served. No entry has the zero Demand.
 	line []contender[P]
-	// room is what the session's calls leave of the limit, as of the last SetRoom.
+	// room is instanceConcurrency minus the session's open calls, as of the last SetRoom.
 	room int
-	// changed reports that a part may have grown since the last call of Due.
+	// changed is true if a procedure's share of the free places may have grown since the last call of Due.
 	changed bool
-	// ledger is nil without queue.share: Time.
+	// usage records how long each procedure's calls have occupied the session. It is nil without queue.share: Time.
 	ledger *procedureLedger
 }
 
 type contender[P comparable] struct {
 	procedure P
 	Demand
-	// account is nil without a ledger.
+	// account is nil without queue.share: Time.
 	account *account
 }
 
-// Demand is what the tickets for one procedure ask of a limit that it shares with others.
+// Demand summarizes one procedure's credit requests for the InstanceArbiter of the callee's session.
 type Demand struct {
-	// Held is the room that credits have reserved.
+	// Held is the number of calls for which unsettled credits reserve capacity.
 	Held int
-	// Waits reports that there are tickets, and Wants that they can use a further place.
+	// Waits is true if there are credit requests. Wants is true if they can use capacity for more calls than Held.
 	Waits, Wants bool
 }
 
-// Demand returns the demand of the tickets. room is what the procedure's own concurrency leaves.
+// Demand summarizes the arbiter's credit requests. room is how many more calls the procedure's own concurrency limit allows.
 func (a *Arbiter[R]) Demand(room int) Demand {
 	d := Demand{Waits: !a.Empty()}
 	calls := 0
@@ -51,13 +51,13 @@ func (a *InstanceArbiter[P]) find(p P) int {
 	return slices.IndexFunc(a.line, func(c contender[P]) bool { return c.procedure == p })
 }
 
-// SetRoom sets what the session's calls leave of the limit.
+// SetRoom sets how many more calls the session's instanceConcurrency allows.
 func (a *InstanceArbiter[P]) SetRoom(room int) {
 	a.changed = a.changed || room > a.room
 	a.room = room
 }
 
-// Update sets the demand of a procedure. One that begins to wait joins the end of the line.
+// Update sets the demand of p. A procedure that begins to wait is served after all other waiting procedures.
 func (a *InstanceArbiter[P]) Update(p P, d Demand) {
 	at := a.find(p)
 	switch {
@@ -73,7 +73,7 @@ func (a *InstanceArbiter[P]) Update(p P, d Demand) {
 	a.changed = true
 }
 
-// Served moves a procedure to the end of the line.
+// Served records that a call of p was delivered, and moves p behind the other waiting procedures.
 func (a *InstanceArbiter[P]) Served(p P) {
 	at := a.find(p)
 	if at >= 0 {
@@ -86,7 +86,7 @@ func (a *InstanceArbiter[P]) Served(p P) {
 	}
 }
 
-// free returns the room that no credit has reserved.
+// free returns how many more calls the session accepts, beyond those that credits have reserved.
 func (a *InstanceArbiter[P]) free() int {
 	free := a.room
 	for _, c := range a.line {
@@ -95,8 +95,8 @@ func (a *InstanceArbiter[P]) free() int {
 	return free
 }
 
-// Room returns the part of a procedure, including what its credits hold. A procedure that wants no place, as for a
-// call that has not waited, comes after all that do.
+// Room returns how many more calls p may deliver to the session, including those that its credits reserve. If Demand.Wants
+// is false for p, as for a call that has not waited, p ranks behind all procedures for which it is true.
 func (a *InstanceArbiter[P]) Room(p P) int {
 	held := 0
 	rivals := 0
@@ -114,11 +114,12 @@ func (a *InstanceArbiter[P]) Room(p P) int {
 			}
 		}
 	}
-	// The free places are dealt along the line, one at a time.
+	// The free places are distributed round-robin among the waiting procedures.
 	return held + max(0, a.free()-ahead+rivals)/(rivals+1)
 }
 
-// Due returns the procedures that have a free place, unless nothing has changed since its last call.
+// Due returns the waiting procedures that may now deliver a further call. It returns nil if nothing has changed since its
+// last call.
 func (a *InstanceArbiter[P]) Due() (due []P) {
 	if !a.changed {
 		return nil

@@ -8,15 +8,17 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// This file applies ledger.go to the procedures of an InstanceArbiter, whose line is then sorted by their accounts.
+// This file implements queue.share: Time (see usage.go) for the procedures of an InstanceArbiter, which are then served in
+// the order of their usage.
 
-// procedureLedger has the accounts of procedures. They are kept by id, because a debt outlasts the procedure's Arbiter.
+// procedureUsageTable records how long each procedure has occupied a session. Accounts are keyed by procedure ID, because
+// excess usage must be remembered after the procedure's Arbiter is gone.
 type procedureLedger struct {
 	ledger
 	accounts map[wamp.ID]*account
 }
 
-// CountCalls makes the procedures take turns by calls, as the zero value does.
+// CountCalls turns off sharing by time, so that the procedures get equal numbers of calls. That is the default.
 func (a *InstanceArbiter[P]) CountCalls() {
 	a.ledger = nil
 	for i := range a.line {
@@ -24,8 +26,8 @@ func (a *InstanceArbiter[P]) CountCalls() {
 	}
 }
 
-// ShareTime charges a procedure until now, and sorts the line by time. id is that of the procedure, and open is the number of
-// its calls at the session. It must be called after each Update, and after the end of each call.
+// ShareTime charges p for its usage until now, and sorts the waiting procedures by usage. id is the ID of p, and open is the
+// number of its open calls at the session. It must be called after each Update, and after the end of each call.
 func (a *InstanceArbiter[P]) ShareTime(p P, id wamp.ID, open int, now time.Time) {
 	if a.ledger == nil {
 		a.ledger = &procedureLedger{accounts: map[wamp.ID]*account{}}
@@ -50,7 +52,7 @@ func (a *InstanceArbiter[P]) ShareTime(p P, id wamp.ID, open int, now time.Time)
 	}
 }
 
-// compareTime orders the line. A procedure has no account for a moment after the declaration has changed.
+// compareTime orders procedures by usage, lowest first. A procedure briefly has no account after queue.share has changed.
 func (c contender[P]) compareTime(other contender[P]) int {
 	if c.account == nil || other.account == nil {
 		return 0

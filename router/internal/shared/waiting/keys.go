@@ -6,19 +6,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// A call with a key waits for the callee that has the highest weight for that key, among the healthy ones if
-// there are any. So a call that waits for a healthy callee has another one only if a callee that could not be
-// chosen before has a higher weight. When a callee leaves, only its own calls move. When one joins, each
-// call is compared with that one alone.
+// A call with a key waits for the callee that has the highest hash weight for that key, among the healthy callees if there
+// are any. So a call that waits for a healthy callee moves only if a newly eligible callee has a higher weight. When a
+// callee leaves, only its own calls move. When a callee joins, each call is compared with that callee alone.
 
-// healthy reports whether a callee is among those that a key prefers, as of the last refresh.
+// healthy reports whether e is reachable and in service, as of the last refresh. Selection by key prefers such callees.
 func (q *Queue) healthy(e *registry.Entry) bool {
 	s := e.Standing()
 	return slices.Contains(q.healthyMembers, e.Member) && e.EjectedUntil == 0 && !s.Left && !s.Unreachable && !s.Drained &&
 		q.Blocked(e.Stamp) != Gone
 }
 
-// noteHealthyMembers sets routes.healthyMembers.
+// noteHealthyMembers records which of the callees' routers are up and not draining.
 func (q *Queue) noteHealthyMembers() {
 	q.healthyMembers = q.healthyMembers[:0]
 	for _, m := range q.members {
@@ -28,8 +27,8 @@ func (q *Queue) noteHealthyMembers() {
 	}
 }
 
-// challengers returns the callees of a new list that may win keys from healthy callees. It must be called before
-// the queue adopts the list.
+// newCandidates returns the callees in list that may take over keys from healthy callees, because they are new, were
+// unhealthy or have a new identity. It must be called before the queue adopts list.
 func (q *Queue) challengers(list *registry.CalleeList) []*registry.Entry {
 	var found []*registry.Entry
 	for i := range list.Entries {
@@ -42,12 +41,12 @@ func (q *Queue) challengers(list *registry.CalleeList) []*registry.Entry {
 	return found
 }
 
-// keepsKeys reports whether only challengers can take calls out of the lanes of a ticket.
+// keepsKeys reports whether the calls that wait for t can stay there, unless their keys prefer one of candidates.
 func (q *Queue) keepsKeys(t *ticket, challengers []*registry.Entry) bool {
 	return q.boundUntil.IsZero() && t.reason != Paused && q.healthy(t.callee) && !slices.Contains(challengers, t.callee)
 }
 
-// revalidateKeys is revalidate for a procedure that selects by key.
+// revalidateKeys reroutes the calls whose callee may have changed, for a procedure that selects callees by key.
 func (q *Queue) revalidateKeys(challengers []*registry.Entry) {
 	q.rerouteSet(&q.behind)
 	for _, t := range q.tickets {
@@ -62,7 +61,7 @@ func (q *Queue) revalidateKeys(challengers []*registry.Entry) {
 	q.revalidateShared()
 }
 
-// rerouteChallenged moves those calls of a ticket to ForCallee whose keys prefer a challenger.
+// rerouteMovedKeys moves a call that waits for t to ForCallee if its key prefers one of candidates.
 func (q *Queue) rerouteChallenged(t *ticket, challengers []*registry.Entry) {
 	challenged := func(c *Call) bool {
 		return slices.ContainsFunc(challengers, func(e *registry.Entry) bool { return c.Request.KeyPrefers(e, t.callee) })

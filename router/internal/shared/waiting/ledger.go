@@ -5,54 +5,58 @@ import (
 	"time"
 )
 
-// With queue.share: Time, rivals for the places of callees get equal time. Rivals are the flows of a queue (flowtime.go), the
-// routers of an Arbiter (routertime.go) and the procedures of an InstanceArbiter (instancetime.go). No duration is known
-// in advance, so a free place is assigned by two facts:
+// With queue.share: Time, competitors get equal time in the places of a callee's concurrency limit. Competitors are the
+// flows of a queue (flowtime.go), the routers of an Arbiter (routertime.go) and the procedures of an InstanceArbiter
+// (instancetime.go). The duration of a call is not known in advance, so a free place is assigned by two rules:
 //
-//  1. It goes to the rival that holds the fewest places. That alone shares many places evenly. Going by past time alone
-//     would give all places to one rival until it has caught up, and then all to the next.
-//  2. Among those, it goes to the one that has held places for the shortest time. That shares the remainder, or the only
-//     place.
+//  1. It goes to the competitor that holds the fewest places. That alone shares many places evenly. Going by past time alone
+//     would give all places to one competitor until it has caught up, and then all to the next.
+//  2. Among those, it goes to the competitor that has held places for the shortest time. That shares the remainder,
+//     or the only place.
 //
-// The second rule is start-time fair queueing (Goyal, Vin and Cheng, 1996). A rival that begins to wait is put level with
-// the one that was served last, so it has saved nothing while it was idle. It keeps a debt, or a caller with one slow call
-// at a time would never pay. Each call of the others reduces that debt, so no rival starves.
+// The second rule is start-time fair queueing (Goyal, Vin and Cheng, 1996). When a competitor begins to wait, its used time
+// is raised to that of the competitor served last, so it saves nothing while it is idle. Used time is never lowered, or a
+// caller with one slow call at a time would never pay. The others catch up with each of their calls, so no competitor
+// starves.
 
-// ledger relates the accounts of some rivals. Its levels are values of account.used, and never fall.
+// usageTable is the state that competing accounts share under queue.share: Time. startLevel and floor are lower bounds for
+// account.used, and never decrease.
 type ledger struct {
-	// entry is the least level of an account that begins to wait.
+	// startLevel is the minimum to which account.used is raised when an account begins to wait.
 	entry float64
-	// floor is the least level of an account that is served. It follows each served account at a distance of one call.
-	// So a rival that waits and cannot use its share, as at its own concurrency, saves nothing either.
+	// floor is the minimum to which account.used is raised when an account is served. It trails each served account by one
+	// call. So a waiting competitor that cannot use its share, for example at its own concurrency limit, cannot save up
+	// time.
 	floor float64
 	// weight is the sum of the weights of the active accounts.
 	weight int
 }
 
-// stake is what a rival holds and asks for.
+// currentUsage says how many places in a concurrency limit a flow, router or procedure holds, and whether it waits for more.
 type stake struct {
 	places int
-	// weight is the number of shares that the rival gets. It is at least 1 while the rival is active.
+	// weight is the competitor's relative share of the callees' time. It is at least 1 while the competitor waits or holds
+	// places.
 	weight int
 	waits  bool
 }
 
 func (s stake) active() bool { return s.waits || s.places > 0 }
 
-// account has the time for which one rival has held places.
+// account records how long one flow, router or procedure has occupied places in a concurrency limit.
 type account struct {
 	stake
-	// used is the rival's level at the time at: the seconds for which it has held places, divided by its weight.
-	// The ledger can raise it; see ledger.entry and ledger.floor.
+	// used is the number of seconds for which the account has held places until the time at, divided by its weight. It can
+	// also be raised to usageTable.startLevel or usageTable.floor.
 	used float64
 	at   time.Time
-	// began is the value of used when the rival last got a place.
+	// usedWhenServed is the value of used when the account was last served.
 	began float64
-	// served is how often the rival has got places.
+	// served is how many times the account has been granted places.
 	served int
 }
 
-// usedAt returns the value of used at a time, given that the stake stays.
+// usedAt extrapolates used to the time now, assuming that the account's places and weight have not changed.
 func (a *account) usedAt(now time.Time) float64 {
 	if a.places == 0 {
 		return a.used
@@ -60,23 +64,25 @@ func (a *account) usedAt(now time.Time) float64 {
 	return a.used + now.Sub(a.at).Seconds()*float64(a.places)/float64(a.weight)
 }
 
-// compare orders accounts of equal weight by the two rules. The passing of time does not change the result.
+// compare orders accounts of equal weight by the number of places held, and then by used time. The passing of time does not
+// change the result.
 func (a *account) compare(other *account) int {
 	if a.places != other.places {
 		return cmp.Compare(a.places, other.places)
 	}
-	latest := a.at // the same for both directions, so that rounding cannot put each before the other
+	// Use the same time for a.compare(other) and other.compare(a), so that rounding cannot put each before the other.
+	latest := a.at
 	if other.at.After(latest) {
 		latest = other.at
 	}
 	return cmp.Compare(a.usedAt(latest), other.usedAt(latest))
 }
 
-// update charges an account for the time until now, and sets its stake.
+// update charges a for the time until now, and then sets its current usage to next.
 func (l *ledger) update(a *account, next stake, now time.Time) {
 	used := a.usedAt(now)
 	if a.served == 1 && used > a.used {
-		// Rivals that make one call each would all begin at the same level, and pass the others without end.
+		// Otherwise competitors that make one call each would all begin at the same level, and overtake the others forever.
 		l.entry += (used - a.used) * float64(a.weight) / float64(l.weight)
 	}
 	a.used = used
@@ -93,7 +99,7 @@ func (l *ledger) update(a *account, next stake, now time.Time) {
 	}
 }
 
-// serve notes that an account, which was just updated, has had its turn.
+// serve records that a has been granted a place. update must have been called for a just before.
 func (l *ledger) serve(a *account) {
 	a.used = max(a.used, l.floor)
 	l.floor = max(l.floor, a.began)
@@ -102,5 +108,5 @@ func (l *ledger) serve(a *account) {
 	a.served++
 }
 
-// isSettled reports whether an account can be forgotten, because a new one would begin at the same level.
+// isSettled reports whether a can be deleted: it is idle, and a new account would begin with the same used time.
 func (l *ledger) isSettled(a *account) bool { return !a.active() && a.used <= l.entry }

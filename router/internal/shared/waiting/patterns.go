@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/pattern"
 )
 
-// queueIndex has queues in the order of their fixed starts, and then of their URIs.
+// queueIndex is a set of queues, sorted by the literalPrefix of their keys and then by URI.
 type queueIndex = btree.BTreeG[*Queue]
 
 func newQueueIndex() *queueIndex {
@@ -20,13 +20,13 @@ func newQueueIndex() *queueIndex {
 	})
 }
 
-// ascendFrom visits the queues of an index from the first one with a fixed start, until visit returns false.
+// ascendFrom visits the queues in index whose literalPrefix is at least start, in order, until visit returns false.
 func ascendFrom(index *queueIndex, start string, visit func(*Queue) bool) {
 	index.AscendGreaterOrEqual(&Queue{Key: registry.ProcedureKey{Match: registry.Exact, URI: start}}, visit)
 }
 
-// ProcedureCreated reports that a procedure has got its first callee. It may take calls over from the
-// queues of other procedures.
+// ProcedureCreated records that a procedure's first callee has registered. The procedure may take over calls from the queues
+// of other procedures.
 func (m *Machine) ProcedureCreated(key registry.ProcedureKey) {
 	if key.Match == registry.Exact {
 		wider := m.table.MatchPattern(key.Realm, key.URI)
@@ -37,7 +37,7 @@ func (m *Machine) ProcedureCreated(key registry.ProcedureKey) {
 	}
 	m.gathered = nil
 	m.touchUnserved(key)
-	if key.Match == registry.Prefix { // it precedes shorter prefixes and all wildcards
+	if key.Match == registry.Prefix { // a prefix has priority over shorter prefixes and all wildcards
 		shorter := key
 		for length := range len(key.URI) {
 			shorter.URI = key.URI[:length]
@@ -50,8 +50,8 @@ func (m *Machine) ProcedureCreated(key registry.ProcedureKey) {
 	m.invalidateWildcards(key)
 }
 
-// invalidateWildcards invalidates the queues of the wildcard patterns that may overlap a new pattern. Two patterns
-// can only overlap if the fixed start of one begins with that of the other.
+// invalidateWildcards reroutes the calls of the wildcard patterns that may overlap the new pattern key. Two patterns can
+// only overlap if the literalPrefix of one begins with the literalPrefix of the other.
 func (m *Machine) invalidateWildcards(key registry.ProcedureKey) {
 	if m.wildcards.Len() == 0 {
 		return
@@ -69,7 +69,7 @@ func (m *Machine) invalidateWildcards(key registry.ProcedureKey) {
 	}
 }
 
-// fixedStart returns what every URI that matches a pattern begins with.
+// literalPrefix returns the prefix that all URIs matching key have in common.
 func fixedStart(key registry.ProcedureKey) string {
 	switch {
 	case key.Match != registry.Wildcard:
@@ -81,7 +81,7 @@ func fixedStart(key registry.ProcedureKey) string {
 	return start
 }
 
-// touchUnserved schedules the queues of the URIs that have no callee and match a pattern. It returns the paths on
+// markUnservedDirty schedules the queues of the URIs that have no callee and match the pattern key. It returns the paths on
 // which these queues wait for the answer to a recall.
 func (m *Machine) touchUnserved(key registry.ProcedureKey) (recalling []Path) {
 	start := fixedStart(key)

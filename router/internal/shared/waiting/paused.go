@@ -2,26 +2,26 @@ package waiting
 
 import "time"
 
-// A callee is paused until its invocations have ended, and these may depend on calls that wait for that
-// same callee. Such calls pass the pause, or it would never end.
+// A callee is paused until its invocations have ended, and these may depend on calls that wait for that same callee. Such
+// calls are delivered despite the pause, which would otherwise never end.
 
-// retries is the state of a queue for calls that may pass a pause, and could not.
+// retries schedules another attempt for calls that may be delivered to a paused callee, but could not be sent.
 type retries struct {
 	// retryAt is when all calls are routed again, in their order. It is zero if no call has to be tried again.
 	retryAt time.Time
-	// stopped has the callers with such a call. Until retryAt none of their calls passes the pause of that callee, since it
-	// could overtake the one that waits. It is empty if retryAt is zero.
+	// stopped holds the caller and paused callee of each call that awaits a retry. Until retryAt, no other call between them
+	// bypasses the pause, since it could overtake the waiting call. It is empty if retryAt is zero.
 	stopped map[passage]bool
 }
 
-// passage is a caller, and the stamp of a paused callee.
+// pausedCallKey identifies the calls of one caller to one paused callee. callee is the stamp of the registration.
 type passage struct {
 	caller *Caller
 	callee uint64
 }
 
-// passPause delivers a call whose caller is itself the paused callee that it waits for. only is the ticket
-// of the one callee that it waits for, or nil.
+// passPause delivers c despite a pause if its caller is itself the paused callee, and reports whether it did. only is the
+// single callee that c waits for, or nil if any callee will do.
 func (q *Queue) passPause(c *Call, only *ticket) (sent bool) {
 	for _, t := range q.paused {
 		if only != t && (only != nil || !q.mayTake(c, t)) {
@@ -43,7 +43,8 @@ func (q *Queue) passPause(c *Call, only *ticket) (sent bool) {
 	return false
 }
 
-// passCallback sends a call to the finishing callee that it waits for, if that callee may have caused it.
+// passCallback sends c to the callee t, which is finishing its open calls, if one of those calls may have caused c. It
+// reports whether c was sent.
 func (q *Queue) passCallback(c *Call, t *ticket) (sent bool) {
 	if t == nil || !q.m.router.TakesCallbacks(q.callees, t.callee) {
 		return false
@@ -52,7 +53,7 @@ func (q *Queue) passCallback(c *Call, t *ticket) (sent bool) {
 	if q.stopped[way] {
 		return false
 	}
-	rested := q.m.now.Sub(c.Since) >= time.Duration(c.returns)*PollInterval // a full callee returns it
+	rested := q.m.now.Sub(c.Since) >= time.Duration(c.returns)*PollInterval // back off: a full callee returns the call
 	if rested && c.Request.Serving() && c.Request.Send(t.callee).Reason == 0 {
 		q.m.Remove(c)
 		return true
@@ -61,8 +62,8 @@ func (q *Queue) passCallback(c *Call, t *ticket) (sent bool) {
 	return false
 }
 
-// retryLater stops a passage, and makes the queue route its calls again after a while, since a paused callee gives
-// no credit.
+// retryLater holds back the calls with key, and schedules the queue's calls to be routed again within PollInterval. Polling
+// is needed because no credit arrives for a paused callee.
 func (q *Queue) retryLater(way passage) {
 	if q.retryAt.IsZero() {
 		q.stopped = map[passage]bool{}
@@ -72,7 +73,7 @@ func (q *Queue) retryLater(way passage) {
 	q.stopped[way] = true
 }
 
-// retryPaused routes the calls again when the time of retryLater has come.
+// retryPaused routes all calls again once q.retryAt has been reached.
 func (q *Queue) retryPaused() {
 	if !q.retryAt.IsZero() && !q.m.now.Before(q.retryAt) {
 		q.retries = retries{}

@@ -2,11 +2,12 @@ package waiting
 
 import "github.com/wamp-operator/wamp-operator/internal/callsettings"
 
-// PolicyOverhead is the most memory that spec.queue adds to a waiting call: that of a call with a flow of its own.
+// PolicyOverhead is the maximum number of bytes that spec.queue adds to a waiting call. A call reaches it if it is alone in
+// its fairness flow.
 const PolicyOverhead = 512
 
-// policy is the state of a queue for spec.queue. It adds two indexes to lanes: when their calls are refused
-// (timeout.go), and whose turn it is (flows.go). The lanes themselves stay sorted by age.
+// policy is the state of a queue for spec.queue. It indexes the calls of each lane by their queue timeout (timeout.go) and
+// by their fairness flow (flows.go). The lanes themselves stay sorted by age.
 type policy struct {
 	callsettings.Queue
 	timeouts
@@ -17,7 +18,7 @@ type policy struct {
 type policyState struct {
 	wait   limitedWait
 	member flowMember
-	// place is the last one that the call has taken under queue.share: Time, or nil.
+	// place is the Place for which the call's flow was last charged under queue.share: Time, or nil.
 	place *Place
 }
 
@@ -50,10 +51,10 @@ func (q *Queue) adoptPolicy(settings callsettings.Queue) {
 	q.policy.Queue = settings
 }
 
-// applyPolicy indexes a call that has entered a lane.
+// applyPolicy adds a call that has entered a lane to its fairness flow, and starts its queue timeout.
 func (q *Queue) applyPolicy(c *Call) {
 	if c.policy != nil {
-		c.policy.place.Release() // the call may have come back
+		c.policy.place.Release() // the call may have been sent and returned
 	}
 	if !q.HasPolicy() {
 		return

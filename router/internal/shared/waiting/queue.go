@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Queue has the waiting calls of a procedure, or those of a URI without callees.
+// Queue holds the waiting calls of a procedure, or of a URI without callees.
 type Queue struct {
 	// Key and ID identify the procedure. They never change.
 	Key registry.ProcedureKey
@@ -17,32 +17,32 @@ type Queue struct {
 	m *Machine
 	// index is the position in Machine.deadlines.
 	index int
-	// indexedIn is the index of the machine that has the queue, or nil; see Machine.indexFor.
+	// indexedIn is the Machine's index that contains the queue (unserved or wildcards), or nil.
 	indexedIn *queueIndex
-	// deadline is when the queue is advanced without an input. It is zero only while the queue is dirty.
+	// deadline is when Step must process the queue even if nothing else happens. It is zero only while the queue is dirty.
 	deadline time.Time
 	dirty    bool
 
-	// Each waiting call is in exactly one lane of these sets, or of a ticket.
-	unrouted laneSet // ForCallee
-	behind   laneSet // Behind
-	// unsorted has lanes that were moved to ForCallee as a whole. Their classes may be outdated. No call is routed
-	// while it has any, since one of these calls may be the earlier one. It is empty unless rerouted is set.
+	// Each waiting call is in exactly one lane, either in one of the following sets or in blockedCallee.lanes.
+	unrouted laneSet // calls in the state ForCallee
+	behind   laneSet // calls in the state Behind
+	// unsorted holds lanes that were moved to ForCallee as a whole, and whose classes may be outdated. No call is routed
+	// until it is empty, since it may contain an earlier call. It is empty unless rerouted is true.
 	unsorted laneSet
-	// shared has the calls in ForRoom for which any callee will do. Every callee that may take the calls of
-	// such a lane has a ticket. So a new call can join the lane without a look at the callees.
+	// shared holds the calls in ForRoom for which any callee will do. Every callee that is eligible for such a lane is
+	// blocked, and is asked for credits. So a new call can join the lane without checking the callees.
 	shared laneSet
 	// calls is the number of calls in each state.
 	calls [states]int
-	// payer is the call whose session is charged for the memory of the queue, or nil. Only a queue without callees has
-	// one, since a client can open such a queue by calling any URI.
+	// chargedCall is the call whose session is charged for the memory of the queue, or nil. Only queues without callees are
+	// charged for, since a client can open such a queue by calling any URI.
 	payer *Call
 	// pass identifies the current pass over the unrouted calls, which can take several steps. It is 0
 	// between passes.
 	pass uint64
-	// rerouted reports that calls were moved to ForCallee since the last pass ended. The queue is dirty then.
+	// rerouted is true if calls were moved to ForCallee since the last routing pass ended. The queue is then dirty.
 	rerouted bool
-	// usesHold reports that a call has begun to use its hold.
+	// usesHold is true once a call in the queue has been held because the procedure had no callee.
 	usesHold bool
 	// policy is nil until the procedure has spec.queue.
 	policy *policy
@@ -56,7 +56,7 @@ type Queue struct {
 // Len returns the number of calls in a state.
 func (q *Queue) Len(s State) int { return q.calls[s] }
 
-// UsesHold reports whether calls of the queue have begun to use their hold.
+// UsesHold reports whether any call in the queue has been held because the procedure had no callee.
 func (q *Queue) UsesHold() bool { return q.usesHold }
 
 func (q *Queue) empty() bool { return q.calls == [states]int{} }
@@ -78,12 +78,12 @@ func (q *Queue) wakeWithin(d time.Duration) {
 	}
 }
 
-// advance sends what can be sent, and closes a queue that has ended. It reports false if the step is used
-// up first. No credit is spent before all calls are routed, since an unrouted call may be the earlier one.
+// advance sends the calls that can be sent, and closes the queue if it is no longer needed. It returns false if the step's
+// work budget runs out first. No credit is spent before all calls are routed, since an unrouted call may have to go first.
 func (q *Queue) advance() bool {
 	q.refresh()
 	q.recallFormerPath()
-	if !q.refuseOverdue(answerWait) { // also if the rest does not get its turn
+	if !q.refuseOverdue(answerWait) { // even if the code below returns early
 		return false
 	}
 	if q.recalling() {
@@ -117,9 +117,9 @@ func (q *Queue) advance() bool {
 	return true
 }
 
-// gather schedules other queues ahead of that of a pattern, and reports whether this one must yield to them. When a
-// pattern gets its first callee, its calls are still in the queues of their URIs. All of those must move their calls
-// here before the first one is sent.
+// gather collects the calls for a pattern that has just got its first callee. These calls are still in the queues of their
+// URIs, and must all move to q before any is sent. So gather schedules those queues ahead of q, and reports whether q must
+// wait for them.
 func (q *Queue) gather() bool {
 	m := q.m
 	done := q.gathered == q.procedure || m.gathered == q.procedure
@@ -130,16 +130,16 @@ func (q *Queue) gather() bool {
 	m.gathered = q.procedure
 	recalling := m.touchUnserved(q.Key)
 	if len(recalling) > 0 {
-		// Those queues move their calls only when their recalls are answered. A recall on the same paths is answered
-		// after theirs, so it makes this queue wait long enough.
+		// The URIs' queues move their calls only when their recalls are answered. A new recall on the same paths is answered
+		// later, so it makes this queue wait long enough.
 		q.recallOn(recalling)
 	}
 	q.touch()
 	return true
 }
 
-// routeAll routes the calls in ForCallee, in their order, until one of them begins a recall. It reports false if the step
-// is used up first.
+// routeAll routes the calls in ForCallee in order, and stops early if a recall begins. It returns false if the step's work
+// budget runs out first.
 func (q *Queue) routeAll() bool {
 	for {
 		if !q.sortRerouted() {
@@ -163,15 +163,15 @@ func (q *Queue) routeAll() bool {
 			c.needsCredit = true
 		}
 		q.route(c)
-		if q.recall != nil { // no call is sent until it is answered
+		if q.recall != nil { // no call is sent until the recall is answered
 			q.pass = 0
 			return true
 		}
 	}
 }
 
-// firstUnrouted returns the first call of the lanes that have not stalled in this pass, or nil, and the
-// size of these lanes.
+// firstUnrouted returns the next call to route, or nil, and the total size of the calls left to route. It skips a lane if no
+// callee was found for the lane's first call in this pass.
 func (q *Queue) firstUnrouted() (first *Call, bytes int) {
 	for _, l := range q.unrouted {
 		c := l.first()
@@ -186,7 +186,7 @@ func (q *Queue) firstUnrouted() (first *Call, bytes int) {
 	return first, bytes
 }
 
-// route sends a call, or moves it to the lane of what it waits for.
+// route sends c, or else moves it to the lane that matches its reason for waiting.
 func (q *Queue) route(c *Call) {
 	key := c.Request.Resolve()
 	if key != q.Key {
@@ -216,8 +216,8 @@ func (q *Queue) route(c *Call) {
 	}
 }
 
-// awaitCallee keeps a call that found no callee, or no owner, until its deadline. That is checked only
-// for the first call of a lane, which has waited longest.
+// awaitCallee keeps c waiting because no callee, or no owner of the procedure, is available. It fails c if they have been
+// unreachable for too long. Only the first call of a lane is checked, since it has waited longest.
 func (q *Queue) awaitCallee(c *Call, why Reason) {
 	absent := c.Absent()
 	hold := c.Request.Hold()
@@ -238,7 +238,7 @@ func (q *Queue) awaitCallee(c *Call, why Reason) {
 	c.stalledIn = q.pass
 }
 
-// awaitRoom moves a call to the lane of the callees without room, and asks them for it.
+// awaitRoom moves c to a lane in ForRoom, and requests credits for the full or paused callees that could receive it.
 func (q *Queue) awaitRoom(c *Call, verdict Verdict) {
 	var t *ticket
 	set := &q.shared

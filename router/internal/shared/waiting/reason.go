@@ -9,14 +9,14 @@ type Reason uint8
 // The reasons that routers send to each other. Their values are part of the protocol; 9 is no longer used.
 const (
 	Gone        Reason = 1  // the callee has left
-	Busy        Reason = 2  // its connection, or the link to its router, is full
-	Stale       Reason = 3  // the owner that dealt the turn was replaced, or the call was sent by an outdated list
-	NotOwner    Reason = 4  // the receiver is not the owner
+	Busy        Reason = 2  // the callee's connection, or the link to its router, is full
+	Stale       Reason = 3  // the owner that chose the callee was replaced, or the callee list was outdated
+	NotOwner    Reason = 4  // the receiving router does not own the procedure
 	NoCallee    Reason = 5  // the procedure has no callee
-	Limit       Reason = 6  // the callee is at its concurrency
+	Limit       Reason = 6  // the callee is at its concurrency limit
 	Unavailable Reason = 7  // the callee answered wamp.error.unavailable
-	AllDeclined Reason = 8  // every callee did
-	Paused      Reason = 10 // the callee takes no calls for now, and stays listed
+	AllDeclined Reason = 8  // every callee answered wamp.error.unavailable
+	Paused      Reason = 10 // the callee accepts no calls for now, but stays registered
 	Unreachable Reason = 11 // no callee can be reached
 )
 
@@ -26,7 +26,7 @@ const (
 	Changed  Reason = 255 // the callee list has changed during the attempt
 )
 
-// LacksRoom reports whether a callee exists, and the call has to wait for its credit.
+// LacksRoom reports whether r means that a callee exists but is full or paused, so that the call has to wait for a credit.
 func (r Reason) LacksRoom() bool { return r == Busy || r == Limit || r == Paused }
 
 // ErrPaused is the error of a delivery to a callee that is Paused.

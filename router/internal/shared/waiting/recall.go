@@ -9,35 +9,37 @@ import (
 )
 
 const (
-	// minOwnerPause and maxOwnerPause bound the pause between two attempts to reach an owner.
+	// minOwnerPause and maxOwnerPause bound the backoff between attempts to send calls to the router that owns a procedure.
 	minOwnerPause = 5 * time.Millisecond
 	maxOwnerPause = 250 * time.Millisecond
 )
 
-// Path is a way that calls take. Through is the owner that forwards them, or the same as To.
+// Path is the route of calls to the router To. Through is the procedure's owner if it forwards the calls, and otherwise
+// equals To.
 type Path struct{ Through, To *registry.Member }
 
 // Refusal describes why a router has returned a call.
 type Refusal struct {
 	From *registry.Member
-	// Callee is the stamp of the callee that did not take the call. It is 0 if an owner found none.
+	// Callee is the stamp of the callee that did not accept the call. It is 0 if the procedure's owner found no callee.
 	Callee uint64
 	Reason Reason
-	// Followed reports that the caller has sent further calls behind this one.
+	// Followed is true if the caller has sent further calls after the refused call.
 	Followed bool
 }
 
-// returns is the state of a queue that follows from returned calls.
+// refusalState is the state that a queue keeps after other routers have refused and returned its calls.
 type returns struct {
 	// recall is set while calls in flight may still be returned. No call is sent meanwhile.
 	recall *recall
-	// unrecalled reports that a ticket was taken after the last recall.
+	// needsRecall is true if a callee has become blocked since recallFrom last recalled the calls in flight.
 	unrecalled bool
-	// notOwner has answered that it does not act as the owner.
+	// notOwner is the router that last refused a call with NotOwner, or nil.
 	notOwner *registry.Member
-	// ownerPause is until when no call is sent to the owner, which has refused one.
+	// ownerPause is the end of the backoff after the procedure's owner has refused a call. No call is sent to the owner
+	// before it.
 	ownerPause time.Time
-	// boundUntil is when Call.boundTo ends for all calls. It is zero if no call is bound.
+	// boundUntil is when Call.boundTo expires for all calls of the queue. It is zero if no call is bound to a callee.
 	boundUntil time.Time
 }
 
@@ -47,8 +49,8 @@ type recall struct {
 	until   time.Time
 }
 
-// Return is Add for a call that a router has refused. That router has raised a bar, so the calls in
-// flight behind it are recalled.
+// Return queues a call that a router has refused. That router also refuses the calls in flight behind it (see Bars), so
+// Return starts a recall to wait for them.
 func (m *Machine) Return(c *Call, called registry.ProcedureKey, refusal Refusal) {
 	m.Add(c, called)
 	q := c.queue
@@ -61,13 +63,14 @@ func (m *Machine) Return(c *Call, called registry.ProcedureKey, refusal Refusal)
 	}
 }
 
-// Barred reports that a router has refused a call that has ended meanwhile. Its bar needs a recall too.
+// Barred records that the router from has refused a call that has ended meanwhile. A recall is still needed, to make that
+// router accept later calls (see Bars).
 func (m *Machine) Barred(key registry.ProcedureKey, from *registry.Member) {
 	m.queue(key).recallFrom(from)
 }
 
-// Recalled is the answer to a recall. through and to are the hashes of the members on its path. owns
-// reports that the member at its end acts as the owner of the procedure.
+// Recalled applies the answer to a recall of the calls in flight. through and to are the hashes of the routers on the
+// recall's Path. owns is true if the router to acts as the procedure's owner.
 func (m *Machine) Recalled(key registry.ProcedureKey, through, to, last uint64, owns bool) {
 	q := m.queues[key]
 	if q == nil {
@@ -84,20 +87,21 @@ func (m *Machine) Recalled(key registry.ProcedureKey, through, to, last uint64, 
 	q.touch()
 }
 
-// noteRefusal keeps further calls from being refused for the same reason.
+// noteRefusal blocks the callee, or backs off from the procedure's owner, so that further calls are not refused for the same
+// reason.
 func (q *Queue) noteRefusal(c *Call, refusal Refusal) {
 	why := refusal.Reason
 	callee := q.callees.FindAt(refusal.From, refusal.Callee)
 	switch {
 	case why == Gone && callee != nil:
 		q.setReason(q.takeTicket(callee, why), why)
-	case why == Gone && c.returns == 1: // the owner's list is probably up to date by now
+	case why == Gone && c.returns == 1: // no backoff: the owner's callee list is probably current by now
 	case why == NotOwner:
 		q.notOwner = refusal.From
 	case why.LacksRoom() && callee != nil:
 		q.takeTicket(callee, why)
 		if c.returns > 1 && q.callees.Open() && !c.Request.Keyed(q.callees) {
-			q.takeTickets(c, why) // its payload does not visit every callee
+			q.takeTickets(c, why) // so that the payload is not sent to every callee and back
 		}
 	case why.LacksRoom() && refusal.Callee == 0 && q.takeTickets(c, why): // the owner found no room
 	default:
@@ -105,9 +109,9 @@ func (q *Queue) noteRefusal(c *Call, refusal Refusal) {
 	}
 }
 
-// ownerPauseAfter returns for how long no call is sent to an owner that has returned one. Lists that differ agree again
-// within milliseconds. A callee that the owner cannot reach stays so for much longer, and each attempt sends all
-// payloads there and back, so that pause doubles.
+// ownerPauseAfter returns the backoff after the procedure's owner has returned c. It is usually short, because differing
+// callee lists converge within milliseconds. For Unreachable it doubles with each attempt, because that state lasts much
+// longer, and each attempt sends all payloads there and back.
 func ownerPauseAfter(c *Call, why Reason) time.Duration {
 	pause := max(minOwnerPause, c.Absent()/4)
 	if why == Unreachable {
@@ -117,8 +121,8 @@ func ownerPauseAfter(c *Call, why Reason) time.Duration {
 	return min(pause, maxOwnerPause)
 }
 
-// AwaitsOwner reports whether calls must not be sent to an owner, because it has refused one. A recall
-// asks it whether it acts by now, so that no payload travels for that.
+// AwaitsOwner reports whether calls must not be sent to owner yet, because it has refused a call. After NotOwner, it polls
+// that router with recall messages, which carry no payload, until the router acts as the owner.
 func (q *Queue) AwaitsOwner(owner *registry.Member) bool {
 	m := q.m
 	if m.now.Before(q.ownerPause) {
@@ -132,9 +136,9 @@ func (q *Queue) AwaitsOwner(owner *registry.Member) bool {
 	return true
 }
 
-// bind makes a call wait for the callee whose full connection has returned it, like the calls in that
-// connection. At another callee it could arrive behind later calls of its caller. The callee may never read
-// again, so the calls of a queue are released OrderWait after the last one was bound.
+// bind makes c wait for the callee with stamp, whose connection was too full for it. At another callee, c could arrive
+// behind later calls of its caller. The callee may never read again, so all of a queue's calls are unbound OrderWait after
+// the last bind.
 func (q *Queue) bind(c *Call, stamp uint64) {
 	if flaw.Is(flaw.NoBind) {
 		return
@@ -145,14 +149,15 @@ func (q *Queue) bind(c *Call, stamp uint64) {
 	}
 	q.setReason(t, Busy) // the earlier reason may have been a guess
 	if c.Request.Keyed(q.callees) && c.Request.SoleCallee(q.callees) == t.callee {
-		// It waits for the callee of its key anyway. If the key moves, it has to move with the later calls of that key.
+		// The call waits for the callee of its key anyway. If the key moves to another callee, the call must move along with
+		// that key's later calls.
 		return
 	}
 	c.boundTo = stamp
 	q.boundUntil = q.m.now.Add(OrderWait)
 }
 
-// boundCallee returns the callee that a call is still bound to, or nil.
+// boundCallee returns the callee to which Queue.bind has restricted c, or nil if no restriction applies any longer.
 func (q *Queue) boundCallee(c *Call) *registry.Entry {
 	if c.boundTo == 0 {
 		return nil
@@ -160,7 +165,7 @@ func (q *Queue) boundCallee(c *Call) *registry.Entry {
 	var callee *registry.Entry
 	t := q.byStamp[c.boundTo]
 	switch {
-	case t == nil: // the ticket has ended while the call was behind another one
+	case t == nil: // the callee was unblocked while the call was in the state Behind
 		callee = q.callees.Find(func(e *registry.Entry) bool { return e.Stamp == c.boundTo })
 	case t.reason == Busy:
 		callee = t.callee
@@ -172,7 +177,8 @@ func (q *Queue) boundCallee(c *Call) *registry.Entry {
 	return nil
 }
 
-// recallFrom recalls the calls in flight, after a member has returned one.
+// recallFrom starts a recall after the router from has returned a call. The queue then sends nothing until all its calls in
+// flight are delivered or returned.
 func (q *Queue) recallFrom(from *registry.Member) {
 	q.unrecalled = false
 	q.touch()
@@ -187,7 +193,8 @@ func (q *Queue) recallFrom(from *registry.Member) {
 	q.recallOn(q.appendPaths(paths, from))
 }
 
-// recallFormerPath recalls the calls that went through an owner that new calls no longer pass.
+// recallFormerPath starts a recall if calls may be in flight through an owner that new calls bypass, so that new calls
+// cannot overtake them.
 func (q *Queue) recallFormerPath() {
 	if q.procedure == nil {
 		return
@@ -206,7 +213,7 @@ func (q *Queue) recallFormerPath() {
 	q.recallOn(paths)
 }
 
-// recallOn begins a recall on some paths, in place of the current one.
+// recallOn sends a recall message behind the calls in flight on each of paths. The new recall replaces the current one.
 func (q *Queue) recallOn(paths []Path) {
 	m := q.m
 	r := &recall{last: m.router.LastSent(), until: m.now.Add(OrderWait)}
@@ -221,7 +228,8 @@ func (q *Queue) recallOn(paths []Path) {
 	}
 }
 
-// appendPaths appends the paths that calls in flight may be on. Through is nil for those without an owner.
+// appendPaths appends the paths that calls in flight may be on. If no owner forwards the calls, some of the paths have a nil
+// Through; recallOn skips them.
 func (q *Queue) appendPaths(paths []Path, from *registry.Member) []Path {
 	paths = append(paths, Path{from, from})
 	if !q.callees.Open() {
@@ -238,14 +246,15 @@ func (q *Queue) appendPaths(paths []Path, from *registry.Member) []Path {
 	return paths
 }
 
-// recallThroughOwner recalls the calls that are on their way through the owner, before another such call waits for a
-// credit. It will go directly, and its credit can cause an earlier call to be returned. Usually a returned call has
-// caused the ticket and a recall. But a ticket can also come from a call with a key, or from one that needs a credit.
+// recallThroughOwner recalls the calls in flight through the procedure's owner, before c waits for a credit. With the
+// credit, c goes directly to the callee, and the reserved place can cause an earlier call to be returned. Usually a returned
+// call has blocked the callee, and has already started a recall. But a call with a key, or a call that needs a credit, can
+// block a callee too.
 func (q *Queue) recallThroughOwner(c *Call) {
 	if !q.unrecalled || !c.Request.DealtByOwner(q.callees) {
 		return
 	}
-	// The turns of an owner here take the same link as the calls for a credit.
+	// If this router is the owner, its round-robin calls use the same link as calls with a credit, and need no recall.
 	if q.callees.Selection == registry.ByKey || q.procedure.Slot.Owner.Load() != q.m.self {
 		q.recallFrom(q.m.self)
 	}

@@ -9,31 +9,31 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// routes is what the calls of a queue were sorted into lanes by.
+// routingState holds the callees and settings by which a queue's calls were assigned to lanes.
 type routes struct {
 	// procedure is nil if it has no callees. callees is never nil.
 	procedure *registry.Procedure
 	callees   *registry.CalleeList
-	// members are those of callees.
+	// members are the routers to which the callees are connected.
 	members []*registry.Member
-	// healthyMembers are those of them that were up and not draining at the last refresh.
+	// healthyMembers are the callees' routers that were up and not draining at the last refresh.
 	healthyMembers []*registry.Member
 	rules          rules
-	// reach is a hash of what the choice among callees depends on, and what changes without a new list.
+	// availability is a hash of the routing inputs that can change without a new callee list, such as which routers are up.
 	reach uint64
-	// invalid reports that all calls must be routed again, whatever has changed.
+	// invalid is true if the next refresh must route all calls again.
 	invalid bool
-	// changedAt is the time of the first change that was reported since the last refresh, or zero. The standing of callees
-	// may change without a new list, as in a service.
+	// changedAt is the time of the first Machine.CalleesChanged since the last refresh, or zero. It forces a refresh,
+	// because a callee's registry.Standing can change without a new list, as in a WampService.
 	changedAt time.Time
-	// served is since when a callee can be reached. It is zero if none can.
+	// reachableSince is the time since which some callee has been reachable. It is zero if none is.
 	served time.Time
-	// gathered is the last procedure for which the queue has gathered.
+	// gathered is the value of procedure when Queue.gather last ran.
 	gathered *registry.Procedure
 }
 
-// rules is what decides on the lane of a call, apart from the callees. When it changes, all calls are
-// routed again.
+// rules holds the settings that determine a call's lane, apart from the callees. When they change, all calls are routed
+// again.
 type rules struct {
 	procedure *registry.Procedure
 	invoke    registry.Policy
@@ -48,8 +48,8 @@ type rules struct {
 // Procedure returns the procedure of the queue, or nil if it has no callees.
 func (q *Queue) Procedure() *registry.Procedure { return q.procedure }
 
-// Callees returns the list that the calls are routed by. An attempt that finds another list must end in
-// Changed.
+// Callees returns the callee list by which the queue routes its calls. If Request.Send finds a different list in the
+// registry, it must return Changed.
 func (q *Queue) Callees() *registry.CalleeList { return q.callees }
 
 // ReachesCallee reports whether the router of any callee can be reached.
@@ -131,7 +131,7 @@ func (q *Queue) hashReach(p *registry.Procedure, list *registry.CalleeList) uint
 		add(member.Up.Load())
 		add(member.Draining.Load())
 	}
-	if list.Held { // its term can run out, and its service can change its holder
+	if list.Held { // the active callee's term can expire, and a service's active instance can change
 		target := list.Target()
 		add(target != nil && q.m.router.Paused(p, list, target))
 		if target != nil {
@@ -155,7 +155,7 @@ func (q *Queue) revalidate() {
 	q.revalidateShared()
 }
 
-// revalidateShared is revalidate for the calls for which any callee will do.
+// revalidateShared reroutes the lanes of q.shared that can no longer wait for just any callee.
 func (q *Queue) revalidateShared() {
 	for _, l := range slices.Clone(q.shared) {
 		if !q.stillShared(l) {
@@ -164,9 +164,8 @@ func (q *Queue) revalidateShared() {
 	}
 }
 
-// stillWaitsFor reports whether a ticket's callee is still the only one that may take the calls of a lane. With random
-// and roundrobin it reports false: there each call's key or Call.boundTo selects the callee, so the first call does not
-// stand for the others.
+// stillWaitsFor reports whether t is still the only callee that may receive the calls of l. It returns false for random and
+// roundrobin. There each call's key or Call.boundTo selects the callee, so checking the lane's first call is not enough.
 func (q *Queue) stillWaitsFor(l *lane, t *ticket) bool {
 	if q.callees.Open() || l.first().Request.SoleCallee(q.callees) != t.callee {
 		return false
@@ -174,20 +173,20 @@ func (q *Queue) stillWaitsFor(l *lane, t *ticket) bool {
 	return t.backlog || t.reason != Paused && !q.m.router.Paused(q.procedure, q.callees, t.callee)
 }
 
-// stillShared reports whether the calls of a shared lane still have callees, and takes tickets for new ones.
+// stillShared reports whether l can stay in q.shared, waiting for any eligible callee. It requests credits for new callees.
 func (q *Queue) stillShared(l *lane) bool {
 	c := l.first()
 	if c.chain != (chainKey{}) {
-		return false // it had a single callee
+		return false // the call was chained to a single callee
 	}
 	if len(q.callees.Entries) == 1 && q.Blocked(q.callees.Entries[0].Stamp) != Limit {
-		return false // it has a single callee, and may need a chain
+		return false // with a single callee, the call may have to join a chain
 	}
 	return q.cover(c, l.class, Limit)
 }
 
-// noteServed records whether a callee can be reached. When the last one is gone, the time that calls have
-// waited for an owner meanwhile is given back to their hold.
+// updateReachable records whether any callee is reachable. When the last callee is gone, it deducts the time that calls have
+// waited for the procedure's owner meanwhile, so that this time does not use up their hold.
 func (q *Queue) noteServed() {
 	served := slices.ContainsFunc(q.members, func(m *registry.Member) bool { return m.Up.Load() })
 	switch {

@@ -9,45 +9,47 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Router is the router around a Machine. Its methods do not block and pass no input to the machine.
+// Router is the interface through which a Machine uses the rest of the router. Its methods must not block, and must not call
+// the Machine's input methods.
 type Router interface {
-	// Opened reports a new queue, and returns the id of its procedure. New calls of that procedure must
-	// be added to the machine until Closed, or they would overtake those that wait.
+	// Opened is called for each new queue, and returns the ID of its procedure. Until Closed, new calls of that procedure
+	// must be added to the machine, or they would overtake the waiting calls.
 	Opened(q *Queue) wamp.ID
-	// Closed reports that a queue has ended.
+	// Closed is called after a queue has been removed from the machine.
 	Closed(q *Queue)
-	// HoldBegan reports that the first call of a queue has begun to use its hold.
+	// HoldBegan is called when a queue first holds a call because its procedure has no callee.
 	HoldBegan()
-	// Paused reports whether calls for a callee must wait because of its standing.
+	// Paused reports whether calls for callee must wait because of its registry.Standing, as during a handover.
 	Paused(p *registry.Procedure, list *registry.CalleeList, callee *registry.Entry) bool
-	// TakesCallbacks reports whether a callee is finishing its calls, and gets those that it may have caused.
+	// TakesCallbacks reports whether callee is finishing its open calls, and still receives new calls that these may have
+	// caused.
 	TakesCallbacks(list *registry.CalleeList, callee *registry.Entry) bool
-	// Calling reports whether a callee is connected here and has open calls of its own.
+	// Calling reports whether callee is connected to this router and has open calls as a caller.
 	Calling(callee *registry.Entry) bool
-	// Ask sends a ticket to the arbiter of a callee. An arbiter at this router may answer at once.
-	// Otherwise the result is empty, and the answer is an input: Machine.Credit.
+	// Ask sends a credit request to the arbiter of a callee. An arbiter at this router may answer at once. Otherwise Ask
+	// returns the zero Credit, and the answer is passed to Machine.Credit later.
 	Ask(procedure wamp.ID, at *registry.Member, stamp uint64, t Ticket) Credit
 	// LastSent returns a number that is larger than that of every call in flight, and smaller than that
 	// of every call that is sent from now on.
 	LastSent() uint64
-	// Recall sends a recall for the calls up to a number. It reports false if there is no link. The answer
-	// is an input: Machine.Recalled.
+	// Recall sends a recall message along path, behind the calls with numbers up to last. It returns false if there is no
+	// link. The answer is passed to Machine.Recalled.
 	Recall(procedure wamp.ID, path Path, last uint64) bool
-	// TakeFormerOwner returns, once, an owner that may have calls of a procedure on a path that new calls no longer take.
-	// It returns nil if there is none.
+	// TakeFormerOwner returns and forgets an owner that may still be forwarding calls of p, although new calls bypass it. It
+	// returns nil if there is none.
 	TakeFormerOwner(p *registry.Procedure) *registry.Member
-	// LiftBars ends the bars at this router for its calls after a number.
+	// LiftBars makes this router stop refusing its own calls of procedure with numbers greater than last; see Bars.
 	LiftBars(procedure wamp.ID, last uint64)
 }
 
-// Request is what the router knows about a waiting call, and does with it. The methods do not block and
-// pass no input to the machine. They may read the call's Queue.
+// Request is the interface through which a Machine inspects, sends and fails a waiting call. Its methods must not block, and
+// must not call the Machine's input methods. They may read the call's Queue.
 type Request interface {
 	Selector
 	// Send makes one attempt to send the call. creditFrom is the callee that has reserved room for it, or nil.
 	Send(creditFrom *registry.Entry) Verdict
-	// SendToOwnSession delivers the call to a paused callee if that is the session of its caller. It
-	// reports whether it is, and whether the call was delivered.
+	// SendToOwnSession delivers the call to a paused callee if the callee is the caller's own session. own is true in that
+	// case, and sent is true if the call was delivered.
 	SendToOwnSession(callee *registry.Entry) (own, sent bool)
 	// Serving reports whether the caller has an open invocation, which may have caused the call.
 	Serving() bool
@@ -57,15 +59,15 @@ type Request interface {
 	GiveUp()
 	// Timeout returns the timeout that the call had when it first waited, or 0.
 	Timeout() time.Duration
-	// Flow returns the flow of the call. It is the same for all calls of a Caller.
+	// Flow returns the group to which queue.fairness assigns the call. It is the same for all calls of a Caller.
 	Flow(fairness v1alpha1.QueueFairness) contract.Flow
 	// Refuse answers the call with an error, because it has waited as long as spec.queue allows.
 	Refuse(waited time.Duration)
-	// ReleaseAtEnd arranges that Place.Release becomes an input when the call, which was just sent, has ended.
+	// ReleaseAtEnd arranges for p.Release to be called when the call, which was just sent, has ended.
 	ReleaseAtEnd(p *Place)
-	// PayForQueue adds the memory of a queue to what the call counts.
+	// PayForQueue adds the size of a Queue to the memory that is charged for the call.
 	PayForQueue()
-	// Dequeued reports that the call has left the machine.
+	// Dequeued is called after the call has been removed from the machine.
 	Dequeued()
 }
 
@@ -73,18 +75,18 @@ type Request interface {
 type Selector interface {
 	// Resolve returns the procedure that gets the call now. Without one, it returns the exact URI.
 	Resolve() registry.ProcedureKey
-	// Class returns what distinguishes the call from others of its procedure, apart from its key.
+	// Class returns the properties that determine the call's lane, apart from its selection key.
 	Class(list *registry.CalleeList) Class
 	// Keyed reports whether the key of the call selects its callee, or the call names its callee.
 	Keyed(list *registry.CalleeList) bool
-	// KeyPrefers reports whether the key of the call weighs at least as much for one callee as for another.
+	// KeyPrefers reports whether the hash weight of the call's key is at least as high for callee as for other.
 	KeyPrefers(callee, other *registry.Entry) bool
 	// DealtByOwner reports whether the owner of the procedure chooses the callee.
 	DealtByOwner(list *registry.CalleeList) bool
-	// SoleCallee returns the callee of the call, or nil if the policy leaves the choice open.
+	// SoleCallee returns the only callee that may receive the call, or nil if the invocation policy allows several.
 	SoleCallee(list *registry.CalleeList) *registry.Entry
-	// MayTake reports whether a callee may get the calls of a class, of which this is one, if the choice
-	// is open.
+	// MayTake reports whether callee may receive the calls of class, which is this call's class. It applies if the
+	// invocation policy allows several callees.
 	MayTake(list *registry.CalleeList, class Class, callee *registry.Entry) bool
 }
 
@@ -92,6 +94,6 @@ type Selector interface {
 // was answered.
 type Verdict struct {
 	Reason Reason
-	// Callee is the only one that the call may wait for. It is nil if any will do.
+	// Callee is the only callee that the call may wait for, or nil if any will do.
 	Callee *registry.Entry
 }

@@ -8,10 +8,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 )
 
-// This file applies ledger.go to the routers of an Arbiter. Each router has as many shares as it has flows, and divides its
-// time among them itself. A place counts from its credit on.
+// This file implements queue.share: Time (see usage.go) for the routers of an Arbiter. Each router gets one share per flow,
+// and divides its time among its flows itself. A router is charged for a place from the moment the credit is granted.
 
-// routerLedger has an account for each router that has a claim, holds places or has a debt.
+// routerUsageTable holds an account for each router that waits for a callee, has calls running there, or has used more than
+// its share of the callee's time.
 type routerLedger[R comparable] struct {
 	ledger
 	accounts []*routerAccount[R]
@@ -20,16 +21,16 @@ type routerLedger[R comparable] struct {
 type routerAccount[R comparable] struct {
 	account
 	from R
-	// phase is the random part of one call by which a router that has begun to wait is set back; weights.go has the
-	// reason. It is 0 once a call has ended whose duration gave it a scale.
+	// phase is a random fraction of one call's duration, which is added to the used time of a router that begins to wait;
+	// weights.go explains why. It is applied, and reset to 0, once the duration of a call is known.
 	phase float64
 }
 
-// CountCalls makes the arbiter divide calls, as the zero value does.
+// CountCalls turns off sharing by time, so that the arbiter shares the callee by number of calls. That is the default.
 func (a *Arbiter[R]) CountCalls() { a.ledger = nil }
 
-// ShareTime makes the arbiter divide time, and charges the routers until now. It must be called after each ticket and
-// after the end of each call, before Grant.
+// ShareTime turns on sharing by time, and charges the routers for their usage until now. It must be called after each credit
+// request and after the end of each call, before Grant.
 func (a *Arbiter[R]) ShareTime(usageOf func(R) contract.Usage, now time.Time) {
 	if a.ledger == nil {
 		a.ledger = &routerLedger[R]{}
@@ -59,8 +60,8 @@ func (a *Arbiter[R]) ShareTime(usageOf func(R) contract.Usage, now time.Time) {
 	})
 }
 
-// Charges reports whether a router waits or holds places, as of the last ShareTime. Debts end with the arbiter, so it
-// should be kept while this is true.
+// Charges reports whether any router had waiting or running calls at the last ShareTime. The arbiter should be kept while
+// this is true, because discarding it loses the record of each router's usage.
 func (a *Arbiter[R]) Charges() bool { return a.ledger != nil && a.ledger.weight > 0 }
 
 func (l *routerLedger[R]) accountOf(from R) *routerAccount[R] {
@@ -74,11 +75,11 @@ func (l *routerLedger[R]) accountOf(from R) *routerAccount[R] {
 	return added
 }
 
-// precedesByTime reports whether claim i gets the next of some free places before claim j. parts has those that each
-// claim has got already.
+// precedesByTime reports whether a.claims[i] gets the callee's next free place before a.claims[j]. free is the number of
+// places to distribute, and parts holds how many of them each claim has received already.
 //
-// With weights, the first rule of ledger.go compares the places of a router with its quota, which is its share of all places.
-// Time decides among the routers that lack only a fraction of a place.
+// Routers have different weights, so each router's places are compared with its quota, which is its weighted share of all
+// places. Used time decides among the routers that are less than one place below their quota.
 func (a *Arbiter[R]) precedesByTime(i, j, free int, parts []int) bool {
 	places := free
 	weight := 0

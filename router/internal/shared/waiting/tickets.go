@@ -9,49 +9,49 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
-// ticket is the state of a queue for a callee that had no room. While it exists, calls are sent to the
-// callee only for a credit.
+// blockedCallee is a queue's state for a callee that could not accept a call. While it exists, the queue sends credit
+// requests to the callee's arbiter, and sends calls to the callee only with a credit.
 type ticket struct {
 	// callee is an entry of Queue.callees.
 	callee *registry.Entry
-	// index is the position in ticketSet.tickets, or -1 after the ticket has ended.
+	// index is the position in blockedSet.blocked, or -1 after the callee was unblocked.
 	index  int
 	reason Reason
-	// occupancy is what the arbiter has last reported, or what follows from reason. Queue.updateTicket sets both.
+	// occupancy is the arbiter's last report, or else is derived from reason. Queue.updateBlocked sets both fields.
 	occupancy Occupancy
-	// backlog reports that the callee is paused, and that the calls waited for its concurrency before the pause. They are
-	// in no chain, so their lanes can move to the next callee as a whole; see follow.go.
+	// backlog is true if the callee is paused, and the calls waited at its concurrency limit before the pause. Such calls
+	// are in no chain, so their lanes can move to the next callee as a whole; see follow.go.
 	backlog bool
-	// lanes has the calls in ForRoom that wait for this callee and no other.
+	// lanes holds the calls in ForRoom that wait for this callee and no other.
 	lanes laneSet
-	// sent is when the ticket was last sent to the arbiter. It is zero before that.
+	// sent is when the last credit request was sent to the arbiter, or zero if none was.
 	sent time.Time
 	// granted is how many calls may be sent for the last credit.
 	granted int
-	// since is when the oldest call began to wait, as of the last ticket that settled a credit or was the first.
+	// since is when the oldest call began to wait, as of the last credit request in which Settles was true.
 	since time.Time
-	// declined reports that the last credit was returned unused; see Queue.isOutdated.
+	// declined is true if the last credit was returned unused; see Queue.isOutdated.
 	declined bool
-	// due reports that the ticket is in ticketSet.due.
+	// due is true if this entry is in blockedSet.due.
 	due bool
 }
 
-// ticketSet has the tickets of a queue.
+// blockedSet holds the callees to which a queue may send calls only with a credit.
 type ticketSet struct {
-	// tickets and byStamp have the same tickets. The order of tickets keeps simulations reproducible.
+	// blocked and byStamp contain the same entries. The slice's fixed order keeps simulations reproducible.
 	tickets []*ticket
 	byStamp map[uint64]*ticket
-	// limited is the number of tickets with reason Limit.
+	// limited is the number of blocked callees with the reason Limit.
 	limited int
-	// due has the tickets that the next step must handle: new ones, those that have received a credit, and those whose
-	// request must be repeated. So for each call that waits for a credit, a request is either sent or pending here.
+	// due lists the blocked callees that the next step must handle, because they are new, have received a credit, or need
+	// their credit request repeated. So for each call that waits for a credit, a request is either sent or pending here.
 	due []*ticket
-	// renewAt is when the tickets are next checked for those that must be repeated.
+	// renewAt is the time of the next check for credit requests that must be repeated.
 	renewAt time.Time
-	// paused has the tickets with reason Paused whose callees are connected here.
+	// paused lists the blocked callees that have the reason Paused and are connected to this router.
 	paused []*ticket
-	// covered is the last class for which every eligible callee got a ticket, so that cover need not visit the callees
-	// again. It becomes nil when a ticket ends or the callees change.
+	// covered is the last class for which all eligible callees were blocked, so that blockEligibleForClass need not visit
+	// them again. It becomes nil when a callee is unblocked or the callees change.
 	covered *Class
 }
 
@@ -87,16 +87,17 @@ func (q *Queue) BlockedOf(list *registry.CalleeList) iter.Seq2[uint64, Reason] {
 // HasBlocked reports whether any callee is Blocked.
 func (q *Queue) HasBlocked() bool { return len(q.tickets) > 0 }
 
-// OnlyLimited reports whether every callee that is Blocked is at its concurrency.
+// OnlyLimited reports whether every blocked callee is at its concurrency limit.
 func (q *Queue) OnlyLimited() bool { return q.limited == len(q.tickets) }
 
-// Saturated reports whether calls of the same class wait for any of their callees. All of these are Blocked then.
+// Saturated reports whether calls of the same class as c already wait for room at any callee. All callees that could receive
+// c are then blocked.
 func (q *Queue) Saturated(c *Call) bool {
 	return len(q.shared) > 0 && q.shared.find(c.class(q.callees)) != nil
 }
 
-// Credit applies the answer of a callee's arbiter. It reports false if no call waits for that callee. The
-// ticket must then be withdrawn, so that the room is not reserved in vain.
+// Credit applies the answer of a callee's arbiter. It returns false if no call waits for that callee. The credit request
+// must then be withdrawn, so that the arbiter does not reserve capacity in vain.
 func (m *Machine) Credit(key registry.ProcedureKey, stamp uint64, credit Credit) bool {
 	q := m.queues[key]
 	if q == nil || q.byStamp[stamp] == nil {
@@ -122,7 +123,7 @@ func (q *Queue) applyCredit(t *ticket, credit Credit) {
 	}
 }
 
-// schedule makes the next step use a ticket.
+// schedule makes the next step spend any credit for t, and send a new credit request.
 func (q *Queue) schedule(t *ticket) {
 	if !t.due {
 		t.due = true
@@ -131,7 +132,7 @@ func (q *Queue) schedule(t *ticket) {
 	q.touch()
 }
 
-// takeTicket returns the ticket for a callee, and adds one if there is none.
+// block returns the blockedCallee for callee. If there is none, it adds one and schedules a credit request.
 func (q *Queue) takeTicket(callee *registry.Entry, why Reason) *ticket {
 	t := q.byStamp[callee.Stamp]
 	if t != nil {
@@ -149,12 +150,13 @@ func (q *Queue) takeTicket(callee *registry.Entry, why Reason) *ticket {
 	return t
 }
 
-// takeTickets takes a ticket for each callee that may take a call. It reports false if there is none.
+// blockEligible blocks each callee that may receive c, so that credits are requested for it. It returns false if there is no
+// such callee.
 func (q *Queue) takeTickets(c *Call, why Reason) bool {
 	return q.cover(c, c.class(q.callees), why)
 }
 
-// cover is takeTickets for the class of a call.
+// blockEligibleForClass is like blockEligible, with the class of c given.
 func (q *Queue) cover(c *Call, class Class, why Reason) bool {
 	if q.covered != nil && *q.covered == class {
 		return true
@@ -173,12 +175,12 @@ func (q *Queue) cover(c *Call, class Class, why Reason) bool {
 	return found
 }
 
-// mayTake reports whether the callee of a ticket may get a call for which the choice is open.
+// mayTake reports whether the callee t is eligible for c, a call that is not tied to one callee.
 func (q *Queue) mayTake(c *Call, t *ticket) bool {
 	return c.Request.MayTake(q.callees, c.class(q.callees), t.callee)
 }
 
-// dropTicket ends a ticket. Calls that waited for its callee alone are routed again.
+// unblock removes t from the blocked callees. Calls that waited for that callee alone are routed again.
 func (q *Queue) dropTicket(t *ticket) {
 	q.rerouteSet(&t.lanes)
 	last := len(q.tickets) - 1
@@ -196,7 +198,7 @@ func (q *Queue) dropTicket(t *ticket) {
 	q.notePause(t)
 }
 
-// refreshTickets points the tickets to the entries of a new list, and ends those of callees that are gone.
+// refreshBlocked points the blocked callees to their entries in a new callee list, and removes the callees that are gone.
 func (q *Queue) refreshTickets() {
 	q.covered = nil
 	for i := len(q.tickets) - 1; i >= 0; i-- {
@@ -223,7 +225,7 @@ func (q *Queue) setReason(t *ticket, why Reason) {
 	}
 	q.rerouteSet(&q.behind)
 	if why == Paused && q.m.router.Calling(t.callee) || len(q.callees.Entries) == 1 {
-		q.rerouteSet(&q.shared) // for passPause, or for their chains
+		q.rerouteSet(&q.shared) // the calls may now bypass the pause, or need a chain
 	}
 	if why == Gone {
 		q.covered = nil
@@ -232,7 +234,7 @@ func (q *Queue) setReason(t *ticket, why Reason) {
 	q.touch()
 }
 
-// noteReason sets the reason of a ticket, and keeps what the ticketSet derives from it current.
+// noteReason sets t.reason, and updates the counts and lists that depend on it.
 func (q *Queue) noteReason(t *ticket, why Reason) {
 	if t.reason == Limit {
 		q.limited--
@@ -244,12 +246,12 @@ func (q *Queue) noteReason(t *ticket, why Reason) {
 	q.notePause(t)
 }
 
-// firstFor returns the first call that waits for a callee's room, or nil, and the ticket for all.
+// firstFor returns the next call to send to the callee t, or nil, and a credit request for all calls that wait for t.
 //
-// Without fairness, the call is the first by compare, and the age in the ticket is that of the oldest call. If the two differ
-// for long, other routers starve. That age is all that an arbiter sorts by, so a constant offset on it orders calls across
-// routers. It must be constant for one call, because isOutdated recognizes the call by it. A call that joins a ticket
-// does not send it again: the arbiter learns of it with the next credit or renewal.
+// Without fairness, the returned call is the first by compare, but CreditRequest.Waited is the age of the oldest call. If
+// these are different calls for long, other routers starve. An arbiter sorts only by that age, so adding an offset to it
+// would prioritize calls across routers. The offset must be constant for one call, because isOutdated recognizes the call by
+// its age. A newly queued call triggers no request: the arbiter learns of it after the next credit or renewal.
 func (q *Queue) firstFor(t *ticket) (*Call, Ticket) {
 	var first *Call
 	ask := Ticket{Reason: t.reason}
@@ -268,14 +270,14 @@ func (q *Queue) firstFor(t *ticket) (*Call, Ticket) {
 	if q.isFair() {
 		next, flows := q.nextTurn(t)
 		ask.Flows = flows
-		if !first.Redelivery { // that has had its turn
+		if !first.Redelivery { // a redelivered call has already waited for its flow's turn
 			first = next
 		}
 	}
 	return first, ask
 }
 
-// lanesFor yields the lanes whose calls wait for the room of a ticket's callee.
+// lanesFor yields the lanes whose calls wait for room at the callee t, including the eligible shared lanes.
 func (q *Queue) lanesFor(t *ticket) iter.Seq[*lane] {
 	return func(yield func(*lane) bool) {
 		for _, l := range t.lanes {
@@ -291,8 +293,8 @@ func (q *Queue) lanesFor(t *ticket) iter.Seq[*lane] {
 	}
 }
 
-// useTickets spends the credits, and sends the tickets that are due. It reports false if the step is used
-// up first. It stops when calls were rerouted, since they may be the earlier ones.
+// exchangeCredits spends the received credits, and sends the credit requests that are due. It returns false if the step's
+// work budget runs out first. It stops when calls were rerouted, since these may have to go first.
 func (q *Queue) useTickets() bool {
 	q.scheduleRenewals()
 	for len(q.due) > 0 && !q.rerouted {
@@ -311,7 +313,7 @@ func (q *Queue) useTickets() bool {
 	return true
 }
 
-// scheduleRenewals schedules the tickets that must be repeated.
+// scheduleRenewals schedules the credit requests that must be repeated.
 func (q *Queue) scheduleRenewals() {
 	now := q.m.now
 	if now.Before(q.renewAt) || flaw.Is(flaw.NoRenewal) {
@@ -338,7 +340,8 @@ func (q *Queue) useTicket(t *ticket) {
 		return
 	}
 	if t.granted > 0 {
-		// Only one credit in a row is returned. Otherwise calls that time out one after the other could keep the callee idle.
+		// Never return two credits in a row unused. Otherwise calls that time out one after the other could keep the callee
+		// idle.
 		t.declined = !t.declined && q.isOutdated(t)
 	}
 	if t.declined {
@@ -347,8 +350,8 @@ func (q *Queue) useTicket(t *ticket) {
 	q.spend(t)
 	_, ask := q.firstFor(t)
 	if fresh && ask.Calls == 0 {
-		// No call waits for this callee, but it was full. Asking for one call keeps the ticket, so new calls skip the
-		// callee until its arbiter reports room.
+		// No call waits for this callee, but it was full. Asking for one call keeps the callee blocked, so new calls skip it
+		// until its arbiter reports room.
 		ask = Ticket{Calls: 1, Reason: t.reason}
 	}
 	ask.Settles = settles
@@ -368,7 +371,7 @@ func (q *Queue) useTicket(t *ticket) {
 // one. Other routers may have older calls, so the arbiter has to decide again.
 func (q *Queue) isOutdated(t *ticket) bool {
 	if q.isFair() {
-		return false // the credit was granted for the flows, whatever their age
+		return false // with fairness, credits do not depend on the age of calls
 	}
 	if len(q.shared) > 0 && len(q.tickets) > 1 {
 		return false // the first call is expected to have gone to another callee
@@ -377,7 +380,8 @@ func (q *Queue) isOutdated(t *ticket) bool {
 	return first != nil && q.m.now.Add(-ask.Waited).Sub(t.since) > PollInterval
 }
 
-// spend sends calls for the credit of a ticket. What the step leaves unused is settled, and granted anew.
+// spend sends as many calls to the callee t as its credit allows. The next credit request returns any unused part to the
+// arbiter, which grants it anew.
 func (q *Queue) spend(t *ticket) {
 	left := t.granted
 	t.granted = 0
@@ -409,7 +413,7 @@ func (q *Queue) spend(t *ticket) {
 	}
 }
 
-// notePause keeps ticketSet.paused current after a ticket has begun, changed or ended.
+// notePause updates q.paused after t was added, changed or removed.
 func (q *Queue) notePause(t *ticket) {
 	if t.callee.Handle == nil {
 		return

@@ -6,36 +6,36 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/callsettings"
 )
 
-// With spec.queue, a call is refused when it has waited too long at a concurrency limit. No other wait counts. Whole
-// lanes change what they wait for without a visit to their calls, as in the pause of a handover. So each lane has a
-// stopwatch that runs while its callees are at their limit, and each call has the reading at which it is refused.
+// With spec.queue, a call is refused when it has waited too long at a concurrency limit. Other waits are not timed. A lane's
+// reason for waiting can change without a visit to its calls, as in the pause of a handover. So each lane has a stopwatch
+// that runs while its callees are at their limit, and each call stores the stopwatch reading at which it is refused.
 //
-// The reason in a ticket may be a guess, and no call should be refused while a callee is idle. So such a ticket asks
-// the arbiter for the callee's Occupancy, and refusals wait for the answer.
+// A queue may only have guessed why a callee is blocked, and no call should be refused while a callee is idle. So the credit
+// request asks the arbiter for the callee's Occupancy, and refusals wait for the answer.
 
-// answerWait is how long a refusal is postponed while a callee may have room. An arbiter of 0.7.0 never reports an
-// Occupancy, so there the reason of the ticket decides after this time.
+// answerWait is how long a queue timeout is postponed until the arbiter confirms that the callee is full. An arbiter of
+// 0.7.0 never reports an Occupancy, so blockedCallee.reason decides after this time.
 const answerWait = 250 * time.Millisecond
 
-// Occupancy is whether a callee's concurrency is what calls wait for. The zero value is that of a ticket that does not
-// ask, and of a credit that does not answer. The values are part of the protocol.
+// Occupancy says whether calls wait because of a callee's concurrency limit. It is 0 in a credit request that does not ask
+// for it, and in a credit that does not report it. The values are part of the protocol.
 type Occupancy uint8
 
 const (
-	// Unconfirmed is a callee that may have room.
+	// Unconfirmed means that the callee may be below its concurrency limit.
 	Unconfirmed Occupancy = 1
-	// Occupied is a callee whose places are all taken or reserved.
+	// Occupied means that all places in the callee's concurrency limit are taken or reserved.
 	Occupied Occupancy = 2
-	// NotLimited is a callee that has no limit, or takes no calls for another reason.
+	// NotLimited means that the callee has no concurrency limit, or accepts no calls for another reason.
 	NotLimited Occupancy = 3
 )
 
-// limitedWait is the time that one call may spend at a concurrency limit.
+// limitedWait tracks how long one call may still wait at a concurrency limit before it is refused.
 type limitedWait struct {
 	call *Call
-	// allowed is the total, and used the part that the call has spent in earlier lanes.
+	// allowed is the call's maximum wait, and used is the part of it that the call has spent in earlier lanes.
 	allowed, used time.Duration
-	// watch is nil unless the call is in watch.waits, at index. It is refused at the reading ends.
+	// watch is nil unless this wait is watch.waits[index]. The call is refused when the stopwatch's reading reaches ends.
 	watch *stopwatch
 	ends  time.Duration
 	index int
@@ -50,10 +50,11 @@ func (w *limitedWait) before(other *limitedWait) bool {
 // stopwatch measures the time that a lane spends at a concurrency limit.
 type stopwatch struct {
 	waits indexedHeap[*limitedWait]
-	// elapsed is the reading at started, which is zero while the watch is stopped.
+	// elapsed is the time measured up to started. started is zero while the stopwatch is stopped.
 	elapsed time.Duration
 	started time.Time
-	// deadline is when the first of waits is refused. It and index are valid while the watch is in timeouts.running.
+	// deadline is when the first call in waits is refused. deadline and index are valid while the stopwatch is in
+	// timeouts.running.
 	deadline time.Time
 	index    int
 }
@@ -68,12 +69,13 @@ func (s *stopwatch) read(now time.Time) time.Duration {
 	return s.elapsed + now.Sub(s.started)
 }
 
-// limitCounts counts the tickets whose callees seem to be at their limit, and those whose callees may have room.
+// limitCounts counts the blocked callees that seem to be at their concurrency limit, and those whose occupancy is
+// Unconfirmed.
 type limitCounts struct {
 	atLimit, unconfirmed int
 }
 
-// count adds a ticket with n = 1, and removes it with n = -1.
+// count adds t to the counts if n is 1, and removes it if n is -1.
 func (c *limitCounts) count(t *ticket, n int) {
 	if t.atLimit() {
 		c.atLimit += n
@@ -83,20 +85,20 @@ func (c *limitCounts) count(t *ticket, n int) {
 	}
 }
 
-// atLimit reports whether calls wait for the callee's concurrency, as far as is known.
+// atLimit reports whether the callee is at its concurrency limit, as far as this router knows.
 func (t *ticket) atLimit() bool {
 	return t.occupancy == Occupied || t.occupancy == Unconfirmed && t.reason == Limit
 }
 
 // timeouts is the state of a queue for queue.timeout.
 type timeouts struct {
-	// running has exactly the stopwatches that run and have calls.
+	// running holds exactly the stopwatches that are running and have calls, earliest deadline first.
 	running indexedHeap[*stopwatch]
-	// limitCounts covers all tickets of the queue, and applies to its shared lanes.
+	// limitCounts covers all blocked callees of the queue. It controls the stopwatches of the lanes in Queue.shared.
 	limitCounts
 }
 
-// beginWait starts the time of a call that has entered a lane in ForRoom.
+// beginWait starts or resumes the queue timeout of a call that has entered a lane in ForRoom.
 func (q *Queue) beginWait(w *limitedWait, allowed time.Duration) {
 	if allowed == callsettings.Unbounded {
 		return
@@ -112,7 +114,7 @@ func (q *Queue) beginWait(w *limitedWait, allowed time.Duration) {
 	q.retime(l)
 }
 
-// endWait stops the time of a call that is about to leave its lane.
+// endWait suspends the queue timeout of a call that is about to leave its lane.
 func (q *Queue) endWait(w *limitedWait) {
 	if w.watch == nil {
 		return
@@ -136,7 +138,7 @@ func (c *Call) Deadline() (time.Time, bool) {
 	return w.watch.started.Add(w.ends - w.watch.elapsed), true
 }
 
-// limitsOf returns the counts of the tickets that a lane waits for.
+// limitsOf returns the limitCounts of the blocked callees that l waits for.
 func (q *Queue) limitsOf(l *lane) (limits limitCounts) {
 	switch {
 	case l.state != ForRoom:
@@ -173,7 +175,7 @@ func (q *Queue) retime(l *lane) {
 	running.add(s)
 }
 
-// assignLane notes that a lane waits for the callee of a ticket, or for any callee if that is nil.
+// assignLane records that l waits for the callee t, or for any callee if t is nil.
 func (q *Queue) assignLane(l *lane, t *ticket) {
 	if l.ticket != t {
 		l.ticket = t
@@ -181,7 +183,7 @@ func (q *Queue) assignLane(l *lane, t *ticket) {
 	}
 }
 
-// updateTicket sets what is known about the callee of a ticket, and retimes the lanes that wait for it.
+// updateBlocked sets the reason and occupancy of t, and starts or stops the stopwatches of the lanes that wait for it.
 func (q *Queue) updateTicket(t *ticket, why Reason, occupancy Occupancy) {
 	if q.policy != nil {
 		q.policy.count(t, -1)
@@ -200,7 +202,7 @@ func (q *Queue) updateTicket(t *ticket, why Reason, occupancy Occupancy) {
 	}
 }
 
-// occupancyAfter returns what is known about the callee of a ticket once it has a new reason.
+// occupancyAfter returns the occupancy to assume for the callee when its reason changes to why.
 func (t *ticket) occupancyAfter(why Reason) Occupancy {
 	switch {
 	case why == Paused || why == Gone:
@@ -211,8 +213,8 @@ func (t *ticket) occupancyAfter(why Reason) Occupancy {
 	return Unconfirmed
 }
 
-// refuseOverdue refuses the calls whose time has been over for at least grace, and schedules the next refusal. It
-// reports false if the step is used up first.
+// refuseOverdue refuses the calls whose queue timeout expired at least grace ago, and schedules the next refusal. It returns
+// false if the step's work budget runs out first.
 func (q *Queue) refuseOverdue(grace time.Duration) bool {
 	m := q.m
 	for q.policy != nil && len(q.policy.running) > 0 {

@@ -12,18 +12,20 @@ import (
 // A new claim begins at a random point of its stride. Otherwise all arbiters of a large pool would serve the same
 // router at the same time, and a router with few flows would get nothing for the duration of many calls.
 
-// phases is the number of points at which a claim can begin.
+// phases is the number of distinct random offsets at which a new claim can begin within its stride.
 const phases = 1 << 16
 
-// stride returns the part of a round that one call takes. A router of 0.7.0 counts as one flow.
+// stride returns the virtual time by which one call advances the claim: 1 divided by the router's number of flows. A router
+// of 0.7.0 reports no flows, and is treated as one flow.
 func (c *claim[R]) stride() float64 { return 1 / float64(max(1, c.Flows)) }
 
-// weighs reports whether the room is shared by flows, and not by age.
+// sharesByFlows reports whether routers are served in proportion to their flows, and not by the age of their calls.
 func (a *Arbiter[R]) weighs() bool {
 	return slices.ContainsFunc(a.claims, func(c *claim[R]) bool { return c.Flows > 0 })
 }
 
-// setDue places a claim in the current round. previous is the claim that it replaces, or nil.
+// setDue sets the virtual time at which the next call of the new claim c is due. previous is the claim that c replaces, or
+// nil.
 func (a *Arbiter[R]) setDue(c, previous *claim[R]) {
 	strides := 0.0
 	switch {
@@ -35,7 +37,7 @@ func (a *Arbiter[R]) setDue(c, previous *claim[R]) {
 	c.due = a.round + strides*c.stride()
 }
 
-// share divides free places among the claims, and returns the part of each one.
+// share divides the callee's free places among the waiting routers, and returns the number for each entry of a.claims.
 //
 // A claim whose credit is in transit gets a part too, which stays free until it has settled that credit. Otherwise
 // short calls would go to the nearest router, whatever its weight.
@@ -63,7 +65,8 @@ func (a *Arbiter[R]) share(free int, now time.Time) []int {
 	return parts
 }
 
-// demand returns how many more places a claim can use. None are kept for a router that is slow to settle its credit.
+// demand returns how many more of the callee's places the router can use. It returns 0 for a router that is slow to settle
+// its credit.
 func (c *claim[R]) demand(now time.Time) int {
 	if !c.credited {
 		return 2*c.Calls + spareCalls
@@ -75,7 +78,7 @@ func (c *claim[R]) demand(now time.Time) int {
 	return c.Calls - c.held()
 }
 
-// charge advances a claim by the calls of its new credit.
+// charge advances c.due by one stride for each call of the claim's new credit.
 func (a *Arbiter[R]) charge(c *claim[R]) {
 	calls := min(c.reserved, c.Calls)
 	a.round = max(a.round, c.due+float64(calls-1)*c.stride())

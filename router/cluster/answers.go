@@ -6,18 +6,20 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
-// The callbacks of a batch answer many requests of each session. They leave the writes to a Via, so that a session gets its
-// answers in one write, and its connection needs no writer goroutine.
+// One batch of callbacks can answer many requests of each session. The callbacks defer their writes with a backlog.Via, so
+// that a session gets its answers in one write, and its connection needs no writer goroutine.
 
 const (
-	// callbacksPerWrite is the largest number of callbacks that an answer waits for.
+	// callbacksPerWrite is the maximum number of callbacks that run before their buffered answers are flushed to the
+	// clients.
 	callbacksPerWrite = 256
-	// fewConnections is how many connections the goroutine of the callbacks writes to itself. Later callbacks wait
-	// meanwhile, and they may announce a term or a lease.
+	// maxInlineFlushes is the maximum number of connections that the callback goroutine flushes itself, instead of starting
+	// a goroutine. Flushing delays later callbacks, which may announce a term or a lease.
 	fewConnections = 16
 )
 
-// AnswerVia returns the Via for the answer to Register or Subscribe. Only their done functions may use it.
+// AnswerVia returns the backlog.Via that batches the writes of answers to Register and Subscribe. Only the done functions of
+// those methods may use it.
 func (r *Realm) AnswerVia() *backlog.Via { return r.node.answers }
 
 // runCallbacks calls callbacks in their order, and writes their answers.
@@ -30,7 +32,8 @@ func (n *Node) runCallbacks(callbacks []func()) {
 	}
 }
 
-// writeAnswers writes what callbacks have sent so far. It does not block. A callback that may wait calls it first.
+// writeAnswers flushes the messages that callbacks have buffered for clients. It does not block. It must be called before a
+// callback that may block.
 func (n *Node) writeAnswers() {
 	connections := n.answers.LeaveLoop(nil)
 	if len(connections) <= fewConnections {

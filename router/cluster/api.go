@@ -17,18 +17,18 @@ type Registration struct {
 	Flags   registry.RegistrationFlags
 	Session wamp.ID
 	Callee  Callee
-	// Via is that of the goroutine that calls Register, or nil.
+	// Via is the connection whose reader goroutine calls Register, or nil.
 	Via *backlog.Via
 }
 
 // Subscription is the subscription of a session to a topic or a pattern of topics.
 type Subscription struct {
-	// PublicID is the id that clients see; 0 for SubscriptionID. Unsubscribe ignores it.
+	// PublicID is the ID that clients see. If it is 0, the result of SubscriptionID is used. Unsubscribe ignores it.
 	PublicID wamp.ID
 	Topic    string
 	Match    registry.Match
 	Session  wamp.ID
-	// Via is that of the goroutine that calls Subscribe, or nil. Unsubscribe ignores it.
+	// Via is the connection whose reader goroutine calls Subscribe, or nil. Unsubscribe ignores it.
 	Via *backlog.Via
 }
 
@@ -38,33 +38,32 @@ type Testament struct {
 	Session wamp.ID
 	// Number distinguishes the testaments of a session.
 	Number uint64
-	// Content is defined by the broker.
+	// Content is the encoded event. Its format is up to the broker.
 	Content []byte
 }
 
-// Host is the router that uses the node.
+// Host is the interface through which a Node calls back into its router.
 type Host interface {
-	// Event delivers an event from another replica to the local subscribers of its topic. It never
-	// blocks, and the event is valid only during the call. If a subscriber is slow, Event returns
-	// what the publisher should wait for before the next event.
+	// Event delivers an event from another replica to the local subscribers of its topic. It never blocks, and e is valid
+	// only during the call. If a subscriber is slow, Event returns a Waiter on which the publisher should wait before its
+	// next event.
 	Event(realm string, e *Event) Waiter
-	// Meta reports a change in the cluster. It is called by one goroutine, for each realm in the order of the
-	// changes. Only a change of an active callee can pass earlier changes of other kinds.
+	// Meta is called for each meta event in the cluster, from one goroutine. A realm's events arrive in order, except that a
+	// change of the active callee can overtake events of other kinds.
 	Meta(e *control.MetaEvent)
 	// Message handles a message of Realm.SendToSession about a session that is connected here.
 	Message(realm string, session wamp.ID, message []byte)
-	// Revoke removes a registration from a session that is connected here. While the cluster was
-	// split, an older callee registered the procedure with policy single.
+	// Revoke removes a registration from a local session. It is called if an older callee turns out to have registered the
+	// same procedure with policy single while the cluster was split.
 	Revoke(realm string, session, registration wamp.ID)
 	// Kept yields the events of a realm that this replica keeps: retained events and the history of
 	// topics. Another replica has requested them with Realm.RequestKeptEvents. The yielded event is
 	// used only during yield.
 	Kept(realm string, yield func(e *Event) bool)
-	// Keep handles a kept event that another replica has sent. It ignores events that it already
-	// has.
+	// Keep stores a retained event or a history event from another replica. It ignores events that are already stored.
 	Keep(realm string, e *Event)
-	// Changed reports that the callee list of a procedure has changed, or the set of members if the
-	// key is empty. It is called often, so it must return quickly.
+	// Changed is called when the callee list of a procedure has changed, or with an empty key when the set of members has
+	// changed. It is called often, so it must return quickly.
 	Changed(key registry.ProcedureKey)
 	// Pending calls f with the callee and the caller of each call that was delivered to a session
 	// here and has no answer.
@@ -91,11 +90,11 @@ type (
 	Interruption = calls.Interruption
 	// CancelMode determines what happens to the invocation of a canceled call.
 	CancelMode = calls.CancelMode
-	// Waiter is what a call waits for if there is no room for it.
+	// Waiter blocks a sender until there is capacity for its call or event.
 	Waiter = calls.Waiter
-	// NoRoom is an ErrBusy because there is no memory for a copy of the call.
+	// NoRoom is the variant of ErrBusy that means that there is no memory for a copy of the call.
 	NoRoom = calls.NoRoom
-	// CalleeHealth is the record of one registration of a callee, for outlier detection.
+	// CalleeHealth tracks the failed calls of one registration, for outlier detection.
 	CalleeHealth = calls.CalleeHealth
 )
 
@@ -103,20 +102,18 @@ type (
 type Event = events.Event
 
 const (
-	// ReceiveProgress reports that the caller accepts progressive results
-	// (CALL.Options.receive_progress).
+	// ReceiveProgress means that the caller accepts progressive results (CALL.Options.receive_progress).
 	ReceiveProgress = calls.ReceiveProgress
-	// Progress reports that further pieces of this call follow (CALL.Options.progress).
+	// Progress means that further pieces of this call follow (CALL.Options.progress).
 	Progress = calls.Progress
 	// Queue makes the call wait at its callee, because every callee is at its concurrency limit.
 	// The cluster does not set it: calls wait at their caller's replica.
 	Queue = calls.Queue
-	// Disclosed reports that the caller's identity is disclosed to every callee
-	// (CALL.Options.disclose_me).
+	// Disclosed means that the caller's identity is disclosed to every callee (CALL.Options.disclose_me).
 	Disclosed = calls.Disclosed
-	// LastAttempt reports that an idempotent call is not sent again if it is lost once more.
+	// LastAttempt means that an idempotent call is not sent again if it is lost once more.
 	LastAttempt = calls.LastAttempt
-	// Addressed reports that the caller has named the only callee that may get the call.
+	// Addressed means that the caller has named the only callee that may get the call.
 	Addressed = calls.Addressed
 )
 
@@ -136,9 +133,9 @@ var (
 	ErrLimit = calls.ErrLimit
 )
 
-// SameCall reports whether two callers stand for the same call.
+// SameCall reports whether a and b receive the answers to the same call.
 func SameCall(a, b Caller) bool { return calls.SameCall(a, b) }
 
-// KeyHash returns the hash of a key, which is equal in all serializations. A key is a string, a
-// number, a boolean or binary data. The hash of any other value is 0. The hash of a key never is.
+// KeyHash returns the hash of a key that selects a callee. The hash is the same in all serializations. It is nonzero for a
+// string, a number, a boolean or binary data, and 0 for any other value.
 func KeyHash(v wamp.Value) uint64 { return calls.KeyHash(v) }

@@ -13,8 +13,8 @@ func (r *Realm) MaxAttempts(uri string) (most int) {
 	return r.node.calls.Settings(r.name, uri, r.serving(uri)).MaxAttempts
 }
 
-// CanResend reports whether calls of a registration may be delivered again, and a reachable callee other
-// than the session can take them. Those calls of a pattern that are not idempotent have the flag LastAttempt.
+// CanResend reports whether calls of a registration may be delivered again, and a reachable callee other than session
+// exists. If only some URIs below a pattern are idempotent, calls of the others carry the flag LastAttempt.
 func (r *Realm) CanResend(registration, session wamp.ID) bool {
 	p, ok := r.node.table.Procedures.Get(registration)
 	if !ok {

@@ -6,22 +6,22 @@ import (
 )
 
 const (
-	// minPause is the shortest pause after a batch of requests. Without a pause there is nothing
-	// to measure.
+	// minPause is the shortest pause after a batch of requests. It is not 0, because the pause is used to measure the
+	// scheduling delay.
 	minPause = 100 * time.Microsecond
 	// maxPause is the longest pause, so that bulk work continues even on a busy machine.
 	maxPause = 50 * time.Millisecond
-	// busyDelay is the delay of a goroutine's wake-up above which the processors count as busy.
+	// busyDelay is the scheduling delay above which the CPUs are considered overloaded.
 	busyDelay = time.Millisecond
 )
 
-// backoff distributes bulk work over time while the processors are overloaded. Calls wait for a
-// processor as long as the goroutine of the bulk work does. So the delay of its pauses is measured.
+// backoff slows down bulk work, such as a burst of registrations, while the CPUs are overloaded. It measures how late its
+// own pauses end, because calls suffer the same scheduling delay.
 type backoff struct {
 	next time.Duration
 }
 
-// pause blocks between two batches.
+// pause sleeps between two batches of requests, and adapts the next pause to the scheduling delay.
 func (p *backoff) pause(ctx context.Context) {
 	planned := max(p.next, minPause)
 	begun := time.Now()
@@ -34,7 +34,7 @@ func (p *backoff) pause(ctx context.Context) {
 	p.adapt(time.Since(begun) - planned)
 }
 
-// adapt computes the next pause from the delay of the last one.
+// adapt computes the next pause. late is how much longer than planned the last pause took.
 func (p *backoff) adapt(late time.Duration) {
 	if late > busyDelay {
 		p.next = min(max(2*p.next, late), maxPause)

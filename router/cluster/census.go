@@ -5,11 +5,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Census returns the number of registered procedures that nothing declares, and that of the registrations of callees
-// here. It takes constant time.
+// Census returns the number of registered procedures without a WampProcedure or WampService, and the number of registrations
+// of this router's callees. It takes constant time.
 func (n *Node) Census() (undeclared, local int) { return n.table.Census() }
 
-// DeclaredKeys yields the registered procedures that have a declaration, in no order. It reads no others.
+// DeclaredKeys yields the keys of the registered procedures that are declared, in no order. It does not visit undeclared
+// procedures.
 func (n *Node) DeclaredKeys(yield func(registry.ProcedureKey) bool) {
 	for _, p := range n.table.DeclaredProcedures() {
 		if !p.Key.IsService() && !yield(p.Key) {
@@ -18,7 +19,7 @@ func (n *Node) DeclaredKeys(yield func(registry.ProcedureKey) bool) {
 	}
 }
 
-// ProcedureKeys yields all registered procedures, in no order. Unlike Procedures it describes none.
+// ProcedureKeys yields the keys of all registered procedures, in no order. Unlike Procedures, it builds no ProcedureInfo.
 func (n *Node) ProcedureKeys(yield func(registry.ProcedureKey) bool) {
 	more := true
 	n.table.Procedures.Each(func(_ wamp.ID, p *registry.Procedure) {

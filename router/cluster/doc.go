@@ -7,8 +7,8 @@
 //
 // In exported names, a replica is a router by its stable name, and a member is one run of its process.
 //
-// This package has the sockets, the goroutines and the exported names. The protocols are in the packages below it,
-// each of which imports only those listed before it:
+// This package contains the sockets, the goroutines and the exported names. The protocols are in the packages below it, each
+// of which imports only those listed before it:
 //
 //   - member: the names and protocol versions of routers;
 //   - founding: when routers that start may begin to serve;
@@ -25,10 +25,12 @@
 //   - internal/barrier: the order of a session's calls and events with its on_join and on_leave;
 //   - internal/core: control and calls joined to one router without I/O, which the simulation runs too.
 //
-// The node drives the core with gossip (node.go), links (nodelinks.go) and the clock (driver.go). Callbacks and meta
-// events leave a step through queues with goroutines of their own, so a slow receiver delays no step.
+// The node drives the core with gossip (node.go), links (nodelinks.go) and the clock (driver.go). Each input is processed in
+// a step, under the core's mutex. The resulting callbacks and meta events are queued for separate goroutines, so a slow
+// receiver delays no step.
 //
 // # Locks
 //
-// The lock of the core is for control. Calls and events never take it. Package calls has the order of its own locks.
+// The core's mutex guards the state of package control. Routing a call or an event never takes it. Package calls documents
+// the order of its own locks.
 package cluster

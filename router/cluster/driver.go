@@ -8,7 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// SinceLastStep returns how long ago the node began its last step, or 0 before the first one. It takes no lock.
+// SinceLastStep returns how long ago the control state machine began its last step, or 0 before the first step. It takes no
+// lock.
 func (n *Node) SinceLastStep() time.Duration {
 	last := n.table.LastStep.Load()
 	if last == 0 {
@@ -34,7 +35,7 @@ func (d *driver) Output(out control.Output) {
 	n := d.node
 	n.callbacks.add(out.Callbacks...)
 	if len(out.Revoked)+len(out.SessionMessages) > 0 {
-		n.callbacks.add(n.writeAnswers) // the host may wait for a step of a session
+		n.callbacks.add(n.writeAnswers) // flush first: the host may block on a session
 	}
 	for _, k := range out.Revoked {
 		n.callbacks.add(func() { n.host.Revoke(k.Realm, k.Session, n.table.IDOf(k.Procedure())) })
@@ -59,10 +60,10 @@ func (d *driver) AfterStep(out control.Output) {
 	}
 }
 
-// step passes inputs to the machine, and carries out its output.
+// step runs f on the control state machine under the core's mutex, and performs the resulting actions.
 func (n *Node) step(f func(*control.Machine)) { n.core.Step(f) }
 
-// stepInOrder is step after all earlier requests of a session.
+// stepInOrder is like step, but runs f after all queued requests of session.
 func (n *Node) stepInOrder(session wamp.ID, f func(*control.Machine)) {
 	realm := ""
 	info, ok := n.table.Sessions.Get(session)
@@ -72,7 +73,7 @@ func (n *Node) stepInOrder(session wamp.ID, f func(*control.Machine)) {
 	n.core.StepInOrder(realm, session, f)
 }
 
-// admit passes the requests of sessions to the machine, as many as it can handle.
+// admit passes the sessions' queued requests to the control state machine in batches, until the node closes.
 func (n *Node) admit() {
 	var delay backoff
 	for {
@@ -87,7 +88,8 @@ func (n *Node) admit() {
 	}
 }
 
-// eject begins or ends the ejection of a callee. Its timers can outlast the node.
+// eject begins or ends the ejection of a failing callee. It does nothing after the node has closed, since ejection timers
+// can fire later.
 func (n *Node) eject(callee *registry.Record, until time.Time) {
 	if n.ctx.Err() == nil {
 		n.core.Eject(callee, until)

@@ -36,12 +36,12 @@ func (r *Realm) subscriptionKey(s Subscription) registry.RecordKey {
 	return registry.RecordKey{Kind: registry.SubscriptionRecord, Realm: r.name, URI: s.Topic, Match: s.Match, Session: s.Session}
 }
 
-// Publish sends an event to the other replicas that have subscribers of its topic, or to all of
-// them, in the order of the calls. It blocks while the realm has too many events under way to one of them,
-// as long as that one delivers some every 10 s. Then it waits briefly for slow subscribers on other replicas.
+// Publish sends an event to the other replicas that have subscribers of its topic, or to all of them. Events keep the order
+// in which Publish was called. It blocks while the realm has too many events in transit to a replica, provided that this
+// replica delivers some every 10 s. Then it waits briefly for slow subscribers on other replicas.
 func (r *Realm) Publish(e *Event) { r.node.events.Publish(r.name, e) }
 
-// RequestKeptEvents requests the events of the realm that the other replicas keep. They are passed to
+// RequestKeptEvents asks the other replicas for the realm's retained events and event history, which are passed to
 // Host.Keep. Replicas that are linked later get the same request.
 func (r *Realm) RequestKeptEvents() {
 	r.node.step(func(m *control.Machine) {

@@ -5,8 +5,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// ForgetRealm drops what the node keeps for the name of a realm. The realm must have been without sessions here, and
-// without registrations and subscriptions anywhere, for a while. The name can be used again later.
+// ForgetRealm deletes the node's state for a realm. For some time before, the realm must have had no local sessions, and no
+// registrations or subscriptions at any router. The name can be used again later.
 func (n *Node) ForgetRealm(name string) {
 	n.realms.Delete(name)
 	n.step(func(m *control.Machine) {
@@ -32,7 +32,8 @@ func (n *Node) ForgetMembers() {
 				m.LastLostCallVia.Delete(lost)
 			default:
 				n.goneMembers[lost] = true
-				// No call asks a member that is gone. While routers keep restarting, its references would keep all earlier ones.
+				// The map of a departed member is never read. Clear it, or repeated restarts would build a chain of
+				// references that keeps all earlier members in memory.
 				lost.LastLostCallVia.Clear()
 			}
 		}

@@ -35,7 +35,7 @@ func (n *Node) ListHash() string {
 	return strconv.FormatUint(n.m.ListHash(), 16)
 }
 
-// Procedure describes one procedure.
+// Procedure describes the procedure with key, and reports whether it has callees.
 func (n *Node) Procedure(key registry.ProcedureKey) (registry.ProcedureInfo, bool) {
 	p, ok := n.table.Find(key)
 	if !ok {
@@ -65,8 +65,8 @@ func (n *Node) Procedures(yield func(registry.ProcedureInfo) bool) {
 	})
 }
 
-// CalleeCounts yields the realm and the number of callees of each procedure that Procedures yields. It does not wait for
-// the steps of control.
+// CalleeCounts yields the realm and the number of callees of each procedure that Procedures yields. It does not take the
+// core's mutex.
 func (n *Node) CalleeCounts(yield func(realm string, callees int) bool) {
 	more := true
 	batch := make([]*registry.Procedure, 0, countBatch)
@@ -85,7 +85,7 @@ func (n *Node) CalleeCounts(yield func(realm string, callees int) bool) {
 // countBatch is the number of procedures that yieldCalleeCounts reads together.
 const countBatch = 256
 
-// yieldCalleeCounts is CalleeCounts for a batch of procedures. It reports whether yield wants more.
+// yieldCalleeCounts implements CalleeCounts for one batch of procedures. It returns false if yield has ended the iteration.
 //
 // In a large table, nearly every pointer leads to a cache miss. Each loop follows one pointer of all procedures, so that
 // the processor waits for many misses at once. A single loop takes twice the time.
@@ -117,7 +117,7 @@ type LinkInfo struct {
 	Member  member.ID
 	// Address is the address for links that the replica has announced. It is empty if gossip does not know the replica.
 	Address string
-	// Up reports whether calls can be sent on it.
+	// Up is true if calls can be sent on the link.
 	Up bool
 	// Via is the replica that relays the link. It is empty if the link is direct.
 	Via string
@@ -125,8 +125,7 @@ type LinkInfo struct {
 	Since time.Time
 }
 
-// Links describes the links to all other replicas that are alive by gossip or have links, in the
-// order of the members' names.
+// Links describes the links to all other replicas that are linked or that gossip reports as alive, sorted by member name.
 func (n *Node) Links() []LinkInfo {
 	n.core.Lock()
 	defer n.core.Unlock()
@@ -149,9 +148,8 @@ func (n *Node) Links() []LinkInfo {
 	return links
 }
 
-// LastTurn returns the stamp of the callee that got the last turn of the cluster's rotation, or 0
-// if there was none yet. It reports false if this replica does not deal the turns of the procedure,
-// or the procedure has no such rotation.
+// LastTurn returns the stamp of the callee that got the last call of the cluster-wide round-robin rotation, or 0 if there
+// was no call yet. deals is false if this replica does not own the procedure, or the procedure has no such rotation.
 func (n *Node) LastTurn(key registry.ProcedureKey) (stamp uint64, deals bool) {
 	p, found := n.table.Find(key)
 	if !found {
@@ -161,7 +159,8 @@ func (n *Node) LastTurn(key registry.ProcedureKey) (stamp uint64, deals bool) {
 	return turn.Stamp, deals
 }
 
-// Turn returns the last turn of the rotation of a registration, by its public id, as LastTurn does.
+// Turn is like LastTurn, but finds the procedure by the registration ID that clients see, and returns the whole
+// registry.Turn.
 func (n *Node) Turn(registration wamp.ID) (turn registry.Turn, deals bool) {
 	p, found := n.table.FindPublic(registration)
 	if !found {
@@ -188,7 +187,7 @@ func (r *Realm) Procedure(match registry.Match, uri string) (registry.ProcedureI
 	return registered(info)
 }
 
-// registered returns a description without the callees that have left, and whether there are others.
+// registered returns info without the callees that have left. The bool is true if callees remain and info is not a service.
 func registered(info registry.ProcedureInfo) (registry.ProcedureInfo, bool) {
 	info.Callees = slices.DeleteFunc(info.Callees, func(c registry.CalleeInfo) bool { return c.Left })
 	return info, len(info.Callees) > 0 && !info.IsService()

@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
-// LinkHealth returns the breaks and delays of the links to each other replica.
+// LinkHealth returns statistics on the disconnections and round-trip times of the link to each other replica.
 func (n *Node) LinkHealth() []linkhealth.Peer { return n.linkHealth.Peers() }
 
 // ping implements link.Handler.Ping.

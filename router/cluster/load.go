@@ -18,12 +18,12 @@ type ProcedureLoad struct {
 	ID wamp.ID
 	// Callees are the callees that are connected here.
 	Callees []Callee
-	// Waiting is the number of calls of callers here that wait for a callee, or for its room.
+	// Waiting is the number of local callers' calls that wait because there is no callee, or the callees are busy.
 	Waiting int
 }
 
-// Load returns the load of each declared procedure. Blocked are further calls that wait: those of
-// callers here whose connections are not read until there is room.
+// Load returns the load of each declared procedure. blocked counts further waiting calls by URI: those of local callers
+// whose connections are not being read because of backpressure.
 func (n *Node) Load(blocked map[Called]int) map[registry.ProcedureKey]*ProcedureLoad {
 	declared := n.table.Declarations()
 	all := make(map[registry.ProcedureKey]*ProcedureLoad, len(declared))
@@ -59,8 +59,8 @@ func (n *Node) Load(blocked map[Called]int) map[registry.ProcedureKey]*Procedure
 	return all
 }
 
-// EachBacklog calls f for each procedure whose calls wait here for callees at their concurrency. since is when the oldest
-// call began to wait. f must not block, because it delays those calls.
+// EachBacklog calls f for each procedure with calls that wait at this router because the callees are at their concurrency
+// limit. since is when the oldest call began to wait. f must not block, because it delays those calls.
 func (n *Node) EachBacklog(f func(key registry.ProcedureKey, calls int, since time.Time)) {
 	n.calls.EachQueue(func(q *waiting.Queue) {
 		calls, since := q.AtLimit()
@@ -82,9 +82,8 @@ func (r *Realm) QueuedCalls() (n int) {
 	return n
 }
 
-// declarationFor returns the procedure that a call of the URI is for: the one that has callees, else
-// the declared one that matches best. It adds the declared patterns of the realm to patterns when it
-// needs them.
+// declarationFor returns the key of the registered procedure that matches called, or else of the best matching declaration.
+// patterns caches an index of each realm's declared patterns, and is filled on demand.
 func (n *Node) declarationFor(called Called, declared map[registry.ProcedureKey]*registry.Declaration, patterns map[string]*pattern.Index[registry.ProcedureKey]) registry.ProcedureKey {
 	exact := registry.ProcedureKey{Realm: called.Realm, Match: registry.Exact, URI: called.URI}
 	_, ok := n.table.Find(exact)

@@ -11,12 +11,13 @@ import (
 
 // A lost router causes a meta event for each of its registrations, and each event may have thousands of subscribers.
 // Publishing them can take many seconds. A callee that becomes active gets no call until its own event is published. So
-// realms take turns, and within a realm the events of active callees pass the others once they have waited too long.
+// realms take turns, and within a realm an event for a new active callee overtakes the others once it has waited too long.
 
 const (
 	// metaTurn is how long the events of one realm are published before those of the next.
 	metaTurn = time.Millisecond
-	// maxActivationDelay is how long the event of an active callee keeps its place behind other events.
+	// maxActivationDelay is how long the meta event for a new active callee waits behind other meta events before it
+	// overtakes them.
 	maxActivationDelay = 50 * time.Millisecond
 )
 
@@ -25,21 +26,21 @@ type metaQueue struct {
 	wake chan struct{} // contains a token if events may be waiting
 
 	mu sync.Mutex
-	// byRealm has the realms with an event that is waiting or being published. order has them too; the first is served.
+	// byRealm and order hold the realms with an event that is waiting or being published. order[0] is being served.
 	byRealm map[string]*realmEvents
 	order   []*realmEvents
-	spare   *realmEvents // an empty one, for its memory
+	spare   *realmEvents // an empty value that is kept for reuse
 	last    uint64       // the number of the last item
 }
 
-// realmEvents are the waiting items of one realm.
+// realmEvents holds the queued meta events and callbacks of one realm.
 type realmEvents struct {
 	name        string
 	others      fifo[metaItem]
 	activations fifo[activation]
 }
 
-// metaItem is an event, or else a function that is called behind the earlier events.
+// metaItem is either a meta event, or a callback (then) that runs after the earlier events are published.
 type metaItem struct {
 	number uint64
 	event  control.MetaEvent
@@ -76,7 +77,8 @@ func (q *metaQueue) add(events []control.MetaEvent) {
 	}
 }
 
-// after calls f when the events so far of the selected realms have been published. It does not call f itself.
+// after arranges for f to be called once the currently queued events of the selected realms are published. f always runs on
+// the goroutine of serve.
 func (q *metaQueue) after(selected func(realm string) bool, f func()) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -89,7 +91,7 @@ func (q *metaQueue) after(selected func(realm string) bool, f func()) {
 	if len(realms) == 0 {
 		realms = append(realms, q.realm(""))
 	}
-	left := len(realms) // belongs to the goroutine of serve from here on
+	left := len(realms) // only the goroutine of serve uses it from here on
 	q.last++
 	for _, realm := range realms {
 		realm.others.push(metaItem{number: q.last, then: func() {
@@ -101,7 +103,8 @@ func (q *metaQueue) after(selected func(realm string) bool, f func()) {
 	}
 }
 
-// realm returns the items of a realm, to which the caller adds one. Called with mu held.
+// realm returns the queue of the named realm. If there is none, it creates one and wakes serve. The caller must hold mu and
+// add an item.
 func (q *metaQueue) realm(name string) *realmEvents {
 	if realm := q.byRealm[name]; realm != nil {
 		return realm
@@ -140,7 +143,8 @@ func (q *metaQueue) serve(ctx context.Context, publish func(*control.MetaEvent))
 	}
 }
 
-// next takes the next item, and reports false if there is none. turn is when the turn of the first realm began.
+// next pops the next item into item, and returns false if there is none. turn is when the time slice of q.order[0] began;
+// next updates it when it moves on to another realm.
 func (q *metaQueue) next(item *metaItem, turn *time.Time) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()

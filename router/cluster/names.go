@@ -7,11 +7,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// ProcedureID returns the id that this replica uses for a procedure. It is stable while the procedure is
-// declared, registered or held.
+// ProcedureID returns the ID that this replica uses for a procedure. It is stable while the procedure is declared or
+// registered, or while HoldProcedureID reserves the ID.
 func (n *Node) ProcedureID(key registry.ProcedureKey) wamp.ID { return n.table.IDOf(key) }
 
-// ProcedureIDsWithHash returns the ids that this replica uses for the procedures with a RegistrationID.
+// ProcedureIDsWithHash returns this replica's IDs of all procedures whose RegistrationID equals hash.
 func (n *Node) ProcedureIDsWithHash(hash wamp.ID) []wamp.ID { return n.table.IDsWithHash(hash) }
 
 // ProcedureID is Node.ProcedureID for a procedure of the realm.
@@ -19,13 +19,13 @@ func (r *Realm) ProcedureID(match registry.Match, uri string) wamp.ID {
 	return r.node.table.IDOf(r.key(match, uri))
 }
 
-// HoldProcedureID returns the id that this replica uses for a procedure, and keeps it from other procedures until
-// ReleaseProcedureID. It keeps uri.
+// HoldProcedureID returns the ID that this replica uses for a procedure, and reserves it until ReleaseProcedureID. It
+// retains uri without copying it.
 func (r *Realm) HoldProcedureID(match registry.Match, uri string) wamp.ID {
 	return r.node.table.Hold(r.key(match, uri))
 }
 
-// ReleaseProcedureID ends one HoldProcedureID.
+// ReleaseProcedureID undoes one call of HoldProcedureID.
 func (r *Realm) ReleaseProcedureID(id wamp.ID) { r.node.table.Release(id) }
 
 // PublicID returns the id that clients see for the registration of a session here, or 0 if the procedure has no callees.
@@ -52,7 +52,7 @@ func (r *Realm) FindPublicID(public wamp.ID) (wamp.ID, bool) {
 	return p.ID, true
 }
 
-// NewSubscriptionID returns the public id for a new subscription: that of the other subscribers, else a new one.
+// NewSubscriptionID returns the ID that clients see for a new subscription: the topic's existing ID, or else a random ID.
 func (r *Realm) NewSubscriptionID(match registry.Match, topic string) wamp.ID {
 	t, ok := r.node.table.Topics.Find(r.key(match, topic))
 	if ok {

@@ -14,9 +14,8 @@ var (
 // configure the old and the new key on every replica, then the new and the old one, then only the
 // new one. Each step must be complete on all replicas before the next one.
 //
-// SetKeys changes nothing and returns an error if this replica uses no encryption, if there is no
-// key or one of a wrong length, or if other replicas are there and the key in use is not among the
-// new ones.
+// SetKeys changes nothing and returns an error if it would turn encryption on or off, or if a key has a wrong length. It
+// also does so if the cluster has other replicas and keys omits the key in use.
 func (n *Node) SetKeys(keys [][]byte) error {
 	switch {
 	case n.keys == nil && len(keys) == 0:

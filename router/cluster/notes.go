@@ -7,12 +7,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/nodehost"
 )
 
-// SendNote sends a part of this router's history to another one, and reports whether a link has taken it.
+// SendNote sends a part of this router's incident history to another router. It returns false if there is no open link.
 func (n *Node) SendNote(to *registry.Member, content string) bool {
 	return peer.Send(to, nil, wire.Note{Content: content})
 }
 
-// receiveNote passes a note to the host, and reports whether the frame is one.
+// receiveNote passes f to the host if it is a wire.Note, and reports whether it was.
 func (n *Node) receiveNote(from *registry.Member, f *wire.Frame) bool {
 	if f.Kind != wire.KindNote {
 		return false

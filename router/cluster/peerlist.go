@@ -1,6 +1,6 @@
 package cluster
 
-// Members returns the member name of this replica, and the replica names of the others by their member names.
+// Members returns this router's member ID, and a map from the member ID of each other live router to its replica name.
 func (r *Realm) Members() (self string, others map[string]string) {
 	n := r.node
 	n.core.Lock()

@@ -32,8 +32,9 @@ func (r *Realm) AfterMetaEvents(topic string, done func()) {
 	})
 }
 
-// AwaitDelivery waits until what this replica has sent so far was delivered at the replicas with
-// subscribers of a topic. With calls, that includes calls on their way through another replica.
+// AwaitDelivery waits until the frames that this replica has sent so far are delivered at the replicas with subscribers of
+// topic. If calls is true, it also waits for all calls, including those that another replica forwards. It waits at most
+// barrier.Wait.
 func (r *Realm) AwaitDelivery(topic string, calls bool) {
 	n := r.node
 	to := n.table.Topics.Receivers(r.name, topic)
@@ -57,7 +58,7 @@ func (r *Realm) AwaitDelivery(topic string, calls bool) {
 	}
 }
 
-// afterSubscribed is barrier.Config.AfterSubscribed.
+// afterSubscribed calls done once all replicas have confirmed this router's pending subscriptions.
 func (n *Node) afterSubscribed(done func()) {
 	if n.subscribing.Load() == 0 {
 		done()
@@ -66,9 +67,10 @@ func (n *Node) afterSubscribed(done func()) {
 	go n.core.SubmitBehindAll(n.ctx, func(m *control.Machine) { m.Confirm(done) })
 }
 
-// afterAcknowledgedMetaEvents is barrier.Config.AfterMetaEvents.
+// afterAcknowledgedMetaEvents calls done once the meta events of all changes that this router has acknowledged are published
+// in the selected realms.
 func (n *Node) afterAcknowledgedMetaEvents(realms func(string) bool, done func()) {
-	// The step that acknowledged a change holds the lock until it has queued its meta events.
+	// Taking the mutex waits for a running step, which may have acknowledged a change but not yet queued its meta events.
 	n.callbacks.add(func() {
 		n.core.Lock()
 		defer n.core.Unlock()

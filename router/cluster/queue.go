@@ -34,7 +34,7 @@ func (q *queue[T]) signal() {
 	}
 }
 
-// serve calls f with the values that have gathered, until ctx ends. f must not keep the slice.
+// serve calls f with each batch of queued values, until ctx ends. f must not keep the slice.
 func (q *queue[T]) serve(ctx context.Context, f func([]T)) {
 	for {
 		select {

@@ -33,44 +33,40 @@ func (r *Realm) Cancel(call uint64, i *Interruption) {
 	r.node.calls.Cancel(call, i)
 }
 
-// Reroute returns a call from a callee here that has answered that it is not available (WAMP
-// advanced profile, "Call Rerouting"). The call is sent to another callee. The delivery must own
-// what it points to.
+// Reroute sends a call to another callee, after a local callee has answered that it is not available (WAMP advanced profile,
+// "Call Rerouting"). d must not point into buffers that are reused.
 func (r *Realm) Reroute(d *Delivery) {
 	r.node.calls.Reroute(r.name, d)
 }
 
-// Return returns a call that waited for a callee here that is leaving. The callee has not received
-// it, so the call can be sent to any other one. The delivery must own what it points to.
+// Return routes a call again that waited for a local callee that is leaving. The callee has not received the call, so any
+// other callee may get it. d must not point into buffers that are reused.
 func (r *Realm) Return(d *Delivery) {
 	r.node.calls.Return(r.name, d)
 }
 
-// Retry routes a call of an idempotent procedure again, after an answer with Lost. It
-// never blocks and may be called from any goroutine. c and what it points to must not change until
-// the call has ended. The lost callee has used its turn of a rotation, so the call gets the next
-// one. If no callee takes the call within 10 s, the answer is wamp.error.canceled, since the lost
-// callee may have executed the call.
+// Retry routes a call of an idempotent procedure again, after an Answer with Lost set. It never blocks and may be called
+// from any goroutine. c and the data it points to must not change until the call has ended. With roundrobin, the call goes
+// to the next callee in the rotation. If no callee accepts the call within 10 s, the answer is wamp.error.canceled, since
+// the lost callee may have executed the call.
 func (r *Realm) Retry(c *Call) {
 	r.node.calls.Retry(r.name, c)
 }
 
-// Ended handles that a callee here has more room than before. It must be called for registrations
-// whose deliveries have Reports. via is the connection that the answer came in on, or nil.
+// Ended notifies the cluster that a local callee can accept more calls, as after an answer. It must be called for
+// registrations whose deliveries have Delivery.Reports set. via is the connection on which the answer arrived, or nil.
 func (r *Realm) Ended(via *backlog.Via, registration, session wamp.ID) {
 	r.node.calls.Ended(via, registration, session)
 }
 
-// CallFailed records that a callee here has failed a call: it did not answer in time, or answered
-// that it is not available. period is that of the health when the call was delivered. The callee may
-// hold its own locks.
+// CallFailed records that a local callee has failed a call: it did not answer in time, or answered that it is not available.
+// period is the period number that h had when the call was delivered. The callee may hold its own locks.
 func (r *Realm) CallFailed(h *CalleeHealth, period uint32, registration, session wamp.ID) {
 	r.node.calls.CallFailed(h, period, registration, session)
 }
 
-// AwaitCalls returns when the calls that a session has made of a procedure have reached the callees
-// of this replica, or wait for room. They may be on their way through an owner. It waits for at most
-// a second.
+// AwaitCalls blocks until a session's earlier calls of a procedure have reached this replica's callees, or are queued for a
+// busy callee. Such calls may be in transit through the procedure's owner. It waits at most a second.
 func (r *Realm) AwaitCalls(ctx context.Context, via *backlog.Via, o *Order, registration wamp.ID) {
 	r.node.calls.AwaitCalls(ctx, r.name, via, o, registration)
 }
@@ -81,9 +77,9 @@ func (r *Realm) InFlight(call uint64) bool {
 	return r.node.calls.InFlight(call)
 }
 
-// Withdraw removes a call from its queue if it waits at this replica and has never reached a callee. After true, no
-// callee will get the call, and the cluster will not answer it. call is the last number that Caller.Sent received.
-// No lock of the dealer may be held.
+// Withdraw removes a call from its queue if it waits at this replica and has never reached a callee. If it returns true, no
+// callee will get the call, and the cluster will not answer it. call is the last number that Caller.Sent received. No lock
+// of the dealer may be held.
 func (r *Realm) Withdraw(call uint64) bool {
 	return r.node.calls.Withdraw(call)
 }
@@ -94,8 +90,8 @@ func (r *Realm) Waits(call uint64) bool {
 	return r.node.calls.Waits(call)
 }
 
-// QueueDeadline returns when spec.queue ends the wait of a call for a busy callee. It reports false for all other calls.
-// The conditions of Waits apply.
+// QueueDeadline returns when spec.queue refuses a call that waits for a busy callee. It returns false for all other calls.
+// call is the last number that Caller.Sent received. No lock of the dealer may be held.
 func (r *Realm) QueueDeadline(call uint64) (time.Time, bool) {
 	return r.node.calls.QueueDeadline(call)
 }

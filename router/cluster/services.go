@@ -13,12 +13,14 @@ import (
 const (
 	// fewProcedures is how many registrations of a session can be removed without delaying a take-over noticeably.
 	fewProcedures = 32
-	// takeOverHeadStart is the longest time that the removal of more registrations waits for a take-over.
+	// takeOverHeadStart is how long Resign waits at most for a standby to take over, before a session's many registrations
+	// are removed.
 	takeOverHeadStart = 50 * time.Millisecond
 )
 
-// Resign lets standbys take over the large services of a session that has ended, before its registrations are
-// removed. endCalls is called if there are any, to answer its open calls. CloseSession must follow.
+// Resign lets standbys take over from an ended session before its registrations are removed, which takes long for a service
+// with many procedures. If the session has such services, Resign calls endCalls to answer the session's open calls.
+// CloseSession must follow.
 func (n *Node) Resign(session wamp.ID, endCalls func()) {
 	var services []registry.ProcedureKey
 	n.stepInOrder(session, func(m *control.Machine) { services = m.Resign(session, fewProcedures) })
@@ -33,7 +35,7 @@ func (n *Node) Resign(session wamp.ID, endCalls func()) {
 	const pause = takeOverHeadStart / 10
 	for waited := time.Duration(0); waited < takeOverHeadStart; waited += pause {
 		wasVacant := slices.ContainsFunc(services, vacant)
-		time.Sleep(pause) // also after the take-over, for the calls that have waited for it
+		time.Sleep(pause) // also once after the take-over, so that waiting calls go first
 		if !wasVacant {
 			return
 		}
@@ -50,7 +52,8 @@ func (n *Node) DeclaredAs(key registry.ProcedureKey) registry.ProcedureKey {
 	return n.table.DeclaredAs(key)
 }
 
-// CoveredBy returns the id of the pattern of a service that declares a procedure, and reports whether there is one.
+// CoveredBy returns the ID of the WampService pattern through which a procedure is declared, and reports whether there is
+// such a pattern.
 func (r *Realm) CoveredBy(match registry.Match, uri string) (wamp.ID, bool) {
 	key := registry.ProcedureKey{Realm: r.name, Match: match, URI: uri}
 	pattern := r.node.table.DeclaredAs(key)
@@ -60,8 +63,8 @@ func (r *Realm) CoveredBy(match registry.Match, uri string) (wamp.ID, bool) {
 	return r.node.table.IDOf(pattern), true
 }
 
-// declaredProcedures yields the keys of the declared procedures, and of the registered ones that a pattern of a
-// service selects.
+// declaredProcedures yields the keys of the declared procedures, and of the registered procedures that match a WampService's
+// pattern.
 func (n *Node) declaredProcedures(declared map[registry.ProcedureKey]*registry.Declaration) func(func(registry.ProcedureKey) bool) {
 	return func(yield func(registry.ProcedureKey) bool) {
 		covers := false
@@ -115,7 +118,7 @@ func (n *Node) ServiceKeys() (keys []registry.ProcedureKey) {
 	return keys
 }
 
-// Followers describes the procedures whose active callee is that of a service, sorted by URI.
+// Followers describes the procedures whose calls go to the active instance of service, sorted by URI.
 func (n *Node) Followers(service registry.ProcedureKey) (all []registry.ProcedureInfo) {
 	for _, p := range n.table.Followers(service) {
 		all = append(all, p.Info())
@@ -126,13 +129,13 @@ func (n *Node) Followers(service registry.ProcedureKey) (all []registry.Procedur
 	return all
 }
 
-// Followers is Node.Followers for the service of the realm with this id.
+// Followers describes the procedures whose calls go to the active instance of the realm's service id, sorted by URI.
 func (r *Realm) Followers(id string) []registry.ProcedureInfo {
 	return r.node.Followers(registry.ServiceKey(r.name, id))
 }
 
-// ProceduresOfServices describes the registered procedures of some services, by the key of the service. It reads all
-// declared procedures once.
+// ProceduresOfServices returns a map from each of services to its registered procedures. It visits all declared procedures
+// once.
 func (n *Node) ProceduresOfServices(services []registry.ProcedureKey) map[registry.ProcedureKey][]registry.ProcedureInfo {
 	all := make(map[registry.ProcedureKey][]registry.ProcedureInfo, len(services))
 	for _, key := range services {

@@ -9,10 +9,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// waitingLogInterval is the shortest interval between log messages about what a replica waits for.
+// waitingLogInterval is the minimum interval between log messages that say why a starting replica does not serve yet.
 const waitingLogInterval = 3 * time.Second
 
-// SetPeers replaces the configuration of the other replicas.
+// SetPeers replaces Network.Peers, which holds the expected number, name prefix and addresses of the replicas.
 func (n *Node) SetPeers(p founding.Peers) {
 	if n.gossip != nil && !n.table.Flaw.Is(registry.FlawFoundAlone) {
 		n.gossip.Search.SetPeers(p)
@@ -23,7 +23,7 @@ func (n *Node) SetPeers(p founding.Peers) {
 	})
 }
 
-// Lookup returns the result of the last lookup of the other replicas' names.
+// Lookup returns the result of the last DNS lookup of the names in Network.Join.
 func (n *Node) Lookup() membership.Lookup {
 	if n.gossip == nil {
 		return membership.Lookup{}

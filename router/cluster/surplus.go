@@ -6,8 +6,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// Surplus describes, in Majority mode, that this replica has links to replicas for which its size has no room. It is empty
-// otherwise. One numbered replica in addition to those that count is an ordinary step of scaling.
+// Surplus returns a warning if, in Majority mode, the linked replicas do not fit the size set by SetQuorum: there are too
+// many, or their ordinals are too high. Otherwise it returns "". One extra replica with a higher ordinal is a normal step of
+// scaling, and causes no warning.
 func (n *Node) Surplus() string {
 	size := n.table.Quorum.Load()
 	if size == 0 {
@@ -37,7 +38,7 @@ func (n *Node) Surplus() string {
 		return facts() + ", so a network split can leave two majorities, each with an active instance"
 	case leftOut > 1:
 		return facts() + fmt.Sprintf(", so %d of them count in no majority", leftOut)
-	case leftOut == 1 && counted+leftOut == size: // as when the numbers begin with 1
+	case leftOut == 1 && counted+leftOut == size: // for example if the ordinals begin at 1
 		return fmt.Sprintf("one router counts in no majority, because its number is not below %d, and a router with a lower number is missing", size)
 	}
 	return ""

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// HasTimeouts reports whether a timeout is declared in the realm. If not, calls need not ask for one.
+// HasTimeouts reports whether any call timeout is declared in the realm. If not, Timeout need not be called.
 func (r *Realm) HasTimeouts() bool {
 	all := r.node.table.CallLimits.Load()
 	return all != nil && all.Timeouts[r.name] != nil
@@ -17,13 +17,13 @@ func (r *Realm) HasTimeouts() bool {
 // Timeout returns the declared timeout of a call of the URI that is made now. 0 means none.
 func (r *Realm) Timeout(uri string) time.Duration {
 	if !r.node.calls.Declared(r.name).Matches(uri) {
-		return 0 // without a search for the registration
+		return 0 // fast path that skips the lookup of the registration
 	}
 	return r.node.calls.Settings(r.name, uri, r.serving(uri)).Timeout
 }
 
-// DeclaredTimeout returns the declared timeout of a registered procedure. For a pattern it is that of the calls
-// that no more specific entry of a service matches. 0 means none.
+// DeclaredTimeout returns the declared timeout of a registered procedure, or 0 if there is none. For a pattern, it returns
+// the timeout for calls that match no more specific entry of a WampService.
 func (r *Realm) DeclaredTimeout(registration wamp.ID) time.Duration {
 	p, ok := r.node.table.Procedures.Get(registration)
 	if !ok {
@@ -41,12 +41,13 @@ func (r *Realm) FinishWithin(match registry.Match, uri string) time.Duration {
 	return declared.Failover.FinishWithin
 }
 
-// DuringHandover returns what a handover does with a call that a registration has got.
+// DuringHandover returns how a handover treats an open call of the URI called. match and registered identify the
+// registration that received the call.
 func (r *Realm) DuringHandover(called string, match registry.Match, registered string) callsettings.HandoverPolicy {
 	return r.node.calls.Declared(r.name).DuringHandover(called, callsettings.Name{Match: match, URI: registered})
 }
 
-// Pool returns the settings for overload of a registration. It never returns nil.
+// Pool returns the declared overload settings of a procedure, such as spec.queue. It never returns nil.
 func (r *Realm) Pool(match registry.Match, uri string) *callsettings.Pool {
 	declared := r.node.table.Declaration(ProcedureKey{Realm: r.name, Match: match, URI: uri})
 	if declared == nil {

@@ -1,15 +1,16 @@
-// Package founding decides when a replica that starts may begin to serve. The replica joins an
-// existing dealer. If there is none, enough replicas must have started to found one together. The
-// decision depends only on what is known about the others, and does no I/O.
+// Package founding decides when a starting replica may begin to serve. The replica joins the routers that already serve. If
+// there are none, enough replicas must have started to found a cluster together. The decision depends only on the known
+// state of the other replicas, and does no I/O.
 //
 // This package is not a public API. Its released names keep working.
 //
-// The aim is one dealer, whatever DNS answers. A group that founds one has more than half of the expected replicas,
-// or half of them including number 0. Any two such groups share a replica, and so learn of each other through its
-// links. [Candidate.MayServe] has the rules, and those for a cluster whose size is not known.
+// The aim is a single cluster, whatever DNS answers. A founding group must have more than half of the expected replicas, or
+// half of them including ordinal 0. Any two such groups share a replica, and so learn of each other through its links.
+// [Candidate.MayServe] implements these rules, and the rules for a cluster of unknown size.
 //
-// The expected number, and an address that leads to any router, are in peers.yaml, which the operator writes. Routers
-// found a cluster when all that are expected have met, or, ten seconds after the last one was met, when such a group
-// has. Without that file a router serves when it has reached every address that its names lead to, or after ten
-// seconds. It waits a minute if it has several host names and reaches less than half of them.
+// The expected number of replicas, and a load-balanced address of the routers, are in peers.yaml, which the operator writes.
+// Routers found a cluster as soon as all expected routers are linked. A smaller founding group waits until no router has
+// joined it for ten seconds. Without that file, a router serves when it has reached every address that its host names
+// resolve to, or after ten seconds. It waits a minute if it has several host names and reaches no more than half of the
+// routers.
 package founding

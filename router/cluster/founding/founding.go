@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 )
 
-// Peers is what the operator of a cluster configures about the replicas, besides the names in
-// Network.Join. The zero value means that nothing is configured.
+// Peers describes the expected replicas of a cluster, in addition to the names in Network.Join. The zero value means that
+// nothing is configured.
 type Peers struct {
 	// Replicas is the number of replicas that the cluster should have, or 0 if it is not known.
 	Replicas int
@@ -26,31 +26,30 @@ type Peers struct {
 }
 
 const (
-	// foundWait is how long a majority of the replicas waits for the rest, after the last one was
-	// met. It must be longer than a load balancer needs to detect a replica.
+	// foundWait is how long a majority of starting replicas waits for the rest, counted from the last new link. It must be
+	// longer than a load balancer needs to detect a replica.
 	foundWait = 10 * time.Second
-	// foundContacts is how many connections to Peers.Join must have reached a replica in that time.
-	// If one of the missing replicas served, they would have reached it. The probability to miss it
-	// is 3e-11 for two of three replicas, and 3e-7 for many replicas of which one is missing.
+	// foundContacts is how many connections to Peers.Join must have succeeded before an incomplete group founds a cluster.
+	// If a missing replica were serving, one of these connections would have reached it. The probability of missing it is
+	// 3e-11 for two of three replicas, and 3e-7 for many replicas of which one is missing.
 	foundContacts = 30
 	// JoinWait is how long a replica tries frequently to join others. If the number of replicas is
 	// not known, it serves after this time without those that it cannot reach.
 	JoinWait = 10 * time.Second
-	// StaticWait replaces JoinWait for a replica that has host names of several others and reaches
-	// less than half of them. DNS may return old addresses, or none, for longer than JoinWait.
+	// StaticWait replaces JoinWait if several host names are configured and the linked replicas, including this one, are no
+	// more than half as many. DNS may return old addresses, or none, for longer than JoinWait.
 	StaticWait = time.Minute
 )
 
-// Candidate is a replica that does not serve yet, and what it knows about the others.
+// Candidate describes a replica that does not serve yet, and its view of the other replicas.
 type Candidate struct {
 	Member  member.ID
 	Replica string
-	// Serving reports that a linked replica serves. Starting are the names of the linked replicas
-	// that do not.
+	// Serving is true if a linked replica already serves. Starting holds the names of the linked replicas that do not.
 	Serving  bool
 	Starting []string
-	// Running is the time since this replica started. Unchanged is the time since it met the last
-	// of Starting. Contacts is how often an address of Peers.Join has led to a replica since then.
+	// Running is the time since this replica started. Unchanged is the time since the last replica was added to Starting.
+	// Contacts is the number of successful connections to Peers.Join since then.
 	Running, Unchanged time.Duration
 	Contacts           int
 	Findings           Findings
@@ -59,31 +58,30 @@ type Candidate struct {
 // Findings is the state of the search for other replicas.
 type Findings struct {
 	Peers Peers
-	// Names is the number of host names in Network.Join, not counting addresses. Tried reports that
-	// each address that they lead to was tried.
+	// Names is the number of host names in Network.Join, not counting IP addresses. Tried is true once every address that
+	// they resolve to has been tried.
 	Names int
 	Tried bool
-	// Missing is the number of addresses that could not be reached. Foreign reports that a replica
-	// without a common protocol version was found.
+	// Missing is the number of addresses that could not be reached. Foreign is true if a replica without a common protocol
+	// version was found.
 	Missing int
 	Foreign bool
 	Err     error
-	// JoinTried reports that the first attempts at the addresses in Peers.Join have ended. Contacts
-	// is how many attempts have reached a replica so far. JoinErr is the error of the last one.
+	// JoinTried is true once the first attempts to connect to the addresses in Peers.Join have ended. Contacts is how many
+	// attempts have reached a replica so far. JoinErr is the error of the last attempt.
 	JoinTried bool
 	Contacts  int
 	JoinErr   error
 }
 
-// MayServe reports whether the replica may begin to serve as soon as it has every list. If not, why
-// describes what it waits for.
+// MayServe reports whether the replica may begin to serve as soon as it has received the other replicas' registration lists.
+// If not, why is the reason.
 //
-// Replicas that start do not know whether a dealer exists. If each one served with those that it
-// found, slow or wrong answers of DNS would cause several dealers. So a replica joins one that
-// serves. If there is none, replicas found a dealer together: all expected ones, or after a while
-// more than half of them, or half of them including number 0. Any two such groups share a replica,
-// so they learn of each other by its links. A dealer that has lost its majority could still exist.
-// An incomplete group rules that out by the addresses in Peers.Join.
+// A starting replica does not know whether a cluster exists. If each served with only the replicas that it found, slow or
+// wrong DNS answers would create several clusters. So a replica joins any serving replica. If there is none, replicas found
+// a cluster together: all expected replicas, or after a while more than half of them, or half of them including ordinal 0.
+// Any two such groups share a replica, so they learn of each other through its links. A cluster that has lost its majority
+// could still be serving. An incomplete group rules that out by connecting to Peers.Join many times.
 func (s *Candidate) MayServe() (ok bool, why string) {
 	switch {
 	case s.Serving:
@@ -115,8 +113,8 @@ func (s *Candidate) MayServe() (ok bool, why string) {
 	return true, ""
 }
 
-// mayServeUnguided implements MayServe if the expected number of replicas is not known. All
-// replicas that the names lead to must be reached, but only for a limited time.
+// mayServeWithUnknownSize implements MayServe if the expected number of replicas is not known. The replica waits until it
+// has reached all addresses of the configured names, or until a timeout.
 func (s *Candidate) mayServeUnguided() (ok bool, why string) {
 	wait := JoinWait
 	if 2*(1+len(s.Starting)) <= s.Findings.Names && s.Findings.Names > 1 {
@@ -131,9 +129,8 @@ func (s *Candidate) mayServeUnguided() (ok bool, why string) {
 	return false, s.Findings.withErrors("some routers are not reachable")
 }
 
-// count returns how many replicas are starting, including this one, how many are expected, and
-// whether number 0 is among them. A replica whose number is too high for the expected ones shows
-// that there are more.
+// count returns how many replicas are starting, including this one, how many are expected, and whether ordinal 0 is among
+// those starting. An ordinal of Peers.Replicas or more raises the expected number.
 func (s *Candidate) count() (present, expected int, first bool) {
 	expected = s.Findings.Peers.Replicas
 	names := append([]string{s.Replica}, s.Starting...)
@@ -148,7 +145,7 @@ func (s *Candidate) count() (present, expected int, first bool) {
 	return len(names), expected, first
 }
 
-// number returns the number in a replica's name.
+// number returns the ordinal in a replica's name, such as 2 for "demo-2", and reports whether the name has one.
 func (s *Candidate) number(replica string) (int, bool) {
 	digits, ok := strings.CutPrefix(replica, s.Findings.Peers.NamePrefix)
 	if !ok || s.Findings.Peers.NamePrefix == "" {
@@ -158,8 +155,8 @@ func (s *Candidate) number(replica string) (int, bool) {
 	return number, err == nil && number >= 0
 }
 
-// absent returns the first replica that has not started, as a remark in parentheses, if the names
-// are known.
+// absent returns a remark such as " (demo-2 is missing)" for the first replica that has not started, or "" if there is no
+// NamePrefix.
 func (s *Candidate) absent(expected int) string {
 	if s.Findings.Peers.NamePrefix == "" {
 		return ""

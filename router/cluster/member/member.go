@@ -9,8 +9,9 @@ import (
 // id. It is never reused, so a restarted replica is a new member.
 type ID string
 
-// BreakAfter is how long a link may be silent before it is closed and the member is given up, unless
-// linkTimeout is set. The times that keep two holders apart derive from it, and do not grow with that setting.
+// BreakAfter is how long a link may be silent before it is closed and its member is considered lost, unless linkTimeout is
+// set. The delays that prevent two callees from being active at once derive from BreakAfter, and do not grow with
+// linkTimeout.
 const BreakAfter = 800 * time.Millisecond
 
 // Versions is a range of versions of the link protocol.

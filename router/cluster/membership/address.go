@@ -9,8 +9,8 @@ import (
 // anyAddress is the address for listening on all IPv4 and IPv6 addresses of the machine.
 const anyAddress = "0.0.0.0"
 
-// bindHost replaces localhost by a loopback address, because memberlist listens on all addresses if it is given a name.
-// A replica that advertises another address relies on that, so its host stays.
+// bindHost replaces localhost with a loopback address, because memberlist listens on all addresses if it is given a name. If
+// advertise is not a loopback address, host is returned unchanged, since the replica must then listen on all addresses.
 func bindHost(host, advertise string) string {
 	own := cmp.Or(advertise, "127.0.0.1")
 	if host == "localhost" && net.ParseIP(own).IsLoopback() {
@@ -43,9 +43,8 @@ func ownAddress(of []net.Addr, err error) (own string) {
 	return own
 }
 
-// sameFamily returns those addresses of a name that are of the same family as this replica's own
-// address, or all if there are none. The others belong to the same replicas, as with a dual-stack
-// Service, and would be mistaken for missing ones.
+// sameFamily returns the addresses in hosts that have the same IP family as own, or all of them if none has. Addresses of
+// the other family belong to the same replicas, as with a dual-stack Service, and would be mistaken for missing replicas.
 func sameFamily(own net.IP, hosts []string) []string {
 	is4 := own.To4() != nil
 	var same, other []string

@@ -19,16 +19,15 @@ import (
 )
 
 const (
-	// versionGrace is how long a change of a list may need to arrive on a link. Only after that does
-	// a newer version from gossip show that a change was lost.
+	// versionGrace is how long a change of a member's registration list may take to arrive on a link. Only after that time
+	// does a newer list version in gossip show that a change was lost.
 	versionGrace = 300 * time.Millisecond
 	// leaveWait is how long a leaving member waits until others have received its announcement.
 	leaveWait = time.Second
 )
 
-// Gossip runs memberlist (SWIM with the Lifeguard extensions). It reports the members with their
-// addresses, and which ones are dead. It also distributes the version of each member's list, to
-// detect lost changes.
+// Gossip runs memberlist (SWIM with the Lifeguard extensions). It reports the members with their addresses, and which
+// members are dead. It also distributes the version of each member's registration list, to detect lost changes.
 type Gossip struct {
 	list    *memberlist.Memberlist
 	logger  *slog.Logger
@@ -52,29 +51,30 @@ type Gossip struct {
 
 // Config configures membership.
 type Config struct {
-	// Cluster separates clusters that share a network. Replica is the name of this replica, and ID
-	// is its name for this run.
+	// Cluster is the cluster's name, which keeps clusters on the same network apart. Replica is this router's stable name,
+	// and ID identifies this run of its process.
 	Cluster, Replica string
 	ID               member.ID
 	// Listen is the address for gossip. Advertise is the IP address that the others use for this
 	// replica. Links is the port for links.
 	Listen, Advertise string
 	Links             uint16
-	// Join and Peers determine how the others are found.
+	// Join lists host names or addresses of other replicas. Peers adds their expected number and their load-balanced
+	// addresses.
 	Join  []string
 	Peers founding.Peers
 	// Keys protect gossip. If Keys is nil, gossip is not encrypted.
 	Keys *memberlist.Keyring
-	// ListVersion returns the version of this replica's list.
+	// ListVersion returns the version of this replica's registration list.
 	ListVersion func() uint64
 	Versions    member.Versions
 	Network     Network
 	Logger      *slog.Logger
-	// NoRejoin makes tests fail: addresses of lost members are not tried again.
+	// NoRejoin plants a defect for tests: addresses of lost members are not tried again.
 	NoRejoin bool
 }
 
-// Network is the network that gossip uses.
+// Network provides DNS lookups and the transport for gossip.
 type Network interface {
 	// Resolve returns the IP addresses of a host.
 	Resolve(ctx context.Context, host string) ([]string, error)
@@ -86,24 +86,24 @@ type Network interface {
 type Event struct {
 	ID      member.ID
 	Replica string
-	Address string // of its links
+	Address string // where the member accepts links
 	Dead    bool
-	// Version is the new version of the member's list, if that is what changed.
+	// Version is the gossiped version of the member's registration list. It is 0 in other kinds of events.
 	Version uint64
-	// Findings is the state of the search for others. It is sent after the events of the members
-	// that were found. Done is closed when it has been handled.
+	// Findings, if not nil, is the state of the search for other replicas. It is sent after the events for the members found
+	// so far. The receiver closes Done when it has handled the event.
 	Findings *founding.Findings
 	Done     chan struct{}
 }
 
-// memberMeta is what gossip distributes about a member. memberlist allows 512 bytes.
+// memberMeta is a member's node metadata in memberlist, which allows 512 bytes.
 type memberMeta struct {
 	Replica string `cbor:"1,keyasint"`
-	Links   uint16 `cbor:"2,keyasint"` // port
+	Links   uint16 `cbor:"2,keyasint"` // the port on which the member accepts links
 }
 
-// memberVersion is part of memberlist's exchanges of state between two members. The answer to a
-// probe contains only the version.
+// memberVersion carries the version of a member's registration list in memberlist's push/pull exchange. The answer to a
+// probe contains only the version number.
 type memberVersion struct {
 	Member  member.ID `cbor:"1,keyasint"`
 	Version uint64    `cbor:"2,keyasint"`
@@ -191,8 +191,8 @@ func (g *Gossip) Close() {
 	g.wg.Wait()
 }
 
-// Deliver sends an event. The buffer is large enough that this normally does not block memberlist,
-// which holds a lock meanwhile.
+// Deliver sends e to g.Events. The channel's buffer is large enough that this normally does not block memberlist, which
+// holds a lock meanwhile.
 func (g *Gossip) Deliver(e Event) {
 	select {
 	case g.Events <- e:
@@ -254,8 +254,8 @@ func (g *Gossip) MergeRemoteState(b []byte, _ bool) {
 	}
 }
 
-// AckPayload implements memberlist.PingDelegate. The answer to each probe contains the version of
-// the list.
+// AckPayload implements memberlist.PingDelegate. It adds the version of this replica's registration list to the answer to
+// each probe.
 func (g *Gossip) AckPayload() []byte { return binary.AppendUvarint(nil, g.listVersion()) }
 
 // NotifyPingComplete implements memberlist.PingDelegate.
@@ -265,7 +265,7 @@ func (g *Gossip) NotifyPingComplete(other *memberlist.Node, _ time.Duration, pay
 	}
 }
 
-// reportVersion reports the version of a member's list after versionGrace. By then the changes up
+// reportVersion emits an Event with the version of a member's registration list, after versionGrace. By then the changes up
 // to that version must have arrived on the link.
 func (g *Gossip) reportVersion(id member.ID, version uint64) {
 	if version > 0 {

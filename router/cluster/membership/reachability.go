@@ -18,8 +18,8 @@ type reachabilityLog struct {
 	warned bool
 }
 
-// note notes the result of an attempt to reach all others. Each error is logged once, and once
-// more when it becomes a warning.
+// note records the result of an attempt to reach all other replicas. Each error is logged once, and again as a warning after
+// warnAfter.
 func (u *reachabilityLog) note(now time.Time, err error) {
 	if err == nil {
 		if u.warned {

@@ -18,18 +18,17 @@ const (
 	// rejoinEvery is how often a replica that serves tries addresses that are not members. A healed
 	// split is only detected this way, since memberlist does not probe dead members.
 	rejoinEvery = 2 * time.Second
-	// joinPause is the shortest pause between attempts while a replica does not serve yet. After
-	// JoinWait there is one attempt per second.
+	// joinPause is the shortest pause between attempts to join other replicas while this replica does not serve yet. After
+	// founding.JoinWait, JoinNamed makes one attempt per second.
 	joinPause = 200 * time.Millisecond
 	// maxParallelJoins is the largest number of addresses that are tried at the same time. With
 	// several, dead addresses delay the others only briefly.
 	maxParallelJoins = 8
-	// firstTries is the number of first attempts at each address of Peers.Join, all at the same
-	// time. With three replicas behind the address, the probability to miss one of them is 0.2 %,
-	// and to miss two 2e-8.
+	// firstTries is the number of parallel connections first made to each load-balanced address in Peers.Join. With three
+	// replicas behind the address, the probability of missing one of them is 0.2 %, and of missing two 2e-8.
 	firstTries = 16
-	// foreignFor is how long Findings.Foreign stays true after an address of Peers.Join led to an
-	// incompatible replica. The next attempt may lead to another one.
+	// incompatibleTTL is how long Findings.Foreign stays true after a connection to Peers.Join reached an incompatible
+	// replica. The finding must outlast the next attempts, which may reach other replicas.
 	foreignFor = 5 * time.Second
 )
 
@@ -41,18 +40,18 @@ type search struct {
 	peers     founding.Peers
 	findings  founding.Findings
 	foreignAt time.Time // when Peers.Join last led to an incompatible replica
-	// serving reports that this replica serves. Otherwise waiting is the reason why it does not.
+	// serving is true if this replica serves. Otherwise waiting is the reason why it does not.
 	serving bool
 	waiting string
 	lookup  Lookup
 	changed chan struct{} // signals that peers or serving changed
 }
 
-// Lookup is the result of the last lookup of the other replicas' names.
+// Lookup is the result of the last DNS lookup of the other replicas' host names.
 type Lookup struct {
-	// Error is the reason why a name has no address. It is empty if each name has one.
+	// Error is the reason why a host name could not be resolved. It is empty if all names were resolved.
 	Error string
-	// Unreached are the IP addresses of the names at which no replica answers.
+	// Unreached lists the resolved IP addresses at which no replica answers.
 	Unreached []string
 }
 
@@ -73,7 +72,7 @@ func newSearch(c *Config) *search {
 	return s
 }
 
-// SetPeers replaces Peers.
+// SetPeers replaces the value from Config.Peers, and wakes JoinShared.
 func (s *search) SetPeers(p founding.Peers) {
 	s.mu.Lock()
 	if !slices.Equal(p.Join, s.peers.Join) {
@@ -101,7 +100,7 @@ func (s *search) Findings() founding.Findings {
 	return state
 }
 
-// SetWaiting sets what this replica waits for. An empty string means that it serves.
+// SetWaiting records why this replica does not serve yet. An empty string means that it serves.
 func (s *search) SetWaiting(why string) {
 	s.mu.Lock()
 	s.waiting, s.serving = why, why == ""
@@ -111,14 +110,14 @@ func (s *search) SetWaiting(why string) {
 	}
 }
 
-// Waiting returns what this replica waits for.
+// Waiting returns why this replica does not serve yet, or "".
 func (s *search) Waiting() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.waiting
 }
 
-// LastLookup returns the result of the last lookup.
+// LastLookup returns the result of the last DNS lookup of the names in Config.Join.
 func (s *search) LastLookup() Lookup {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -132,7 +131,7 @@ func (s *search) Serving() bool {
 	return s.serving
 }
 
-// JoinNamed tries the addresses behind the names in Network.Join repeatedly until ctx ends.
+// JoinNamed repeatedly resolves the names in Config.Join and tries to join their addresses, until ctx ends.
 func (g *Gossip) JoinNamed(ctx context.Context) {
 	start, s := time.Now(), g.Search
 	log := reachabilityLog{logger: g.logger}
@@ -147,8 +146,8 @@ func (g *Gossip) JoinNamed(ctx context.Context) {
 		s.findings.Tried, s.findings.Missing, s.findings.Foreign, s.findings.Err = true, found.Missing, found.Foreign, found.Err
 		s.lookup = lookup
 		s.mu.Unlock()
-		// An attempt that hung has taken a part of the pause, so that a healed split is detected as
-		// soon as otherwise.
+		// Subtract the attempt's duration from the pause, so that a hanging attempt does not delay the detection of a healed
+		// split.
 		wait := joinPause
 		switch {
 		case s.Serving() && g.noRejoin:
@@ -166,7 +165,7 @@ func (g *Gossip) JoinNamed(ctx context.Context) {
 	}
 }
 
-// joinNames tries each address behind the names that does not belong to a member.
+// joinNames resolves the names in Config.Join, and tries to join each address that is not a member yet.
 func (g *Gossip) joinNames(ctx context.Context) (found founding.Findings, lookup Lookup) {
 	var addresses []string
 	var errs []error
@@ -187,7 +186,7 @@ func (g *Gossip) joinNames(ctx context.Context) (found founding.Findings, lookup
 	var all sync.WaitGroup
 	for i, addr := range addresses {
 		turn <- struct{}{}
-		if g.hasMemberAt(addr) { // it was found through another one meanwhile
+		if g.hasMemberAt(addr) { // gossip has found this member meanwhile
 			<-turn
 			continue
 		}
@@ -287,7 +286,7 @@ func (g *Gossip) JoinShared(ctx context.Context) {
 	}
 }
 
-// tryShared makes one attempt at an address in Peers.Join.
+// tryShared makes one attempt to join through a load-balanced address from Peers.Join, and records the result.
 func (g *Gossip) tryShared(addr string) {
 	_, err := g.list.Join([]string{addr})
 	s := g.Search
@@ -310,7 +309,7 @@ func (g *Gossip) tryShared(addr string) {
 	}
 }
 
-// resolve returns the addresses behind a name. The default port is that of this member.
+// resolve looks up name in DNS, and returns host:port addresses. The default port is this member's gossip port.
 func (g *Gossip) resolve(ctx context.Context, name string) ([]string, error) {
 	host, port, err := net.SplitHostPort(name)
 	if err != nil {

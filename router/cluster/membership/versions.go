@@ -10,7 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 )
 
-// oldestCurrent is the smallest current version that a release announces beside which this one runs.
+// oldestCurrent is the lowest memberlist DelegateProtocolVersion announced by any release that can share a cluster with this
+// release.
 const oldestCurrent = 3
 
 // announceVersions sets the protocol versions that gossip announces.
@@ -31,7 +32,7 @@ func announceVersions(m *memberlist.Config, speaks member.Versions) {
 // side gets it as an error. The other side only has it in its log.
 var incompatible = regexp.MustCompile(`Node '([^']*)' delegate protocol version \((\d+)\) is incompatible: \[\d+, (\d+)\]`)
 
-// olderMember stands for a member whose name memberlist does not report.
+// olderMember is the placeholder in error texts for a member whose name memberlist does not report.
 const olderMember = "of an older release"
 
 // gossipLog receives memberlist's log. Everything except incompatible versions is discarded.
@@ -42,8 +43,8 @@ func (l gossipLog) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// parseIncompatible recognizes the error for a member with an incompatible version. It logs each such
-// member once.
+// parseIncompatible reports whether message is memberlist's error for an incompatible version. If so, it returns a clearer
+// error text, and logs it once for each member.
 func (g *Gossip) parseIncompatible(said string) (text string, ok bool) {
 	found := incompatible.FindStringSubmatch(said)
 	if found == nil {
@@ -55,7 +56,7 @@ func (g *Gossip) parseIncompatible(said string) (text string, ok bool) {
 	}
 	most, err := strconv.Atoi(found[3])
 	if err == nil && most < g.versions.Least {
-		// memberlist names a member whose current version is too new for another one, and not that other one.
+		// The message names the member whose version is too new, and not the outdated member.
 		return g.logIncompatible(olderMember, member.Versions{Least: most, Most: most}), true
 	}
 	return g.logIncompatible(found[1], member.Versions{Least: version, Most: version}), true

@@ -1,15 +1,18 @@
-// Package barrier keeps the on_join of a session before its calls and events, and its on_leave behind them.
+// Package barrier ensures that a session's on_join event arrives before its calls and events, and its on_leave event after
+// them.
 //
-// The record of a session travels on the control connection of a link, and its calls and events on the other one. So
-// either can overtake the other. A barrier is a frame that is sent behind the calls and events, to each router with a
-// subscriber of the meta event. That router answers when it has published the meta events that it knows of.
+// A link between two routers has two connections. A session's record travels on the control connection, and its calls and
+// events on the other connection, so either can overtake the other. A barrier is a frame that is sent behind the calls and
+// events, to each router with a subscriber of the meta event. That router answers when it has published its pending meta
+// events.
 //
 //   - A session that joins first has its record confirmed by all routers. The answers to a barrier then mean that its
 //     on_join was published everywhere. Only then are its calls and events handled.
 //   - A session that leaves sends a barrier before its record is removed. Connections keep their order, so the answers
 //     mean that its calls and events have arrived. A call can be on its way through an owner: see [Relayed].
 //
-// A router that does not answer within [Wait] is not waited for, which is the exception of P7 for a paused router.
+// A router that does not answer within [Wait] is skipped. Guarantee P7 in docs/guarantees.md has this exception for paused
+// routers.
 //
 // On the wire, a barrier is a wire.Fence with flags in its number. Routers of older releases answer it as a fence.
 package barrier
@@ -26,21 +29,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// Wait is how long a router may take to answer.
+// Wait is the timeout for a router's answer to a barrier.
 const Wait = time.Second
 
-// Conditions are what a receiver waits for before it answers, beside its meta events. Their values are part of the
-// protocol.
+// Conditions are flags that make the receiver of a barrier wait for more than its pending meta events before it answers.
+// Their values are part of the protocol.
 type Conditions uint64
 
 const (
-	// Relayed delays the answer until the calls that the receiver has passed on have arrived.
+	// Relayed delays the answer to a barrier until the calls that the receiver has forwarded to other routers have arrived.
 	Relayed Conditions = 1 << 61
-	// Subscribed delays it until the receiver has answered the SUBSCRIBEs so far. The events of a subscription wait for
-	// that answer, and later events of other subscriptions pass them.
+	// Subscribed delays the answer to a barrier until the receiver has answered its pending SUBSCRIBE requests. A new
+	// subscription's events are held until SUBSCRIBED, so later events of other subscriptions could overtake them.
 	Subscribed Conditions = 1 << 60
 
-	// isBarrier distinguishes the number of a barrier from that of a fence of the control protocol.
+	// isBarrier is the bit in wire.Fence.Number that distinguishes a barrier from a fence of package control.
 	isBarrier = 1 << 62
 
 	// realmBits hold a hash of the realm whose meta events the answer waits for. With 0 it waits for those of all realms.
@@ -48,12 +51,12 @@ const (
 	realmShift            = 44
 )
 
-// OfRealm returns the condition that the answer does not wait for the meta events of other realms.
+// OfRealm returns a condition that makes a barrier wait only for the meta events of the named realm.
 func OfRealm(name string) Conditions {
 	return Conditions(xxhash.Sum64String(name)<<realmShift) & realmBits
 }
 
-// concerns reports whether the answer waits for the meta events of a realm.
+// concerns reports whether a barrier with these conditions waits for the meta events of realm.
 func (c Conditions) concerns(realm string) bool {
 	return c&realmBits == 0 || c&realmBits == OfRealm(realm)
 }
@@ -75,7 +78,7 @@ type Barriers struct {
 
 	mu   sync.Mutex
 	last uint64
-	// done has each barrier that has not ended. pending has those of them that lack an answer.
+	// done maps the number of each unfinished barrier to its callback. pending holds the routers that have yet to answer.
 	done    map[uint64]func()
 	pending peer.Fences
 }
@@ -85,8 +88,8 @@ func New(config Config) *Barriers {
 	return &Barriers{config: config, done: map[uint64]func(){}, pending: peer.Fences{}}
 }
 
-// Send sends a barrier to the other routers among some members. It calls done once, when they have answered or after
-// Wait. done must not block.
+// Send sends a barrier to each router in to that is up, except this router. It calls done once, when all have answered or
+// after Wait. done must not block.
 func (b *Barriers) Send(to []*registry.Member, conditions Conditions, done func()) {
 	to = slices.DeleteFunc(slices.Clone(to), func(m *registry.Member) bool { return m == b.config.Self || !m.Up.Load() })
 	b.mu.Lock()
@@ -113,7 +116,7 @@ func (b *Barriers) end(number uint64) {
 	}
 }
 
-// Receive handles a barrier or its answer, and reports whether the frame is one.
+// Receive handles f if it is a barrier or the answer to a barrier, and reports whether it was.
 func (b *Barriers) Receive(from *registry.Member, f *wire.Frame) bool {
 	switch {
 	case f.Kind == wire.KindFence && f.Fence().Number&isBarrier != 0:

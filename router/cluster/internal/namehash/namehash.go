@@ -1,7 +1,7 @@
 // Package namehash hashes the names of procedures and topics.
 //
-// The hash has no key, because all routers and all releases must compute the same one. So anyone can
-// find two names with the same hash. It spreads names over slots and tables, and never identifies one.
+// The hash has no secret key, because all routers and all releases must compute the same value. So anyone can find two names
+// with the same hash. It is used to spread names over slots and hash tables, never to identify a name.
 package namehash
 
 import (
@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// dropped are the bits that Cut has removed from every hash.
+// dropped is the mask of the bits that Cut removes from every hash.
 var dropped atomic.Uint64
 
 // Sum returns the hash of a name in 1..2^53, the range of WAMP ids. kind separates procedures from topics.
@@ -24,8 +24,8 @@ func Sum(kind byte, realm string, match wamp.Match, uri string) wamp.ID {
 	return wamp.ID(xxhash.Sum64(name)&(1<<53-1)&^dropped.Load() | 1)
 }
 
-// Cut reduces all hashes of the process to a few bits, so that a test has collisions everywhere. The bits that
-// remain are the lowest ones of the slot. No router may run while Cut or restore is called.
+// Cut truncates all hashes in the process to the given number of bits, so that a test has collisions everywhere. It keeps
+// the lowest bits of the slot number. No router may run while Cut or restore is called.
 func Cut(bits int) (restore func()) {
 	const lowestBitOfSlot = 3
 	before := dropped.Swap(^(uint64(1<<bits-1) << lowestBitOfSlot))

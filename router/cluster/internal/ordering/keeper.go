@@ -14,7 +14,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 )
 
-// checkInterval is how often delayed calls are checked. The member that should forward a mark may be gone.
+// checkInterval is how often delayed calls are checked for release. Polling is needed because the router that should forward
+// an awaited wire.Mark may be gone.
 const checkInterval = 50 * time.Millisecond
 
 // Clock is the source of time.
@@ -23,42 +24,42 @@ type Clock interface {
 	AfterFunc(d time.Duration, f func())
 }
 
-// Keeper keeps calls in order at one router. It sends the marks of the sessions here, and delays the calls for
-// callees here.
+// Keeper keeps calls in order at one router. It sends a wire.Mark when a local caller's calls change their path, and delays
+// calls to local callees until the marks before them have arrived.
 type Keeper struct {
 	self  *registry.Member
 	table *registry.Table
 	clock Clock
-	// numbers is the source of the numbers of this router's calls and marks. They only grow, so a mark also stands
-	// for all earlier ones on its route.
+	// numbers is the counter that numbers this router's calls and marks. It only grows, so the arrival of a mark also covers
+	// all earlier marks on its route.
 	numbers *atomic.Uint64
 
 	mu sync.Mutex
-	// seen is the largest number of a mark that has arrived on a route, or was given up.
+	// seen maps each route to the highest number of a mark that has arrived on it or has timed out.
 	seen map[route]uint64
-	// delayed has each call under the route of the first mark that it lacks, sorted by the number of that mark. No
-	// list is empty. A paused owner delays thousands of calls, and no call or mark may have to look at them all.
+	// delayed maps a route to the calls whose first missing mark is expected on it, sorted by that mark's number. No list is
+	// empty. The index avoids a scan for each call or mark, since a paused router can delay thousands of calls.
 	delayed map[route][]*delayedCall
 	// checkScheduled is true while delayed is not empty, and until the next check.
 	checkScheduled bool
 }
 
-// route is the way by which marks reach this router: from a caller's router through an owner. For a mark that comes
-// directly, through is the origin too.
+// route is the path on which marks reach this router: from the caller's router (origin), through a procedure's owner. For a
+// mark that is sent directly, through equals origin.
 type route struct{ origin, through uint64 }
 
 func (r route) compare(o route) int {
 	return cmp.Or(cmp.Compare(r.origin, o.origin), cmp.Compare(r.through, o.through))
 }
 
-// delayedCall is a call that its callee has stored and does not deliver yet.
+// delayedCall is a call that is held back at its callee's router until the caller's earlier calls have arrived.
 type delayedCall struct {
-	number  uint64 // at its origin
+	number  uint64 // the call's number at the caller's router
 	origin  uint64
 	behind  wire.Marks
 	since   time.Time
 	release func()
-	lacks   uint64 // the number of the mark under which it is kept
+	lacks   uint64 // the number of the first mark that has not arrived
 }
 
 // NewKeeper returns the keeper of a router. numbers is the counter that numbers its calls.
@@ -73,10 +74,10 @@ func NewKeeper(self *registry.Member, table *registry.Table, clock Clock, number
 	}
 }
 
-// Deliver passes a call to a callee here with deliver, and returns its error. If one of the marks is missing, early
-// is true. Then the callee must store the call, and deliver must return the function that releases it.
+// Deliver calls deliver to pass a call to a local callee, and returns its error. If a mark in behind has not arrived, early
+// is true. deliver must then store the call, and return a function that releases it.
 //
-// origin is the caller's router, and number that of the call there. It is 0 for a call that was not sent.
+// origin is the caller's router, and number is the call's number there, or 0 if the call has not left that router.
 func (k *Keeper) Deliver(origin *registry.Member, behind wire.Marks, number uint64, deliver func(early bool) (release func(), err error)) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -98,7 +99,8 @@ func (k *Keeper) Deliver(origin *registry.Member, behind wire.Marks, number uint
 	return nil
 }
 
-// Arrived reports whether a call of a caller here with these marks could be delivered at once.
+// Arrived reports whether none of a local caller's marks in behind is still awaited, so that its call could be delivered at
+// once.
 func (k *Keeper) Arrived(behind wire.Marks) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -107,7 +109,8 @@ func (k *Keeper) Arrived(behind wire.Marks) bool {
 	return lacks == 0
 }
 
-// OnMark handles a mark, and forwards it if the sender asks for that.
+// OnMark records the arrival of a mark, and releases the calls that waited for it. If mark.ForAll is true, it forwards the
+// mark to all routers.
 func (k *Keeper) OnMark(from *registry.Member, mark wire.Mark) {
 	if mark.Origin != 0 {
 		k.record(mark.Number, route{mark.Origin, from.Hash})
@@ -120,11 +123,11 @@ func (k *Keeper) OnMark(from *registry.Member, mark wire.Mark) {
 			}
 		}
 	}
-	// The calls before it were for callees here, or for this router as an owner.
+	// The calls before the mark were for local callees, or for this router as their procedure's owner.
 	k.record(mark.Number, route{from.Hash, from.Hash}, route{from.Hash, k.self.Hash})
 }
 
-// LinkUp sends the marks to a member with new links that may have been lost with the old ones.
+// LinkUp is called when a new link to a member is up. It replaces the marks that may have been lost with the old link.
 func (k *Keeper) LinkUp(to *registry.Member) {
 	peer.Send(to, nil, wire.Mark{Number: k.numbers.Add(1), ForAll: true})
 	k.mu.Lock()
@@ -150,7 +153,7 @@ func (k *Keeper) record(number uint64, routes ...route) {
 	k.releaseDue()
 }
 
-// routeOf returns the route of a mark to this router. It reports false if the mark went to the callees of another one.
+// routeOf returns the route on which mark reaches this router. It returns false if the mark was only for another router.
 func (k *Keeper) routeOf(origin uint64, mark wire.MarkID) (route, bool) {
 	if mark.Dealt {
 		return route{origin, mark.To}, true
@@ -158,7 +161,8 @@ func (k *Keeper) routeOf(origin uint64, mark wire.MarkID) (route, bool) {
 	return route{origin, origin}, mark.To == k.self.Hash
 }
 
-// awaits reports whether a mark has not arrived and still can. Nothing more arrives through a member without links.
+// awaits reports whether the mark with number has not arrived on the route yet, but still can. It cannot if this router has
+// no link to on.through.
 func (k *Keeper) awaits(on route, number uint64) bool {
 	if k.seen[on] >= number {
 		return false
@@ -167,7 +171,8 @@ func (k *Keeper) awaits(on route, number uint64) bool {
 	return through != nil && (through == k.self || through.Connected.Load())
 }
 
-// firstMissing returns the first mark that a call has to wait for. Its number is 0 if there is none.
+// firstMissing returns the route and number of the first mark in behind that is still awaited. The number is 0 if there is
+// none.
 func (k *Keeper) firstMissing(origin uint64, behind wire.Marks) (on route, number uint64) {
 	for mark := range behind.All {
 		r, comesHere := k.routeOf(origin, mark)
@@ -178,7 +183,7 @@ func (k *Keeper) firstMissing(origin uint64, behind wire.Marks) (on route, numbe
 	return route{}, 0
 }
 
-// delay adds a call behind those that lack the same mark or an earlier one.
+// delay inserts call into k.delayed, behind the calls that wait for the same mark or an earlier mark.
 func (k *Keeper) delay(on route, call *delayedCall) {
 	at, _ := slices.BinarySearchFunc(k.delayed[on], call.lacks+1, func(c *delayedCall, number uint64) int {
 		return cmp.Compare(c.lacks, number)
@@ -205,7 +210,7 @@ func (k *Keeper) releaseDue() {
 			k.delayed[on] = calls
 		}
 	}
-	// By number, so that the calls of one session keep their order.
+	// Sort by call number, so that the calls of one session keep their order.
 	slices.SortFunc(woken, func(a, b *delayedCall) int {
 		return cmp.Or(cmp.Compare(a.number, b.number), cmp.Compare(a.origin, b.origin))
 	})
@@ -220,7 +225,7 @@ func (k *Keeper) releaseDue() {
 	}
 }
 
-// giveUp stops waiting for the marks of a call, for later calls as well.
+// giveUp treats the marks that call waits for as arrived, which also releases later calls that wait for them.
 func (k *Keeper) giveUp(call *delayedCall) {
 	for mark := range call.behind.All {
 		r, comesHere := k.routeOf(call.origin, mark)

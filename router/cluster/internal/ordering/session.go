@@ -10,37 +10,41 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// Session has the paths of the calls of one session. The zero value is ready to use.
+// Session tracks the paths on which one session has calls in flight. The zero value is ready to use.
 type Session struct {
-	// remote reports that the session has ever sent a call to another router. Before that it needs no marks.
+	// remote is true if the session has ever sent a call to another router. Until then, its calls cannot overtake each
+	// other.
 	remote atomic.Bool
-	// unsent is the number of calls between Depart and Sent. The reader of the session and a queue can send at once.
+	// unsent is the number of calls between Depart and Sent. The session's reader goroutine and a queue of waiting calls can
+	// send concurrently.
 	unsent atomic.Int32
 
 	mu sync.Mutex
-	// paths has each path with a call in flight, once. It may also have others.
+	// paths contains each path with a call in flight, once. It may also contain unused paths.
 	paths []*path
-	// departures counts the calls of the session, from the first to another router on.
+	// departures counts the session's calls, starting with its first call to another router.
 	departures uint32
-	// behind has the last mark of each path. It is cleared when no call is in flight and all have arrived here.
+	// behind holds the last mark sent on each path; new calls must not be delivered before these marks. It is cleared when
+	// no call is in flight and this router awaits none of the marks.
 	behind wire.Marks
 }
 
 // path is the first hop of calls to other routers.
 type path struct {
 	to *registry.Member
-	// dealt reports that the member chooses the callee, on any router. Otherwise the callee is connected to it.
+	// dealt is true if to is the procedure's owner, which chooses a callee at any router. Otherwise the callee is connected
+	// to to.
 	dealt bool
-	// inFlight is the number of Departures that have not ended.
+	// inFlight is the number of calls on this path for which SentCall.End has not been called.
 	inFlight atomic.Int32
-	// unmarked reports that a call may have been sent after the last mark. Session.mu guards it.
+	// unmarked is true if a call may have been sent on this path after its last wire.Mark. Session.mu guards it.
 	unmarked bool
 }
 
 // SentCall is a call in flight. The zero value is that of a call whose order does not matter.
 type SentCall struct {
 	path   *path
-	number uint32 // Session.departures after it
+	number uint32 // the value of Session.departures after this call
 }
 
 // End records that the call was answered, or has not arrived. It must be called once, from any goroutine.
@@ -50,7 +54,7 @@ func (d SentCall) End() {
 	}
 }
 
-// Remote reports whether the session has sent a call to another router. If not, it needs no DepartHere.
+// Remote reports whether the session has ever sent a call to another router. If not, DepartHere need not be called.
 func (s *Session) Remote() bool { return s.remote.Load() }
 
 // SentAfter reports whether the session has sent a call after the given one.
@@ -60,7 +64,7 @@ func (s *Session) SentAfter(d SentCall) bool {
 	return s.departures != d.number
 }
 
-// pathTo returns a path, and adds it if it is new.
+// pathTo returns the entry of s.paths for to and dealt, and adds it if necessary.
 func (s *Session) pathTo(to *registry.Member, dealt bool) *path {
 	for _, p := range s.paths {
 		if p.to == to && p.dealt == dealt {
@@ -92,7 +96,7 @@ func (k *Keeper) Depart(s *Session, to *registry.Member, dealt bool) (SentCall, 
 // Sent records that the frame of a call was passed to its link, or could not be.
 func (s *Session) Sent() { s.unsent.Add(-1) }
 
-// DepartHere is Depart for a call to a callee of this router.
+// DepartHere records a call to a callee at this router, and returns the marks that must arrive before the call is delivered.
 func (k *Keeper) DepartHere(s *Session) wire.Marks {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -100,8 +104,8 @@ func (k *Keeper) DepartHere(s *Session) wire.Marks {
 	return k.markOtherPaths(s, nil, false)
 }
 
-// markOtherPaths sends a mark on each path whose calls the next one could overtake, and returns the session's marks.
-// to is nil if the next call is for a callee here.
+// markOtherPaths sends a wire.Mark on each path with calls that the session's next call could overtake. It returns the marks
+// that the next call must wait for. to is nil if that call is for a local callee.
 func (k *Keeper) markOtherPaths(s *Session, to *registry.Member, dealt bool) wire.Marks {
 	if k.table.Flaw.Is(registry.FlawNoMarks) {
 		return ""
@@ -115,7 +119,7 @@ func (k *Keeper) markOtherPaths(s *Session, to *registry.Member, dealt bool) wir
 		inFlight = true
 		// Earlier calls to the same member arrive first anyway. Two direct paths lead to different callees.
 		if p.unmarked && p.to != to && (p.dealt || dealt) {
-			p.unmarked = s.unsent.Load() > 0 // this mark may get ahead of that call
+			p.unmarked = s.unsent.Load() > 0 // the mark may overtake a call that is not sent yet
 			k.sendMark(s, p)
 		}
 	}

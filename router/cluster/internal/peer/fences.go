@@ -8,9 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// Fences are the pending fences, with the members that have not answered. A fence is sent behind
-// the calls on every link. When all members have answered, everything that was sent before it has
-// been handled.
+// Fences maps the number of each pending fence to the members that have not answered it. A fence is a frame that is sent
+// behind the calls on every link. When all members have answered, everything that was sent before it has been handled.
 type Fences map[uint64]map[*registry.Member]bool
 
 // Start sends a fence to members. It reports true if there is no answer to wait for.
@@ -28,7 +27,7 @@ func (f Fences) Start(fence uint64, to []*registry.Member) bool {
 	return false
 }
 
-// Answered notes the answer of a member. It reports true if it was the last one.
+// Answered records a member's answer to fence, and reports whether all members have now answered.
 func (f Fences) Answered(fence uint64, from *registry.Member) bool {
 	wait, ok := f[fence]
 	if !ok {

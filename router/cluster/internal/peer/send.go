@@ -4,7 +4,7 @@
 // breaks; then any number of the last ones are lost, and both routers learn of the break. Sending never blocks.
 // Backpressure is up to the sender, which asks Member.Full first where it has a choice.
 //
-// The protocols above rely on that order. The simplest one is here: see [Fences].
+// The protocols between routers rely on that order. This package contains the simplest of them, [Fences].
 package peer
 
 import (
@@ -38,7 +38,7 @@ func Send[M wire.Message](to *registry.Member, via *backlog.Via, message M) bool
 	return SendFrame(to, via, f)
 }
 
-// SendOn is Send for a certain link.
+// SendOn is like Send, but uses the given link instead of a member's current link.
 func SendOn[M wire.Message](link Link, via *backlog.Via, message M) bool {
 	f := NewFrame()
 	*f = message.Frame()
@@ -48,11 +48,11 @@ func SendOn[M wire.Message](link Link, via *backlog.Via, message M) bool {
 	return sent
 }
 
-// NewFrame returns an empty frame, to be filled and passed to SendFrame. The two replace Send for the frames that
-// every call needs, where its copies of the message take a measurable part of the time.
+// NewFrame returns an empty frame, to be filled and passed to SendFrame. The hot path of calls uses these two functions,
+// because Send copies the message, which takes measurable time.
 func NewFrame() *wire.Frame { return frames.Get().(*wire.Frame) }
 
-// SendFrame is Send for a frame from NewFrame, which must not be used afterwards.
+// SendFrame is like Send, but takes a frame from NewFrame. The frame must not be used afterwards.
 func SendFrame(to *registry.Member, via *backlog.Via, f *wire.Frame) bool {
 	f.Via = via
 	link := to.Link.Load()

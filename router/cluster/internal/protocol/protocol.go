@@ -1,4 +1,4 @@
-// Package protocol has all version numbers of the link protocol.
+// Package protocol defines the version numbers of the protocol between routers.
 //
 // Two routers use the highest version that both support. A router without a common version is refused, by gossip and on
 // links, and both sides log that. membership/versions.go explains how gossip announces the versions, and how to raise the
@@ -6,18 +6,22 @@
 package protocol
 
 const (
-	// Current is the version of this release, on links and in what routers add to gossip.
+	// Current is the protocol version of this release, for links and for the routers' data in gossip.
 	Current = 8
 	// Oldest is the oldest version that this release supports, that of release 0.4.0.
 	Oldest = 6
 )
 
-// The first versions with a feature. When Oldest reaches one of them, it goes, with the code for routers that lack it.
+// The first protocol version with each feature. When Oldest reaches one of these, remove the constant and the code for
+// routers without the feature.
 const (
-	// Scopes is the first version whose tenures have a scope, so that a renewal need not repeat it.
+	// Scopes is the first version in which an active callee's record lists its procedures (standing.Tenure.Scope), so that a
+	// lease renewal need not repeat them.
 	Scopes = 7
-	// Attributes is the first version whose routers hide a caller's attributes from a callee that has not asked for callers.
+	// Attributes is the first version whose routers hide a caller's attributes from a callee that has not asked for caller
+	// disclosure.
 	Attributes = 8
-	// PausedRecords is the first version whose routers pass callbacks on to a record with Standing.Paused.
+	// PausedRecords is the first version whose routers deliver callbacks (calls that the callee's open calls may have
+	// caused) to a registration with Standing.Paused.
 	PausedRecords = 8
 )

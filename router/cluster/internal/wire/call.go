@@ -13,7 +13,7 @@ type Request struct {
 	// Number identifies the call at its caller's router.
 	Number    uint64
 	Procedure Procedure
-	// URI is the one that was called, if the procedure is a pattern. Otherwise it is empty.
+	// URI is the called URI if the procedure is a pattern. Otherwise it is empty.
 	URI string
 	// Flags are the calls.CallFlags.
 	Flags uint8
@@ -23,7 +23,8 @@ type Request struct {
 	Payload wamp.Payload
 	// Skips are the callees that the call must not be offered to.
 	Skips Skips
-	// Behind are the marks that must arrive before the call is delivered.
+	// Behind identifies earlier calls of the same caller, sent on other paths, that must arrive before this call is
+	// delivered.
 	Behind Marks
 	// Role is the name of the caller's role. It is nil if the caller may do everything.
 	Role []byte
@@ -62,7 +63,7 @@ type Call struct {
 	Callee uint64
 	// Key is the hash of the key that selects the callee, or 0.
 	Key uint64
-	// Credited reports that the call uses room that a Credit has reserved.
+	// Credited is true if a Credit has reserved capacity at the callee for this call.
 	Credited bool
 }
 
@@ -94,10 +95,10 @@ type Deal struct {
 	Request
 	// Key is the hash of the key that selects the callee, or 0.
 	Key uint64
-	// Position selects the group of spec.traffic. If it is 0, the owner draws one.
+	// Position selects the group of spec.traffic. If it is 0, the procedure's owner picks a position.
 	Position uint16
-	// Listed reports that the caller's router knows a callee. If the owner knows none, the call is sent again, so the
-	// owner raises a bar.
+	// Listed is true if the registry at the caller's router lists a callee. If the owner finds none, the call will be sent
+	// again, so the owner also returns the calls behind it to keep their order (see waiting.Bars).
 	Listed bool
 }
 
@@ -129,9 +130,9 @@ type Turn struct {
 	Request
 	// Origin is the caller's router, which gets the answer.
 	Origin uint64
-	// Turn has the callee and the epoch of the owner. Its Seq is never 0.
+	// Turn holds the chosen callee's stamp and the owner's epoch. Its Seq is never 0.
 	Turn registry.Turn
-	// WantsLoad asks for a Load whenever a call of the callee ends.
+	// WantsLoad is true if the owner asks for a Load frame whenever a call of the callee ends.
 	WantsLoad bool
 }
 
@@ -164,12 +165,12 @@ func (f *Frame) turn() registry.Turn {
 	return registry.Turn{Epoch: f.epoch, Seq: f.seq, Stamp: f.stamp}
 }
 
-// Refused returns a call that was not delivered to its caller's router. It has the whole call, so no router keeps a
+// Refused carries an undelivered call back to its caller's router. It contains the whole call, so no router has to keep a
 // copy of a call in flight.
 type Refused struct {
 	Request
 	Reason waiting.Reason
-	// Callee is the one that did not take the call. It is 0 if an owner has found none.
+	// Callee is the stamp of the callee that did not accept the call. It is 0 if the procedure's owner found no callee.
 	Callee uint64
 	// Key is the hash of the key that selects the callee. It is 0 if there is none, or the call came as a Turn.
 	Key uint64
@@ -184,7 +185,7 @@ func (r Refused) Frame() (f Frame) {
 	return f
 }
 
-// Refusal returns a Call, Deal or Turn as a frame of KindRefused. All slots stay as they have arrived.
+// Refusal converts a Call, Deal or Turn to a frame of KindRefused with the reason why. All other fields stay unchanged.
 func (f *Frame) Refusal(why waiting.Reason) Frame {
 	refusal := *f
 	refusal.Kind = KindRefused
@@ -196,18 +197,19 @@ func (f *Frame) Refusal(why waiting.Reason) Frame {
 func (f *Frame) Refused() Refused {
 	r := Refused{Reason: f.reason, Callee: f.stamp}
 	r.read(f)
-	if f.seq == 0 { // a Turn has its epoch in the slot of the key
+	if f.seq == 0 { // in a Turn, f.epoch holds the epoch instead of the key
 		r.Key = f.epoch
 	}
 	return r
 }
 
-// Routed goes from the owner to the caller's router, ahead of the Turn for one of its calls.
+// Routed goes from a procedure's owner to the caller's router, and says where the owner forwards a call. It is sent before
+// the Turn.
 type Routed struct {
 	Number uint64
-	// To is the router that gets the Turn.
+	// To is the hash of the router to which the call is forwarded.
 	To uint64
-	// Callee is for traces.
+	// Callee is the stamp of the chosen callee. It is used for tracing.
 	Callee uint64
 }
 
@@ -224,13 +226,13 @@ func (f *Frame) Routed() Routed {
 // Answer goes from the callee's router to the caller's, with a RESULT or an ERROR.
 type Answer struct {
 	Number uint64
-	// Progress reports that further answers follow.
+	// Progress is true for a progressive result, after which further answers follow.
 	Progress bool
 	// Error is the URI of an ERROR. It is empty in a RESULT.
 	Error string
-	// Lost reports that the callee was lost, and may have executed the call.
+	// Lost is true if the callee was lost, and may have executed the call.
 	Lost bool
-	// Served is how long the callee had the call, or 0.
+	// Served is how long the callee took to answer, or 0.
 	Served  time.Duration
 	Details wamp.Dict
 	Payload wamp.Payload
@@ -272,8 +274,8 @@ type Cancel struct {
 	// Origin is the caller's router.
 	Origin    uint64
 	Procedure Procedure
-	// To is the router that has the call, for an owner that must forward the frame. It is 0 if the receiver has
-	// the call, or the sender does not know who has it.
+	// To is the hash of the callee's router, to which the procedure's owner must forward the frame. It is 0 if the receiver
+	// is the callee's router, or if the sender does not know that router.
 	To uint64
 	// Mode is the calls.CancelMode.
 	Mode uint8

@@ -13,17 +13,17 @@
 //
 // # Encoding
 //
-// All kinds have the same layout, which [Append] describes. A kind uses the slots that it needs and leaves the
-// others zero. Only this package knows which slot holds which field. Payloads keep the serialization of their
-// client and are not decoded. The types are values and refer to the bytes that were parsed, so a frame is sent and
-// received without a copy of its payload.
+// All kinds have the same layout, which [Append] describes. A kind uses the frame fields that it needs and leaves the others
+// zero. Only this package knows which frame field holds which field of a message. Payloads keep the serialization of their
+// client and are not decoded. The types are values and refer to the bytes that were parsed, so a frame is sent and received
+// without a copy of its payload.
 //
 // # Compatibility
 //
-// Routers of two releases share a cluster during an upgrade. So a kind keeps its number and its slots, and the
-// files in testdata fix the bytes of each one for each version. A receiver ignores kinds and slots that it does
-// not know. A new field therefore takes a slot that its kind does not use yet, and its zero value must mean what
-// routers without it do. A sender that depends on a new field checks the version of the link first.
+// Routers of two releases share a cluster during an upgrade. So a kind keeps its number and its use of the frame fields, and
+// the files in testdata pin the bytes of each kind for each version. A receiver ignores unknown kinds and unused frame
+// fields. A new message field therefore goes into a frame field that its kind does not use yet, and its zero value must
+// select the behavior of older routers. A sender that depends on a new field checks the version of the link first.
 //
 // Routers are named by registry.Member.Hash, callees by their stamp, and calls by the number that the caller's
 // router has given them.

@@ -37,8 +37,8 @@ func Size(f *Frame) int {
 //	varint       timeout
 //	5 optionals  details, options, skips, arguments, keyword arguments
 //
-// A string is its length as a varint and its bytes. An optional is 0 for nil, and otherwise like a string whose
-// length is given as one more.
+// A string is encoded as a varint length followed by its bytes. An optional is a single 0 if it is nil. Otherwise it is
+// encoded like a string, with 1 added to the length.
 func Append(dst []byte, f *Frame) []byte {
 	named := f.procedure.Named()
 	start := len(dst)
@@ -87,7 +87,7 @@ func appendOptional(dst, b []byte) []byte {
 	return append(dst, b...)
 }
 
-// Parse decodes what Append has encoded. The byte slices of the frame and the name of its procedure refer to b.
+// Parse decodes a frame that Append has encoded. The frame's byte slices and its procedure's name point into b.
 func Parse(b []byte, f *Frame) error {
 	if len(b) < headerSize {
 		return errMalformed

@@ -5,7 +5,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Event goes from the publisher's router to one with subscribers.
+// Event carries a publication from the publisher's router to a router with subscribers.
 type Event struct {
 	Realm       string
 	Topic       string
@@ -17,7 +17,7 @@ type Event struct {
 	Options wamp.Dict
 	Payload wamp.Payload
 	Header  fanout.Header
-	// Fragmented reports that the bytes of Payload were sent ahead as [Fragment]. The first ArgsSize of them are the
+	// Fragmented is true if the bytes of Payload were sent ahead in [Fragment] frames. The first ArgsSize bytes are the
 	// arguments, and the rest the keyword arguments.
 	Fragmented bool
 	ArgsSize   uint64
@@ -65,7 +65,7 @@ func (f *Frame) header() fanout.Header {
 	return fanout.Header{Position: f.seq, Queued: f.has(bitFirst), Confirm: f.has(bitThird)}
 }
 
-// Fragment goes ahead of a large Event or Keep of its realm, with the next part of the payload.
+// Fragment carries the next part of a large payload. The fragments precede their Event or Keep frame in the same realm.
 type Fragment struct {
 	Realm string
 	// Total is the size of the whole payload.
@@ -91,7 +91,7 @@ func (f *Frame) Fragment() Fragment {
 	return Fragment{Realm: f.realm, Total: f.number, Bytes: f.payload.Args, Header: f.header()}
 }
 
-// Keep goes to a router that has requested the retained events and the history of a realm, with one of them.
+// Keep carries one stored event to a router that has requested a realm's retained events and event history.
 type Keep Event
 
 // Frame implements Message.
@@ -107,7 +107,7 @@ func (f *Frame) Keep() Keep { return Keep(f.Event()) }
 // Delivered confirms the events of a realm to their sender, on the link that they came on.
 type Delivered struct {
 	Realm string
-	// Position is that in the header of the last one.
+	// Position is the Header.Position of the last confirmed event.
 	Position uint64
 }
 
@@ -125,7 +125,7 @@ func (f *Frame) Delivered() Delivered {
 type Slow struct {
 	Realm string
 	Topic string
-	// OthersKeepUp reports that the sender also has subscribers that are not slow.
+	// OthersKeepUp is true if the sender also has subscribers that are not slow.
 	OthersKeepUp bool
 }
 
@@ -139,7 +139,7 @@ func (f *Frame) Slow() Slow {
 	return Slow{Realm: f.realm, Topic: f.text, OthersKeepUp: f.has(bitFirst)}
 }
 
-// SlowOver ends a Slow.
+// SlowOver withdraws a Slow frame: the sender no longer has a slow subscriber of the topic.
 type SlowOver struct {
 	Realm string
 	Topic string

@@ -16,14 +16,14 @@ type Message interface {
 	Frame() Frame
 }
 
-// Frame is a message of any kind, as it is encoded. Its slots are named for their most common use.
+// Frame is a message of any kind, in the layout in which it is encoded. Its fields are named for their most common use.
 type Frame struct {
 	// Via is the connection whose reader sends the frame or has received it, or nil. It is not encoded.
 	Via  *backlog.Via
 	Kind Kind
 
 	reason    waiting.Reason
-	bits      uint8 // without bitNamed, which follows from procedure
+	bits      uint8 // excludes bitNamed, which Append derives from procedure
 	flags     uint8
 	timeout   uint32
 	number    uint64
@@ -61,7 +61,7 @@ func (f *Frame) has(b uint8) bool { return f.bits&b != 0 }
 // Frame implements Message, so that a frame can be forwarded as it is.
 func (f Frame) Frame() Frame { return f }
 
-// Copy returns a frame that refers to no other memory, so that another goroutine can use it later.
+// Copy returns a deep copy of the frame without its Via, so that another goroutine can use it later.
 func (f *Frame) Copy() *Frame {
 	c := *f
 	c.Via = nil

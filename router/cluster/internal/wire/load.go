@@ -4,13 +4,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// Load goes from a callee's router to the owner of a procedure that selects the least busy callee. The owner asks
-// for the first one with a Load that has an Asker.
+// Load reports a callee's open calls and limit to the owner of a procedure that selects the least busy callee. The owner
+// requests the first report by sending a Load in which Asker is set.
 type Load struct {
 	Procedure Procedure
-	// Asker is the owner in a question, and 0 in a report.
+	// Asker is the owner's hash in a request, and 0 in a report.
 	Asker uint64
-	// Turn has the callee, and the last of the owner's turns that the load includes.
+	// Turn identifies the callee, and the last call from the owner that Load includes.
 	Turn registry.Turn
 	Load registry.Load
 }

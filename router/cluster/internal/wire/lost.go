@@ -6,11 +6,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Lost goes to all routers when the links of the sender to another one have broken.
+// Lost notifies all routers that the sender's link to another router has broken.
 type Lost struct {
-	// Router is that other one.
+	// Router is the hash of the router to which the link has broken.
 	Router uint64
-	// Calls are the receiver's calls that callees of the sender have.
+	// Calls lists the receiver's calls that are open at the sender's callees.
 	Calls Numbers
 }
 
@@ -24,14 +24,14 @@ func (f *Frame) Lost() Lost {
 	return Lost{Router: f.origin, Calls: f.payload.Args}
 }
 
-// OpenCallsQuery goes from a caller's router to one that an owner has forwarded calls to, after links of that
-// owner have broken. It is answered with OpenCalls.
+// OpenCallsQuery asks a router which of the sender's calls are open there. A caller's router sends it after the owner that
+// forwarded those calls has lost a link. It is answered with OpenCalls.
 type OpenCallsQuery struct {
 	Owner uint64
-	// Last is the number of the last call in question.
+	// Last is the highest call number that the query covers.
 	Last uint64
-	// LaterIfLinked delays the answer of a router that is linked to the owner, until everything on those links
-	// has arrived or they have broken.
+	// LaterIfLinked is true if a receiver that is still linked to Owner must delay its answer, until everything in transit
+	// on that link has arrived or the link has broken.
 	LaterIfLinked bool
 }
 
@@ -49,7 +49,7 @@ func (f *Frame) OpenCallsQuery() OpenCallsQuery {
 type OpenCalls struct {
 	Owner uint64
 	Last  uint64
-	// Calls are the receiver's calls that callees of the sender have.
+	// Calls lists the receiver's calls that are open at the sender's callees.
 	Calls Numbers
 }
 
@@ -63,9 +63,9 @@ func (f *Frame) OpenCalls() OpenCalls {
 	return OpenCalls{Owner: f.origin, Last: f.number, Calls: f.payload.Args}
 }
 
-// Audit goes from a callee's router to a caller's, and asks which of some calls are over.
+// Audit goes from a callee's router to a caller's router, and asks which of the listed calls have ended for their callers.
 type Audit struct {
-	// Calls are calls of the receiver that callees of the sender have had for a while.
+	// Calls lists the receiver's calls that have been open at the sender's callees for a while.
 	Calls Numbers
 }
 
@@ -79,9 +79,9 @@ func (f *Frame) Audit() Audit {
 	return Audit{Calls: f.payload.Args}
 }
 
-// Over answers an Audit.
+// Over answers an Audit with the calls that have ended for their callers.
 type Over struct {
-	// Calls are those for which no caller waits any more.
+	// Calls lists the audited calls for which no caller waits any more.
 	Calls Numbers
 }
 

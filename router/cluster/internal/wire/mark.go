@@ -4,11 +4,12 @@ import (
 	"encoding/binary"
 )
 
-// Mark follows the calls that a router has sent on one path. Later calls on other paths wait for it; see package
-// ordering.
+// Mark is a marker that a router sends behind its calls on one path. Later calls on other paths are delivered only after it
+// has arrived; see package ordering.
 type Mark struct {
 	Number uint64
-	// ForAll asks an owner to forward the mark to all routers, since it may have forwarded the calls to any.
+	// ForAll is true if the receiver must forward the mark to all routers. As a procedure's owner, it may have forwarded the
+	// preceding calls to any of them.
 	ForAll bool
 	// Origin is the callers' router in a mark that an owner has forwarded. Otherwise it is 0.
 	Origin uint64
@@ -26,7 +27,8 @@ func (f *Frame) Mark() Mark {
 
 // MarkID identifies a Mark among those of one router.
 type MarkID struct {
-	// To is the router that the mark was sent to. Dealt reports that it went there as to an owner, with ForAll.
+	// To is the hash of the router that the mark was sent to. Dealt is true if that router forwards the calls as their
+	// procedure's owner, so that the mark had ForAll set.
 	To     uint64
 	Dealt  bool
 	Number uint64
@@ -48,7 +50,7 @@ func (m Marks) All(yield func(MarkID) bool) {
 	}
 }
 
-// With returns the list with a mark at its end, and without an earlier one of the same path.
+// With returns a copy of the list that ends with added, and omits any earlier mark for the same path.
 func (m Marks) With(added MarkID) Marks {
 	b := make([]byte, 0, len(m)+markSize)
 	for id := range m.All {

@@ -6,21 +6,21 @@ import (
 )
 
 const (
-	// pingMark in the bits of pingMask distinguishes the number of a ping from that of any other fence. Link checks and
-	// barriers have one of the two higher bits, and the fences of package control count from 1.
+	// A Fence is a ping if the pingMask bits of its number equal pingMark. Link checks and barriers set one of the two
+	// higher bits, and the fences of package control are numbered from 1.
 	pingMark = 0b001 << 61
 	pingMask = 0b111 << 61
 )
 
-// pingPadding exceeds a jumbo frame.
+// pingPadding makes a large ping bigger than an Ethernet jumbo frame.
 var pingPadding = strings.Repeat(" ", 10<<10)
 
 // Ping shows that the connection for calls works, and measures its round trip. It is encoded as a Fence, and its answer as
 // a Fenced, so every release answers it.
 type Ping struct {
-	// Sent is the age of the link at the router that asks.
+	// Sent is when the ping was sent, measured from the time at which the link came up at the pinging router.
 	Sent time.Duration
-	// Large pads the frame. Routers before 0.9.0 do not pad their answer.
+	// Large is true if the frame is padded with pingPadding. Routers before 0.9.0 do not pad their answer.
 	Large bool
 	// Answer is set in the answer, which repeats the other fields.
 	Answer bool

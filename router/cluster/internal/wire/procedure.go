@@ -14,14 +14,14 @@ type Procedure struct {
 	// Name is the zero value if it is not known.
 	Name registry.ProcedureKey
 
-	// found is what UseLocalID has found in the table of the receiver, or nil. It saves Find a second look-up.
+	// found caches the procedure that UseLocalID found in the receiver's registry, or is nil. It saves Find a second lookup.
 	found *registry.Procedure
 }
 
 // Named reports whether the name is known.
 func (p *Procedure) Named() bool { return p.Name != registry.ProcedureKey{} }
 
-// Find returns the procedure in the table of this router.
+// Find looks the procedure up in this router's registry, and reports whether it exists.
 func (p *Procedure) Find(table *registry.Table) (*registry.Procedure, bool) {
 	if p.found != nil {
 		return p.found, true
@@ -33,14 +33,14 @@ func (p *Procedure) Find(table *registry.Table) (*registry.Procedure, bool) {
 	return found, true
 }
 
-// AddName adds the name of the frame's procedure, unless the frame has it.
+// AddName looks up the name of the frame's procedure by its ID, and adds it if the frame has no name yet.
 func (f *Frame) AddName(table *registry.Table) {
 	if f.procedure.ID != 0 && !f.procedure.Named() {
 		f.procedure.Name, _ = table.KeyOf(f.procedure.ID)
 	}
 }
 
-// UseLocalID replaces the sender's id of the procedure in a frame that has arrived.
+// UseLocalID replaces the sender's procedure ID in a received frame with this router's ID for the same name.
 func (f *Frame) UseLocalID(table *registry.Table) {
 	p := &f.procedure
 	p.found = nil

@@ -23,7 +23,8 @@ func (f *Frame) Piece() Piece {
 	return Piece{Number: f.number, Flags: f.flags, Details: f.details, Payload: f.payload}
 }
 
-// PieceTaken answers a progressive call and each Piece but the last. It allows the next Piece.
+// PieceTaken acknowledges the start of a progressive call, and each Piece but the last. The caller's router may then send
+// the next Piece.
 type PieceTaken struct {
 	Number uint64
 }

@@ -6,11 +6,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// Skips lists the callees that a call skips, each with the reason. The zero value is empty.
+// Skips is an encoded list of the callees that a call must not be offered to, each with the reason. The zero value is empty.
 type Skips []byte
 
-// The reason is in the two highest bits of the callee's stamp. A stamp is in microseconds since 1970, and does not
-// use them.
+// The reasons for skipping a callee. They are encoded in the two highest bits of the callee's stamp. These bits are free,
+// because a stamp is a time in microseconds since 1970.
 const (
 	skipGone = iota
 	skipTried
@@ -20,7 +20,7 @@ const (
 	skipShift = 62
 )
 
-// SkipsOf returns the lists of callees in s.
+// SkipsOf encodes the lists of callees in s.
 func SkipsOf(s *registry.Skip) Skips {
 	if len(s.Gone)+len(s.Tried)+len(s.Limited)+len(s.Busy) == 0 {
 		return nil
@@ -34,7 +34,7 @@ func SkipsOf(s *registry.Skip) Skips {
 	return b
 }
 
-// AddTo appends the callees to the lists in s.
+// AddTo decodes b, and appends each callee to the list in s for its reason.
 func (b Skips) AddTo(s *registry.Skip) {
 	for ; len(b) >= 8; b = b[8:] {
 		v := binary.BigEndian.Uint64(b)

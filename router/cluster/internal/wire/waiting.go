@@ -6,7 +6,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 )
 
-// Ticket goes from a caller's router to the arbiter of a callee that its calls wait for.
+// CreditRequest goes from a caller's router to a callee's router, and asks for permission to send waiting calls to the
+// callee.
 type Ticket struct {
 	Procedure Procedure
 	Callee    uint64
@@ -46,7 +47,7 @@ func (f *Frame) Ticket() Ticket {
 	}
 }
 
-// Credit answers a Ticket.
+// Credit answers a CreditRequest, usually with the number of calls that may be sent.
 type Credit struct {
 	Procedure Procedure
 	Callee    uint64
@@ -74,10 +75,11 @@ func (f *Frame) Credit() Credit {
 	}
 }
 
-// Recall follows the calls of a procedure that are in flight on one path, and lifts the bars on that path.
+// Recall is sent behind a procedure's calls in flight on one path. Its answer shows that each of them has been delivered or
+// returned. It also makes the routers on the path accept later calls again; see waiting.Bars.
 type Recall struct {
 	Procedure Procedure
-	// Last is larger than the numbers of those calls, and smaller than those of later ones.
+	// Last is larger than the numbers of the calls in flight, and smaller than the numbers of later calls.
 	Last uint64
 	// Origin is the callers' router.
 	Origin uint64

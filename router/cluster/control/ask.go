@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// pendingAsk is a REGISTER of a session here that waits for its grant.
+// pendingAsk is a local session's REGISTER that waits for approval by the procedure's owner.
 type pendingAsk struct {
 	number    uint64
 	key       registry.RecordKey
@@ -20,25 +20,25 @@ type pendingAsk struct {
 	flags     registry.RegistrationFlags
 	callee    registry.CalleeHandle
 	done      func(wamp.ID, error)
-	followers []follower // further requests of the session for the same procedure
+	followers []follower // the session's later REGISTERs that wait for this one
 	deadline  time.Time
-	// notBefore is the earliest time to send it (again).
+	// notBefore is the earliest time at which the request may be sent or resent.
 	notBefore time.Time
-	sentTo    *registry.Member // the owner that has it; nil if it must be sent
-	queued    bool             // it is in unsentAsks
-	parked    bool             // it waits in Machine.parked, which counts it and its followers
-	closed    bool             // the session is closed, so a grant must be declined
-	refusal   *registry.Error  // why it has failed, for its followers
+	sentTo    *registry.Member // the owner it was sent to; nil if it must be sent
+	queued    bool             // true if it is in Machine.unsentAsks
+	parked    bool             // true if it waits in Machine.parked
+	closed    bool             // true if the session has closed, so a grant must be declined
+	refusal   *registry.Error  // why the request failed; its dependents read this
 }
 
-// follower is a REGISTER that waits for the answer to an ask of its session.
+// dependentRequest is a REGISTER that waits until the owner has answered an earlier request of the same session.
 type follower struct {
 	done   func(wamp.ID, error)
 	resume func()
 }
 
-// Register asks the owner of the procedure's slot for a stamp in the callee list. done is called
-// with the registration id when the other replicas have the new list, or with an error.
+// Register asks the procedure's owner to admit a callee, and then adds the callee to this router's record list. done is
+// called with the registration ID when the other replicas have the new list, or with an error.
 func (m *Machine) Register(k registry.RecordKey, invoke registry.Policy, flags registry.RegistrationFlags, c registry.CalleeHandle, done func(wamp.ID, error)) {
 	if m.dropIfQuiescing(c, done) {
 		return
@@ -56,8 +56,8 @@ func (m *Machine) Register(k registry.RecordKey, invoke registry.Policy, flags r
 	m.registerProcedure(k, invoke, flags, c, done)
 }
 
-// dropIfQuiescing ends a REGISTER whose session is about to end, and reports whether it did. The registration would keep
-// out the client's next session.
+// dropIfQuiescing fails a REGISTER whose session is about to end, and reports whether it did. The registration could
+// otherwise block the client's next session from registering.
 func (m *Machine) dropIfQuiescing(c registry.CalleeHandle, done func(wamp.ID, error)) bool {
 	callee, ok := c.(contract.QuiescingCallee)
 	if !ok || !callee.Quiescing() {
@@ -67,7 +67,7 @@ func (m *Machine) dropIfQuiescing(c registry.CalleeHandle, done func(wamp.ID, er
 	return true
 }
 
-// registerProcedure is Register without regard to the service of the procedure.
+// registerProcedure implements Register, without the extra rules for a service with the policy single.
 func (m *Machine) registerProcedure(k registry.RecordKey, invoke registry.Policy, flags registry.RegistrationFlags, c registry.CalleeHandle, done func(wamp.ID, error)) {
 	id := m.Table.IDOf(k.Procedure())
 	if m.hasLeft(k) && m.registerAgain(k, invoke, flags, done) {
@@ -85,7 +85,7 @@ func (m *Machine) registerProcedure(k registry.RecordKey, invoke registry.Policy
 		m.follow(a, done, func() { m.Register(k, invoke, flags, c, done) })
 		return
 	}
-	m.flushHeld() // the owner reads the record of the session
+	m.flushHeld() // the owner needs the session's record to decide
 	m.lastAsk++
 	a := &pendingAsk{
 		number: m.lastAsk, key: k, slot: &m.Table.Slots[registry.SlotOf(id)], invoke: invoke, flags: flags, callee: c,
@@ -95,9 +95,8 @@ func (m *Machine) registerProcedure(k registry.RecordKey, invoke registry.Policy
 	m.queueAsk(a, time.Time{})
 }
 
-// registeredAlready answers a REGISTER of a session that is already on the list. The session keeps
-// its one entry, and the rules are those for a further session. It returns nil if the request is
-// granted.
+// registeredAlready checks a repeated REGISTER of a session that already has the registration e. It applies the same rules
+// as for another session, and returns nil if the request is allowed. The session keeps its single entry.
 func (m *Machine) registeredAlready(e *registry.Record, invoke registry.Policy) *registry.Error {
 	if d := m.Table.Declaration(e.Key.Procedure()); d != nil && d.Override {
 		invoke = e.Invoke
@@ -111,7 +110,7 @@ func (m *Machine) registeredAlready(e *registry.Record, invoke registry.Policy) 
 	return nil
 }
 
-// endAsk removes an ask that was answered or given up.
+// endAsk removes a registration request that was answered or abandoned.
 func (m *Machine) endAsk(a *pendingAsk) {
 	if m.batch.has(a) && m.asks[a.number] == a {
 		m.batch.openAsks--
@@ -123,7 +122,7 @@ func (m *Machine) endAsk(a *pendingAsk) {
 	}
 }
 
-// queueAsk queues an ask. It is sent at the end of the step, but not before the given time.
+// queueAsk queues a registration request for the procedure's owner. It is sent at the end of a step, but not before after.
 func (m *Machine) queueAsk(a *pendingAsk, after time.Time) {
 	a.sentTo, a.notBefore = nil, after
 	if after.Before(m.retryAt) {
@@ -178,7 +177,7 @@ func (m *Machine) removeSessionRecords(session wamp.ID, all, away bool) (more bo
 	return false
 }
 
-// closeAsks marks the asks of a session as closed, in the order in which they were made.
+// closeAsks marks the pending registration requests of a session as closed, oldest first.
 func (m *Machine) closeAsks(session wamp.ID) {
 	var open []*pendingAsk
 	for _, a := range m.asks {
@@ -196,15 +195,15 @@ func (m *Machine) closeAsks(session wamp.ID) {
 	}
 }
 
-// sendDueAsks sends the queued asks that are due. Those that went to a member that is no longer the owner
-// are sent again.
+// sendDueAsks sends the queued registration requests that are due. It resends requests whose receiver is no longer the
+// procedure's owner.
 func (m *Machine) sendDueAsks() {
 	if m.ownersChanged {
 		m.ownersChanged = false
 		m.queueAsks(func(a *pendingAsk) bool { return a.sentTo != a.slot.Owner.Load() })
 	}
 	if m.Now.Before(m.retryAt) {
-		return // thousands may wait, so not every step looks through all of them
+		return // thousands may be queued, so do not scan them in every step
 	}
 	unsent := m.unsentAsks
 	m.unsentAsks, m.retryAt = nil, m.Now.Add(OwnerTimeout)
@@ -220,7 +219,7 @@ func (m *Machine) sendDueAsks() {
 	}
 }
 
-// expireAsks answers the asks that have waited too long with an error.
+// expireAsks fails the registration requests that have timed out, or all of them if this router is in the minority.
 func (m *Machine) expireAsks() {
 	for _, a := range m.asks {
 		switch {
@@ -235,8 +234,8 @@ func (m *Machine) expireAsks() {
 	}
 }
 
-// extraWait returns how much longer than OwnerTimeout an ask may wait. An owner that is linked but busy
-// gets more time.
+// extraWait returns how much longer than OwnerTimeout a registration request may wait. A procedure's owner gets more time
+// while it is linked, since it is then only busy.
 func (m *Machine) extraWait(a *pendingAsk) time.Duration {
 	if owner := a.slot.Owner.Load(); owner != nil && (owner == m.Self || m.ownerPeer(owner) != nil) {
 		return busyOwnerTimeout - OwnerTimeout
@@ -244,7 +243,8 @@ func (m *Machine) extraWait(a *pendingAsk) time.Duration {
 	return 0
 }
 
-// sendAsk sends an ask to the owner, or parks it. It reports false if there is no owner to send it to.
+// sendAsk sends a registration request to the procedure's owner, or parks it while another session of the same instance is
+// being pinged. It returns false if there is no owner to send it to.
 func (m *Machine) sendAsk(a *pendingAsk) bool {
 	if a.closed {
 		m.endAsk(a)
@@ -272,7 +272,8 @@ func (m *Machine) sendAsk(a *pendingAsk) bool {
 	return true
 }
 
-// ownerPeer returns the peer of an owner if asks can be sent to it, else nil.
+// ownerPeer returns the Peer of owner if owner is another member and its Greet has arrived on the current link. Otherwise it
+// returns nil.
 func (m *Machine) ownerPeer(owner *registry.Member) *Peer {
 	if owner == nil || owner == m.Self {
 		return nil
@@ -283,8 +284,8 @@ func (m *Machine) ownerPeer(owner *registry.Member) *Peer {
 	return nil
 }
 
-// queueAsks sends some asks again, the oldest first, because their answers are lost or would come
-// from a member that is no longer the owner.
+// queueAsks requeues the registration requests for which the function which returns true, oldest first. It is used when
+// their answers are lost, or would come from a former owner.
 func (m *Machine) queueAsks(which func(*pendingAsk) bool) {
 	var again []*pendingAsk
 	for _, a := range m.asks {
@@ -298,7 +299,8 @@ func (m *Machine) queueAsks(which func(*pendingAsk) bool) {
 	}
 }
 
-// failAsk answers an ask with an error, unless its session is closed.
+// failAsk fails a registration request with err, and resumes the requests that waited for it. A closed session gets no
+// answer.
 func (m *Machine) failAsk(a *pendingAsk, err *registry.Error) {
 	a.refusal = err
 	if !a.closed {
@@ -307,7 +309,7 @@ func (m *Machine) failAsk(a *pendingAsk, err *registry.Error) {
 	m.startFollowers(a)
 }
 
-// follow makes a REGISTER wait for an ask. resume is called when the ask is answered.
+// addDependent makes a REGISTER wait for the earlier request a. resume is called when a is answered.
 func (m *Machine) follow(a *pendingAsk, done func(wamp.ID, error), resume func()) {
 	a.followers = append(a.followers, follower{done: done, resume: resume})
 	m.followers++
@@ -316,7 +318,7 @@ func (m *Machine) follow(a *pendingAsk, done func(wamp.ID, error), resume func()
 	}
 }
 
-// takeFollowers removes and returns the requests that wait for an ask.
+// takeDependents removes and returns the REGISTERs that wait for the answer to a.
 func (m *Machine) takeFollowers(a *pendingAsk) []follower {
 	followers := a.followers
 	a.followers = nil
@@ -327,14 +329,14 @@ func (m *Machine) takeFollowers(a *pendingAsk) []follower {
 	return followers
 }
 
-// startFollowers starts the requests that waited for this one.
+// resumeDependents resumes the REGISTERs that waited for the answer to a.
 func (m *Machine) startFollowers(a *pendingAsk) {
 	for _, f := range m.takeFollowers(a) {
 		f.resume()
 	}
 }
 
-// registrationAnswer adapts the callback of a registration to that of a confirmation.
+// registrationAnswer adapts the done callback of Register for ConfirmRegistration. On success, it passes id to done.
 func registrationAnswer(id wamp.ID, done func(wamp.ID, error)) func(error) {
 	return func(err error) {
 		if err != nil {
@@ -345,14 +347,14 @@ func registrationAnswer(id wamp.ID, done func(wamp.ID, error)) func(error) {
 	}
 }
 
-// onGrant takes the granted stamp if this member's promise is still to the owner that granted it. A
-// later owner has read this member's list without the registration, and may have granted the stamp
-// to another callee.
+// onGrant handles an owner's answer to a registration request. It accepts a grant only if the slot's epoch has not changed,
+// and otherwise asks again. A newer owner has read this member's list without the registration, and may have granted the
+// same stamp to another callee.
 func (m *Machine) onGrant(from *registry.Member, g *grant) {
 	a := m.asks[g.Ask]
 	if a == nil || a.sentTo != from {
 		if g.Stamp != 0 {
-			m.declineGrant(from, g.Key) // given up, or already answered
+			m.declineGrant(from, g.Key) // the request was abandoned or already answered
 		}
 		return
 	}
@@ -374,7 +376,7 @@ func (m *Machine) onGrant(from *registry.Member, g *grant) {
 		return
 	}
 	_, listed := m.OwnRecord(a.key)
-	if listed && a.key.Procedure().IsService() { // a regrouping has made the session a candidate meanwhile
+	if listed && a.key.Procedure().IsService() { // a changed declaration has made the session a candidate meanwhile
 		m.declineGrant(from, a.key)
 		m.startFollowers(a)
 		return
@@ -383,13 +385,13 @@ func (m *Machine) onGrant(from *registry.Member, g *grant) {
 	if from == m.Self {
 		m.settleGrant(m.Self.ID, a.key)
 	}
-	if !a.key.Procedure().IsService() { // a candidacy is confirmed with the registrations that follow it
+	if !a.key.Procedure().IsService() { // a service's record is confirmed along with its procedures
 		m.ConfirmRegistration(a.key, registrationAnswer(m.Table.IDOf(a.key.Procedure()), a.done))
 	}
 	m.startFollowers(a)
 }
 
-// declineGrant informs an owner that a granted stamp will not be used.
+// declineGrant informs a procedure's owner that the registration k, which it granted, will not be made.
 func (m *Machine) declineGrant(to *registry.Member, k registry.RecordKey) {
 	if to == m.Self {
 		m.settleGrant(m.Self.ID, k)
@@ -398,7 +400,7 @@ func (m *Machine) declineGrant(to *registry.Member, k registry.RecordKey) {
 	}
 }
 
-// sendAsksNow makes all waiting asks due in this step.
+// sendAsksNow cancels the backoff of all queued registration requests, so that they are sent in this step.
 func (m *Machine) sendAsksNow() {
 	for _, a := range m.unsentAsks {
 		a.notBefore = time.Time{}
@@ -406,8 +408,8 @@ func (m *Machine) sendAsksNow() {
 	m.retryAt = time.Time{}
 }
 
-// Pending returns the number of requests of sessions that are not answered yet, without up to maxParked of those
-// that wait for a namesake.
+// Pending returns the number of the sessions' requests that are not answered yet. It excludes up to maxParked requests that
+// only wait for a ping of another session of the same instance.
 func (m *Machine) Pending() int {
 	return len(m.asks) + m.followers + len(m.confirmations) + len(m.failover.deferred) - min(m.parked.requests, maxParked)
 }

@@ -8,8 +8,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// Each change of the own list costs a message to every member and an ack from each. So requests that arrive together are
-// a batch, whose records are sent as one change when the last grant of the batch has arrived.
+// Each change of this router's record list costs a message to every member and an ack from each. So requests that arrive
+// together form a batch, whose records are sent as one change when the owners have answered all of its registration
+// requests.
 //
 // Only additions are held back, and only those that no client knows of and that no election reads. Every other change
 // is sent at the end of its step, behind the held records. So is the answer to a probe or to a slot claim. To the other
@@ -19,17 +20,19 @@ const (
 	// batchTime is how long a batch may hold records back and keep further requests waiting. The next step after that
 	// time ends the wait, at the latest the next tick.
 	batchTime = 10 * time.Millisecond
-	// burstTime is for how long after the start of a batch the next batch is expected.
+	// burstTime is how long after the start of a batch further batches are expected, so that new sessions' records can wait
+	// for them.
 	burstTime = 100 * time.Millisecond
 )
 
-// urgency is when a change of the own list has to be sent. A tick sends all changes.
+// urgency says how soon a change of this router's record list must be sent to the other members. Machine.Tick sends all
+// changes.
 type urgency uint8
 
 const (
-	// withNextChange is for the record of a session, which no request waits for.
+	// withNextChange delays a change until another change is sent. It is for a session's record, which no request waits for.
 	withNextChange urgency = iota
-	// afterGrants is for a change that can wait for the grants of the batch.
+	// afterGrants delays a change until the owners have answered all registration requests of the current batch.
 	afterGrants
 	// atOnce is for a change that is sent at the end of its step.
 	atOnce
@@ -38,16 +41,18 @@ const (
 // batch is the latest group of requests that entered the machine together.
 type batch struct {
 	began time.Time
-	// Its asks have the numbers from firstAsk to lastAsk. openAsks of them have no answer yet.
+	// The batch's registration requests have the numbers from firstAsk to lastAsk. openAsks is how many of them are
+	// unanswered.
 	firstAsk, lastAsk uint64
 	openAsks          int
-	// version is the version of the own list that contains all records of the batch so far.
+	// version is the version of this router's record list that contains all records of the batch so far.
 	version uint64
 }
 
 func (b *batch) has(a *pendingAsk) bool { return b.firstAsk <= a.number && a.number <= b.lastAsk }
 
-// Batch passes several requests to the machine as one batch. EndStep must follow.
+// Batch calls requests, and treats the requests that it passes to the machine as one batch, whose records are sent together.
+// EndStep must follow.
 func (m *Machine) Batch(requests func()) {
 	m.flushHeld()
 	first := m.lastAsk + 1
@@ -66,7 +71,7 @@ func (m *Machine) BatchOpen() bool {
 	return (m.batch.openAsks > 0 || unconfirmed) && m.Now.Sub(m.batch.began) < batchTime
 }
 
-// InsertSession adds the record of a session to the own list, as InsertOwn does. During a burst of requests, the record is
+// InsertSession adds a session's record to this router's list, like InsertOwn. During a burst of requests, the record is
 // sent to the other members only with the next change, or before the next request to an owner. So it must not be used for a
 // session that other members count towards a limit.
 func (m *Machine) InsertSession(e registry.Record) {
@@ -77,7 +82,7 @@ func (m *Machine) InsertSession(e registry.Record) {
 	m.insertOwn(e, nil, u)
 }
 
-// insertGranted adds the registration of an ask to the own list.
+// insertGranted adds e, the registration that the owner has granted for a, to this router's record list.
 func (m *Machine) insertGranted(a *pendingAsk, e registry.Record) {
 	if !m.batch.has(a) {
 		m.insertOwn(e, a.callee, atOnce)
@@ -97,7 +102,7 @@ func mayGetMetaEvents(k registry.RecordKey) bool {
 	return k.Kind == registry.SubscriptionRecord && (k.Match != registry.Exact || strings.HasPrefix(k.URI, "wamp."))
 }
 
-// flushDue sends the changes of the own list, unless all of them can wait.
+// flushDue sends the unsent changes of this router's record list, unless all of them can wait.
 func (m *Machine) flushDue() {
 	l := &m.Own
 	awaitsGrants := m.batch.openAsks > 0 && m.BatchOpen()
@@ -106,7 +111,7 @@ func (m *Machine) flushDue() {
 	}
 }
 
-// flushHeld sends the records that earlier steps have held back, as a change of their own.
+// flushHeld sends the records that earlier steps have held back for batching, as a separate RecordsChange.
 func (m *Machine) flushHeld() {
 	l := &m.Own
 	if l.held == 0 {

@@ -1,19 +1,19 @@
-// Package control is the protocol by which the replicas agree on lists and owners. It consists of
-// steps without I/O. Each method of a [Machine] takes one input: a message, a change of membership,
-// a request or the time. It leaves an [Output] that the caller must act on. So a simulation can run
-// whole clusters of machines on its own clock.
+// Package control is the protocol by which the replicas agree on their record lists (registrations, subscriptions, sessions
+// and testaments) and on the owners of procedures. It consists of steps without I/O. Each method of a [Machine] takes one
+// input: a message, a change of membership, a request or the time. It leaves an [Output] that the caller must act on. So a
+// simulation can run whole clusters of machines on its own clock.
 //
 // This package is not a public API. Its released names keep working.
 //
 // # Registrations
 //
-// [Machine.Register] queues an ask, which the end of the step sends to the owner of the procedure (ask.go). The owner
-// applies the rules once for the cluster: the declared policy, the policy of the other callees, and single. It answers
-// with a grant that has the stamp (grant.go). The callee's replica checks that the owner has not been replaced, adds
-// the callee to its own list and sends the change to all members (list.go). The registration is confirmed when every
-// live member has acknowledged that version (confirm.go). The wait is one second for a member that does not
-// acknowledge, and five for one that is busy with other changes. Requests that arrive together share one change
-// and one ack from each member (batch.go).
+// [Machine.Register] queues a registration request, called an ask, which is sent to the procedure's owner at the end of the
+// step (ask.go). The owner applies the rules once for the cluster: the declared policy, the policy of the other callees, and
+// single. It answers with a grant, which contains the stamp by which the callee is sorted (grant.go). The callee's replica
+// checks that the owner has not been replaced, adds the callee to its own list and sends the change to all members
+// (list.go). The registration is confirmed when every live member has acknowledged that version (confirm.go). The wait is
+// one second for a member that does not acknowledge, and five for a member that is busy with other changes. Requests that
+// arrive together share one change and one ack from each member (batch.go).
 //
 // Subscriptions, sessions and testaments are records of the same lists. After a gap in the versions, the whole list is
 // fetched (transfer.go). Members tell each other which links they have. When none has had a link to a member for 50 ms,
@@ -21,8 +21,9 @@
 //
 // # Owners
 //
-// The ready member with the highest rendezvous score of a slot becomes its owner by a slot claim, which is unrelated to
-// the claim of a term in package election. It has three steps (claim.go):
+// Procedures are hashed to slots. A slot's owner grants their registrations and deals their turns, that is, it chooses the
+// callee of each round-robin call. The ready member with the highest rendezvous score for a slot becomes its owner by a slot
+// claim, which is unrelated to the claim of a term in package election. A slot claim has three steps (claim.go):
 //
 //  1. Seal. Former owners that are alive stop deciding, and send a fence behind their calls on every link. When it has
 //     come back, each turn that they dealt has been delivered or refused.
@@ -30,11 +31,11 @@
 //     saw and the version of its list.
 //  3. Act. With all answers and all lists, the new owner continues after the last turn that any member saw.
 //
-// So when an owner crashes, turns that it dealt only to callees of its own are lost with it. The position of a rotation
-// is kept for a minute after the last callee has left. An owner that had no step for half a second, because it was
-// paused or starved of CPU, may have been replaced. It decides nothing until other members have confirmed that they
-// kept their links to it (ownership.go). By default its rotations go on meanwhile, if all members have learned before the
-// pause that it is short of CPU, and so wait for it (registry/patience.go).
+// When an owner crashes, no other member knows of the last turns that went to the owner's own callees. The position of a
+// rotation is kept for a minute after the last callee has left. An owner that ran no step for half a second, because it was
+// paused or starved of CPU, may have been replaced. It decides nothing until other members have confirmed that they kept
+// their links to it (ownership.go). By default its rotations continue meanwhile, if all members learned before the pause
+// that it is short of CPU, and so wait for it (registry.Table.PeersArePatient).
 //
 // # Splits
 //
@@ -58,6 +59,6 @@
 //   - The position of a rotation is the stamp of the last callee. So it survives changes of the list
 //     and the loss of the owner (rotations.go).
 //
-// Which callee of a procedure with failover is active, and who has its lease, is decided by package election
-// (router/cluster/internal/election). failover.go connects it to the machine.
+// Package election (router/cluster/internal/election) decides which callee of a procedure with failover is active, and which
+// callee holds the lease. failover.go connects it to the machine.
 package control

@@ -5,8 +5,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// Calls avoid a member as soon as its link fails. That alone is no take-over: the fault may be in that link, or
-// in this replica, which may be stopping or cut off. So reports wait for evidence.
+// Calls avoid a member as soon as its link fails. That alone is no failover: the fault may be in that link, or in this
+// replica, which may be stopping or cut off. So a change of the active callee is reported only once it is confirmed.
 
 // unconfirmed reports whether the change from the reported active callee to next, which may be nil, may exist
 // only in the view of this replica.
@@ -19,7 +19,7 @@ func (m *Machine) unconfirmed(w *watch, v *registry.CalleeList, next *registry.E
 			ahead := next == nil || e.Stamp == w.current.Stamp || (e.Stamp < next.Stamp) != (v.Invoke == registry.Last)
 			return ahead && m.lossUnconfirmed(e.Member)
 		}) != nil
-	case next != nil: // its replica has activated it
+	case next != nil: // next's router has made it active
 		return false
 	}
 	e := v.Find(func(e *registry.Entry) bool { return e.Stamp == w.current.Stamp })
@@ -29,11 +29,11 @@ func (m *Machine) unconfirmed(w *watch, v *registry.CalleeList, next *registry.E
 	case !e.Member.Up.Load():
 		return m.lossUnconfirmed(e.Member)
 	}
-	// The procedure is getting its first holder, and the records of its callees arrive in any order.
+	// The procedure is electing its first active callee, and the records of its callees arrive in any order.
 	return w.current.Term == 0 && e.Standing().Phase != standing.HandedOver && m.Table.HasLease(m.Now)
 }
 
-// lossUnconfirmed reports whether a member is out of reach, but neither gone nor lost to other members too.
+// lossUnconfirmed reports whether this router cannot reach who, but the other members have not confirmed the loss.
 func (m *Machine) lossUnconfirmed(who *registry.Member) bool {
 	if who.Up.Load() {
 		return false
@@ -42,7 +42,7 @@ func (m *Machine) lossUnconfirmed(who *registry.Member) bool {
 	return p != nil && !p.Gone && (p.Linked || m.failover.members.CutOff || m.ReachedByOthers(p))
 }
 
-// relinking reports whether the holder may be out of reach only because this process was paused.
+// relinking reports whether the active callee in v may be unreachable only because this process was just paused.
 func (m *Machine) relinking(v *registry.CalleeList) bool {
 	return m.Now.Sub(m.failover.resumedAt) < goneAlone && v.FindTenured(func(e *registry.Entry) bool {
 		return e.Standing().Phase.Holds() && m.lossUnconfirmed(e.Member)

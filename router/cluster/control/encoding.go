@@ -20,16 +20,17 @@ import (
 //	key:     kind and match in one octet, session, realm, URI
 //	realm:   0 if it is that of the previous key, else its length plus one, and the string
 
-// The smallest sizes, in octets.
+// The minimum encoded sizes of a key and a record, in bytes.
 const (
 	minKeySize    = 4
 	minRecordSize = minKeySize + 4
 )
 
-// hasPublicID is a bit in the octet of the policy.
+// hasPublicID is set in the encoded policy byte of a record if a public ID follows.
 const hasPublicID = 0x80
 
-// ejectedAsUnavailable is a bit in the number of EjectedUntil. Routers of 0.8.0 read only the lower 32 bits.
+// ejectedAsUnavailable encodes Record.EjectedAsUnavailable as a bit in the varint of EjectedUntil. Routers of 0.8.0 read
+// only the lower 32 bits.
 const ejectedAsUnavailable = 1 << 32
 
 var errMalformedList = errors.New("list is cut short or has values that do not exist")
@@ -113,7 +114,7 @@ func parseWholeList(b []byte) (*WholeList, error) {
 	return f, r.end()
 }
 
-// recordReader decodes what recordWriter encoded. After an error it returns zero values.
+// recordReader decodes the output of recordWriter. After an error it returns zero values.
 type recordReader struct {
 	b     []byte
 	realm string
@@ -147,7 +148,7 @@ func (r *recordReader) octet() byte {
 	return v
 }
 
-// count reads a number of elements, each of which takes at least least octets.
+// count reads the length of an array, and fails if the remaining input cannot hold that many elements of minSize bytes.
 func (r *recordReader) count(least int) int {
 	n := r.number()
 	if n > uint64(len(r.b)/least) {

@@ -10,7 +10,7 @@ import (
 const (
 	// stableAfter is how long a callee must have been active for its earlier failures to be forgotten.
 	stableAfter = 5 * time.Minute
-	// maxFailbackWait bounds the back-off, unless failbackAfter is longer.
+	// maxFailbackWait caps the backoff before a failback to an instance that keeps failing, unless failbackAfter is longer.
 	maxFailbackWait = 15 * time.Minute
 	// maxFailing bounds the instances whose failures are remembered for one procedure.
 	maxFailing = 64
@@ -48,8 +48,9 @@ func (o *observed) noteFailure(v *registry.CalleeList, cause standing.Cause, now
 	o.failures[o.lastPreferred] = count
 }
 
-// noteVacancy counts a failure as soon as the last active callee has named its successor. That one may wait minutes for the
-// lease. This time is no stable service, and the wait of the restarted instance begins within it.
+// noteVacancy counts a failure as soon as the last active callee has named its successor, instead of when the successor
+// becomes active. The successor may wait minutes for the lease. That time must not count towards stableAfter, and the
+// restarted instance's failback delay begins during it.
 func (o *observed) noteVacancy(v *registry.CalleeList, now time.Time) {
 	old := v.LastReleased()
 	if old != nil && old.Stamp == o.last.Stamp {

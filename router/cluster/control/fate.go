@@ -7,19 +7,22 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// A client notices the crash of its router sooner than the members agree that the router is gone. If it registers
-// again at once, its own earlier registration is in the way. So an owner refuses nothing because of a callee whose
-// member is out of reach, or too busy to report which sessions have left. The ask waits until that member is gone or back.
+// A client notices the crash of its router before the members agree that the router is gone. If it registers again at once,
+// its own earlier registration conflicts with the new one. So a procedure's owner postpones a refusal if the conflicting
+// callee's member is unreachable, or too busy to report which sessions have left. The request waits until that member is
+// gone or back.
 
-// doubtedAsk is an ask that waits for the fate of a member.
+// postponedAsk is a registration request that conflicts with a callee at an unresponsive member. It waits until that member
+// responds or is declared gone.
 type doubtedAsk struct {
 	queuedAsk
 	member *Peer
-	// probe is the one that the member has yet to answer, or 0 if the member is out of reach.
+	// probe is the number of the probe that the member has yet to answer, or 0 if the member is unreachable.
 	probe uint64
 }
 
-// awaitFate keeps an ask that is about to be refused, if the reason may be a member that is lost. It reports whether it did.
+// postponeRefusal postpones a registration request that is about to be refused, if the conflicting callee's member may be
+// lost. It reports whether it did.
 func (m *Machine) awaitFate(from *Peer, a *ask, probe uint64) bool {
 	key := a.Key.Procedure()
 	for _, p := range m.Peers {
@@ -41,8 +44,9 @@ func (m *Machine) awaitFate(from *Peer, a *ask, probe uint64) bool {
 	return false
 }
 
-// inDoubt reports whether a member that is not gone is out of reach, or has yet to answer a probe. In Majority mode that can
-// last for as long as others reach the member, so the doubt ends when Available mode would give the member up.
+// mayBeLost reports whether p is unreachable or has yet to answer probe, and has not been declared gone. In Majority mode
+// that state can last as long as other members reach p. So mayBeLost returns false once Available mode would have given p
+// up.
 func (m *Machine) inDoubt(p *Peer, probe uint64) bool {
 	if (p.Up.Load() && p.answeredProbe >= probe) || p.Dropped.Load() {
 		return false
@@ -50,7 +54,7 @@ func (m *Machine) inDoubt(p *Peer, probe uint64) bool {
 	return p.Linked || m.Now.Sub(p.DownSince) < goneUnrelayed+time.Second
 }
 
-// decideDoubted decides the asks whose wait is over, as many as a step can handle.
+// decidePostponed decides the postponed registration requests whose wait is over, as many as one step can handle.
 func (m *Machine) decideDoubted() {
 	var due []doubtedAsk
 	m.doubtedAsks = slices.DeleteFunc(m.doubtedAsks, func(d doubtedAsk) bool {
@@ -61,7 +65,7 @@ func (m *Machine) decideDoubted() {
 		return true
 	})
 	for _, d := range due {
-		if d.from == nil || d.from.Linked { // otherwise it asks again
+		if d.from == nil || d.from.Linked { // an unlinked member resends its request
 			m.decideAsk(d.from, d.ask, d.probe)
 		}
 	}

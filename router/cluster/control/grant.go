@@ -9,14 +9,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// queuedAsk is an ask that waits until this member has become the owner of the slot, or has checked
-// that it still is.
+// queuedAsk is a received registration request that waits until this member has become the owner of the procedure's slot, or
+// has confirmed that it still is.
 type queuedAsk struct {
 	from *Peer // nil for this member itself
 	ask  *ask
 }
 
-// pendingGrant is a granted stamp whose record has not arrived yet.
+// pendingGrant is a registration that this member has granted as the owner, but that is not yet in the record list of the
+// callee's router.
 type pendingGrant struct {
 	to        member.ID
 	linkCount uint64 // Peer.linkCount when the grant was sent
@@ -38,11 +39,12 @@ func alreadyExists(uri string) *registry.Error {
 		"%q is registered already and its invoke is \"single\", which allows one callee; a shared registration needs invoke roundrobin, random, first or last from every callee", uri)}
 }
 
-// onAsk answers an ask if this member is the owner of the slot. from is nil for its own asks.
+// onAsk grants or refuses a registration request, if this member owns the procedure's slot. from is nil for this member's
+// own requests.
 func (m *Machine) onAsk(from *Peer, a *ask) { m.decideAsk(from, a, 0) }
 
-// decideAsk implements onAsk. probe is one that was sent after the ask arrived, or 0. The lists of the
-// members that have answered it are as new as the ask, so that a callee that has left causes no refusal.
+// decideAsk implements onAsk. probe is the number of a probe that was sent after the request arrived, or 0. The record list
+// of each member that has answered it is at least as new as the request, so a departed callee there causes no refusal.
 func (m *Machine) decideAsk(from *Peer, a *ask, probe uint64) {
 	id := m.Table.IDOf(a.Key.Procedure())
 	slot := &m.Table.Slots[registry.SlotOf(id)]
@@ -107,7 +109,8 @@ func (m *Machine) decideGrant(from *Peer, a *ask) *grant {
 	case declared != nil && declared.Override:
 		invoke = declared.Invoke
 	case declared != nil && taken && existing != declared.Invoke:
-		// No policy would be accepted. The edit may be a mistake, and must not send calls to standbys by itself.
+		// The declared policy differs from the callees' policy, so no REGISTER can match both. The edited declaration may be
+		// a mistake, and must not by itself send calls to standbys.
 		return &grant{Error: wamp.ErrInvocationPolicyMismatch, Text: fmt.Sprintf(
 			"%q is declared with invoke %q, but its callees have registered with %q; declare enforcement: Override to change the policy while they run",
 			key.URI, declared.Invoke, existing)}
@@ -117,7 +120,7 @@ func (m *Machine) decideGrant(from *Peer, a *ask) *grant {
 			key.URI, declared.Invoke, invoke, declared.Invoke)}
 	}
 	if key.IsService() && (invoke == registry.RoundRobin || invoke == registry.Random) {
-		invoke = registry.First // the candidates of a pool are standbys, also when the declaration is gone
+		invoke = registry.First // a pool's service records stay standbys, even without the declaration
 	}
 	stamp := uint64(m.Now.UnixMicro())
 	if stamp <= m.maxStamp { // the two sides of a split must not continue with the same stamps
@@ -151,7 +154,7 @@ func (m *Machine) policyInUse(v *registry.CalleeList, given []pendingGrant, sess
 	return registry.Single, false
 }
 
-// settleGrant removes a pending grant whose record is in the list or will never arrive.
+// settleGrant removes a pendingGrant, because the registration's record has arrived or never will.
 func (m *Machine) settleGrant(to member.ID, k registry.RecordKey) {
 	key := k.Procedure()
 	rest := slices.DeleteFunc(m.pendingGrants[key], func(g pendingGrant) bool { return g.to == to && g.key == k })
@@ -166,15 +169,15 @@ func (m *Machine) onDecline(p *Peer, g *decline) {
 	m.settleGrant(p.ID, g.Key)
 }
 
-// dropAsksFrom removes the asks and grants of a member that is gone.
+// dropAsksFrom removes the queued registration requests and pending grants of a member that is gone.
 func (m *Machine) dropAsksFrom(p *Peer) {
 	m.queuedAsks = slices.DeleteFunc(m.queuedAsks, func(q queuedAsk) bool { return q.from == p })
 	m.dropGrants(func(_ wamp.ID, g *pendingGrant) bool { return g.to == p.ID })
 }
 
-// dropGrants removes the pending grants that which selects. They are those whose record is in the
-// list, or cannot arrive any more: the member is gone, its links broke before the list was copied
-// again, or every member has promised to refuse the epoch.
+// dropGrants removes the pending grants for which the function which returns true. Callers use it when a grant's record has
+// either arrived or no longer can: the member is gone, its list was copied again after a broken link, or every member has
+// promised to refuse the epoch.
 func (m *Machine) dropGrants(which func(wamp.ID, *pendingGrant) bool) {
 	for key, given := range m.pendingGrants {
 		rest := slices.DeleteFunc(given, func(g pendingGrant) bool { return which(key.Hash(), &g) })
@@ -186,15 +189,15 @@ func (m *Machine) dropGrants(which func(wamp.ID, *pendingGrant) bool) {
 	}
 }
 
-// answerQueued answers all queued asks.
+// answerQueued retries all registration requests that waited for this member to own their slots.
 func (m *Machine) answerQueued() { m.replayQueued(func(registry.SlotID) bool { return true }) }
 
-// refuseQueued refuses the queued asks for slots that another member owns now.
+// refuseQueued answers the queued registration requests for slots that another member owns now, so that they are sent there.
 func (m *Machine) refuseQueued() {
 	m.replayQueued(func(s registry.SlotID) bool { return m.Table.Slots[s].Owner.Load() != m.Self })
 }
 
-// replayQueued handles the queued asks for the slots that now selects, and keeps the others.
+// replayQueued retries the queued registration requests whose slots satisfy selected, and keeps the others.
 func (m *Machine) replayQueued(now func(registry.SlotID) bool) {
 	queued := m.queuedAsks
 	m.queuedAsks = nil

@@ -12,7 +12,8 @@ import (
 type LeaseRequest struct {
 	Procedure registry.ProcedureKey
 	Session   wamp.ID
-	// Wait delays the answer until there is news for the callee, at most for a fifth of the lease's duration.
+	// Wait is true for a long poll: the answer is delayed until the lease's state changes, at most for a fifth of the
+	// lease's duration.
 	Wait bool
 	// Age is how long the request has waited behind other requests of its session.
 	Age time.Duration
@@ -21,13 +22,13 @@ type LeaseRequest struct {
 // Leased answers a LeaseRequest. If Error is not nil, the other fields have no meaning.
 type Leased struct {
 	Error *registry.Error
-	// Held reports that the callee has the lease for Duration from when it sent the request. Term is 0 otherwise.
+	// Held is true if the callee holds the lease, for Duration from when it sent the request. Otherwise Term is 0.
 	Held     bool
 	Term     uint64
 	Duration time.Duration
-	// Recalled reports that a planned change waits for the callee to release the lease.
+	// Recalled is true if a handover waits for the callee to release the lease.
 	Recalled bool
-	// Exclusive reports that no other callee becomes active while the lease lasts, whatever fails.
+	// Exclusive is true if no other callee can become active while the lease lasts, whatever fails.
 	Exclusive bool
 }
 
@@ -48,16 +49,16 @@ func (m *Machine) ReleaseLease(procedure registry.ProcedureKey, session wamp.ID)
 	m.EndStep()
 }
 
-// RecallLeases asks a session here to release its leases, because it is about to be sent away. It reports whether
-// one of them still lasts.
+// RecallLeases asks a local session to release its leases before the router disconnects it. It reports whether the session
+// still holds any lease.
 func (m *Machine) RecallLeases(session wamp.ID) (lasts bool) {
 	defer m.EndStep()
 	_, listed := m.Table.Sessions.Get(session)
 	return listed && m.Own.sessions[session] != nil && m.election.Retire(session)
 }
 
-// HandOver replaces a session here that is about to end, wherever it is active and has a successor. done is called once.
-// accepted is false while an earlier HandOver of the session is not over.
+// HandOver starts a handover wherever session, a local session that is about to end, is active and has a successor. done is
+// called once. accepted is false if an earlier HandOver of the session is still in progress.
 func (m *Machine) HandOver(session wamp.ID, done func(accepted bool)) {
 	defer m.EndStep()
 	_, listed := m.Table.Sessions.Get(session)
@@ -70,11 +71,11 @@ func (m *Machine) HandOver(session wamp.ID, done func(accepted bool)) {
 	}
 }
 
-// LeaseState describes the lease of an election for reports.
+// LeaseState describes the lease of a procedure or service, for status reports.
 type LeaseState struct {
-	// Session has the lease. It is 0 if none lasts.
+	// Session is the session that holds the lease, or 0.
 	Session wamp.ID
-	// Recalled reports that a planned change waits for it. Only the callee's replica knows that.
+	// Recalled is true if a handover waits for the lease to be released. It is set only at the callee's own router.
 	Recalled bool
 }
 

@@ -23,19 +23,19 @@ type ownList struct {
 	records     map[registry.RecordKey]registry.Record
 	recordsPeak shrink.Peak
 	sessions    map[wamp.ID]*sessionKeys
-	table       *registry.Table // has the ids of the registrations
+	table       *registry.Table // maps the registrations' procedures to IDs
 
 	// Flushed is the version that was sent last. add and remove are the changes since then.
 	Flushed uint64
 	add     []registry.Record
 	remove  []registry.RecordKey
-	// urgency is the highest one of those changes. The first held of them are additions of earlier steps (batch.go).
+	// urgency is the highest urgency of the unsent changes. held is the number of records at the start of add that earlier
+	// steps have held back (batch.go).
 	urgency urgency
 	held    int
 }
 
-// sessionKeys are the keys of a session's records, except for that of the session itself. Most
-// sessions have no others.
+// sessionKeys holds the keys of a session's registrations, subscriptions and testaments. Most sessions have none.
 type sessionKeys struct {
 	registrations map[wamp.ID]struct{}
 	others        map[registry.RecordKey]struct{}
@@ -74,7 +74,7 @@ func (l *ownList) insertWith(e registry.Record, u urgency) {
 	l.records[e.Key] = e
 }
 
-// drop removes a record. A registration must still be in the table.
+// drop removes a record. For a registration, it must be called before the registration is removed from l.table.
 func (l *ownList) drop(k registry.RecordKey) {
 	l.Version++
 	l.urgency = atOnce
@@ -109,7 +109,7 @@ func (m *Machine) registrationOf(who *registry.Member, k registry.RecordKey) (re
 	return p.Record(e), true
 }
 
-// OwnRecord returns the record of the own list with this key.
+// OwnRecord returns the record with key k in this router's list, and reports whether it exists.
 func (m *Machine) OwnRecord(k registry.RecordKey) (registry.Record, bool) {
 	if k.Kind == registry.RegistrationRecord {
 		return m.registrationOf(m.Self, k)
@@ -118,13 +118,12 @@ func (m *Machine) OwnRecord(k registry.RecordKey) (registry.Record, bool) {
 	return e, ok
 }
 
-// fewRegistrations is how many registrations of a session end in a fixed order, so that simulations with small
-// steps are reproducible. Sorting many would take too long for each step.
+// fewRegistrations is the maximum number of a session's registrations that are sorted before removal, so that simulations
+// with small steps are reproducible. Sorting more in every step would take too long.
 const fewRegistrations = 16
 
-// ownKeys returns the keys of a session's records, except for that of the session itself, in the
-// order of CompareKeys. If there are more than one step can handle, it returns a part and reports
-// true. It returns other records than registrations only if all is true.
+// ownKeys returns the keys of a local session's registrations, and if all is true also of its subscriptions and testaments,
+// sorted by CompareKeys. If there are more than MaxStepSize, it returns an unsorted part, and more is true.
 func (m *Machine) ownKeys(session wamp.ID, all bool) (keys []registry.RecordKey, more bool) {
 	of := m.Own.sessions[session]
 	if of == nil {
@@ -157,19 +156,20 @@ func (m *Machine) ownKeys(session wamp.ID, all bool) (keys []registry.RecordKey,
 	return keys, false
 }
 
-// FlushOwn sends the changes of the own list to every member that has the previous version.
+// FlushOwn sends the unsent changes of this router's record list to every member whose Greet has arrived.
 func (m *Machine) FlushOwn() {
 	l := &m.Own
 	if l.Flushed == l.Version {
 		return
 	}
 	if len(l.remove) > 0 {
-		m.flushHeld() // a held record that is removed again still causes its meta events at the others
+		// Send held-back records first, so that other members emit their meta events even if they are removed again.
+		m.flushHeld()
 	}
 	d := &RecordsChange{From: l.Flushed, To: l.Version, Remove: l.remove}
 	if len(l.remove) == 0 {
 		d.Add = append(d.Add, l.add...)
-	} else { // a record that was added and removed since the last flush must not stay
+	} else { // omit records that were added and removed since the last flush
 		for _, e := range l.add {
 			if now, ok := m.OwnRecord(e.Key); ok && now == e {
 				d.Add = append(d.Add, e)
@@ -197,8 +197,8 @@ func (m *Machine) sendChange(d *RecordsChange) {
 	}
 }
 
-// InsertOwn adds a record to the own list. It is visible here at once, and elsewhere after the next
-// flush. It always reports true.
+// InsertOwn adds a record to this router's list. It is visible here at once, and at other routers after the next flush. It
+// always returns true.
 func (m *Machine) InsertOwn(e registry.Record, c registry.CalleeHandle) bool {
 	u := atOnce
 	if e.Key.Kind == registry.SubscriptionRecord {
@@ -217,7 +217,7 @@ func (m *Machine) insertOwn(e registry.Record, c registry.CalleeHandle, u urgenc
 	m.Own.insertWith(e, u)
 }
 
-// RemoveOwn removes a record from the own list, if it is there.
+// RemoveOwn removes the record with key k from this router's list, if it exists.
 func (m *Machine) RemoveOwn(k registry.RecordKey) {
 	if e, ok := m.OwnRecord(k); ok {
 		m.Own.drop(k)
@@ -225,9 +225,9 @@ func (m *Machine) RemoveOwn(k registry.RecordKey) {
 	}
 }
 
-// onRecordsChange applies a change to the copy of a member's list if it starts at the version of the
-// copy. Otherwise there is a gap, and the whole list is requested. It applies at most most records
-// and returns how many it handled. The copy gets the new version with the last one.
+// onRecordsChange applies a change to the local copy of p's record list, if the change starts at the copy's version. After a
+// gap, it requests the whole list instead. It applies at most limit records, and returns their number plus 1. The copy gets
+// the new version with the last record.
 func (m *Machine) onRecordsChange(p *Peer, d *RecordsChange, most int) int {
 	if d.From != p.Version {
 		if d.To > p.Version {
@@ -257,7 +257,7 @@ func (m *Machine) onRecordsChange(p *Peer, d *RecordsChange, most int) int {
 // applied reports whether every part of a received change has been applied.
 func (d *RecordsChange) applied() bool { return len(d.Add)+len(d.Remove) == 0 }
 
-// setVersion notes that the copy of a member's list has reached a version.
+// setVersion records that the local copy of p's record list has reached version, and schedules an ack.
 func (m *Machine) setVersion(p *Peer, version uint64) {
 	if !p.Synced {
 		p.Synced = true
@@ -279,9 +279,9 @@ func (m *Machine) sendAcks() {
 	m.ackDue = m.ackDue[:0]
 }
 
-// CheckVersion compares the version of a member's list, as reported by gossip, with the copy. If
-// the copy is older while the links stand, a change was lost or is still on its way. The answer to
-// a probe arrives behind such a change.
+// CheckVersion compares the gossiped version of a member's record list with the local copy. If the copy is older although
+// the link is up, a change was lost or is still in transit. To find out which, it sends a probe, whose answer arrives behind
+// any change in transit.
 func (m *Machine) CheckVersion(id member.ID, version uint64) {
 	if p := m.Peer(id); p != nil && p.Linked && p.Synced && p.Version < version && p.versionProbe == 0 {
 		m.lastProbe++
@@ -291,8 +291,8 @@ func (m *Machine) CheckVersion(id member.ID, version uint64) {
 	m.EndStep()
 }
 
-// onVersionProbed requests the whole list if the copy is still too old after the answer to the
-// probe.
+// onVersionProbed handles the answer to the probe of CheckVersion. It requests p's whole record list if the local copy is
+// still too old.
 func (m *Machine) onVersionProbed(p *Peer, probe uint64) {
 	if probe != p.versionProbe {
 		return
@@ -330,7 +330,9 @@ func (m *Machine) addCopy(p *Peer, e registry.Record) {
 		p.records[e.Key] = e
 	}
 	if mayGetMetaEvents(e.Key) {
-		m.flushHeld() // ahead of the ack, or the subscriber could get an on_join behind the calls of its session
+		// Send held-back session records before the ack. Otherwise the new subscriber could get a session's on_join after
+		// that session's calls.
+		m.flushHeld()
 	}
 }
 

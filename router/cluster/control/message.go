@@ -51,8 +51,7 @@ const (
 	kindLeaseAck
 )
 
-// Greet is the first message on new links. Have is the version of the receiver's list that the
-// sender has.
+// Greet is the first control message on a new link. Have is the version of the sender's copy of the receiver's record list.
 type Greet struct {
 	_     struct{} `cbor:",toarray"`
 	Have  uint64
@@ -75,16 +74,16 @@ type linkChange struct {
 	Lost   bool
 }
 
-// RecordsChange changes the sender's list from one version to a later one.
+// RecordsChange updates the sender's record list from version From to version To.
 type RecordsChange struct {
 	From    uint64
 	To      uint64
 	Add     []registry.Record
 	Remove  []registry.RecordKey
-	encoded []byte // see encode
+	encoded []byte // caches the encoding for all receivers
 }
 
-// WholeList is the sender's complete list.
+// WholeList carries all of the sender's records: sessions, registrations, subscriptions and testaments.
 type WholeList struct {
 	Version    uint64
 	Records    []registry.Record
@@ -92,32 +91,33 @@ type WholeList struct {
 	comparison *comparison
 }
 
-// pull requests the receiver's complete list.
+// pull requests the receiver's complete record list, as a WholeList.
 type pull struct {
 	_ struct{} `cbor:",toarray"`
 }
 
-// ack confirms a version of the receiver's list. The sender routes by it from now on.
+// ack acknowledges a version of the receiver's record list. The sender uses that version for routing from now on.
 type ack struct {
 	_       struct{} `cbor:",toarray"`
 	Version uint64
 }
 
-// seal asks the owner of slots to deal no more turns in them and to grant nothing.
+// seal asks the owner of Slots to stop routing round-robin calls and granting registrations for them, because the sender
+// claims them.
 type seal struct {
 	_     struct{} `cbor:",toarray"`
 	Claim uint64
 	Slots registry.SlotSet
 }
 
-// sealed answers a seal when every dealt turn has arrived.
+// sealed answers a seal once all round-robin calls that the former owner routed have arrived.
 type sealed struct {
 	_     struct{} `cbor:",toarray"`
 	Claim uint64
 	Turns []turnRecord
 }
 
-// turnRecord is the last known turn of a procedure.
+// turnRecord is the last known position of a procedure's round-robin rotation.
 type turnRecord struct {
 	_         struct{} `cbor:",toarray"`
 	Procedure procedureRef
@@ -126,7 +126,7 @@ type turnRecord struct {
 	Stamp     uint64
 }
 
-// claim asks every member to refuse lower epochs in the slots.
+// claim asks a member to accept the sender as the owner of Slots in Epoch, and to refuse decisions with lower epochs.
 type claim struct {
 	_     struct{} `cbor:",toarray"`
 	Claim uint64
@@ -134,9 +134,9 @@ type claim struct {
 	Slots registry.SlotSet
 }
 
-// promise answers a claim. Refused are the slots that the sender has promised at this epoch or a
-// higher one already. Version is that of the sender's list, with all that was registered under
-// lower epochs. Turns are the last turns that the sender has seen.
+// promise answers a slot claim. Refused lists the slots that the sender cannot promise, usually because it has promised them
+// in this or a higher epoch. Version is the version of the sender's record list, which includes all registrations granted in
+// lower epochs. Turns holds the last round-robin positions that the sender has seen.
 type promise struct {
 	_       struct{} `cbor:",toarray"`
 	Claim   uint64
@@ -158,7 +158,7 @@ type Owned struct {
 	Slots []ownership
 }
 
-// ask asks the owner of a slot for a stamp in the callee list of a procedure.
+// ask is a registration request to a procedure's owner. The owner answers with a grant.
 type ask struct {
 	_      struct{} `cbor:",toarray"`
 	Ask    uint64
@@ -166,8 +166,8 @@ type ask struct {
 	Invoke registry.Policy
 }
 
-// grant answers an ask: with a stamp and the effective policy, or with an error. NotOwner means
-// that the sender must ask again later, or ask another member.
+// grant answers a registration request, either with the callee's stamp and the effective policy, or with an error. If
+// NotOwner is true, the receiver must ask again later, or ask another member.
 type grant struct {
 	_        struct{} `cbor:",toarray"`
 	Ask      uint64
@@ -177,10 +177,10 @@ type grant struct {
 	Stamp    uint64
 	Invoke   registry.Policy
 	Error    string
-	Text     string // of an error; see granted
+	Text     string // the error's message, or else the public ID; see granted
 }
 
-// decline informs the owner that a granted stamp will not be used.
+// decline informs a procedure's owner that a registration that it granted will not be made.
 type decline struct {
 	_   struct{} `cbor:",toarray"`
 	Key registry.RecordKey
@@ -194,8 +194,8 @@ type SessionMessage struct {
 	Content []byte
 }
 
-// KeptEventsRequest requests the events of a realm that the receiver keeps. They are sent on the
-// link for calls.
+// KeptEventsRequest requests the receiver's retained events and event history of a realm. They are sent on the connection
+// for calls.
 type KeptEventsRequest struct {
 	_     struct{} `cbor:",toarray"`
 	Realm string
@@ -213,8 +213,7 @@ type probed struct {
 	Probe uint64
 }
 
-// revoke removes a registration from the receiver's list, because an older callee has the
-// procedure.
+// revoke orders the receiver to remove a registration with policy single that conflicts with an older callee.
 type revoke struct {
 	_     struct{} `cbor:",toarray"`
 	Key   registry.RecordKey
@@ -288,7 +287,7 @@ func Append(dst []byte, m Message) ([]byte, error) {
 	return append(append(dst, byte(m.kind())), body...), nil
 }
 
-// Parse decodes what Append has encoded.
+// Parse decodes a message that Append has encoded.
 func Parse(b []byte) (Message, error) {
 	if len(b) == 0 {
 		return nil, fmt.Errorf("empty control message")
@@ -364,7 +363,7 @@ func Parse(b []byte) (Message, error) {
 	return m, checkSlots(m)
 }
 
-// decoding allows the largest list that a member may have.
+// decoding is a CBOR decoding mode whose limit on array elements is high enough for any member's messages.
 var decoding = func() cbor.DecMode {
 	mode, err := cbor.DecOptions{MaxArrayElements: 1 << 27}.DecMode()
 	if err != nil {

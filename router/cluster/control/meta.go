@@ -7,10 +7,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// MetaKind is what a MetaEvent reports.
+// MetaKind is the type of a MetaEvent.
 type MetaKind uint8
 
-// The kinds of changes.
+// The kinds of meta events.
 const (
 	SessionJoined MetaKind = iota + 1
 	SessionLeft
@@ -25,12 +25,12 @@ const (
 	// TestamentDue reports a testament of a session that was lost with its replica. Each replica
 	// publishes it to its own subscribers.
 	TestamentDue
-	// RegistrationActive reports that another callee is active, or none.
+	// RegistrationActive reports that a procedure's active callee has changed, or that it has none any more.
 	RegistrationActive
 )
 
-// MetaEvent is a change in what this replica knows about the cluster. Each replica informs its own
-// subscribers, so every subscriber gets each change once and in order.
+// MetaEvent is a change in this replica's view of the cluster's sessions, registrations or subscriptions. Each replica
+// informs its own subscribers, so every subscriber gets each change once and in order.
 type MetaEvent struct {
 	Kind    MetaKind
 	Realm   string
@@ -41,21 +41,21 @@ type MetaEvent struct {
 	ID      wamp.ID
 	Created time.Time
 	Invoke  registry.Policy
-	// Info is set for sessions.
+	// Info is set for SessionJoined and SessionLeft.
 	Info *registry.SessionInfo
 	// Testament is set for TestamentDue.
 	Testament []byte
 	// Active is set for RegistrationActive.
 	Active *Activation
-	// Elected reports, for RegistrationActive, that the event is the result of an election: that of a service, whose
-	// key URI then has, or that of a procedure outside of a service.
+	// Elected is true if a RegistrationActive event results from the election of a service, or of a procedure outside of any
+	// service. For a service, URI holds the URI of the service's key.
 	Elected bool
-	// Announcement is not nil if calls wait for the event.
+	// Announcement is not nil if calls to a new active callee are held until the event has been published.
 	Announcement *Announcement
 }
 
-// emit reports a change to the router. While a member is joining it learns the existing state,
-// which is not a change.
+// emit adds a meta event to the step's output, if the event has a receiver. A joining member emits nothing, because it only
+// learns the existing state.
 func (m *Machine) emit(e MetaEvent) {
 	if m.State != Joining && (m.WantsEvent == nil || m.WantsEvent(e.Realm, e.Kind)) {
 		m.Out.MetaEvents = append(m.Out.MetaEvents, e)

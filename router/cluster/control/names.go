@@ -38,7 +38,9 @@ func (r procedureRef) MarshalCBOR() ([]byte, error) {
 func (r *procedureRef) UnmarshalCBOR(b []byte) error {
 	const majorTypeUnsigned = 0
 	if len(b) > 0 && b[0]>>5 == majorTypeUnsigned {
-		return nil // the hash in a rotation that the sender has saved for a router of release 0.3.0; it names no procedure
+		// Ignore a bare hash. It comes from a rotation that the sender saved for a router of release 0.3.0, and names no
+		// procedure.
+		return nil
 	}
 	var name encodedName
 	if err := decoding.Unmarshal(b, &name); err != nil {
@@ -48,8 +50,8 @@ func (r *procedureRef) UnmarshalCBOR(b []byte) error {
 	return nil
 }
 
-// choosePublicID returns the public id for a further callee of a procedure: that of the other callees, or a new
-// one.
+// choosePublicID returns the registration ID that clients see for a new callee: the ID of the procedure's other callees or
+// pending grants, or else a random ID.
 func (m *Machine) choosePublicID(v *registry.CalleeList, given []pendingGrant) wamp.ID {
 	if oldest := v.Find(func(e *registry.Entry) bool { return !e.Left() }); oldest != nil {
 		return oldest.PublicID
@@ -60,33 +62,34 @@ func (m *Machine) choosePublicID(v *registry.CalleeList, given []pendingGrant) w
 	return wamp.ID(m.random(int64(wamp.MaxID))) + 1
 }
 
-// granted returns the grant of a registration. The public id is in Text, since members would reject a further field.
+// granted returns a successful answer to a registration request. The public ID is encoded in Text, since older members would
+// reject an additional field.
 func granted(stamp uint64, invoke registry.Policy, publicID wamp.ID) *grant {
 	return &grant{Stamp: stamp, Invoke: invoke, Text: strconv.FormatUint(uint64(publicID), 10)}
 }
 
-// publicID returns the public id in the grant of a registration, or 0.
+// publicID returns the registration ID for clients that g.Text holds, or 0.
 func (g *grant) publicID() wamp.ID {
 	id, _ := strconv.ParseUint(g.Text, 10, 64)
 	return wamp.ID(id)
 }
 
-// updateCallees adds a callee to the list of a procedure, or removes some, because of a record.
+// updateCallees adds the callee add to p, or removes the callees that drop selects. e is the record that causes the change.
 func (m *Machine) updateCallees(p *registry.Procedure, e *registry.Record, add *registry.Entry, drop func(*registry.Entry) bool) {
 	before := p.PublicID()
 	m.Table.UpdateCallees(p, add, drop)
 	m.noteListChange(p, e, before)
 }
 
-// replaceCallee changes a callee in the list of a procedure because of a record.
+// replaceCallee replaces a callee of p with changed. e is the record that causes the change.
 func (m *Machine) replaceCallee(p *registry.Procedure, e *registry.Record, changed *registry.Entry) {
 	before := p.PublicID()
 	m.Table.ReplaceCallee(p, changed)
 	m.noteListChange(p, e, before)
 }
 
-// noteListChange handles that a record has changed the list of a procedure. If the procedure has another public id
-// than before, it is reported as deleted and created, so that observers never see an id change.
+// noteListChange emits meta events that delete and recreate p if its public ID is no longer before. So subscribers never see
+// the ID of a registration change.
 func (m *Machine) noteListChange(p *registry.Procedure, e *registry.Record, before wamp.ID) {
 	if before == 0 || before == p.PublicID() || p.Key.IsService() {
 		return

@@ -11,25 +11,28 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Namesakes are sessions with the same instance name and principal. When a session registers a procedure that a namesake
-// has, the namesake is either a dead connection that a proxy keeps open, or another process of the same pod. So the router
-// of the newcomer asks for a ping of it. While that ping has no answer, the namesake's router tells package liveness what
-// follows from the silence: calls avoid the namesake, but it is ended only if it keeps the newcomer out. That router sees
-// in its lists which procedures both have. A REGISTER with the policy single leaves no record, so the request for the
-// ping reports it.
+// Namesakes are sessions with the same instance name and principal. When a session registers a procedure that a namesake has
+// registered, the namesake is either a dead connection that a proxy keeps open, or another process of the same pod. So the
+// new session's router has the namesake pinged. While the ping is unanswered, the namesake's router sets a level of
+// suspicion in package liveness: calls avoid the namesake, but its session is closed only if it blocks the new session. That
+// router sees in its registry which procedures both sessions have registered. A refused REGISTER with the policy single
+// leaves no record, so the ping request reports it.
 
 const (
-	// namesakeWait is how long a REGISTER with the policy single waits for a silent namesake to end.
+	// namesakeWait is how long a REGISTER with the policy single waits for an unresponsive older session of the same
+	// instance to end. It is counted from the first unanswered ping.
 	namesakeWait = liveness.ObstructionLimit + 2*time.Second
-	// leastNamesakeWait is that time if the namesake has already been silent for longer.
+	// minNamesakeWait is how long a REGISTER waits at least for an unresponsive older session of the same instance, even if
+	// namesakeWait has passed.
 	leastNamesakeWait = 2 * time.Second
 	// maxNamesakes is how many older sessions of an instance one REGISTER pings.
 	maxNamesakes = 4
-	// weighEvery is how often the doubt about a silent session is derived again.
+	// suspicionInterval is how often the consequences of a session's unanswered ping are evaluated again.
 	weighEvery = 500 * time.Millisecond
 )
 
-// noteSession adds a session to those of its instance, or removes it.
+// noteSession adds a session to the index of sessions by instance, or removes it. For a removed local session, it also
+// clears the ping and election state.
 func (m *Machine) noteSession(info *registry.SessionInfo, added bool) {
 	f := &m.failover
 	if !added && info.Member == m.Self {
@@ -42,7 +45,7 @@ func (m *Machine) noteSession(info *registry.SessionInfo, added bool) {
 	}
 	sessions := slices.DeleteFunc(f.liveness.named[instance], func(session wamp.ID) bool { return session == info.Session })
 	if added {
-		// Sessions that share a name in large numbers are not all pinged.
+		// Keep only the newest sessions, in case very many share an instance name.
 		sessions = append(sessions[max(0, len(sessions)-4*maxNamesakes):], info.Session)
 	}
 	f.liveness.named[instance] = sessions
@@ -65,8 +68,9 @@ func (m *Machine) namesakesOf(session wamp.ID) []wamp.ID {
 	return slices.DeleteFunc(slices.Clone(sessions), func(other wamp.ID) bool { return other == session })
 }
 
-// awaitedNamesake pings the namesakes that have the registration of an ask, and returns one whose answer the ask should
-// wait for, or 0. Only the policy single waits, since a dead session would cause a refusal there.
+// awaitedNamesake pings the other sessions of the same instance that have registered the procedure of a. It returns a
+// session whose answer the request must wait for, or 0. Only requests with the policy single wait, since a dead session
+// would cause their refusal.
 func (m *Machine) awaitedNamesake(a *pendingAsk) (awaited wamp.ID) {
 	p, ok := m.Table.Find(a.key.Procedure())
 	if !ok {
@@ -98,7 +102,8 @@ func (m *Machine) awaitedNamesake(a *pendingAsk) (awaited wamp.ID) {
 	return awaited
 }
 
-// pingNamesake pings a callee unless it has answered since a REGISTER. It reports whether the callee may still be ended.
+// pingNamesake pings the callee e, unless it has answered since about askedAt, the time of a REGISTER by the same instance.
+// It reports whether the REGISTER should keep waiting for the callee's session to end.
 func (m *Machine) pingNamesake(e *registry.Entry, askedAt time.Time, keepsOut bool) bool {
 	p := m.proofOf(e.Session)
 	if !p.answeredAt.Before(askedAt.Add(-proofLife / 5)) {
@@ -115,7 +120,8 @@ func (m *Machine) pingNamesake(e *registry.Entry, askedAt time.Time, keepsOut bo
 	return beingRemoved || m.Now.Sub(p.unansweredSince) < namesakeWait || m.Now.Sub(askedAt) < leastNamesakeWait
 }
 
-// weighDoubt passes on what follows from the silence of a session here that has not answered its ping.
+// updateSuspicion tells package liveness how to treat a local session that has not answered its ping, at most once per
+// suspicionInterval.
 func (m *Machine) weighDoubt(session wamp.ID, p *ping) {
 	callee, ok := p.callee.(contract.Doubtable)
 	if ok && m.Now.Sub(p.weighedAt) >= weighEvery {
@@ -124,18 +130,20 @@ func (m *Machine) weighDoubt(session wamp.ID, p *ping) {
 	}
 }
 
-// endDoubt handles that the session has answered, or cannot be pinged.
+// clearSuspicion restores the normal treatment of a session that has answered its ping, or cannot be pinged.
 func (p *ping) endDoubt() {
 	if callee, ok := p.callee.(contract.Doubtable); ok {
 		callee.SetLivenessDoubt(liveness.NoDoubt)
 	}
 }
 
-// doubtAbout returns what follows if a session here stays silent. refusesNamesake is calleePing.KeepsOut.
+// suspicionOf returns how to treat a local session while its ping is unanswered. refusesNamesake is true if it blocks a
+// REGISTER by another session of the same instance.
 func (m *Machine) doubtAbout(session wamp.ID, refusesNamesake bool) liveness.Doubt {
 	namesakes := m.namesakesOf(session)
 	leased, holdsCalls := m.election.LeasesOf(session)
-	// Calls could go nowhere else before the lease ends, and a busy holder would lose its job.
+	// While a lease ties calls to this session, they could go to no other callee, and a callee that is merely busy would
+	// lose its job.
 	if len(namesakes) == 0 || holdsCalls {
 		return liveness.Pinged
 	}

@@ -27,20 +27,21 @@ type ActiveChange struct {
 	From, To Activation
 }
 
-// observed is what this replica has seen of the active callee of a procedure.
+// activeHistory holds the current and past active callees of a procedure, as this replica has seen them.
 type observed struct {
 	current Activation
-	// last is the callee that was active last; unlike current it stays during a handover. lastLeft is why
-	// its record was removed.
+	// last is the most recent active callee. Unlike current, it is not cleared during a handover. lastPosition is its
+	// position in the order of succession, and lastLeft is why its record was removed.
 	last      Activation
 	lastPlace uint64
 	lastLeft  standing.Cause
-	// lastCutOff reports that last was lost while this replica was cut off. It may still be active elsewhere.
+	// lastCutOff is true if the callee in last was lost while this replica was cut off. It may still be active elsewhere.
 	lastCutOff bool
-	newest     uint64 // the latest place so far
+	newest     uint64 // the latest position in the order of succession so far
 	changes    []ActiveChange
-	counts     map[string]uint64 // by cause
-	// lastPreferred is the identity of last if failover.prefer names it, else 0. lastSince is when it became active.
+	counts     map[string]uint64 // maps each cause to its number of changes
+	// lastPreferred is the Standing.Identity of the callee in last if failover.prefer names it, and otherwise 0. lastSince
+	// is when that callee became active.
 	lastPreferred uint64
 	lastSince     time.Time
 	failures      map[uint64]failureCount // in a row, by identity; see failbackWait
@@ -48,7 +49,7 @@ type observed struct {
 
 func (o *observed) start(t *registry.Table, v *registry.CalleeList) {
 	e := v.Active()
-	if len(v.Entries) == 1 && !v.Open() && !v.Held { // also while its replica is out of reach
+	if len(v.Entries) == 1 && !v.Open() && !v.Held { // a sole callee is active even while its router is unreachable
 		e = &v.Entries[0]
 	}
 	if e != nil {
@@ -60,7 +61,7 @@ func (o *observed) start(t *registry.Table, v *registry.CalleeList) {
 	}
 }
 
-// forget notes that a callee is removed from the list.
+// noteRemoval records why e is leaving the callee list, if e is the last active callee.
 func (w *watch) forget(e *registry.Entry) {
 	if e.Stamp == w.last.Stamp {
 		w.lastLeft = election.CauseOfLeaving(e)
@@ -78,14 +79,15 @@ func (o *observed) causeOf(v *registry.CalleeList, next *registry.Entry) standin
 	case cause != "":
 		return cause
 	case next == nil:
-		return standing.RouterLost // it has lost its term
+		return standing.RouterLost // the last active callee has lost its term
 	case next.Place() > o.newest:
 		return standing.Registered
 	}
 	return standing.Recovered
 }
 
-// observe reports a change of the active callee. It returns false if that has to wait for confirmation.
+// observe records and announces any change of the active callee in v. It returns false if the change is not confirmed yet,
+// so that it must be checked again later.
 func (m *Machine) observe(w *watch, v *registry.CalleeList) bool {
 	var now Activation
 	e := v.Active()
@@ -96,7 +98,7 @@ func (m *Machine) observe(w *watch, v *registry.CalleeList) bool {
 		m.observeFollower(w, e, now)
 		return true
 	}
-	if now.Stamp == w.current.Stamp && !v.Held { // the callee stays active when the procedure needs no holder any more
+	if now.Stamp == w.current.Stamp && !v.Held { // the callee stays active when the procedure's election is turned off
 		w.current.Term = now.Term
 	}
 	if now.Stamp != w.current.Stamp || now.Term != w.current.Term || len(v.Entries) == 0 && w.last.Stamp != 0 && !w.lastCutOff {
@@ -129,8 +131,8 @@ func (m *Machine) observe(w *watch, v *registry.CalleeList) bool {
 	return true
 }
 
-// observeFollower reports that the active instance of a service has registered or unregistered a procedure. Changes
-// of the active instance are reported once, for the service.
+// observeFollower emits a meta event when a service's active instance has registered or unregistered the procedure of w. A
+// change of the active instance itself is reported once, for the service.
 func (m *Machine) observeFollower(w *watch, e *registry.Entry, now Activation) {
 	if now.Stamp == w.current.Stamp && now.Term == w.current.Term {
 		return
@@ -148,8 +150,8 @@ func activeEvent(w *watch, now Activation) MetaEvent {
 	return MetaEvent{Kind: RegistrationActive, Realm: w.key.Realm, Session: now.Session, URI: w.key.URI, Match: w.key.Match, ID: w.publicID, Active: &now}
 }
 
-// announce reports the active callee e, which may be nil. A holder here gets no calls until the event has been
-// published, so that it has its term before its first INVOCATION.
+// announce emits the meta event for the new active callee e, which may be nil. An elected local callee gets no calls until
+// the event has been published, so that it learns its term before its first INVOCATION.
 func (m *Machine) announce(w *watch, e *registry.Entry, now Activation) {
 	event := activeEvent(w, now)
 	// A procedure of a service can lose its last callee while the service keeps its active instance.
@@ -165,7 +167,7 @@ func (m *Machine) announce(w *watch, e *registry.Entry, now Activation) {
 	m.emit(event)
 }
 
-// Announcement is the part of a MetaEvent that calls wait for.
+// Announcement releases the calls to a new active callee once its MetaEvent has been published.
 type Announcement struct{ published func() }
 
 // Published must be called, without the lock of the machine, when the event has been written to its subscribers.
@@ -185,7 +187,8 @@ func (m *Machine) noteAnnounced(key registry.ProcedureKey, active Activation) {
 	}
 }
 
-// awaitsAnnouncement reports whether a callee here holds a term that has not been published yet.
+// awaitsAnnouncement reports whether the local callee e has a term whose meta event has not been published yet. announced is
+// the last published term.
 func (m *Machine) awaitsAnnouncement(e *registry.Entry, announced uint64) bool {
 	term := e.Standing().Term
 	return m.Resume != nil && m.State != Joining && term > announced
@@ -195,7 +198,7 @@ func (m *Machine) awaitsAnnouncement(e *registry.Entry, announced uint64) bool {
 func (m *Machine) recordChange(w *watch, v *registry.CalleeList, now Activation, place uint64) {
 	if place != w.lastPlace && now.Stamp != w.last.Stamp && m.State != Joining && m.declaresActive(w.key) {
 		change := ActiveChange{At: m.Now.UnixMicro(), From: w.last, To: now}
-		if change.To.Cause == string(standing.Returned) { // this replica missed the activation before
+		if change.To.Cause == string(standing.Returned) { // this replica missed the instance's earlier activation
 			change.To.Cause = string(standing.Recovered)
 		}
 		if n := len(w.changes); n > 0 {
@@ -230,7 +233,8 @@ func (m *Machine) Activation(p *registry.Procedure) Activation {
 	return o.current
 }
 
-// Describe is p.Info with the callee that was last reported as active, for as long as that is listed.
+// Describe returns p.Info(), but names the last announced active callee as active, for as long as that callee is in the
+// list.
 func (m *Machine) Describe(p *registry.Procedure) registry.ProcedureInfo {
 	info, w := p.Info(), m.failover.watches[p.ID]
 	if _, follows := p.Callees().Follows(); w != nil && !follows && !p.Callees().Open() && slices.ContainsFunc(info.Callees, func(c registry.CalleeInfo) bool { return c.Stamp == w.last.Stamp }) {

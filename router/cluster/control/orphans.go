@@ -6,21 +6,23 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// orphanInterval is the time between two searches for orphans. An ordinary claim is complete much sooner.
+// orphanInterval is the time between two searches for slots whose owner is gone. A normal slot claim replaces a lost owner
+// much sooner.
 const orphanInterval = time.Second
 
-// orphans are the slots that this member has promised to a member that is gone.
+// orphans tracks the slots whose owner, in this member's view, is gone.
 //
-// Their candidate claims them, unless it acts as their owner already. That happens if the other member was
-// lost before its claim reached that owner. This member then sends the owner nothing and refuses its turns,
-// so the owner must claim the slots again, with a higher epoch.
+// Normally another member claims such a slot. It does not if it still acts as the owner, because the lost member's claim
+// never reached it. This member then sends that owner nothing and refuses the calls that it routes. So the owner must be
+// made to claim the slots again, with a higher epoch.
 type orphans struct {
-	// slots are those that the last search found.
+	// slots holds the slots whose owner was gone at the last search.
 	slots      registry.SlotSet
 	nextSearch time.Time
 }
 
-// reportOrphans deposes the earlier owners of the slots that were orphans in two searches in a row.
+// reportOrphans broadcasts a deposed message for the slots whose owner was gone in two consecutive searches, so that any
+// earlier owner claims them again.
 func (m *Machine) reportOrphans() {
 	if m.Now.Before(m.orphans.nextSearch) {
 		return
@@ -43,7 +45,7 @@ func (m *Machine) reportOrphans() {
 	}
 }
 
-// isOrphan reports whether a slot is promised to a member that is gone.
+// isOrphan reports whether the owner that this member has accepted for slot is gone.
 func (m *Machine) isOrphan(slot *registry.Slot) bool {
 	owner := slot.Owner.Load()
 	if owner == nil || owner == m.Self {

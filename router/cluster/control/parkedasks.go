@@ -7,15 +7,17 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// maxParked is how many requests may wait for namesakes without taking room from others. Each tick visits all asks.
+// maxParked is how many parked registration requests Machine.Pending leaves out, so that they do not hold up other requests.
+// It is limited because each tick visits all requests.
 const maxParked = 16 << 10
 
-// parkedAsks has the asks that wait for a silent namesake. They are no work for any router, so they leave room for
-// other requests. The asks of a session that wait for the same namesake form a queue, of which only the first is checked.
+// parkedAsks holds the registration requests that wait for an unresponsive older session of the same instance (a namesake).
+// They cause no work for any router, so they do not count against the limit of pending requests. A session's requests that
+// wait for the same namesake form a queue, of which only the first is checked.
 type parkedAsks struct {
-	queues []*parkedQueue // in the order of their creation, so that simulations repeat
+	queues []*parkedQueue // in creation order, so that simulations are reproducible
 	byKey  map[parkedKey]*parkedQueue
-	// requests is the number of asks with pendingAsk.parked, and of their followers.
+	// requests is the number of parked registration requests, including their dependents.
 	requests int
 }
 
@@ -23,7 +25,7 @@ type parkedKey struct{ session, namesake wamp.ID }
 
 type parkedQueue struct {
 	key  parkedKey
-	asks []*pendingAsk // those without pendingAsk.parked have ended
+	asks []*pendingAsk // an entry whose parked flag is false has ended
 }
 
 func (p *parkedAsks) add(a *pendingAsk, namesake wamp.ID) {
@@ -42,7 +44,7 @@ func (p *parkedAsks) add(a *pendingAsk, namesake wamp.ID) {
 	p.requests += 1 + len(a.followers)
 }
 
-// release ends the wait of an ask, if it is parked.
+// release marks a as no longer parked, and updates p.requests.
 func (p *parkedAsks) release(a *pendingAsk) {
 	if a.parked {
 		a.parked = false
@@ -50,7 +52,7 @@ func (p *parkedAsks) release(a *pendingAsk) {
 	}
 }
 
-// retryParked queues the parked asks that no longer have to wait, as many as fit into one step.
+// retryParked requeues the parked registration requests that no longer have to wait, as many as fit into one step.
 func (m *Machine) retryParked() {
 	room := m.MaxStepSize
 	for _, q := range m.parked.queues {
@@ -63,7 +65,7 @@ func (m *Machine) retryParked() {
 			q.asks = q.asks[1:]
 			room--
 			m.parked.release(a)
-			m.queueAsk(a, time.Time{}) // sendDueAsks skips an ask that has ended
+			m.queueAsk(a, time.Time{}) // sendDueAsks skips a request that has ended
 		}
 		if len(q.asks) == 0 {
 			delete(m.parked.byKey, q.key)

@@ -12,29 +12,30 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The replica of a callee pings it when another replica asks, and answers when the callee has sent anything. A planned
-// handover needs a recent answer of its successor. A holder whose lease runs out is pinged too, and its session ends if it
-// stays silent. namesakes.go has the pings of the older sessions of an instance.
+// A callee's router pings the callee when another router requests it, and answers when the callee has sent anything. A
+// planned handover needs a recent answer from the successor. An active callee whose lease expires is pinged too, and its
+// session is closed if it stays silent. namesakes.go pings the older sessions of an instance.
 
 const (
-	// proofLife is how long an answer proves that a callee is alive. A ping is repeated after half of it.
+	// pongValidity is how long the answer to a ping proves that a callee is alive. The ping is repeated after half of that
+	// time.
 	proofLife = 500 * time.Millisecond
-	// proofMemory is how long the state of a session's pings is kept without use.
+	// pingHistoryTTL is how long an unused pingHistory is kept.
 	proofMemory = 6 * time.Second
 
 	lapseReason = "the callee let its lease run out and did not answer a ping (failover.leaseDuration)"
 )
 
-// calleePing asks for a ping of a session at the receiver.
+// calleePing asks the receiving router to ping one of its sessions.
 type calleePing struct {
 	_       struct{} `cbor:",toarray"`
 	Session wamp.ID
-	// KeepsOut reports that another session of its instance is refused because of the policy single. Members of
-	// release 0.5.0 neither set nor read it.
+	// KeepsOut is true if the session's registration with the policy single blocks another session of the same instance.
+	// Members of release 0.5.0 neither set nor read it.
 	KeepsOut bool
 }
 
-// calleeAlive answers a calleePing.
+// calleeAlive answers a calleePing when the session has responded, or cannot be pinged.
 type calleeAlive struct {
 	_       struct{} `cbor:",toarray"`
 	Session wamp.ID
@@ -45,11 +46,11 @@ func (*calleePing) kind() MessageKind { return kindCalleePing }
 func (*calleeAlive) kind() MessageKind { return kindCalleeAlive }
 
 type pingState struct {
-	proofs map[wamp.ID]*proof // by the session that was pinged from here
-	pings  map[wamp.ID]*ping  // by the session here that has not answered yet
-	// named has the sessions of each instance in the cluster, in the order of their arrival.
+	proofs map[wamp.ID]*proof // the sessions whose pings this router has requested
+	pings  map[wamp.ID]*ping  // the local sessions with an unanswered ping
+	// named maps each instance in the cluster to its sessions, oldest first.
 	named map[registry.Instance][]wamp.ID
-	// beingRemoved has the sessions here whose removal needs a further step.
+	// beingRemoved is the set of local sessions whose records are only partly removed, because that takes several steps.
 	beingRemoved map[wamp.ID]bool
 }
 
@@ -59,27 +60,28 @@ func newPingState() pingState {
 	}
 }
 
-// proof is the state of the pings of one session.
+// pingHistory records the pings that this router has requested for one session at any router, and their answers.
 type proof struct {
-	// unansweredSince is when the oldest ping without an answer was sent, or zero. sentAt is that of the latest.
+	// unansweredSince is when the oldest unanswered ping was sent, or zero. sentAt is when the latest ping was sent.
 	unansweredSince, sentAt time.Time
 	answeredAt              time.Time
 	usedAt                  time.Time
 	// unregisteredAt is when a registration of the session was last removed.
 	unregisteredAt time.Time
-	// keepsOut is that of the latest ping.
+	// keepsOut is the calleePing.KeepsOut of the latest ping request.
 	keepsOut bool
-	// waiting are the elections that are woken at the answer.
+	// waiting is the set of elections to wake when the session answers.
 	waiting map[election.Key]struct{}
 }
 
-// ping is a ping of a session here.
+// ping is an unanswered ping of a local session.
 type ping struct {
 	callee contract.Pingable
-	askers []*Peer // nil for this member itself
+	askers []*Peer // the members to answer; a nil entry is this member
 	// dropAt is when the session ends unless it has answered, or zero.
 	dropAt time.Time
-	// keepsOut reports that a request had calleePing.KeepsOut. weighedAt is the last call of weighDoubt, or zero.
+	// keepsOut is true if any request for this ping had calleePing.KeepsOut set. evaluatedAt is when updateSuspicion last
+	// evaluated the ping, or zero.
 	keepsOut  bool
 	weighedAt time.Time
 }
@@ -94,8 +96,8 @@ func (m *Machine) proofOf(session wamp.ID) *proof {
 	return found
 }
 
-// verdictOn returns what is known about a callee, and pings it if that is not recent. The election is woken when
-// the answer arrives.
+// livenessOf returns whether the callee e is known to be alive or silent, and pings it if its last answer is not recent. The
+// election key is woken when the answer arrives.
 func (m *Machine) verdictOn(e *registry.Entry, key election.Key) election.Verdict {
 	p := m.proofOf(e.Session)
 	if p.unansweredSince.IsZero() && m.Now.Sub(p.answeredAt) >= proofLife/2 || m.Now.Sub(p.sentAt) >= election.PingWait {
@@ -162,7 +164,7 @@ func (m *Machine) sessionHandle(session wamp.ID) registry.CalleeHandle {
 	return nil
 }
 
-// ping pings a session here, unless a ping is unanswered. It returns nil if the connection cannot be checked.
+// ping pings a local session, or returns its ping that is still unanswered. It returns nil if the session cannot be pinged.
 func (m *Machine) ping(session wamp.ID) *ping {
 	pings := m.failover.liveness.pings
 	if pings[session] != nil {
@@ -182,8 +184,9 @@ func (m *Machine) ping(session wamp.ID) *ping {
 	return pings[session]
 }
 
-// onPong handles that a session here has answered its ping, or cannot be pinged. Such a session gets the benefit of
-// the doubt, except when its lease runs out: it has shown then that it can speak, and has stopped.
+// onPong is called when a local session has answered its ping, or with pinged false if it cannot be pinged. An unpingable
+// session is assumed to be alive, unless its lease has expired: then it has stopped sending the renewals that it sent
+// before.
 func (m *Machine) onPong(session wamp.ID, pinged bool) {
 	defer m.EndStep()
 	answered := m.failover.liveness.pings[session]
@@ -203,7 +206,7 @@ func (m *Machine) onPong(session wamp.ID, pinged bool) {
 
 func (m *Machine) answerPing(to *Peer, session wamp.ID) {
 	if m.failover.liveness.beingRemoved[session] {
-		return // a closed connection cannot be pinged, and must not get the benefit of the doubt
+		return // a closed connection cannot be pinged, but must not be reported alive
 	}
 	if to == nil {
 		m.onCalleeAlive(session)
@@ -226,7 +229,7 @@ func (m *Machine) onCalleeAlive(session wamp.ID) {
 	clear(p.waiting)
 }
 
-// expireProofs forgets the proofs that nothing needs, and ends the sessions that have been silent for too long.
+// expirePings deletes unused ping histories, and closes the local sessions that have not answered a ping by their deadline.
 func (m *Machine) expireProofs() {
 	liveness := &m.failover.liveness
 	for session, p := range liveness.proofs {
@@ -246,12 +249,12 @@ func (m *Machine) expireProofs() {
 	for _, session := range overdue {
 		p := liveness.pings[session]
 		delete(liveness.pings, session)
-		m.setUnreachable(session, true) // other replicas report that as the cause of the take-over
+		m.setUnreachable(session, true) // other replicas report Unreachable as the cause of the failover
 		m.Out.Callbacks = append(m.Out.Callbacks, func() { p.callee.Drop(lapseReason) })
 	}
 }
 
-// noteInput handles that a session here has sent a request, which answers its ping.
+// noteInput treats a request from a local session as the answer to its pending ping, if there is one.
 func (m *Machine) noteInput(session wamp.ID) {
 	p := m.failover.liveness.pings[session]
 	if p == nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// endOwn ends a record of a session here. That of a holder stays until it has handed the procedure over,
-// and with away that of a callee that keeps its place.
+// endOwn removes a local session's record. An active callee's record stays until it has handed the procedure over. If away
+// is true, the record also stays for a callee that keeps its position in the order of succession while it reconnects.
 func (m *Machine) endOwn(k registry.RecordKey, away bool) {
 	p, ok := m.Table.Find(k.Procedure())
 	if !ok || k.Kind != registry.RegistrationRecord {
@@ -24,7 +24,7 @@ func (m *Machine) endOwn(k registry.RecordKey, away bool) {
 	m.election.End(p, e, away)
 }
 
-// hasLeft reports whether a record of the own list is that of a registration that has ended.
+// hasLeft reports whether the local registration k has ended, but its record is still listed.
 func (m *Machine) hasLeft(k registry.RecordKey) bool {
 	p, ok := m.Table.Find(k.Procedure())
 	if !ok || !p.Callees().Guarded {
@@ -34,9 +34,9 @@ func (m *Machine) hasLeft(k registry.RecordKey) bool {
 	return e != nil && e.Left()
 }
 
-// registerAgain handles a REGISTER of a session whose earlier record is still listed, and reports whether it
-// has answered it. A session has one record for a procedure. If that of a holder were replaced, the next callee
-// would begin beside its open calls. So it is used again, with the last place.
+// registerAgain handles a REGISTER of a session whose ended registration is still listed, and reports whether it has
+// answered the request. A session has one record for a procedure. If an active callee's record were replaced, the next
+// callee would start while calls are still open. So the record is reused, and moves to the end of the order of succession.
 func (m *Machine) registerAgain(k registry.RecordKey, invoke registry.Policy, flags registry.RegistrationFlags, done func(wamp.ID, error)) bool {
 	p, _ := m.Table.Find(k.Procedure())
 	e := entryOf(p, m.Self, k.Session)
@@ -60,12 +60,12 @@ func (m *Machine) registerAgain(k registry.RecordKey, invoke registry.Policy, fl
 	return true
 }
 
-// SendAway is UnregisterAll for a session that this replica ends, and that is expected to connect again.
+// SendAway is like UnregisterAll, for a session that this replica ends and expects to reconnect.
 func (m *Machine) SendAway(session wamp.ID) (more bool) {
 	return m.removeSessionRecords(session, false, true)
 }
 
-// KeepsPlace reports whether a session here keeps a place when it is sent away.
+// KeepsPlace reports whether a local session's instance keeps its position in any order of succession after SendAway.
 func (m *Machine) KeepsPlace(session wamp.ID) bool {
 	for _, e := range m.ownCallees(session) {
 		if e.Standing().Returns {
@@ -75,8 +75,8 @@ func (m *Machine) KeepsPlace(session wamp.ID) bool {
 	return false
 }
 
-// AwaitsReturns reports whether this replica has records of callees that have left, and another replica needs
-// them.
+// AwaitsReturns reports whether this replica still keeps records of callees that have left, and another replica that is not
+// draining needs them.
 func (m *Machine) AwaitsReturns() bool {
 	if !slices.ContainsFunc(m.Peers, func(p *Peer) bool { return p.Live() && p.state != Draining }) {
 		return false
@@ -84,8 +84,8 @@ func (m *Machine) AwaitsReturns() bool {
 	return m.election.HasLeftRecords()
 }
 
-// occupied reports whether a list has a callee that a new registration of a session must agree with. A place
-// that is kept is free for its own instance.
+// occupied reports whether v contains a callee whose policy restricts a new registration by session. The record of a
+// reconnecting instance does not restrict that same instance.
 func (m *Machine) occupied(v *registry.CalleeList, session wamp.ID) bool {
 	if !v.Guarded {
 		return len(v.Entries) > 0

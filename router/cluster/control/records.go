@@ -6,7 +6,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// SessionDetail is the detail of a session's record.
+// SessionDetail is the content of registry.Record.Detail for a session.
 type SessionDetail struct {
 	_        struct{} `cbor:",toarray"`
 	AuthID   string
@@ -20,7 +20,7 @@ func parseSession(who *registry.Member, e *registry.Record) (*registry.Session, 
 	if err := decoding.Unmarshal([]byte(e.Detail), &d); err != nil {
 		return nil, fmt.Errorf("session %d: %w", e.Key.Session, err)
 	}
-	details := string(e.Detail)[max(0, len(e.Detail)-len(d.Details)):] // they are the last part of the record
+	details := string(e.Detail)[max(0, len(e.Detail)-len(d.Details)):] // the details are encoded last
 	if details != string(d.Details) {
 		details = string(d.Details)
 	}
@@ -38,14 +38,14 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 	case registry.RegistrationRecord:
 		p := m.Table.FindOrAdd(e.Key.Procedure())
 		if m.removeDropped(p) {
-			p = m.Table.FindOrAdd(e.Key.Procedure()) // it was removed with its last callee
+			p = m.Table.FindOrAdd(e.Key.Procedure()) // the procedure may have been removed with its last callee
 		}
 		m.hashSum += e.Hash()
 		m.maxStamp = max(m.maxStamp, e.Stamp)
 		first := len(p.Callees().Entries) == 0
 		if first {
 			m.count(e.Key.Realm, sizeOfName(&e.Key))
-			m.restoreRotation(p) // before a call can be dealt
+			m.restoreRotation(p) // before any call can be routed to the new callee
 		}
 		entry := registry.Entry{
 			Stamp: e.Stamp, Session: e.Key.Session, Invoke: e.Invoke, Flags: e.Flags, EjectedUntil: e.EjectedUntil, Member: who, Handle: c,
@@ -93,7 +93,8 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 	}
 }
 
-// updateRecord applies the ejection and the standing in a record to its callee, which keeps its place.
+// updateRecord copies the ejection and the Standing from e to its entry in the callee list. The entry's position is
+// unchanged.
 func (m *Machine) updateRecord(who *registry.Member, e *registry.Record) {
 	p, ok := m.Table.Find(e.Key.Procedure())
 	if !ok || who != m.Self && m.Table.Flaw.Is(registry.FlawSecretEjection) {

@@ -7,11 +7,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// What a client was answered is in the list of its replica, but may still be on its way to the
-// others. An operation that must see it sends them a probe first. Their answer arrives behind all
-// earlier changes. Operations that start at the same time share a probe.
+// A change that a replica has confirmed to its client is in that replica's record list, but may still be in transit to the
+// other replicas. An operation that must see all such changes first sends a probe to every member. Each answer arrives
+// behind that member's earlier changes. Operations that start at the same time share a probe.
 
-// pendingRefresh is a probe of all members.
+// pendingRefresh is a Refresh in progress, which waits for all linked members to answer a probe.
 type pendingRefresh struct {
 	probe   uint64
 	missing map[*Peer]uint64 // members that have not answered, with their linkCount
@@ -19,11 +19,12 @@ type pendingRefresh struct {
 	then    []func()
 }
 
-// Refresh calls then, in a step, when the lists here contain all that the other replicas have
-// answered to their clients so far. It waits at most a second for a replica that does not answer.
+// Refresh calls the function then, within a step, once this router has received all changes that the other replicas have
+// confirmed to their clients so far. It waits at most a second for a replica that does not answer.
 func (m *Machine) Refresh(then func()) { m.unrefreshed = append(m.unrefreshed, then) }
 
-// advanceRefresh completes the pending refresh if all have answered, and starts the next one.
+// advanceRefresh completes the pending Refresh if all members have answered or AckTimeout has passed, and starts the next
+// one.
 func (m *Machine) advanceRefresh() {
 	for {
 		if r := m.refreshing; r != nil {
@@ -56,7 +57,7 @@ func (m *Machine) advanceRefresh() {
 	}
 }
 
-// onRefreshProbed handles the answer of a member.
+// onRefreshProbed records that p has answered probe, so that the pending Refresh no longer waits for p.
 func (m *Machine) onRefreshProbed(p *Peer, probe uint64) {
 	if r := m.refreshing; r != nil && probe >= r.probe {
 		delete(r.missing, p)
@@ -64,8 +65,8 @@ func (m *Machine) onRefreshProbed(p *Peer, probe uint64) {
 	p.answeredProbe = max(p.answeredProbe, probe)
 }
 
-// mayHaveEnded reports whether a procedure has callees or grants whose sessions may have left without the owner having
-// received that. It has for callees of its own replica, and of the one that asks.
+// mayHaveEnded reports whether a procedure has callees or pending grants whose sessions may have ended without this member
+// knowing yet. Callees at this member and at asking are known to be current.
 func (m *Machine) mayHaveEnded(key registry.ProcedureKey, asking *Peer) bool {
 	if slices.ContainsFunc(m.pendingGrants[key], func(g pendingGrant) bool { return g.to != m.Self.ID }) {
 		return true

@@ -5,7 +5,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// removeCallee is removeCallees for one registration, which needs no allocation.
+// removeCallee removes one registration of a lost member. Unlike removeCallees, it builds no temporary collections.
 func (m *Machine) removeCallee(who *registry.Member, k registry.RecordKey) {
 	if e, ok := m.registrationOf(who, k); ok {
 		m.removeRecord(who, &e, true)
@@ -51,7 +51,8 @@ func (m *Machine) removeCallees(who *registry.Member, keys []registry.RecordKey)
 	m.finishCalleeRemoval(p, last)
 }
 
-// noteCalleeRemoval updates what the machine derives from a callee. It is called before the list changes.
+// noteCalleeRemoval updates the list hash, the ping history and the history of active callees for the removal of entry. It
+// must be called before the callee list changes.
 func (m *Machine) noteCalleeRemoval(p *registry.Procedure, entry *registry.Entry, e *registry.Record) {
 	m.hashSum -= e.Hash()
 	if pinged := m.failover.liveness.proofs[entry.Session]; pinged != nil {
@@ -63,7 +64,8 @@ func (m *Machine) noteCalleeRemoval(p *registry.Procedure, entry *registry.Entry
 	}
 }
 
-// finishCalleeRemoval reports the change of a procedure, and its end if e was its last callee.
+// finishCalleeRemoval reports p as changed. If e was its last callee, it also saves the rotation and emits
+// RegistrationDeleted.
 func (m *Machine) finishCalleeRemoval(p *registry.Procedure, e *registry.Record) {
 	m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, p.Key)
 	if len(p.Callees().Entries) == 0 {

@@ -9,23 +9,24 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 )
 
-// A member that declares another one gone publishes the testaments of its sessions. After a pause or a split those
-// sessions may still be open, so their member has to learn of that. It needs no message: a member that had confirmed
-// the list, and greets with version 0 of it, has removed the list meanwhile.
+// A member that declares another member gone publishes the testaments of that member's sessions. After a pause or a split,
+// those sessions may still be open, so their router has to learn that it was declared gone. That needs no extra message: if
+// a peer had acknowledged this router's record list, and now reports version 0 in its Greet, it has removed the list
+// meanwhile.
 
-// partingLife is how long a member that does not come back is remembered.
+// disconnectionTTL is how long the disconnection of a member that does not come back is remembered.
 const partingLife = 24 * time.Hour
 
-// parting is what is known about the time without links to a member. It outlasts the Peer.
+// disconnection describes a period without a link to a member. It is kept even after the Peer is deleted.
 type parting struct {
 	contract.Reunion
 	replica string
-	members int  // the number of live members at the time, this one included
-	hadList bool // the member had confirmed a version of the own list
-	removed bool // its list was removed here
+	members int  // live members when the link broke, including this one
+	hadList bool // true if the member had acknowledged this router's record list
+	removed bool // true if this router has removed the member's records
 }
 
-// noteParting handles that the links to a member broke. The first of several such times counts.
+// noteDisconnection records that the link to p broke, unless an earlier disconnection from p has not ended yet.
 func (m *Machine) noteParting(p *Peer) {
 	if m.partings[p.ID] != nil {
 		return
@@ -46,15 +47,15 @@ func (m *Machine) noteParting(p *Peer) {
 	m.partings[p.ID] = apart
 }
 
-// noteListRemoved handles that a member was declared gone here.
+// noteListRemoved records that this router has declared p gone and removed its records.
 func (m *Machine) noteListRemoved(p *Peer) {
 	if apart := m.partings[p.ID]; apart != nil {
 		apart.removed = true
 	}
 }
 
-// noteGreeting handles the version of the own list that a member has on new links. Earlier runs of its replica cannot
-// come back.
+// noteGreeting detects from have, the Greet.Have of p, whether p had declared this member gone. It also deletes the
+// disconnections of earlier runs of p's replica, which cannot come back.
 func (m *Machine) noteGreeting(p *Peer, have uint64) {
 	maps.DeleteFunc(m.partings, func(id member.ID, apart *parting) bool { return apart.replica == p.Replica && id != p.ID })
 	if apart := m.partings[p.ID]; apart != nil && apart.hadList && have == 0 {
@@ -62,7 +63,8 @@ func (m *Machine) noteGreeting(p *Peer, have uint64) {
 	}
 }
 
-// endParting handles that a member has confirmed the own list.
+// endDisconnection is called when p acknowledges this router's record list. It ends any disconnection from p, and calls
+// OnReunion if either side had declared the other gone.
 func (m *Machine) endParting(p *Peer) {
 	apart := m.partings[p.ID]
 	if apart == nil {

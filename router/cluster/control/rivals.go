@@ -17,18 +17,17 @@ const RivalRetry = time.Second
 type rivals map[wamp.ID]*rivalry
 
 type rivalry struct {
-	// survivor is the stamp of the callee that stays. Its replica must answer a probe first. Then all
-	// earlier changes of its list have arrived, so that a callee that has already left displaces no
-	// other.
+	// survivor is the stamp of the callee that keeps its registration. Its router must answer a probe first, so that all
+	// earlier changes of its list have arrived. Otherwise a callee that has already left could displace another.
 	survivor uint64
 	probe    uint64
-	// sure reports that the probe was answered.
+	// confirmed is true if the surviving callee is local, or its router has answered the probe.
 	sure  bool
 	after time.Time // time of the next attempt
 }
 
-// noteRivals records a procedure whose callees exclude each other. All replicas do so, because any
-// of them may become the owner that decides.
+// noteRivals records p if it has several callees despite the policy single. All replicas do so, because any of them may
+// become the owner that resolves the conflict.
 func (m *Machine) noteRivals(p *registry.Procedure) {
 	if len(p.Callees().Rivals()) > 0 && !m.Table.Flaw.Is(registry.FlawNoRevocation) {
 		if m.rivals == nil {
@@ -40,7 +39,8 @@ func (m *Machine) noteRivals(p *registry.Procedure) {
 	}
 }
 
-// RevokeRivals revokes callees of the procedures that this member owns.
+// RevokeRivals resolves conflicts after a split. For each procedure with policy single that this member owns, it revokes all
+// callees but one.
 func (m *Machine) RevokeRivals() {
 	if len(m.rivals) == 0 {
 		return
@@ -106,7 +106,8 @@ func (m *Machine) onProbed(p *Peer, a *probed) {
 	}
 }
 
-// isRival reports whether another callee excludes a registration of a session here.
+// isRival reports whether the local registration k is due to be revoked, because it conflicts with another callee under the
+// policy single.
 func (m *Machine) isRival(k registry.RecordKey) bool {
 	p, ok := m.Table.Find(k.Procedure())
 	return ok && slices.ContainsFunc(p.Callees().Rivals(), func(e registry.Entry) bool {
@@ -114,8 +115,7 @@ func (m *Machine) isRival(k registry.RecordKey) bool {
 	})
 }
 
-// onRevoke revokes a registration of a session here. If it is not confirmed to the session yet, it
-// is withdrawn.
+// onRevoke revokes a local session's registration. If REGISTERED has not been sent yet, the REGISTER fails instead.
 func (m *Machine) onRevoke(r *revoke) {
 	e, ok := m.OwnRecord(r.Key)
 	switch {

@@ -38,14 +38,14 @@ func (m *Machine) restoreRotation(p *registry.Procedure) {
 	p.Rotation = new(r.Rotation)
 }
 
-// dropExpired removes old rotations, and what the election no longer needs.
+// dropExpired removes expired saved rotations and expired election state, at most once per second.
 func (m *Machine) dropExpired() {
 	if m.Now.Before(m.nextRotationExpiry) {
 		return
 	}
 	m.nextRotationExpiry = m.Now.Add(time.Second)
 	m.election.DropExpired()
-	m.failover.peers = nil // it may refer to members that are gone
+	m.failover.peers = nil // the buffer may keep departed members in memory
 	for id, r := range m.savedRotations {
 		if m.Now.Sub(r.since) > keepRotationFor {
 			m.forgetRotation(id)
@@ -53,7 +53,7 @@ func (m *Machine) dropExpired() {
 	}
 }
 
-// saveTurn saves the last turn of a procedure that has no callee here.
+// saveTurn saves the round-robin position of a procedure that has no callees in this router's registry.
 func (m *Machine) saveTurn(id procedureRef, t registry.Turn) {
 	r, ok := m.savedRotations[id]
 	if !ok {

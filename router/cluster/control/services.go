@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// electionOf returns the service that a procedure follows, or else the procedure.
+// electionOf returns the registry entry of the service that elects the active callee of p, or else p itself.
 func (m *Machine) electionOf(p *registry.Procedure) *registry.Procedure {
 	key, follows := p.Callees().Follows()
 	if !follows {
@@ -22,7 +22,8 @@ func (m *Machine) electionOf(p *registry.Procedure) *registry.Procedure {
 	return service
 }
 
-// candidacy returns the list of a service and the record of a session here in it. Each is nil if there is none.
+// candidacy returns the registry entry of service, and the record with which a local session takes part in its election.
+// Each is nil if it does not exist.
 func (m *Machine) candidacy(service registry.ProcedureKey, session wamp.ID) (*registry.Procedure, *registry.Entry) {
 	p, ok := m.Table.Find(service)
 	if !ok {
@@ -31,8 +32,8 @@ func (m *Machine) candidacy(service registry.ProcedureKey, session wamp.ID) (*re
 	return p, entryOf(p, m.Self, session)
 }
 
-// resign ends the candidacies of a session. That comes before the end of its registrations, of which there may be
-// thousands.
+// resign withdraws a session from the elections of all its services. This precedes the removal of its registrations, of
+// which there may be thousands.
 func (m *Machine) resign(session wamp.ID, away bool) {
 	for _, service := range m.election.Candidacies(session) {
 		p, e := m.candidacy(service, session)
@@ -42,9 +43,9 @@ func (m *Machine) resign(session wamp.ID, away bool) {
 	}
 }
 
-// Resign begins the end of a session that has closed, and returns the services that a standby is taking over from
-// it. CloseSession must follow. It returns nil and does nothing if the session has at most few registrations, since
-// their removal delays no take-over.
+// Resign withdraws a closed session from its services' elections, and returns the services that a standby is taking over
+// from it. CloseSession must follow. Resign does nothing and returns nil unless the session's number of registrations
+// exceeds the parameter few, since removing so few delays no take-over.
 func (m *Machine) Resign(session wamp.ID, few int) (services []registry.ProcedureKey) {
 	of := m.Own.sessions[session]
 	if of == nil || len(of.registrations) <= few {
@@ -64,7 +65,8 @@ func (m *Machine) Resign(session wamp.ID, few int) (services []registry.Procedur
 	return services
 }
 
-// serviceRegistration is the REGISTER of a session that has no candidacy in a service with the policy single.
+// serviceRegistration is a REGISTER for a service with the policy single, from a session that is not yet a candidate in the
+// service's election.
 type serviceRegistration struct {
 	key      registry.RecordKey
 	service  registry.ProcedureKey
@@ -86,7 +88,8 @@ func (m *Machine) singleServiceOf(k registry.RecordKey, invoke registry.Policy) 
 	return service, d.Invoke == registry.Single && (invoke == registry.Single || d.Override)
 }
 
-// noteIfTaken reports a REGISTER to the election of a service with the policy single, if another session has the procedure.
+// noteIfTaken informs the election of a service with the policy single that the REGISTER k conflicts with another session's
+// registration, if it does.
 func (m *Machine) noteIfTaken(service registry.ProcedureKey, k registry.RecordKey) {
 	p, registered := m.Table.Find(k.Procedure())
 	if registered && entryOf(p, m.Self, k.Session) == nil && m.occupied(p.Callees(), k.Session) {
@@ -99,8 +102,8 @@ func (m *Machine) stands(service registry.ProcedureKey, session wamp.ID) bool {
 	return e != nil && !e.Left()
 }
 
-// registerInSingleService asks the owner of the service for a candidacy, which it grants to one session. So of two
-// instances that register at once, one gets all procedures.
+// registerInSingleService first asks the service's owner to admit the session as the service's instance. The owner admits
+// only one session. So if two instances register at once, one of them gets all procedures.
 func (m *Machine) registerInSingleService(r *serviceRegistration) {
 	key := registry.RecordKey{Realm: r.service.Realm, URI: r.service.URI, Session: r.key.Session}
 	if m.askOf[key] == nil {
@@ -121,9 +124,9 @@ func (m *Machine) registerInSingleService(r *serviceRegistration) {
 	})
 }
 
-// registerBesideRival goes on with a REGISTER after the owner of the service has answered. If another instance has the
-// candidacy, the session may still register what that one has not, once it has stopped registering. The instance with
-// more procedures then becomes active, and the other one loses its registrations.
+// continueServiceRegistration continues a REGISTER after the service's owner has answered. If another instance was admitted,
+// the session may still register the procedures that this instance lacks, once the instance has stopped registering. The
+// instance with more procedures then becomes active, and the other loses its registrations.
 func (m *Machine) registerBesideRival(r *serviceRegistration) {
 	p, registered := m.Table.Find(r.key.Procedure())
 	taken := registered && m.occupied(p.Callees(), r.key.Session)
@@ -141,7 +144,7 @@ func (m *Machine) registerBesideRival(r *serviceRegistration) {
 	}
 }
 
-// retryDeferred goes on with the REGISTERs that wait for a rival to settle or to leave.
+// retryDeferred retries the REGISTERs that wait for another instance of their service to finish registering or to leave.
 func (m *Machine) retryDeferred() {
 	deferred := m.failover.deferred
 	m.failover.deferred = nil
@@ -155,7 +158,7 @@ func (m *Machine) retryDeferred() {
 	}
 }
 
-// dropDeferred removes the REGISTERs of a session that wait for a rival.
+// dropDeferred removes a session's REGISTERs that wait for another instance of their service.
 func (m *Machine) dropDeferred(session wamp.ID) {
 	ofSession := func(r *serviceRegistration) bool { return r.key.Session == session }
 	for _, r := range m.failover.deferred {

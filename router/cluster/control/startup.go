@@ -7,22 +7,20 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 )
 
-// Startup is what a replica that does not serve yet has seen of the others that are starting.
+// Startup is the state that TryToServe keeps between calls, mainly about the other replicas that are starting.
 type Startup struct {
-	// AwaitsDeclarations keeps the replica from serving. As an owner without declarations it would refuse
-	// registrations that they allow, and grant those that they forbid.
+	// AwaitsDeclarations is true if the replica must not serve because the declarations are not loaded yet. As an owner
+	// without them, it would refuse registrations that they allow, and grant registrations that they forbid.
 	AwaitsDeclarations bool
 
 	met map[member.ID]bool
-	// since is when the last of them was met. contacts is the value of Findings.Contacts at that
-	// time.
+	// since is when a starting member was last added to met. contacts is the value of Findings.Contacts at that time.
 	since    time.Time
 	contacts int
 }
 
-// TryToServe makes this member ready if it may serve and has every list. Otherwise it returns what
-// the member waits for. The decision and the announcement are one step, so nothing can change
-// between them.
+// TryToServe makes this member ready if package founding allows it and all peers' record lists have arrived. Otherwise it
+// returns the reason for waiting. The decision and its announcement happen in one step, so nothing can change between them.
 func (m *Machine) TryToServe(start *Startup, findings *founding.Findings) (why string) {
 	if m.State != Joining {
 		return ""
@@ -61,14 +59,14 @@ func (m *Machine) TryToServe(start *Startup, findings *founding.Findings) (why s
 	m.readyAllowed = true
 	m.EndStep()
 	if m.State == Joining {
-		m.readyAllowed = false // a member that serves may be lost before the lists have arrived
+		m.readyAllowed = false // decide again later: a serving peer may be lost meanwhile
 		return m.WaitingFor()
 	}
 	return ""
 }
 
-// isServing reports whether a member is part of a dealer. A member that is stopped while it starts
-// is Draining as well, but owns no slots.
+// isServing reports whether p belongs to a serving cluster: it is Ready, or it is Draining and owns slots. A member that is
+// stopped during startup is Draining too, but owns no slots.
 func (m *Machine) isServing(p *Peer) bool {
 	if p.state != Draining {
 		return p.state == Ready

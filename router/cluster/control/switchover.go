@@ -33,7 +33,7 @@ type Switched struct {
 type switchoverAsk struct {
 	Number  uint64
 	Request Switchover
-	// Procedure replaces Request.Registration, the id at the sender.
+	// Procedure identifies the procedure by name, because the ID in Request.Registration is valid only at the sender.
 	Procedure *registry.ProcedureKey
 }
 
@@ -60,7 +60,7 @@ type switchoverRequest struct {
 	answer    func(Switched)
 }
 
-// switchoverOrder is a switchover that the election here carries out.
+// switchoverOrder is a switchover that this router performs, with its requester and the callback for the outcome.
 type switchoverOrder struct {
 	origin switchoverOrigin
 	answer func(Switched)
@@ -79,7 +79,7 @@ func failedSwitch(uri, format string, args ...any) Switched {
 // Switchover starts a switchover. done is called when the new callee is active, or the switchover has failed.
 func (m *Machine) Switchover(s Switchover, done func(Switched)) { m.StartSwitchover(s, done) }
 
-// StartSwitchover is Switchover, and returns a number for CancelSwitchover.
+// StartSwitchover is like Switchover, but returns a number for CancelSwitchover.
 func (m *Machine) StartSwitchover(s Switchover, done func(Switched)) (number uint64) {
 	defer m.EndStep()
 	m.lastAsk++
@@ -98,7 +98,8 @@ func (m *Machine) StartSwitchover(s Switchover, done func(Switched)) (number uin
 	return number
 }
 
-// CancelSwitchover gives up a switchover, unless the active callee has handed over already. Its done is still called.
+// CancelSwitchover aborts a switchover, unless the active callee has handed over already. The switchover's done callback is
+// still called.
 func (m *Machine) CancelSwitchover(number uint64) {
 	for _, r := range m.failover.requests {
 		if r.number == number {
@@ -152,7 +153,7 @@ func (m *Machine) cancelSwitchover(from *Peer, number uint64) {
 	}
 }
 
-// failLostSwitchovers answers the switchovers that were passed on over links that have broken.
+// failLostSwitchovers fails the switchovers that were forwarded to another router over a link that has since broken.
 func (m *Machine) failLostSwitchovers() {
 	m.failover.requests = slices.DeleteFunc(m.failover.requests, func(r *switchoverRequest) bool {
 		lost := !r.peer.Linked || r.peer.linkCount != r.linkCount

@@ -6,10 +6,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// Whole lists have hundreds of thousands of records. They are built, compared and searched outside
-// of the steps of the machine, and applied in parts.
+// A member's whole record list can have hundreds of thousands of records. So it is built, compared and searched without the
+// machine's lock, and applied over several steps.
 
-// ListTransfer is the own list on its way to a member that needs all of it.
+// ListTransfer is a pending transfer of this router's whole record list to another member.
 type ListTransfer struct {
 	to        *Peer
 	linkCount uint64
@@ -17,8 +17,8 @@ type ListTransfer struct {
 	queued    []Message // messages that must arrive behind the list
 }
 
-// sendWholeList sends the own list to a member. The list is built after this step. Changes that
-// happen meanwhile may be in it already and are sent again behind it, which has no effect.
+// sendWholeList starts sending this router's whole record list to p. The list is completed after this step. Changes made
+// meanwhile may already be in it, and are sent again behind it, which is harmless.
 func (m *Machine) sendWholeList(p *Peer) {
 	m.FlushOwn()
 	if p.transfer != nil {
@@ -42,7 +42,8 @@ func (f *ListTransfer) AddRegistrations(t *registry.Table, self *registry.Member
 	l.Records = nil
 }
 
-// FinishTransfer sends a list that is complete.
+// FinishTransfer sends the list of f, which AddRegistrations has completed, and the messages queued behind it. It sends
+// nothing if the link has been replaced.
 func (m *Machine) FinishTransfer(f *ListTransfer) {
 	if f.to.transfer == f && f.to.linkCount == f.linkCount {
 		f.to.transfer = nil
@@ -54,7 +55,7 @@ func (m *Machine) FinishTransfer(f *ListTransfer) {
 	m.EndStep()
 }
 
-// sendAfterTransfer sends a message that must not overtake the own list.
+// sendAfterTransfer sends msg to p, or queues it behind a pending transfer of this router's whole record list.
 func (m *Machine) sendAfterTransfer(p *Peer, msg Message) {
 	if p.transfer != nil {
 		p.transfer.queued = append(p.transfer.queued, msg)
@@ -63,15 +64,15 @@ func (m *Machine) sendAfterTransfer(p *Peer, msg Message) {
 	m.Send(p, msg)
 }
 
-// comparison is the difference between a received list and the existing copy.
+// comparison is the difference between a received WholeList and the local copy of the sender's records.
 type comparison struct {
 	started bool
-	others  map[registry.RecordKey]struct{} // all keys except those of registrations
+	others  map[registry.RecordKey]struct{} // the received keys, except those of registrations
 	stale   []registry.RecordKey            // keys in the copy that are missing from the list
 }
 
-// Compare compares the list with the registrations in the table. It may be called without the lock
-// of the machine, by the goroutine that reads the member's messages.
+// Compare finds the registrations of who that are in t but missing from f, so that they can be removed. It may be called
+// without the machine's lock, by the goroutine that reads the member's messages.
 func (f *WholeList) Compare(t *registry.Table, who *registry.Member) {
 	f.comparison = &comparison{others: map[registry.RecordKey]struct{}{}}
 	old := map[registry.RecordKey]struct{}{}
@@ -91,8 +92,7 @@ func (f *WholeList) Compare(t *registry.Table, who *registry.Member) {
 	}
 }
 
-// onWholeList replaces the copy of a member's list. It applies at most most records, and returns
-// how many it handled.
+// onWholeList replaces the local copy of p's record list. It applies at most limit records, and returns their number plus 1.
 func (m *Machine) onWholeList(p *Peer, f *WholeList, most int) int {
 	if f.comparison == nil {
 		f.Compare(m.Table, p.Member)
@@ -163,8 +163,8 @@ func (m *Machine) removeList(p *Peer) {
 	}
 }
 
-// maxSortedRemoval is the largest removal that has a fixed order, which makes simulations reproducible. Sorting the
-// registrations of a fleet would be a large part of their removal.
+// maxSortedRemoval is the maximum number of a lost member's registrations that are sorted before removal, which makes
+// simulations reproducible. Sorting more would take a large part of the removal's time.
 const maxSortedRemoval = 4096
 
 // FindKeys finds the registrations to remove. It may be called without the lock of the machine.

@@ -4,7 +4,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/election"
 )
 
-// These are the messages of package election as they are encoded. That package describes them.
+// The following types are the wire formats of the messages of package election, which documents them.
 
 type voteRequest struct {
 	_         struct{} `cbor:",toarray"`
@@ -32,7 +32,7 @@ func (*electionNews) kind() MessageKind { return kindElectionNews }
 
 func (*leaseAck) kind() MessageKind { return kindLeaseAck }
 
-// electionMessage returns a message of the election as it is encoded.
+// electionMessage converts a message of package election to a control Message.
 func electionMessage(message election.Message) Message {
 	switch message := message.(type) {
 	case *election.VoteRequest:

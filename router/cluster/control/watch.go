@@ -9,18 +9,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// watch is the state from which the changes of a procedure's active callee are reported.
+// watch tracks the active callee of one procedure, so that changes can be reported.
 type watch struct {
-	id       wamp.ID // held while the watch exists
-	publicID wamp.ID // the last one that the procedure had
+	id       wamp.ID // the procedure's ID, reserved with Table.Hold
+	publicID wamp.ID // the procedure's latest registration ID for clients
 	key      registry.ProcedureKey
-	// announced is the last term of a holder here whose event was published to the sessions here.
+	// announced is the latest term of a local active callee whose meta event has been published to the local sessions.
 	announced uint64
 	observed
 }
 
-// touch marks a procedure for observation. It must be called before the list changes. It returns nil for procedures that
-// have no active callee to report.
+// touch schedules a check of p's active callee for the end of the step, and returns p's watch. It must be called before the
+// callee list changes. It returns nil for a procedure that has no active callee to report.
 func (m *Machine) touch(p *registry.Procedure, e *registry.Record) *watch {
 	w := m.failover.watches[p.ID]
 	if w == nil {
@@ -61,7 +61,7 @@ func (m *Machine) observeDirty() {
 		return
 	}
 	ids := slices.Sorted(maps.Keys(f.dirty))
-	f.dirty = map[wamp.ID]struct{}{} // clearing takes as long as the map was ever large
+	f.dirty = map[wamp.ID]struct{}{} // clear would take time proportional to the map's peak size
 	for _, id := range ids {
 		w := f.watches[id]
 		switch {
@@ -74,7 +74,8 @@ func (m *Machine) observeDirty() {
 	}
 }
 
-// observeWatch observes one procedure. It reports false if that has to wait.
+// observeWatch reports any change of the active callee of w, and deletes w if it is no longer needed. It returns false if a
+// change is not confirmed yet.
 func (m *Machine) observeWatch(w *watch) bool {
 	v := registry.NoCallees
 	p, ok := m.Table.Procedures.Get(w.id)
@@ -85,7 +86,8 @@ func (m *Machine) observeWatch(w *watch) bool {
 	if !m.observe(w, v) {
 		return false
 	}
-	// Most procedures have only ever had one callee. Their state follows from the list.
+	// Most procedures have only ever had one callee. They need no watch, since their active callee follows from the callee
+	// list.
 	plain := len(v.Entries) == 0 || v.Open() || len(v.Entries) == 1 && w.current.Cause == string(standing.Registered)
 	if plain && !v.Guarded && !m.declaresActive(w.key) || m.restsInService(w.key, v) {
 		delete(m.failover.watches, w.id)
@@ -94,9 +96,10 @@ func (m *Machine) observeWatch(w *watch) bool {
 	return true
 }
 
-// restsInService reports whether a list needs no watch, because its service decides for all of its callees.
+// decidedByService reports whether a procedure needs no watch, because its service's election decides for all of its
+// callees.
 func (m *Machine) restsInService(key registry.ProcedureKey, v *registry.CalleeList) bool {
-	if len(v.Entries) == 0 { // a pattern selects any number of procedures in the course of time
+	if len(v.Entries) == 0 { // a pattern can match ever more procedures, so do not keep their watches
 		d := m.Table.Declaration(key)
 		return d != nil && d.Service != "" && !key.IsService()
 	}

@@ -11,7 +11,7 @@ import (
 // kindBeat is the first byte of a heartbeat. Heartbeats are sent between the control messages.
 const kindBeat byte = 0
 
-// beatSize is the size of the kind and two times.
+// beatSize is the encoded size of a heartbeat: the kind byte and two timestamps.
 const beatSize = 1 + 8 + 8
 
 // beatSlow is the additional byte in the heartbeat of a replica that is short of CPU.
@@ -42,7 +42,7 @@ func appendBeat(dst []byte, b beat) []byte {
 	return dst
 }
 
-// parseBeat decodes what appendBeat has encoded.
+// parseBeat decodes a heartbeat that appendBeat has encoded.
 func parseBeat(b []byte) (beat, error) {
 	slow := len(b) == beatSize+1 && b[beatSize] == beatSlow
 	if len(b) != beatSize && !slow || b[0] != kindBeat {
@@ -53,11 +53,11 @@ func parseBeat(b []byte) (beat, error) {
 
 func isBeat(b []byte) bool { return len(b) > 0 && b[0] == kindBeat }
 
-// clock returns the time for heartbeats of this side.
+// clock returns the timestamp for an outgoing heartbeat: the nanoseconds since the link came up, and at least 1.
 func (l *Link) clock() uint64 { return uint64(max(1, time.Since(l.UpSince))) }
 
-// sendBeat sends a heartbeat, which confirms what has arrived from the other side.
-// It is written by this goroutine if possible, since another one may have to wait for a processor.
+// sendBeat sends a heartbeat, which echoes the latest heartbeat received. The calling goroutine writes it if possible, since
+// the writer goroutine may have to wait for a CPU.
 func (l *Link) sendBeat(via *backlog.Via, slow bool) error {
 	defer via.Flush()
 	l.control.urgent.Store(true)
@@ -67,8 +67,8 @@ func (l *Link) sendBeat(via *backlog.Via, slow bool) error {
 	})
 }
 
-// onBeat handles a heartbeat of the other side. It is called by the goroutine that reads the
-// control connection. It calls confirmed if the heartbeat confirms a later one of this side.
+// onBeat handles a received heartbeat, on the goroutine that reads the control connection. If the heartbeat echoes a newer
+// heartbeat of this side than before, onBeat calls confirmed with its send time.
 func (l *Link) onBeat(b []byte, heardUp func(sent time.Time)) error {
 	x, err := parseBeat(b)
 	if err != nil {

@@ -68,7 +68,7 @@ func (d *connector) dial(ctx context.Context) (*Link, error) {
 			break
 		}
 	}
-	d.lastTry = time.Time{} // if no member relays, direct connections may work again
+	d.lastTry = time.Time{} // no relay worked, so try a direct connection again at once
 	return nil, errors.Join(errs...)
 }
 
@@ -180,8 +180,9 @@ func (d *connector) restoreDirect(ctx context.Context, l *Link) {
 	}
 }
 
-// tryDirectPath performs a padded handshake that has no effect, if the member's handshakes are padded. The other side
-// begins a move when it sends its welcome, so a welcome that is dropped then would break the link.
+// tryDirectPath tests the direct path with a throwaway padded handshake, if handshakes with the member are padded. The real
+// handshake cannot serve as the test: the other side switches connections when it sends its welcome, so a dropped welcome
+// would break the link.
 func (d *connector) tryDirectPath(ctx context.Context) error {
 	if d.mesh.paddings.of(d.id, d.replica) == nil {
 		return nil

@@ -8,18 +8,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 )
 
-// A firewall that forgets one connection, or a path that drops large packets, stops one connection of a link while the
-// other one keeps the link alive. The receiver detects that. Heartbeats and pings leave neither connection idle, so a
-// connection is dead if its reader waits in vain for seconds while the other connection delivers. Any byte counts, so a
-// backlog on a narrow path is not evidence. Neither is a reader that is busy, and thereby fills the window. This needs no
-// kernel, and so works through relays and sidecars.
+// A firewall that forgets one connection, or a path that drops large packets, stops one connection of a link while the other
+// keeps the link alive. The receiver detects that. Heartbeats and pings leave neither connection idle, so a connection is
+// dead if its reader waits in vain for seconds while the other connection delivers. Any received byte resets the wait, so a
+// backlog on a slow path causes no false alarm. Neither does a busy reader that lets the TCP window fill up. This needs no
+// TCP state from the kernel, and so works through relays and sidecars.
 //
-// A router before 0.9.0 sends no pings, and its answers to ours are late if ours wait behind a backlog. Only the kernel can
-// rule that out, and only on a direct link. Its answers are also late while its reader waits for a lock, so it gets the time of
-// a slow router unless the kernel is retransmitting.
+// A router before 0.9.0 sends no pings, and its answers to ours are late if ours wait behind a backlog. Only the kernel's
+// TCP state can rule that out, and only on a direct link. Its answers are also late while its reader waits for a lock, so
+// its timeout is extended by slowGracePeriod unless the kernel is retransmitting.
 
 const (
-	// pingInterval is the interval between pings. More of them would take idle replicas above 10 kB/s.
+	// pingInterval is the interval between pings. A shorter interval would raise an idle replica's traffic above 10 kB/s.
 	pingInterval = 7 * HeartbeatInterval
 	// longestIdle is the longest time without data on a connection that works.
 	longestIdle = pingInterval + HeartbeatInterval
@@ -33,15 +33,15 @@ var (
 	errCallsDead   = fmt.Errorf("connection for calls: %w", linkhealth.ErrDeadConnection)
 )
 
-// readWatch follows the reader of one connection. Its durations are sums of CheckInterval, so a pause of this replica does
-// not add to them.
+// readWatch measures how long one connection has delivered no data. Its durations are sums of CheckInterval, so a pause of
+// this process does not add to them.
 type readWatch struct {
 	// reads is frameReader.reads at the last check, and idle is how long it has had that value.
 	reads uint64
 	idle  time.Duration
 	// overdue is the part of idle in which the reader waited while the other connection delivered.
 	overdue time.Duration
-	// slow reports that either side was short of CPU during idle.
+	// slow is true if either side was short of CPU while the connection was idle.
 	slow bool
 }
 
@@ -59,7 +59,8 @@ func (w *readWatch) observe(s *stream, other *readWatch, slow bool) {
 	}
 }
 
-// exceeded reports whether the connection is dead. onlyAnswers is whether the other side sends no pings of its own.
+// exceeded reports whether s has delivered nothing for so long that it is dead. onlyAnswers is true if the other side sends
+// no pings of its own.
 func (w *readWatch) exceeded(s *stream, limit time.Duration, onlyAnswers bool) bool {
 	if w.overdue < limit {
 		return false
@@ -73,10 +74,12 @@ func (w *readWatch) exceeded(s *stream, limit time.Duration, onlyAnswers bool) b
 	return !ok || state.SinceData > longestIdle
 }
 
-// deadConnections detects a dead connection of a link. It is used by one goroutine, at each check.
+// deadConnections detects that one of a link's two connections has stopped delivering. Only the goroutine of Link.monitor
+// uses it.
 type deadConnections struct {
 	control, calls readWatch
-	// acked is what the other side's kernel had acknowledged of the connection for calls at the last check.
+	// acked is the number of bytes that the peer's kernel had acknowledged on the connection for calls, as of the last
+	// check.
 	acked uint64
 }
 

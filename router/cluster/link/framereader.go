@@ -21,7 +21,7 @@ type frameReader struct {
 	conn      io.Reader
 	max       uint32      // largest frame, in bytes
 	onReceive func()      // called after each read that returned data; may be nil
-	via       backlog.Via // of the goroutine that reads
+	via       backlog.Via // collects the writes that the reading goroutine defers
 	buf       []byte
 	r, w      int    // buf[r:w] has arrived and was not returned yet
 	large     []byte // for frames that are larger than buf
@@ -62,7 +62,7 @@ func (in *frameReader) next() ([]byte, error) {
 	return frame, nil
 }
 
-// release drops the buffers when the reader has ended, since a member keeps its last link.
+// release frees the buffers after reading has ended, because a registry.Member keeps a reference to its last link.
 func (in *frameReader) release() {
 	in.buf = nil
 	in.large = nil

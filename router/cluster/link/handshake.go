@@ -17,12 +17,12 @@ import (
 // HandshakeWait is how long a handshake may take.
 const HandshakeWait = 3 * time.Second
 
-// maxHandshake is the largest message of a handshake.
+// maxHandshake is the maximum size of a handshake message, in bytes.
 const maxHandshake = 4<<10 + fullPadding
 
 // Dialer opens connections to other replicas.
 type Dialer interface {
-	// Dial connects to the links address of a replica.
+	// Dial connects to the address at which a replica accepts links.
 	Dial(ctx context.Context, address string) (net.Conn, error)
 }
 
@@ -41,14 +41,13 @@ type Hello struct {
 	Link  uint64 `cbor:"6,keyasint"`
 	Calls bool   `cbor:"7,keyasint"`
 	Most  int    `cbor:"8,keyasint"`
-	// Relay asks the receiver to connect the sender to another member, to which everything that
-	// follows is addressed.
+	// Relay, if set, asks the receiver to relay the connection to this member. All later bytes are forwarded to it.
 	Relay member.ID `cbor:"9,keyasint,omitempty"`
 	// RelayedBy is the name of the replica that relays this connection.
 	RelayedBy string `cbor:"10,keyasint,omitempty"`
-	// Move reports that this connection replaces one of the existing link with this number.
+	// Move is true if this connection replaces a relayed connection of the existing link whose number is Link.
 	Move bool `cbor:"11,keyasint,omitempty"`
-	// Pings announces that the sender's Handler has Ping, and that it accepts fullPadding.
+	// Pings is true if the sender sends pings (Handler.Ping), and accepts handshakes with fullPadding bytes of padding.
 	Pings bool `cbor:"12,keyasint,omitempty"`
 }
 
@@ -70,7 +69,7 @@ type welcome struct {
 	Refused string `cbor:"1,keyasint,omitempty"`
 	// Protocol is the version that both sides use from now on.
 	Protocol int `cbor:"2,keyasint,omitempty"`
-	// Pings and Padding are as in the hello.
+	// Pings and Padding mean the same as Hello.Pings and paddedHello.Padding, for the accepting side.
 	Pings   bool   `cbor:"3,keyasint,omitempty"`
 	Padding []byte `cbor:"4,keyasint,omitempty"`
 }
@@ -105,9 +104,9 @@ func dialStream(ctx context.Context, f Dialer, addr string, config *tls.Config, 
 	return introduce(ctx, conn, config, h)
 }
 
-// introduce performs the handshake on a new connection.
+// clientHandshake performs the dialing side's handshake on a new connection, including TLS if config is not nil.
 func introduce(ctx context.Context, conn net.Conn, config *tls.Config, h paddedHello) (*stream, error) {
-	bare := conn // conn may be replaced before ctx ends
+	bare := conn // conn may be reassigned to a TLS connection below
 	defer context.AfterFunc(ctx, func() { _ = bare.SetDeadline(time.Unix(1, 0)) })()
 	if config != nil {
 		conn = tls.Client(socket.BelowTLS(conn), config)

@@ -61,8 +61,7 @@ func (k *Keyring) TLS() *tls.Config {
 			return k.certificate(), nil
 		},
 		ClientAuth: tls.RequireAnyClientCert,
-		// Names have no meaning here, since every holder of a key is a member. VerifyConnection
-		// checks the key.
+		// Host names are not verified, since every holder of a cluster key is a member. VerifyConnection checks the key.
 		InsecureSkipVerify: true,
 		VerifyConnection: func(state tls.ConnectionState) error {
 			if len(state.PeerCertificates) > 0 {

@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// ErrKeyInUse is the error for keys that would separate this replica from the others.
+// ErrKeyInUse is returned if the new keys omit the key in use, which would cut this replica off from the others.
 var ErrKeyInUse = errors.New("the key that this router uses is not among the new ones, and it would lose the other routers: write the new key below the old one first, then above it, and take the old one away last, each when all routers have followed")
 
 // Keyring contains the keys that protect gossip and links. The first key encrypts, and all of them
@@ -23,7 +23,7 @@ type Keyring struct {
 	identities atomic.Pointer[[]*identity]
 }
 
-// NewKeyring returns nil if there are no keys. Gossip and links are not encrypted then.
+// NewKeyring returns a Keyring with keys. It returns nil if there are no keys; gossip and links are then not encrypted.
 func NewKeyring(keys [][]byte, cluster string) (*Keyring, error) {
 	if len(keys) == 0 {
 		return nil, nil
@@ -83,9 +83,8 @@ func (k *Keyring) Replace(keys [][]byte, othersPresent bool) error {
 	return nil
 }
 
-// replaceGossip updates memberlist's keyring. That removes a key by moving the later ones within a
-// slice that readers use. So only the last key is ever removed, and keys that should stay are added
-// again.
+// replaceGossip updates memberlist's keyring. Its RemoveKey shifts the later keys within a slice that concurrent readers
+// use. So only the last key is ever removed, and keys that should stay are added again.
 func (k *Keyring) replaceGossip(keys [][]byte) error {
 	add := func() error {
 		for _, key := range keys {

@@ -12,16 +12,15 @@ import (
 )
 
 const (
-	// HeartbeatInterval is the interval between heartbeats. They are most of the traffic between idle
-	// replicas. With half the interval, each of nine would send more than 10 kB/s.
+	// HeartbeatInterval is the interval between heartbeats. They are most of the traffic between idle replicas. With half
+	// the interval, each replica in a cluster of nine would send more than 10 kB/s.
 	HeartbeatInterval = 200 * time.Millisecond
 	// SilentAfter is how long a link may be silent before new calls avoid it. By then two heartbeats
 	// are missing.
 	SilentAfter = 500 * time.Millisecond
 	// CheckInterval is the interval between checks for silence.
 	CheckInterval = 50 * time.Millisecond
-	// maxBatch is the largest number of control messages that are handled in one step, since
-	// other work waits meanwhile.
+	// maxBatch is the maximum number of control messages in one call of Handler.Messages, since other work waits meanwhile.
 	maxBatch = 256
 )
 
@@ -37,10 +36,10 @@ type Link struct {
 	UpSince      time.Time
 	lastReceived atomic.Int64  // when data last arrived, in nanoseconds since the link came up
 	peerSent     atomic.Uint64 // beat.sent of the latest heartbeat from the other side
-	peerSlow     atomic.Bool   // beat.slow of that heartbeat
-	patience     patience      // what the other side knows of the heartbeats of this side
-	starvation   *starvation   // of this replica; the links of a Mesh share it
-	paddings     *paddings     // shared likewise
+	peerSlow     atomic.Bool   // whether the other side's latest heartbeat had beat.slow
+	patience     patience      // whether the other side knows that this side is slow
+	starvation   *starvation   // detects a lack of CPU here; shared by the links of a Mesh
+	paddings     *paddings     // shared by the links of a Mesh
 	largePingDue atomic.Bool   // the next heartbeat is followed by a large ping
 	movedStreams atomic.Int32  // number of connections that have been moved to direct ones
 	handling     atomic.Bool   // control messages are being handled, so later data is not read yet
@@ -93,20 +92,21 @@ type Handler struct {
 	// for calls. The slices are valid only during the call. An error breaks the link.
 	Messages func([][]byte) error
 	Frame    func(b []byte, via *backlog.Via) error
-	// Silent is called when nothing has arrived for a moment, and when data arrives again.
+	// Silent is called with true when nothing has arrived for SilentAfter (longer if Timeout is raised), and with false when
+	// data arrives again.
 	Silent func(bool)
 	// Confirmed is called when the other side has confirmed everything that was sent until this time.
 	Confirmed func(sent time.Time)
 	// Throttled reports whether a CPU limit holds this replica back. It may be nil, and must not block.
 	Throttled func() bool
-	// Timeout is how long the other side may be silent. Values below member.BreakAfter count as that.
+	// Timeout is how long the other side may be silent before the link is closed. The minimum is member.BreakAfter.
 	Timeout time.Duration
-	// Ping sends a frame that the other side answers. If large is set, both exceed a packet. It must not block. If it is nil,
-	// dead connections are not detected.
+	// Ping sends a frame that the other side answers. If large is true, the frame and its answer are larger than one packet.
+	// Ping must not block. If it is nil, dead connections are not detected.
 	Ping func(via *backlog.Via, large bool)
 }
 
-// Close closes the link. Run returns the reason that is given first.
+// Close closes the link. Run returns the why of the first call.
 func (l *Link) Close(why error) {
 	l.once.Do(func() {
 		l.reason = why
@@ -116,7 +116,7 @@ func (l *Link) Close(why error) {
 	})
 }
 
-// Reason returns why the link was closed. Done must be closed.
+// Reason returns why the link was closed. It may only be called after the channel Done is closed.
 func (l *Link) Reason() error { return l.reason }
 
 // SendFrame appends a frame of about size bytes to the connection for calls. If via is not nil, the
@@ -139,15 +139,15 @@ func (l *Link) SendControl(encode func(dst []byte) ([]byte, error)) {
 	}
 }
 
-// QueueControl is SendControl for a sender that calls FlushControl after its last message.
+// QueueControl is like SendControl, but only buffers the message. The caller must call FlushControl after its last message.
 func (l *Link) QueueControl(encode func(dst []byte) ([]byte, error)) {
 	if err := l.control.queue(0, encode); err != nil {
 		l.Close(err)
 	}
 }
 
-// FlushControl sends the queued control messages. If now is set, this goroutine writes what the connection takes without
-// waiting. The link's writer sends the rest. FlushControl never blocks.
+// FlushControl sends the queued control messages. If now is true, the calling goroutine writes as much as it can without
+// blocking. The link's writer goroutine sends the rest. FlushControl never blocks.
 func (l *Link) FlushControl(now bool) { l.control.Flush(now) }
 
 // Run serves the link until it breaks. It returns after all of its goroutines have ended.
@@ -162,7 +162,8 @@ func (l *Link) Run(user Handler) error {
 	serve(l.control.write)
 	serve(l.calls.write)
 	serve(func() error {
-		var together [][]byte // the messages of one read, so that none is overwritten before it is handled
+		// The batch holds messages of a single read only, because the next read overwrites them.
+		var together [][]byte
 		for {
 			b, err := l.control.in.next()
 			if err != nil {
@@ -212,14 +213,14 @@ func (l *Link) Run(user Handler) error {
 				}
 				continue
 			}
-			// Frames are not counted as received, so this goroutine writes their results itself. They go to
+			// via is not told of received frames, so this goroutine itself writes the messages that they cause. These go to
 			// many connections, and waking a writer for each costs more than the writes.
 			if err := user.Frame(b, via); err != nil {
 				return err
 			}
 		}
 	})
-	// Silent may wait for a lock, and heartbeats must not.
+	// Call user.Silent on its own goroutine: it may wait for a lock, which must not delay heartbeats.
 	silences := make(chan bool, 1)
 	wg.Go(func() {
 		for silent := range silences {

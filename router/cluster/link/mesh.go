@@ -23,7 +23,7 @@ type Neighbor struct {
 
 // Mesh keeps one link to every other member. Of two members the one with the smaller name dials.
 type Mesh struct {
-	self     Hello // Least, Most, Cluster, From, Replica, Pings
+	self     Hello // template with Least, Most, Cluster, From, Replica and Pings
 	listener net.Listener
 	dialer   Dialer
 	tls      *tls.Config
@@ -33,7 +33,8 @@ type Mesh struct {
 	// given member. It is nil if relays are not used.
 	witnesses func(member.ID) []Neighbor
 	relays    relays
-	// starvation outlasts the links that it breaks, so that their successors announce it at once.
+	// starvation detects a lack of CPU. It is kept across links, so that a link that replaces a broken one announces the
+	// lack at once.
 	starvation starvation
 	paddings   paddings
 
@@ -43,12 +44,12 @@ type Mesh struct {
 	mu        sync.Mutex
 	unpaired  map[Hello]*stream // control connections that wait for the connection for calls
 	dials     map[member.ID]context.CancelFunc
-	addresses map[member.ID]string // links addresses of all members
+	addresses map[member.ID]string // maps each member to the address where it accepts links
 	active    map[*Link]struct{}
 }
 
-// NewMesh returns a mesh that accepts links on ln. serve must serve a link until it breaks. through
-// may be nil.
+// NewMesh returns a mesh that accepts links on ln. serve must serve a link until it breaks. through returns the members that
+// could relay a link to a given member. If it is nil, no relays are used.
 func NewMesh(self Hello, ln net.Listener, config *tls.Config, f Dialer, logger *slog.Logger, serve func(*Link), through func(member.ID) []Neighbor) *Mesh {
 	ctx, stop := context.WithCancel(context.Background())
 	l := &Mesh{
@@ -76,7 +77,8 @@ func (l *Mesh) Close() {
 	l.wg.Wait()
 }
 
-// Connect keeps a link to a member, if this is the side that dials.
+// Connect records a member's address. If this member has the smaller ID, it also dials the member, and redials whenever the
+// link breaks.
 func (l *Mesh) Connect(id member.ID, replica, addr string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -100,14 +102,14 @@ func (l *Mesh) Forget(id member.ID) {
 	}
 }
 
-// keepLinked dials a member until ctx ends.
+// keepLinked dials a member and serves the link, and redials with backoff until ctx ends.
 func (l *Mesh) keepLinked(ctx context.Context, id member.ID, replica, addr string) {
 	const first, most = 5 * time.Millisecond, 500 * time.Millisecond
 	pause, said := first, ""
 	d := connector{mesh: l, id: id, replica: replica, addr: addr}
 	for ctx.Err() == nil {
 		if link := l.LinkTo(id); link != nil {
-			// Gossip declared the member dead and alive again while this link stood.
+			// The link is still up, although gossip has declared the member dead and then alive again.
 			select {
 			case <-ctx.Done():
 			case <-link.Done:
@@ -188,12 +190,13 @@ func (l *Mesh) accept() {
 	}
 }
 
-// handshake handles a new connection. When it is the second one of a link, it runs the link.
+// handshake performs the handshake on an accepted connection. If that completes a link's pair of connections, it serves the
+// link.
 func (l *Mesh) handshake(conn net.Conn) error {
 	if err := conn.SetDeadline(time.Now().Add(HandshakeWait)); err != nil {
 		return err
 	}
-	bare := conn // conn may be replaced before l is closed
+	bare := conn // conn may be reassigned to a TLS connection below
 	defer context.AfterFunc(l.ctx, func() { _ = bare.Close() })()
 	if l.tls != nil {
 		conn = tls.Server(socket.BelowTLS(conn), l.tls)

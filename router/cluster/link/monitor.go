@@ -10,28 +10,29 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
-// A replica that is short of CPU cannot send its heartbeats in time. It announces that in those that it does
-// send. The other side then waits longer for the next one, but only while the kernel of the slow replica
-// acknowledges what is sent to it. So the loss of a process, a node or a network is detected as fast as ever.
+// A replica that is short of CPU cannot send its heartbeats in time. It announces that in the heartbeats that it does send.
+// The other side then waits longer for the next heartbeat, but only while the slow replica's kernel still acknowledges TCP
+// data. So the loss of a process, a node or a network is detected as fast as ever.
 
 const (
-	// lateCheck is the time between two checks from which on this replica itself was held up.
+	// lateCheck is the gap between two ticks of Link.monitor above which this process is assumed to have been stalled.
 	lateCheck = 4 * CheckInterval
-	// starvedWithin is the time within which two late checks show a lack of CPU. A single one may be a pause.
+	// starvedWithin is the time within which two late ticks of Link.monitor show a lack of CPU. A single late tick may be a
+	// one-off pause.
 	starvedWithin = 2 * time.Second
-	// slowPatience is the additional time that a slow replica may be silent.
+	// slowGracePeriod is the additional time that a replica may be silent after announcing that it is short of CPU.
 	slowPatience = 5 * time.Second
 )
 
-// starvation detects from the delays of the links' checks that this replica lacks CPU, as on an overloaded node.
+// starvation detects from late ticks of the links' monitors that this replica lacks CPU, as on an overloaded node.
 type starvation struct {
 	mu       sync.Mutex
 	lastLate time.Time
 	until    time.Time
 }
 
-// observe records a link's check and the time of its previous one, and reports whether the replica is starved. A pause counts
-// once, although it delays the checks of all links.
+// observe records the times of two consecutive ticks of a link's monitor, and reports whether the replica is starved of CPU.
+// One pause is counted once, although it delays the ticks of all links.
 func (s *starvation) observe(previous, now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -44,16 +45,17 @@ func (s *starvation) observe(previous, now time.Time) bool {
 	return now.Before(s.until)
 }
 
-// absence measures the other side's silence across the pauses of this replica. Each pause restarts [Link.silence], so a
-// replica that pauses often would otherwise keep its link to a lost one, and its votes for that one's callees.
+// silenceWatch measures the other side's silence across pauses of this process. Each pause resets [Link.silence]. So a
+// replica that pauses often would otherwise keep its link to a lost router, and its votes for that router's callees.
 type absence struct {
-	// beat is the last heartbeat of the other side, and checks counts the checks since it arrived.
+	// beat is the timestamp of the last heartbeat received, and checks is the number of monitor ticks since it arrived.
 	beat   uint64
 	checks int
 }
 
-// exceeded counts a check, and reports whether the other side has been silent for longer than even a slow replica may be.
-// This replica must have run for a part of that time, since a pause of its whole machine also stops its kernel.
+// exceeded counts one monitor tick, and reports whether the other side has been silent for longer than timeout plus
+// slowGracePeriod. This process must have run for a part of that time, since a pause of its whole machine also stops its
+// kernel.
 func (a *absence) exceeded(l *Link, timeout time.Duration) bool {
 	beat := l.peerSent.Load()
 	if beat != a.beat || l.handling.Load() {
@@ -67,12 +69,13 @@ func (a *absence) exceeded(l *Link, timeout time.Duration) bool {
 	return ok && state.SinceData > slowPatience+timeout
 }
 
-// monitor sends heartbeats and pings, and each change of the other side's silence to silences. It returns when the link
-// is closed, the other side is silent for too long, a connection is dead, or a write does not end. If this replica
-// itself was paused, starved of CPU or busy, it must not mistake that for silence of the other side.
+// monitor sends heartbeats and pings. It sends true to silences when the other side falls silent, and false when it
+// recovers. It returns when the link is closed, the other side is silent for too long, a connection is dead, or a write
+// hangs. If this replica itself was paused, starved of CPU or busy, it must not mistake that for silence of the other side.
 func (l *Link) monitor(user *Handler, silences chan bool) error {
 	timeout := max(user.Timeout, member.BreakAfter)
-	// A silent member is replaced in elections that are not exclusive, so that has to wait longer too.
+	// Without failover.exclusive, a silent member's active callees are replaced. So a longer timeout must also delay the
+	// report of silence.
 	silentAfter := SilentAfter + timeout - member.BreakAfter
 	errSilence := fmt.Errorf("%w for %v", linkhealth.ErrSilence, timeout)
 	ticker := time.NewTicker(CheckInterval)
@@ -115,7 +118,7 @@ func (l *Link) monitor(user *Handler, silences chan bool) error {
 			if user.Ping != nil && (large || now.Sub(lastPing) > pingInterval-CheckInterval/2) {
 				user.Ping(&via, large)
 				via.Flush()
-				// Another sender may have promised the flush, and be waiting for a lock.
+				// Flush directly: another goroutine may have taken on the flush, and be blocked on a lock.
 				l.calls.Flush(true)
 				lastPing = now
 			}
@@ -138,7 +141,8 @@ func (l *Link) monitor(user *Handler, silences chan bool) error {
 	}
 }
 
-// silence returns for how long the other side counts as silent.
+// silence returns for how long the other side has been silent. If that side is short of CPU, TCP acknowledgements count as
+// signs of life for up to slowGracePeriod.
 func (l *Link) silence(now time.Time) time.Duration {
 	quiet := now.Sub(l.UpSince) - time.Duration(l.lastReceived.Load())
 	if quiet <= SilentAfter {
@@ -157,8 +161,8 @@ func (l *Link) silence(now time.Time) time.Duration {
 	return quiet
 }
 
-// replace puts a value into a channel with room for one, in place of one that was not received yet. The
-// channel has no other sender.
+// replace sends value on a channel with capacity 1, and discards any value that was not received yet. The channel must have
+// no other sender.
 func replace(latest chan bool, value bool) {
 	select {
 	case <-latest:

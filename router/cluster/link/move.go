@@ -8,8 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
-// moveWait is how long the reader of a stream waits for the connection that the other side already
-// writes to.
+// moveWait is how long a stream's reader waits for the new connection, after the other side has switched to it.
 const moveWait = 3 * time.Second
 
 var errMove = errors.New("the other router moved the link to a connection that does not exist")
@@ -31,7 +30,7 @@ type move struct {
 
 func newMove() move { return move{arrived: make(chan *stream, 1)} }
 
-// moveTo starts a move to a connection whose handshake is complete.
+// moveTo begins to switch s over to the connection of next, whose handshake must be complete.
 func (s *stream) moveTo(next *stream) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

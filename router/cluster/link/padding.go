@@ -14,33 +14,37 @@ import (
 // times out, and the link is relayed until the path works. Only the receiving side notices the fault, so a member also
 // pads when it has received padding. Others do not pad, since a cluster that sends nothing large works on such a path.
 //
-// The fault may be on all paths of one member. No relay helps then, and its remaining links, which carry only small
-// messages, would keep its callees active where some callers cannot reach them. So when a relay is asked because a
-// handshake has timed out, both of its links get a large ping. Those that drop it break, which makes an ordinary split.
+// The fault may be on all paths of one member. No relay helps then, and the member's remaining links, which carry only small
+// messages, would keep its callees active although some callers cannot reach them. So when a relay is asked because a
+// handshake has timed out, both of the relay's links get a large ping. A link that drops the ping breaks, and the cluster
+// handles that like any network split.
 
 const (
-	// fullPadding exceeds a jumbo frame, and fits into TCP's initial window.
+	// fullPadding is the size of a handshake's padding. It exceeds a jumbo frame, and fits into TCP's initial window.
 	fullPadding = 10 << 10
-	// shortPadding fits into the 4 KiB that routers before 0.9.0 accept.
+	// shortPadding is the padding for routers before 0.9.0, which accept handshakes of at most 4 KiB.
 	shortPadding = 3 << 10
-	// listsWithin is the age of a link up to which a silence may come from the exchange of the lists, which are large. An
-	// idle link falls silent before its control connection counts as dead.
+	// listExchangeWindow is the age of a link up to which silence suggests dropped large packets, because new links exchange
+	// large registration lists. An otherwise idle link then ends with ErrSilence, before its control connection is found
+	// dead.
 	listsWithin = 10 * time.Second
 )
 
-// paddings has the members whose handshakes are padded. The zero value is empty.
+// paddings records the members whose handshakes are padded, to test the path for large packets. The zero value is empty.
 type paddings struct {
 	mu        sync.Mutex
 	byReplica map[string]padding
 }
 
-// padding applies to one run of a replica. The next one may be on another node, or of another release.
+// padding is the size of the handshake padding for one member. It does not survive the replica's restart, which may change
+// its node or release.
 type padding struct {
 	member member.ID
 	size   int
 }
 
-// noteEnd handles the error with which this side gives up a link.
+// noteEnd turns on handshake padding for the member of l if err, which ended the link, suggests that large packets are
+// dropped.
 func (p *paddings) noteEnd(l *Link, err error) {
 	silentEarly := errors.Is(err, linkhealth.ErrSilence) && time.Since(l.UpSince) < listsWithin
 	if !silentEarly && !errors.Is(err, linkhealth.ErrDeadConnection) {

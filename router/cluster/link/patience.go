@@ -5,17 +5,18 @@ import (
 	"time"
 )
 
-// patience tracks whether the other side knows that this replica is slow. Its times are those of heartbeats.
+// slowNotice tracks whether the other side has learned that this replica is short of CPU. Its fields are heartbeat
+// timestamps (Link.clock).
 type patience struct {
 	// announced is the time from which on all heartbeats have announced that this replica is slow, or 0. It is reset before a
 	// heartbeat withdraws the announcement.
 	announced atomic.Uint64
-	// confirmed is the latest heartbeat that the other side has confirmed.
+	// confirmed is the timestamp of the latest heartbeat that the other side has echoed.
 	confirmed atomic.Uint64
 }
 
-// noteAnnouncement records a heartbeat that is about to be sent. The other side heeds the announcement only if it sees the
-// acknowledgements of this replica's kernel; see [Link.silence].
+// noteAnnouncement records whether the next heartbeat announces a lack of CPU. The other side honors the announcement only
+// if it sees the TCP acknowledgements of this replica's kernel; see [Link.silence].
 func (l *Link) noteAnnouncement(slow bool) {
 	heeded := false
 	if slow && l.Direct() {

@@ -60,7 +60,7 @@ func (l *Mesh) relay(s *stream, h *Hello, welcome welcome, refuse func(string) e
 	var wg sync.WaitGroup
 	for i := range r.sides {
 		wg.Go(func() {
-			_, _ = io.Copy(r.sides[1-i], r.sides[i]) // links end by being closed or by being silent
+			_, _ = io.Copy(r.sides[1-i], r.sides[i]) // the two members detect a failure themselves
 			r.close()
 		})
 	}
@@ -97,7 +97,7 @@ func (rs *relays) add(r *relayed) bool {
 	return true
 }
 
-// connect sets the second side. It reports false if the relay has already ended.
+// connect stores the outgoing connection of r. If the relay has already ended, it closes that connection and returns false.
 func (rs *relays) connect(r *relayed, to net.Conn) bool {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()

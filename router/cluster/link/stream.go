@@ -52,14 +52,14 @@ type stream struct {
 	mu            sync.Mutex
 	buf           backlog.Buffer
 	closed        bool
-	writerIdle    bool // the writer waits for wake
-	flushPromised bool // a reader has promised to flush the buffer
+	writerIdle    bool // the writer goroutine is blocked on the channel wake
+	flushPromised bool // a backlog.Via will call Flush, so no wake-up is needed
 	wake          chan struct{}
 	room          chan struct{} // closed when there is room again; nil if no sender waits
 
 	protocol    int  // the version that was agreed in the handshake
 	peerPings   bool // the other side has announced pings in the handshake
-	peerPadding int  // the size of the padding in its welcome
+	peerPadding int  // the size of the padding in the other side's welcome
 	move        move
 }
 
@@ -87,7 +87,7 @@ func (s *stream) append(via *backlog.Via, size int, encode func(dst []byte) ([]b
 	return nil
 }
 
-// queue is append for a sender that calls Flush itself. No other sender relies on that call.
+// queue is like append, but leaves the flush to its caller. Other senders do not rely on that flush.
 func (s *stream) queue(size int, encode func(dst []byte) ([]byte, error)) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -222,7 +222,7 @@ func (s *stream) tcpState() (socket.TCPState, bool) {
 		switch c := conn.(type) {
 		case interface{ NetConn() net.Conn }: // TLS, twice on a relayed link
 			conn = c.NetConn()
-		case interface{ TCPState() socket.TCPState }: // a network in memory
+		case interface{ TCPState() socket.TCPState }: // the in-memory network of tests
 			return c.TCPState(), true
 		default:
 			return socket.ReadTCPState(conn)
@@ -280,7 +280,7 @@ func (s *stream) closeLocked() {
 	}
 }
 
-// stall detects writes that do not end. It is used by one goroutine, at regular intervals.
+// stall detects a write that hangs. One goroutine polls it at regular intervals.
 type stall struct {
 	writes uint64
 	since  time.Time

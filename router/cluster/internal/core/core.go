@@ -17,10 +17,10 @@ import (
 	loglines "github.com/wamp-operator/wamp-operator/router/internal/base/loglimit"
 )
 
-// TickInterval is how often a driver passes the time to the machine.
+// TickInterval is how often a driver calls control.Machine.Tick.
 const TickInterval = 20 * time.Millisecond
 
-// Driver is the world around a Core: the clock, the goroutines, and the receivers of its output.
+// Driver provides a Core with a clock and with goroutines, and receives its output.
 type Driver interface {
 	calls.Clock
 	// Go runs f soon, outside of the current step.
@@ -28,15 +28,15 @@ type Driver interface {
 	// Output receives a part of the output of a step: callbacks, meta events, revocations and messages for
 	// sessions. The core is locked, so Output must only queue them, in their order. It must not keep the slices.
 	Output(out control.Output)
-	// AfterStep is called after each step, when the core is unlocked. out has the changed procedures and members,
-	// and the requests for kept events.
+	// AfterStep is called after each step, when the core is unlocked. Only ChangedProcedures, MembersChanged and
+	// KeptRequests are set in out.
 	AfterStep(out control.Output)
 }
 
 // Link is the pair of connections to another router.
 type Link interface {
 	peer.Link
-	// SendMessage appends a message to the connection for control. It never blocks. FlushControl follows.
+	// SendMessage buffers a message for the control connection. It never blocks. FlushControl must follow.
 	SendMessage(m control.Message)
 	// FlushControl sends the appended messages, on the calling goroutine if now is set. It never blocks.
 	FlushControl(now bool)
@@ -48,11 +48,11 @@ type Config struct {
 	Table  *registry.Table
 	Driver Driver
 	Logger *slog.Logger
-	// Random returns a number from 0 to below n, for the machine.
+	// Random returns a number in [0, n). The control.Machine uses it.
 	Random func(n int64) int64
-	// Pending is cluster.Host.Pending.
+	// Pending calls its argument for each call that was delivered to a local callee and is not answered yet.
 	Pending func(func(calls.Callee, calls.Caller))
-	// MinBatch replaces minBatch if it is not 0. A simulation has few requests at a time.
+	// MinBatch overrides minBatch if it is not 0. Simulations lower it, because they make few requests at a time.
 	MinBatch int
 }
 
@@ -70,27 +70,28 @@ type Core struct {
 	intake   intake
 	minBatch int
 	leases   leaseQueue
-	sessions fair.Lock // see StepInOrder
-	// inOrder counts the goroutines that hold sessions or wait for it.
+	sessions fair.Lock // serializes StepInOrder, fairly among realms
+	// inOrder is the number of goroutines that hold or wait for the lock sessions.
 	inOrder atomic.Int32
 
-	// grewAt is a time after the last announcement of a larger size was queued on all links, by registry.MonotonicNanos.
+	// grewAt is when the cluster size was last raised, in registry.MonotonicNanos. It is taken after the announcement was
+	// queued on all links.
 	grewAt atomic.Int64
 
 	mu sync.Mutex
-	// links has the link in use for exactly those members that the machine takes for linked.
+	// links maps each member that the machine considers linked, and no other, to its current link.
 	links map[member.ID]Link
-	// fences are those of the machine. They wait only for members in links.
+	// fences holds the machine's unanswered fences. They wait only for members in links.
 	fences peer.Fences
-	// intakeFull reports that requests wait until the machine has answered others.
+	// intakeFull is true if the machine has reached MaxPending, so that queued requests must wait.
 	intakeFull bool
-	// stalledAt is when the next requests enter in spite of that; see stallTime.
+	// stalledAt is when a few queued requests are next admitted although intakeFull is true; see stallTime.
 	stalledAt time.Time
-	// batching reports that the intake is paused for the batch of the machine.
+	// batching is true while the intake queue is paused until the machine's current batch of requests is answered.
 	batching bool
 }
 
-// New returns the core of a router that has not met any other.
+// New returns the Core of a router without peers.
 func New(config Config) *Core {
 	c := &Core{
 		Self:    config.Self,
@@ -111,20 +112,20 @@ func New(config Config) *Core {
 // Lock keeps steps from running, so that the machine can be read.
 func (c *Core) Lock() { c.mu.Lock() }
 
-// Unlock ends a Lock.
+// Unlock releases the mutex that Lock has acquired.
 func (c *Core) Unlock() { c.mu.Unlock() }
 
-// Step passes inputs to the machine with f, and carries out its output.
+// Step runs f on the control.Machine under the core's mutex, and performs the resulting output.
 func (c *Core) Step(f func(*control.Machine)) { c.finishStep(c.stepLocked(f), true) }
 
-// remainder is the output of a step that is carried out without a lock.
+// deferredOutput is the part of a step's output that is performed after the core's mutex is released.
 type remainder struct {
 	control.Output        // for Driver.AfterStep
-	links          []Link // have got messages
+	links          []Link // links with buffered messages to flush
 }
 
-// finishStep carries out the remainder of a step. If now is set, it writes to the links itself, which saves waking their
-// writers. Those in turn combine the messages of several steps.
+// finishStep flushes the links and calls Driver.AfterStep, without the core's mutex. If now is true, this goroutine writes
+// to the links, which saves waking their writers. Otherwise the writers can combine the messages of several steps.
 func (c *Core) finishStep(rest remainder, now bool) {
 	for _, l := range rest.links {
 		l.FlushControl(now)
@@ -132,7 +133,7 @@ func (c *Core) finishStep(rest remainder, now bool) {
 	c.driver.AfterStep(rest.Output)
 }
 
-// stepLocked is the part of a step that holds the lock. finishStep must follow.
+// stepLocked acquires the core's mutex, and runs the part of a step that needs it. finishStep must follow.
 func (c *Core) stepLocked(f func(*control.Machine)) remainder {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -154,8 +155,8 @@ func (c *Core) stepLocked(f func(*control.Machine)) remainder {
 	return rest
 }
 
-// perform carries out the output of a step. A fence that has no member to wait for ends at once, which causes
-// more output.
+// perform carries out the machine's output, and returns the part that must wait until the mutex is released. It loops,
+// because a fence with no linked member completes at once, which causes more output.
 func (c *Core) perform() (rest remainder) {
 	for {
 		out := c.Machine.TakeOutput()
@@ -194,13 +195,14 @@ func (c *Core) perform() (rest remainder) {
 	}
 }
 
-// transfer collects the list of this router for another one. That takes too long for a step.
+// transfer builds this router's whole record list and sends it to another router. Building takes too long to hold the core's
+// mutex.
 func (c *Core) transfer(t *control.ListTransfer) {
 	t.AddRegistrations(c.Table, c.Self)
 	c.Step(func(m *control.Machine) { m.FinishTransfer(t) })
 }
 
-// remove removes the list of a lost member, a part in each step.
+// remove removes the registrations of a lost member, spread over several steps.
 func (c *Core) remove(r *control.Removal) {
 	more := false
 	c.Step(func(m *control.Machine) { more = m.ContinueRemoval(r) })

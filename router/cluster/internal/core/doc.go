@@ -1,4 +1,4 @@
-// Package core joins the control protocol and the routing of calls to one router without sockets and goroutines.
+// Package core combines the control protocol and the routing of calls into one router without sockets and goroutines.
 //
 // A [Driver] supplies the clock and runs background work. cluster.Node is the driver in production, and the
 // simulation is another one, so both run the same step.
@@ -10,15 +10,15 @@
 // writes to the links follow after the lock is released. Work
 // that is too long for a step, such as collecting a whole list, runs through Driver.Go and ends in another step.
 //
-// The machine hands a slot over only when all calls that it has dealt have arrived. For that it asks for a fence,
-// which the core sends behind those calls on every link. A member whose links break counts as having answered,
-// because nothing more can arrive from it.
+// The machine hands a slot over only when all calls that it has routed as the slot's owner have arrived. For that it asks
+// for a fence, a frame that the core sends behind those calls on every link and that each member answers. A member whose
+// link breaks is treated as having answered, because nothing more can arrive from it.
 //
 // # Backpressure
 //
-// Requests of sessions wait in the intake (intake.go), and enter the machine a few in each step. When the intake is
-// full, their connections are not read. Requests about leases have a queue of their own (leasequeue.go), which every step
-// empties first.
+// Requests of sessions wait in a queue, the intake (intake.go), and each step passes a few of them to the machine. When the
+// intake is full, the sessions' connections are not read. Requests about leases have a separate queue (leasequeue.go), which
+// every step empties first.
 //
 // # Batches
 //
@@ -28,6 +28,6 @@
 //
 // # Locks
 //
-// Core.sessions and leaseQueue.stepping come before Core.mu, and the locks of the two queues after it. Frames of calls
-// take none.
+// Core.sessions and leaseQueue.stepping are locked before Core.mu, and intake.mu and leaseQueue.mu after it. Handling a
+// call's frames takes none of these locks.
 package core

@@ -24,36 +24,40 @@ const (
 	// work that a step causes at all replicas. But each step also costs several writes on each link, and a
 	// busy router takes only some tens of these steps in a second.
 	maxRequestsPerStep = 128
-	// minBatch is the smallest number of requests in one step that later requests wait for. So clients that make one
-	// request after the other do not wait for each other.
+	// minBatch is the minimum number of requests in one step that form a batch, for which later requests wait. It keeps
+	// clients that make one request at a time from waiting for each other.
 	minBatch = 8
-	// stallTime is how long the machine must have been full to count as stalled. Its requests then wait for something
-	// else than work, such as a missing owner. So that they do not block all realms, stalledRoom more enter in each tick.
+	// stallTime is how long the machine must have been at MaxPending to be considered stalled. Its requests then wait for
+	// something other than CPU time, such as a missing owner. So that they do not block all realms, stalledRoom further
+	// requests are admitted in each tick.
 	stallTime   = time.Second
 	stalledRoom = 4
 )
 
-// request is a request of a session for the machine.
+// request is a session's operation, such as a REGISTER, that waits to run on the control.Machine.
 type request struct {
 	session wamp.ID
 	do      func(*control.Machine)
-	room    chan struct{} // of its realm
+	room    chan struct{} // the realm's semaphore, in which the request holds a permit
 }
 
-// intake has the requests that wait for the machine. Realms take turns, so none waits for the backlog of another.
+// intake queues the sessions' requests for the control.Machine. Realms are served round-robin, so no realm waits for
+// another's backlog.
 type intake struct {
 	wake chan struct{} // contains a token if there may be work
 
 	mu      sync.Mutex
 	waiting fair.Queues[request]
-	length  int // of waiting
-	// paused reports that a batch is open. Requests then wait until it ends, or until they fill a step.
+	length  int // the number of requests in waiting
+	// paused is true while the machine's current batch is unanswered. Requests then wait until the batch ends, or until
+	// maxRequestsPerStep are queued.
 	paused bool
-	// unannounced reports that a request was added since the last Flush.
+	// unannounced is true if a request was added since the last Flush.
 	unannounced bool
-	// bySession counts the requests in waiting, so that a session without any causes no search. It has no zero.
+	// bySession maps each session with queued requests to their number, so that takeSession need not search for other
+	// sessions.
 	bySession map[wamp.ID]int
-	// rooms has a channel for each realm, which contains a token for each of its waiting requests.
+	// semaphores maps each realm to a channel with one token for each of its queued requests. Its capacity is MaxWaiting.
 	rooms map[string]chan struct{}
 }
 
@@ -61,8 +65,8 @@ func newIntake() intake {
 	return intake{wake: make(chan struct{}, 1), bySession: map[wamp.ID]int{}, rooms: map[string]chan struct{}{}}
 }
 
-// add appends a request. It blocks while too many of the realm are waiting. An event loop announces the requests of a turn
-// together, when it flushes.
+// add queues a request. It blocks while the realm has MaxWaiting requests queued. If via belongs to an event loop, the
+// wake-up is deferred until the loop flushes, so that the requests of one pass are admitted together.
 func (q *intake) add(ctx context.Context, via *backlog.Via, realm string, r request) {
 	r.room = q.roomOf(realm)
 	select {
@@ -89,7 +93,7 @@ func (q *intake) add(ctx context.Context, via *backlog.Via, realm string, r requ
 	q.Flush(true)
 }
 
-// Flush implements backlog.Flusher. It signals new requests, unless they have to wait for a batch.
+// Flush implements backlog.Flusher. It signals q.wake if there are new requests that need not wait for a batch.
 func (q *intake) Flush(bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -152,7 +156,7 @@ func (q *intake) signal() {
 	}
 }
 
-// take removes the next requests if they are due, but no more than n.
+// take removes and returns up to n requests. It returns nil while they have to wait for a batch.
 func (q *intake) take(n int) (taken []request) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -189,8 +193,8 @@ func (q *intake) takeSession(session wamp.ID) []request {
 	return taken
 }
 
-// Submit queues a request of a session for Admit. It blocks while too many of the realm are waiting, or until ctx
-// ends. via is that of the calling goroutine, or nil.
+// Submit queues a session's request for Admit. It blocks while the realm has MaxWaiting requests queued, and drops the
+// request if ctx ends meanwhile. via is the connection that the calling goroutine reads, or nil.
 func (c *Core) Submit(ctx context.Context, via *backlog.Via, realm string, session wamp.ID, do func(*control.Machine)) {
 	c.intake.add(ctx, via, realm, request{session: session, do: do})
 }
@@ -202,7 +206,7 @@ func (c *Core) SubmitBehindAll(ctx context.Context, do func(*control.Machine)) {
 	if len(realms) == 0 {
 		realms = []string{""}
 	}
-	left := len(realms) // changed only in steps
+	left := len(realms) // guarded by the core's mutex
 	for _, realm := range realms {
 		c.Submit(ctx, nil, realm, 0, func(m *control.Machine) {
 			left--
@@ -226,12 +230,13 @@ func (c *Core) ForgetRealm(realm string) {
 // Submitted returns a channel that has a token when Admit may have work.
 func (c *Core) Submitted() <-chan struct{} { return c.intake.wake }
 
-// Admit passes some submitted requests to the machine in one step. It reports whether it can pass more at once.
+// Admit passes some submitted requests to the machine in one step. It reports whether more requests are ready, so that it
+// should be called again.
 func (c *Core) Admit() (more bool) {
 	c.Step(func(m *control.Machine) {
 		room := c.takeRoom()
 		if room == 0 {
-			return // Step signals when there is room
+			return // a later step signals when the machine accepts requests again
 		}
 		c.admit(c.intake.take(room))
 		more = c.intake.hasDue()
@@ -257,7 +262,8 @@ func (c *Core) takeRoom() int {
 // isStalled reports whether some requests may enter the machine although it is full.
 func (c *Core) isStalled() bool { return c.intakeFull && !c.Machine.Now.Before(c.stalledAt) }
 
-// admit passes requests to the machine and ends the step. If they are a batch, it pauses the intake.
+// admit runs requests on the machine and ends the step. If there are at least minBatch, it pauses the intake queue until
+// their batch ends.
 func (c *Core) admit(requests []request) {
 	m := c.Machine
 	run := func() {
@@ -278,9 +284,8 @@ func (c *Core) admit(requests []request) {
 	}
 }
 
-// StepInOrder runs a step for a session, after all earlier requests of that session. Thousands of
-// sessions may start and end at once. Only one of them at a time competes with links and the clock
-// for the machine, and realms take turns at that.
+// StepInOrder runs a step for a session, after all queued requests of that session. Thousands of sessions may start and end
+// at once. Only one of them at a time competes with links and ticks for the core's mutex, and realms are served round-robin.
 func (c *Core) StepInOrder(realm string, session wamp.ID, f func(*control.Machine)) {
 	c.inOrder.Add(1)
 	c.sessions.Lock(realm)

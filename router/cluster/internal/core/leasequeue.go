@@ -8,23 +8,24 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// maxQueuedLeases is the number of queued requests at which a session has to run a step itself. That bounds the queue, and
-// the share that one session has in a step.
+// maxQueuedLeases is the number of one session's queued lease requests at which QueueLease runs a step itself. That limits
+// the queue, and one session's share of a step.
 const maxQueuedLeases = 64
 
-// leaseQueue has the inputs about leases that no step has handled yet. Every step begins with all of them. So an input
-// waits for one step however many sessions renew at once, and precedes the end of its session.
+// leaseQueue holds the lease operations that no step has run yet. Every step runs all of them first. So an operation waits
+// for only one step, however many sessions renew at once, and runs before its session is closed.
 type leaseQueue struct {
-	// stepping is held by the one caller of StepLease that competes with links and the clock for the machine.
+	// stepping serializes the callers of StepLease, so that only one of them competes with links and ticks for the core's
+	// mutex.
 	stepping sync.Mutex
 
 	mu     sync.Mutex
 	inputs []func(*control.Machine)
-	// bySession counts the inputs of each session.
+	// bySession maps each session to its number of entries in inputs.
 	bySession map[wamp.ID]int
 }
 
-// add appends an input, and returns how many its session has in the queue.
+// add queues a lease operation, and returns how many operations session now has in the queue.
 func (q *leaseQueue) add(session wamp.ID, do func(*control.Machine)) int {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -45,9 +46,9 @@ func (q *leaseQueue) take() []func(*control.Machine) {
 	return taken
 }
 
-// QueueLease passes a request for a lease to the next step, at the latest the next tick. The request runs behind those that
-// its session has in the intake. QueueLease waits only if the session has many in the queue, because the session's connection
-// also carries its calls and results.
+// QueueLease queues a lease request for the next step, which runs at the next tick at the latest. The session's requests
+// from Submit run first. QueueLease blocks only if the session has maxQueuedLeases requests queued, because blocking also
+// holds up the session's calls and results.
 func (c *Core) QueueLease(session wamp.ID, do func(*control.Machine)) {
 	queued := c.leases.add(session, func(m *control.Machine) {
 		for _, r := range c.intake.takeSession(session) {
@@ -60,11 +61,11 @@ func (c *Core) QueueLease(session wamp.ID, do func(*control.Machine)) {
 	}
 }
 
-// HurryLeases has the queued requests handled without waiting for a tick.
+// HurryLeases triggers a step, so that the queued lease requests need not wait for the next tick.
 func (c *Core) HurryLeases() { c.intake.signal() }
 
-// StepLease passes an input about a lease to the machine behind the queued requests, and returns when it has run. Callers at
-// the same time share a step.
+// StepLease runs do on the machine after the queued lease requests, and returns when it has run. Concurrent callers share
+// one step.
 func (c *Core) StepLease(session wamp.ID, do func(*control.Machine)) {
 	var handled atomic.Bool
 	c.leases.add(session, func(m *control.Machine) {
@@ -81,7 +82,8 @@ func (c *Core) StepLease(session wamp.ID, do func(*control.Machine)) {
 	c.finishStep(rest, true)
 }
 
-// handleLeases passes the queued inputs to the machine. For the election they are a step of their own.
+// handleLeases runs the queued lease operations on the machine. It calls SetTime first, so the election treats them as a
+// separate step.
 func (c *Core) handleLeases() {
 	inputs := c.leases.take()
 	if len(inputs) == 0 {

@@ -46,8 +46,8 @@ func (c *Core) LinkUp(id member.ID, replica string, l Link) (to *registry.Member
 // LinkDown ends the use of a link on which nothing more arrives, and answers the calls that are lost with it.
 // It returns the member, or nil if the link was not in use.
 //
-// The link is removed in the same step in which the machine learns of it. If the next link came up between
-// the two, the machine would take the new link for broken.
+// The link is removed in the same step in which the machine learns of the break. Otherwise a new link could come up in
+// between, and the machine would consider that new link broken.
 func (c *Core) LinkDown(id member.ID, l Link) (lost *registry.Member) {
 	var last uint64
 	c.Step(func(m *control.Machine) {
@@ -76,7 +76,8 @@ func (c *Core) ReceiveMessages(from member.ID, messages []control.Message) {
 	}
 }
 
-// ReceiveFrame handles a fence, or a frame that concerns calls. Only the answer to a fence takes a step.
+// ReceiveFrame handles a fence, the answer to a fence, or a frame that concerns calls. Only the answer to a fence needs the
+// core's mutex.
 func (c *Core) ReceiveFrame(from *registry.Member, f *wire.Frame) {
 	switch f.Kind {
 	case wire.KindFence:

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
-// SetQuorum is [control.Machine.SetQuorum] as a step.
+// SetQuorum runs [control.Machine.SetQuorum] in a step, and records the time if the cluster size grows.
 func (c *Core) SetQuorum(replicas int) {
 	grows := false
 	c.Step(func(m *control.Machine) {
@@ -20,11 +20,12 @@ func (c *Core) SetQuorum(replicas int) {
 	}
 }
 
-// AnswersLinkCheck reports whether this router may answer a link check of a member, whose link came up at upSince.
+// AnswersLinkCheck reports whether this router may answer a link check from a member whose link came up at upSince. A link
+// check substitutes for a late heartbeat confirmation.
 //
-// The answer travels on the connection for calls. It could overtake the announcement of a larger size, and so back a
-// holder in a size that this router has left. The announcement has arrived once the member has confirmed a later heartbeat.
-// On a later link it is ahead of every vote.
+// The answer travels on the connection for calls. It could overtake the announcement of a larger cluster size, and so count
+// towards an active callee's majority of the old size. The announcement has arrived once the member has confirmed a later
+// heartbeat. On a link that came up later, it precedes every vote.
 func (c *Core) AnswersLinkCheck(from *registry.Member, upSince time.Time) bool {
 	informedAt := max(from.LastConfirmed.Load(), registry.MonotonicNanos(upSince))
 	return informedAt > c.grewAt.Load() || c.Table.Flaw.Is(flaw.EarlyLinkCheck)

@@ -11,51 +11,56 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The election is level-triggered: an input only marks candidates as due, and Run derives what each of them has to do
-// from the present state. So the order of inputs within a step does not matter.
+// The election is level-triggered: an input only marks candidates as due, and Run computes their next actions from the
+// current state. So the order of inputs within a step does not matter.
 //
-// What a step leaves over is the backlog. Lease renewals, and the heartbeats that an owner needs, wait behind the changes
-// that it causes. So new inputs go first, and the backlog is worked off at ticks, as fast as the other routers follow.
+// Work that does not fit into a step goes to a backlog. The record changes that this work causes delay lease renewals and
+// the heartbeats of slot owners. So new inputs go first, and the backlog is processed at ticks, only as fast as the other
+// routers keep up.
 
 const (
-	// maxDerivations bounds the work of one step, and minDerivations that of a step which yields to other work.
+	// maxDerivations limits how many candidates one step evaluates. minDerivations is the limit while the backlog is
+	// throttled.
 	maxDerivations = 512
 	minDerivations = 16
-	// maxConfirmationAge is the age of a router's last confirmed heartbeat from which on the backlog yields to it.
+	// maxConfirmationAge is the age of a peer's last confirmed heartbeat above which the backlog is throttled, so that the
+	// peer can catch up.
 	maxConfirmationAge = registry.LeaseDuration * 3 / 8
-	// maxStandbys is how many standbys of an election are derived before other elections have their turn.
+	// maxStandbys limits how many standbys of one election are evaluated before the next election is processed.
 	maxStandbys = 32
-	// maxPolls bounds the candidates that one Tick polls. Many that wait at the same time take turns, so that polling does
-	// not keep the router from the work that they wait for.
+	// maxPolls limits how many candidates one Tick polls. The rest are polled at later ticks, so that polling does not delay
+	// the work that they wait for.
 	maxPolls = 64
-	// maxSleep bounds the timer of a candidate. Timers stay until they are due, and a long one is set again after each shorter
-	// one, such as that of a lease request. The derivation after an early wake sets the next timer.
+	// maxSleep caps the duration of a candidate's timer. Timers are never canceled, and a long timer is set again after each
+	// shorter one, such as a lease request's, so long timers would pile up. A candidate that wakes early sets its next
+	// timer.
 	maxSleep = 5 * time.Second
 )
 
-// agenda has the work that is due.
+// agenda holds the machine's work queues and timers.
 type agenda struct {
-	// queue and backlog together have the elections whose field queued is set, each once. queue is empty after a Run.
+	// queue and backlog together list each election whose field queued is set, exactly once. Run moves the unprocessed rest
+	// of queue to backlog.
 	queue, backlog []Key
-	// ticked reports that the present step is a tick.
+	// ticked is true if Tick was called in the current step.
 	ticked bool
-	// derived counts the derivations of the Runs since SetTime. They share one allowance.
+	// derived counts the candidates evaluated since SetTime. All Runs of a step share one limit.
 	derived int
-	// moving has the records of a regrouping. They are derived in the step in which it ends its tenure, so that no other
-	// router sees the procedures without a tenure.
+	// moving lists the records that move to a new term or another election. They are evaluated in the same step that ends
+	// their old tenure, so that no other router sees their procedures unclaimed.
 	moving []seatKey
 	timers timers
-	// polls has the candidates that wait for a condition which no input announces.
+	// polls holds the timers of candidates that wait for a condition which no input signals.
 	polls timers
 }
 
-// pending is the part of the agenda that is kept with each election.
+// pendingWork is the scheduling state of one election.
 type pending struct {
 	queued bool
-	// awaited reports that the host wants to know when the election is no longer queued.
+	// awaited is true if the election must be listed in Out.Settled once it has no queued work.
 	awaited bool
-	// due has the sessions to derive, and allDue stands for all of this router. Candidates that have a tenure or are
-	// next in line are derived without a mark. So a change costs the same however many standbys there are.
+	// due holds the sessions to evaluate, and allDue is true if all local sessions are due. Candidates that are not standbys
+	// or are next in line are always evaluated. So the cost of a change does not depend on the number of standbys.
 	due    map[wamp.ID]struct{}
 	allDue bool
 }
@@ -87,7 +92,7 @@ func (m *Machine) setTimer(at time.Time, key Key, session wamp.ID) {
 	heap.Push(&m.agenda.timers, timer{at: at, key: key, session: session})
 }
 
-// wakeAt derives a candidate again at the first tick from a time on, or earlier.
+// wakeAt schedules c to be evaluated again, at the latest at the first tick at or after the given time.
 func (m *Machine) wakeAt(c *candidate, at time.Time) {
 	m.wakeSeatAt(c.seat, seatKey{c.key, c.entry.Session}, at)
 }
@@ -102,10 +107,10 @@ func (m *Machine) wakeSeatAt(s *seat, key seatKey, at time.Time) {
 	}
 }
 
-// poll derives a candidate again at the next tick, or when it has its turn.
+// poll schedules c to be evaluated again at the next tick, or later if more than maxPolls candidates are polling.
 func (m *Machine) poll(c *candidate) { m.pollAfter(c, 0) }
 
-// pollAfter is poll after a pause. Any other derivation of the candidate cancels it.
+// pollAfter schedules c to be evaluated again after pause. An earlier evaluation of c cancels the poll.
 func (m *Machine) pollAfter(c *candidate, pause time.Duration) {
 	at := m.now.Add(pause)
 	if c.pollsAt.IsZero() || at.Before(c.pollsAt) {
@@ -114,7 +119,7 @@ func (m *Machine) pollAfter(c *candidate, pause time.Duration) {
 	}
 }
 
-// runPolls marks the candidates whose turn it is.
+// runPolls queues up to maxPolls candidates whose poll is due.
 func (m *Machine) runPolls() {
 	polled := 0
 	for polled < maxPolls && len(m.agenda.polls) > 0 && !m.now.Before(m.agenda.polls[0].at) {
@@ -135,7 +140,7 @@ func (m *Machine) enqueue(el *election) {
 	}
 }
 
-// Wake derives the holder of an election again.
+// Wake queues an election, so that Run evaluates its holder again.
 func (m *Machine) Wake(key Key) {
 	el := m.elections[key]
 	if el != nil {
@@ -164,7 +169,7 @@ func (m *Machine) Pending(key Key) bool {
 	return el != nil && el.queued
 }
 
-// Await is Pending. If there is work left, it also has the election listed in Out.Settled when that work is done.
+// Await reports whether an election has work left. If so, the election is listed in Out.Settled when that work is done.
 func (m *Machine) Await(key Key) (pending bool) {
 	el := m.elections[key]
 	if el == nil || !el.queued {
@@ -174,12 +179,13 @@ func (m *Machine) Await(key Key) (pending bool) {
 	return true
 }
 
-// Tick handles the passing of time. It must be called every few tens of milliseconds, before Run.
+// Tick fires the timers and polls that are due. It must be called every few tens of milliseconds, before Run.
 func (m *Machine) Tick() {
 	m.agenda.ticked = true
 	m.advanceRunOuts()
 	m.runPolls()
-	var holders []timer // they are derived afterwards, since they may set a timer that is due at once
+	// Holders are evaluated after the loop, since they may set a timer that is due at once.
+	var holders []timer
 	for len(m.agenda.timers) > 0 && !m.now.Before(m.agenda.timers[0].at) {
 		t := heap.Pop(&m.agenda.timers).(timer)
 		el := m.elections[t.key]
@@ -204,7 +210,7 @@ func (m *Machine) Tick() {
 	}
 }
 
-// Run derives the candidates that are due, as far as one step may take.
+// Run evaluates the candidates that are due, up to the limit for one step. The remaining work goes to the backlog.
 func (m *Machine) Run() {
 	m.deriveMoving()
 	m.advanceSwitchovers()
@@ -230,7 +236,8 @@ func (m *Machine) admitOldest() {
 	}
 }
 
-// allowance returns how many candidates a step may derive.
+// stepLimit returns how many candidates the current step may evaluate. While there is a backlog, the limit is low, except at
+// ticks at which all peers keep up.
 func (m *Machine) allowance() int {
 	isLate := func(peer *registry.Member) bool {
 		return peer.Up.Load() && peer.LastConfirmed.Load() < registry.MonotonicNanos(m.now)-int64(maxConfirmationAge)
@@ -241,7 +248,7 @@ func (m *Machine) allowance() int {
 	return minDerivations
 }
 
-// next removes the election whose turn it is. It reports false if there is none.
+// next dequeues the next election to process, and reports whether there is one. It uses the backlog only at ticks.
 func (a *agenda) next() (key Key, ok bool) {
 	from := &a.queue
 	if len(a.queue) == 0 && a.ticked {
@@ -281,7 +288,7 @@ func (m *Machine) deriveMoving() {
 	}
 }
 
-// nextOf returns list.Next, without a search for each standby.
+// nextOf returns list.Next(). It caches the result, so that the list is not searched again for each standby.
 func (m *Machine) nextOf(list *registry.CalleeList) *registry.Entry {
 	if m.cache.nextIn != list {
 		m.cache.next = list.Next()
@@ -290,7 +297,7 @@ func (m *Machine) nextOf(list *registry.CalleeList) *registry.Entry {
 	return m.cache.next
 }
 
-// reconcile derives the due candidates of an election once.
+// processElection evaluates each due candidate of el once, and deletes el if it is no longer needed.
 func (m *Machine) reconcile(el *election) {
 	list := m.list(el.key)
 	m.compare(el, list)
@@ -320,7 +327,8 @@ func (m *Machine) reconcile(el *election) {
 		m.deriveSession(el.key, session)
 	}
 	if len(el.due) == 0 {
-		el.due = nil // clearing a map takes as long as it was ever large
+		// Drop the map: the cost of clearing a map depends on its largest size ever.
+		el.due = nil
 	}
 	if !el.queued && len(el.seats) == 0 && !m.needsState(el.key) {
 		delete(m.elections, el.key)
@@ -328,7 +336,7 @@ func (m *Machine) reconcile(el *election) {
 	}
 }
 
-// nextInLine returns the candidate that has to act because a list has no holder, or nil.
+// nextInLine returns the candidate that should act to become the holder, if the election has none. Otherwise it returns nil.
 func (m *Machine) nextInLine(key Key, list *registry.CalleeList) *registry.Entry {
 	_, follows := list.Follows()
 	switch {
@@ -342,11 +350,12 @@ func (m *Machine) nextInLine(key Key, list *registry.CalleeList) *registry.Entry
 	return m.nextOf(list)
 }
 
-// needsState reports whether the terms and places of an election have to be remembered.
+// needsState reports whether an election's largest term and the positions of its lost instances must be kept.
 func (m *Machine) needsState(key Key) bool {
 	list := m.list(key)
 	if _, s := m.declaredIn(key); s != nil && len(list.Entries) == 0 {
-		return false // a pattern selects any number of procedures in the course of time
+		// Over time, a service's pattern can match unboundedly many procedures, so keep no state for unregistered ones.
+		return false
 	}
 	_, follows := list.Follows()
 	return (list.Held && !follows) || (m.failoverOf(key) != nil && m.ServiceFor(key) == "")

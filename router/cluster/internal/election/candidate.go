@@ -15,37 +15,41 @@ type seatKey struct {
 	session  wamp.ID
 }
 
-// seat is what only its own router knows about a record.
+// seat is the state of a local candidate in one election that is not published to other routers.
 type seat struct {
 	phase      Phase
 	phaseSince time.Time
-	// handoverSince is when a planned handover began. It is zero exactly in the phases without one.
+	// handoverSince is when the current handover began. It is non-zero exactly in the phases Stopping and Finishing.
 	handoverSince time.Time
 	// wakesAt is the earliest timer of the seat, and pollsAt its next poll. Each is zero if there is none.
 	wakesAt, pollsAt time.Time
-	// settings are the last failover that was declared. A holder needs them to finish after the declaration is gone.
+	// settings are the most recently declared failover settings. A holder needs them to finish after the declaration is
+	// deleted.
 	settings *registry.Failover
-	// pool reports that these were the settings of a pool, and that no record has joined the candidacy since.
+	// pool is true if the service was last declared as a pool. It is cleared when one of the session's registrations begins
+	// to follow the service's election.
 	pool bool
 
-	// former is the tenure that the session has just ended in order to go on in this election, or nil. The next
-	// derivation uses it up.
+	// former is the tenure that the session has just ended in order to claim this election with priority, or nil. The
+	// candidate's next evaluation consumes it.
 	former *standing.Tenure
-	// wasIncumbent reports that the callee served without a tenure until a record of another router began the election. The
-	// next derivation uses it up.
+	// wasIncumbent is true if the callee was active by its invocation policy alone when another router began the election.
+	// The candidate's next evaluation clears it.
 	wasIncumbent bool
-	// standsInFor is the election whose holder has appointed this record as a stand-in, or nil. See standin.go.
+	// standsInFor is set while the session temporarily claims this procedure during a merge of services. It names the
+	// election that the session already holds. See standin.go.
 	standsInFor *Key
-	// cause is what the claim reports once it has won.
+	// cause is the reason for the activation, which the record publishes once the claim has won.
 	cause standing.Cause
-	// stepsBack reports that the holder has unregistered and registered again, which costs it the first place. It is cleared
-	// when no handover is due, and when the seat no longer holds the election.
+	// reregistered is true if the holder has unregistered and registered again, so that it loses its position under the
+	// policy first. It is cleared when no handover is due, and when the session no longer holds the election.
 	stepsBack bool
-	// ejections counts the handovers for which the seat was ejected. It is cleared by a tenure that is active for trialTime.
+	// ejections counts how often the candidate has handed over because it was ejected. It is reset after the candidate has
+	// been active for trialTime.
 	ejections int
-	// cutOffEnded is when the router of the holder met the others again.
+	// cutOffEnded is when the holder's router regained contact with the other routers after a split.
 	cutOffEnded time.Time
-	// passedOver is the stamp of the last standby that was logged as unfit.
+	// passedOver is the stamp of the last standby that was logged as unable to take over. It prevents repeated warnings.
 	passedOver uint64
 	ineligible ineligibility
 	ejection   ejection
@@ -58,7 +62,8 @@ type seat struct {
 	leaseSeat
 }
 
-// candidate is a record of this router while it is derived. next starts as a copy of its standing.
+// candidate bundles a local session's record and election state while they are evaluated. next starts as a copy of the
+// published state, and collects the changes to publish.
 type candidate struct {
 	*seat
 	key       Key
@@ -66,23 +71,24 @@ type candidate struct {
 	procedure *registry.Procedure
 	list      *registry.CalleeList
 	entry     *registry.Entry
-	// declared is the failover that applies to the list, or nil.
+	// declared holds the failover settings that are declared for the election, or is nil.
 	declared *registry.Failover
 	next     standing.Standing
 }
 
-// find returns the record of a session of this router in a list, or nil.
+// find returns the candidate of a local session in the election key, or nil if the session has no record there.
 func (m *Machine) find(key Key, session wamp.ID) *candidate {
 	el := m.elections[key]
 	seated := el != nil && el.seats[session] != nil
 	c := m.lookUp(key, session)
 	if c != nil && !seated {
-		m.wakeSession(key, session) // its derivation removes a seat that is not needed
+		// lookUp has created a seat. The evaluation removes it again if it is not needed.
+		m.wakeSession(key, session)
 	}
 	return c
 }
 
-// lookUp is find for a record that is derived next.
+// lookUp is like find, but does not queue the candidate. The caller must evaluate it, so that unneeded state is freed.
 func (m *Machine) lookUp(key Key, session wamp.ID) *candidate {
 	p, ok := m.table.Find(key)
 	if !ok {
@@ -137,7 +143,8 @@ func (m *Machine) removeSeat(el *election, id wamp.ID) {
 	}
 }
 
-// Describe returns the standing of a record that this router is about to add, so that calls never see it without one.
+// Describe returns the initial election state for a local record that is about to be added, so that call routing never sees
+// the record without that state.
 func (m *Machine) Describe(p *registry.Procedure, e *registry.Entry) standing.Standing {
 	if !m.declaresElection(p.Key) && !m.leaseCovers(p.Key, nil) {
 		return *e.Standing()
@@ -158,7 +165,8 @@ func (m *Machine) deriveSession(key Key, session wamp.ID) {
 	}
 }
 
-// derive brings the record of a candidate up to date, or else makes one change of its phase.
+// derive evaluates c. If c's published record is outdated, it only updates the record. Otherwise it makes at most one phase
+// transition, or else serves c's lease requests.
 func (m *Machine) derive(c *candidate) {
 	m.Derivations++
 	c.pollsAt = noTime
@@ -169,7 +177,8 @@ func (m *Machine) derive(c *candidate) {
 	m.deriveGroup(c)
 	m.describe(c)
 	c.next.Paused = m.isPaused(c)
-	if m.store(c) { // the phase depends on the list with this change
+	// Leave the phase to the next evaluation, which sees the updated list.
+	if m.store(c) {
 		if c.former != nil {
 			m.agenda.moving = append(m.agenda.moving, seatKey{c.key, c.entry.Session})
 		}
@@ -195,19 +204,21 @@ func (m *Machine) derive(c *candidate) {
 	}
 }
 
-// outlastsElection reports whether a callee has a term in a list whose election has ended. The policy chooses the callee of new
-// calls. The tenure lasts until the calls with that term have ended, so that the next election waits for them.
+// outlastsElection reports whether c still holds a term although its procedure no longer has an election. New calls then
+// follow the invocation policy. c keeps the term until the calls delivered in it have ended, so that the next election waits
+// for them.
 func (c *candidate) outlastsElection() bool {
 	return c.phase.holds() && c.next.Term != 0 && !c.list.Held
 }
 
-// needsNoSeat reports whether a record is at rest: the candidacy of its service decides for it, or it has no election.
+// needsNoSeat reports whether c's local state can be freed: c is a standby without timers or requests, and its procedure
+// either follows the election of a service or has no election.
 func (m *Machine) needsNoSeat(c *candidate) bool {
 	rests := c.next.Service != "" || (!c.next.Declared && !c.list.Held)
 	return rests && c.phase == Standby && !c.next.Left && c.wakesAt.IsZero() && c.pollsAt.IsZero() && len(c.requests) == 0
 }
 
-// store writes the derived standing into the record, and reports whether that has changed it.
+// store publishes c.next in c's record if the two differ, and reports whether they did.
 func (m *Machine) store(c *candidate) bool {
 	if c.next == *c.entry.Standing() {
 		return false
@@ -224,7 +235,7 @@ func (m *Machine) put(c *candidate) {
 	c.entry = c.list.FindSession(m.self, c.entry.Session)
 }
 
-// advance makes at most one step of the cycle from Standby to HandedOver.
+// advance makes at most one phase transition for c, in the cycle from Standby to HandedOver.
 func (m *Machine) advance(c *candidate) {
 	holder := holderOf(c.list)
 	former := c.former
@@ -239,9 +250,10 @@ func (m *Machine) advance(c *candidate) {
 		m.regroup(c)
 	case c.phase == Claiming && m.isOutdated(c):
 		m.resign(c)
-	case c.phase.holds(): // another holder stays, as after a split
+	case c.phase.holds(): // there are two holders, as after a split, and c must yield
 		m.endCallsOfLostTerm(c)
-		m.restartFailbackWait(c) // a router that has forgotten the others does not know that it was lost
+		// A router that has forgotten its peers does not notice that it was cut off, so restart failbackAfter here.
+		m.restartFailbackWait(c)
 		m.resign(c)
 	case holder != nil, !m.mayClaim(c):
 		m.resign(c)
@@ -250,13 +262,15 @@ func (m *Machine) advance(c *candidate) {
 	default:
 		m.countVotes(c)
 	}
-	if c.former == former && m.ServiceFor(c.key) == "" { // otherwise the record has yet to bring it to the service
+	// A record that has yet to join its service keeps c.former, to pass it on to the service's election.
+	if c.former == former && m.ServiceFor(c.key) == "" {
 		c.former = nil
 	}
 }
 
-// End ends a registration or candidacy of this router. The record of a holder stays until the handover is over. With
-// away, the record of an instance that may return keeps its place.
+// End ends the local record e in the list of a procedure or service. A holder's record stays listed until the handover is
+// over. away is true if the router sends the session elsewhere; an instance that may return then keeps its record and
+// position.
 func (m *Machine) End(p *registry.Procedure, e *registry.Entry, away bool) {
 	s := *e.Standing()
 	s.Left = true
@@ -271,7 +285,8 @@ func (m *Machine) End(p *registry.Procedure, e *registry.Entry, away bool) {
 	m.host.Put(record, e.Handle)
 }
 
-// Revive uses the record of a registration that has ended for a new one, which has a place behind all others.
+// Revive reuses the record of an ended registration for a new registration of the same session. position is its new position
+// in the order of succession, behind all other candidates.
 func (m *Machine) Revive(p *registry.Procedure, e *registry.Entry, place uint64) {
 	c := m.candidate(p, e)
 	c.next.Left = false
@@ -282,7 +297,7 @@ func (m *Machine) Revive(p *registry.Procedure, e *registry.Entry, place uint64)
 	m.store(c)
 }
 
-// Candidacies returns the services in whose lists a session of this router has a record.
+// Candidacies returns the services in whose elections a local session is a candidate.
 func (m *Machine) Candidacies(session wamp.ID) (services []Key) {
 	s := m.sessions[session]
 	if s == nil {
@@ -296,7 +311,7 @@ func (m *Machine) Candidacies(session wamp.ID) (services []Key) {
 	return services
 }
 
-// HasLeftRecords reports whether this router lists a registration that has ended, and that other routers still need.
+// HasLeftRecords reports whether this router still publishes an ended registration, because other routers need its record.
 func (m *Machine) HasLeftRecords() bool {
 	for key, el := range m.elections {
 		for session := range el.seats {

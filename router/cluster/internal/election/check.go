@@ -19,7 +19,7 @@ func (m *Machine) Check() error {
 	return errors.Join(errs...)
 }
 
-// checkTimers verifies that the timer of a candidate cannot outlast its cause for long.
+// checkTimers verifies that no candidate's timer is more than maxSleep in the future.
 func (m *Machine) checkTimers() error {
 	for _, t := range m.agenda.timers {
 		if t.session != 0 && t.at.Sub(m.now) > maxSleep {
@@ -56,7 +56,7 @@ func (m *Machine) checkElection(el *election) error {
 	return nil
 }
 
-// checkSeat compares a record of this router with the table of legal states.
+// checkSeat verifies that the local record e is consistent with its candidate's phase.
 func (m *Machine) checkSeat(el *election, e *registry.Entry) error {
 	s := el.seats[e.Session]
 	if s == nil {
@@ -86,7 +86,8 @@ func (m *Machine) checkSeat(el *election, e *registry.Entry) error {
 	return m.checkMembership(el.key, e)
 }
 
-// checkMembership verifies that a procedure whose session holds its service is in the scope of that tenure.
+// checkMembership verifies that a registration gets calls through its service's election only if the holder was elected for
+// a scope that contains the procedure.
 func (m *Machine) checkMembership(procedure Key, e *registry.Entry) error {
 	id := e.Standing().Service
 	if id == "" || e.Left() {
@@ -100,7 +101,8 @@ func (m *Machine) checkMembership(procedure Key, e *registry.Entry) error {
 	return nil
 }
 
-// checkOneTerm verifies that the session of a tenure has no second term for one of its procedures. t is nil for a standby.
+// checkOneTerm verifies that the session of own does not hold any procedure in two elections at once. t is nil for a
+// standby.
 func (m *Machine) checkOneTerm(own tenure.Record, t *tenure.Territory) error {
 	isActive := func(r tenure.Record) bool { return r.Session == own.Session && r.Phase.Holds() && r.Term != 0 }
 	if !isActive(own) {

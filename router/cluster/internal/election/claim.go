@@ -13,8 +13,8 @@ import (
 const (
 	// successorWait is how long a record in phase HandedOver waits for its successor.
 	successorWait = 5 * time.Second
-	// cutOffMemory is how long a holder yields to others after its router has met them again. Their lists arrive within
-	// that time.
+	// cutOffMemory is how long a holder still yields to other holders after its router has rejoined the cluster. The other
+	// routers' lists arrive within that time.
 	cutOffMemory = 3 * time.Second
 )
 
@@ -23,7 +23,8 @@ func (m *Machine) mayClaim(c *candidate) bool {
 	switch {
 	case !c.entry.Eligible(), m.ServiceFor(c.key) != "", c.key.IsService() && c.declared == nil:
 		return false
-	case m.rosters[c.key][c.entry.Session].hasMisplaced(): // these records would get calls outside of the scope
+	// Procedures that are now declared elsewhere would get calls without being in the claim's scope.
+	case m.rosters[c.key][c.entry.Session].hasMisplaced():
 		return false
 	case c.former == nil && m.nextOf(c.list) != c.entry:
 		return false
@@ -32,8 +33,9 @@ func (m *Machine) mayClaim(c *candidate) bool {
 	return !m.isPreceded(c, resumes, nil)
 }
 
-// isPreceded reports whether a tenure in another election keeps a candidate from claiming. The candidate then waits for that
-// tenure. The territories that overlap except, unless that is nil, are left out.
+// isPreceded reports whether c must not claim yet, because a session in another election has priority for some of the same
+// procedures. If so, c is woken when that session's tenure changes. Scopes that overlap except are ignored; except may be
+// nil.
 func (m *Machine) isPreceded(c *candidate, resumes bool, except *tenure.Territory) bool {
 	strict := m.needsMajority(c.list)
 	isAhead := func(other tenure.Record) bool {
@@ -51,8 +53,8 @@ func (m *Machine) isPreceded(c *candidate, resumes bool, except *tenure.Territor
 	return false
 }
 
-// precedes reports whether a tenure in another election keeps a candidate from claiming. A candidate that resumes a tenure
-// claims all the same, to keep its turn.
+// precedes reports whether t, a tenure in an overlapping election, has priority over a claim of e. resumes is true if e was
+// the holder and only needs a new term. It then claims even while t is a holder, to stay ahead of the standbys.
 func precedes(t tenure.Record, e *registry.Entry, resumes bool) bool {
 	if t.Phase != standing.Claiming {
 		return !resumes
@@ -63,13 +65,13 @@ func precedes(t tenure.Record, e *registry.Entry, resumes bool) bool {
 	return cmp.Or(cmp.Compare(t.Place, e.Place()), cmp.Compare(t.Session, e.Session)) < 0
 }
 
-// beginClaim gives a standby a tenure in phase Claiming.
+// beginClaim moves the standby c to phase Claiming with a new term, and records why it is to become active.
 func (m *Machine) beginClaim(c *candidate) {
 	t := standing.Tenure{Scope: m.declaredScope(c.key), Horizon: max(m.host.Horizon(c.key), c.entry.Place(), c.entry.Stamp)}
 	predecessor := c.list.Predecessor(c.entry)
 	switch {
 	case c.former != nil:
-		t.Cause = standing.Recovered // it precedes other claims; see CalleeList.Next
+		t.Cause = standing.Recovered // this cause gives the claim priority; see CalleeList.Next
 		t.Pinned = c.former.Pinned
 		t.Forced = c.former.Forced
 		t.Horizon = c.former.Horizon
@@ -81,7 +83,8 @@ func (m *Machine) beginClaim(c *candidate) {
 	case predecessor != nil:
 		t.Cause = predecessor.Standing().Handover
 		t.Pinned = t.Cause == standing.Switchover
-		// An edit may have made the successor incomplete after it was named. Routers of link protocol 6 do not say so.
+		// An edit may have made the successor incomplete after it was named, so use the predecessor's Forced. Routers of
+		// link protocol 6 do not set that field.
 		isOlder := predecessor.Member != m.self && predecessor.Member.Protocol.Load() < protocol.Scopes
 		t.Forced = t.Pinned && c.next.Incomplete && (predecessor.Standing().Forced || isOlder)
 	default:
@@ -102,7 +105,7 @@ func (m *Machine) beginClaim(c *candidate) {
 	m.enter(c, Claiming)
 }
 
-// countVotes activates a candidate whose claim has the votes.
+// countVotes advances c's claim, and makes c active once it has enough votes.
 func (m *Machine) countVotes(c *candidate) {
 	progress, term := m.ledger.Count(c.id(), m.host.Relinking(c.list))
 	switch progress {
@@ -125,15 +128,15 @@ func (m *Machine) onVote(from *registry.Member, v *Vote) {
 	c := m.find(voted.Election, voted.Session)
 	m.enqueue(c.election)
 	if backs {
-		m.put(c) // the entry gets the new votes
+		m.put(c) // copies the new votes into the registry entry
 	}
 }
 
-// awaitSuccessor ends the phase HandedOver if the successor cannot become active. It may also have been active too briefly
-// for this router to see it.
+// awaitSuccessor keeps the former holder c in phase HandedOver until its successor is no longer eligible or successorWait
+// has passed. The timeout also covers a successor that was active too briefly for this router to see it.
 func (m *Machine) awaitSuccessor(c *candidate) {
 	deadline := c.phaseSince.Add(successorWait)
-	if needsFailback(c) { // the successor's time begins when the lease has run out
+	if needsFailback(c) { // successorWait begins only when c's lease has expired
 		if m.ownLease(c) != nil {
 			c.leasedAt = m.now
 			m.pollAfter(c, recheck)
@@ -149,9 +152,9 @@ func (m *Machine) awaitSuccessor(c *candidate) {
 	m.wakeAt(c, deadline)
 }
 
-// needsFailback reports whether the instance of a record in phase HandedOver has ended, and must wait for failbackAfter if it
-// restarts. Without a named successor it would win the vacancy by its rank, after each crash. A router that stops does not keep
-// the record for that.
+// needsFailback reports whether c, in phase HandedOver, is a preferred instance that has ended and must wait for
+// failbackAfter if it restarts. Its record must then keep naming the successor, or the instance would win the election by
+// its rank after each crash. A draining router does not keep the record for this purpose.
 func needsFailback(c *candidate) bool {
 	if !c.next.Left || c.next.Away || c.pool || c.entry.Member.Draining.Load() {
 		return false
@@ -164,7 +167,8 @@ func needsFailback(c *candidate) bool {
 	return c.list.Best(hasWaited) == nil
 }
 
-// deriveCutOff marks a holder whose router is or was recently cut off. Of two holders after a split, the other one stays.
+// deriveCutOff sets CutOff on a holder whose router is, or recently was, cut off from the cluster. If there are two holders
+// after a split, the holder with this flag yields.
 func (m *Machine) deriveCutOff(c *candidate) {
 	switch {
 	case m.members.CutOff:

@@ -8,19 +8,20 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// A handover can take longer than an ejection. If it ended with the ejection, a hung holder would get new calls, and the next
-// handover would wait for those from the start. So a holder counts as ejected until its handover is over.
+// A handover can take longer than the ejection that caused it. If the handover were abandoned when the ejection expires, a
+// hung holder would get new calls, and the next handover would have to wait for them from the start. So a holder is treated
+// as ejected until its handover is over.
 
-// ejection is the part of a seat that remembers the ejection of a holder. It is cleared when no handover is due any more, and
-// when the seat no longer holds the election.
+// ejection remembers that a holder was ejected, even after the ejection has expired. It is cleared when no handover is due
+// any more, and when the session no longer holds the election.
 type ejection struct {
-	// pending reports that the holder has been ejected while the present handover was due.
+	// pending is true if the holder has been ejected at some time while the current handover was due.
 	pending bool
-	// procedures are those of a service for which it was ejected.
+	// procedures holds the service's procedures for which the holder was ejected.
 	procedures map[Key]struct{}
 }
 
-// noteEjection remembers that a holder is ejected, if it is.
+// noteEjection copies a current ejection of the holder c into c.ejection, which lasts until the handover is over.
 func (m *Machine) noteEjection(c *candidate) {
 	if c.entry.EjectedUntil == 0 {
 		return
@@ -44,7 +45,7 @@ func (c *candidate) health() (succession.Health, standing.Cause) {
 	return succession.Health(handicap), cause
 }
 
-// hasEjectedProcedure reports whether a standby has a procedure for which the holder was ejected.
+// hasEjectedProcedure reports whether standby has registered a procedure for which the holder c was ejected.
 func (m *Machine) hasEjectedProcedure(c *candidate, standby *registry.Entry) bool {
 	return slices.ContainsFunc(sortedKeys(c.ejection.procedures), m.rosters[c.key][standby.Session].has)
 }

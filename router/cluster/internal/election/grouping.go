@@ -14,25 +14,25 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A procedure is elected in its own list, or in the list of its service. There each session has one record, its
-// candidacy, and the records of its procedures name the service. So a take-over changes two records, however many
-// procedures there are.
+// A procedure either has its own election, or follows the election of its service. In a service's election each session has
+// one record, called its candidacy, and the records of the session's procedures refer to the service. So a take-over changes
+// two records, however many procedures there are.
 //
-// A tenure keeps the scope that it began with, and a record changes its election only while its session has no tenure
-// for it. When the declarations give a holder another scope, it hands over to itself: see regroup.
+// The set of procedures that a holder was elected for never changes, and a registration moves to another election only while
+// its session neither claims nor holds it. So when an edit changes the set, the holder hands over to itself: see regroup.
 
-// service is what the declarations of this router say about a service.
+// service holds a service's procedures according to this router's declarations, and the roles of its instances.
 type service struct {
 	scope   Scope
 	encoded cbor.ByteString
 	// listed are the procedures that the declarations name by their exact URI.
 	listed []Key
-	// pool reports that all instances get calls. The election then only decides who may take the lease.
+	// pool is true if all instances get calls. The election then only decides which instance may take the lease.
 	pool bool
-	// roles are those that instances of the service have had. They outlast edits of the declarations.
+	// roles holds every role that an instance of the service has logged in with. It survives edits of the declarations.
 	roles map[string]struct{}
-	// holderRole is the role of the latest holder that this router has seen, or "". It outlasts edits too. Both fields are
-	// cleared only when the service is deleted or renamed.
+	// holderRole is the role of the latest holder that this router has seen, or "". Like roles, it is cleared only when the
+	// service is deleted or renamed.
 	holderRole string
 }
 
@@ -42,8 +42,8 @@ func isOpen(invoke registry.Policy) bool {
 	return invoke == registry.RoundRobin || invoke == registry.Random
 }
 
-// isPooled reports whether a callee of a declared procedure gets calls beside the others. With enforcement Require, it keeps
-// its policy after an edit of invoke.
+// isPooled reports whether the callee e of a declared procedure shares the calls, by roundrobin or random. With enforcement
+// Require, a callee keeps the policy that it registered with after an edit of invoke.
 func (m *Machine) isPooled(procedure Key, e *registry.Entry) bool {
 	d := m.table.Declaration(procedure)
 	if d.Override {
@@ -52,8 +52,8 @@ func (m *Machine) isPooled(procedure Key, e *registry.Entry) bool {
 	return isOpen(e.Invoke)
 }
 
-// Declare applies the declarations in the table. procedures are the registered ones that have or had a declaration, in a
-// fixed order.
+// Declare updates all elections after the declarations in the registry have changed. procedures lists the registered
+// procedures that have or had a declaration, in a fixed order.
 func (m *Machine) Declare(procedures []*registry.Procedure) {
 	m.declared = m.readServices()
 	m.regroupHistories()
@@ -64,7 +64,8 @@ func (m *Machine) Declare(procedures []*registry.Procedure) {
 		for i := range list.Entries {
 			e := &list.Entries[i]
 			m.noteRoster(p, nil, e)
-			// A candidacy without procedures ends, so the records of a former pool join before their candidacy is derived.
+			// A session leaves a service's election if none of its registrations refers to the service. So the registrations
+			// of a former pool must be evaluated first, to add that reference.
 			if e.Member == m.self && !list.Open() && m.serviceHeldFor(p.Key, e) != "" {
 				m.agenda.moving = append(m.agenda.moving, seatKey{p.Key, e.Session})
 			}
@@ -118,13 +119,13 @@ func (m *Machine) readServices() map[Key]*service {
 	return all
 }
 
-// declaresElection reports whether the records of a procedure need a standing.
+// declaresElection reports whether failover or traffic is declared for key, so that its records need election state.
 func (m *Machine) declaresElection(key Key) bool {
 	d := m.table.Declaration(key)
 	return d != nil && (d.Failover != nil || d.Traffic != nil)
 }
 
-// failoverOf returns the failover that is declared for a procedure or a service, or nil.
+// failoverOf returns the failover settings that are declared for a procedure or a service, or nil.
 func (m *Machine) failoverOf(key Key) *registry.Failover {
 	d := m.table.Declaration(key)
 	if d == nil || (key.IsService() && m.declared[key] == nil) {
@@ -155,7 +156,7 @@ func (m *Machine) ServiceFor(procedure Key) string {
 	return key.ServiceID()
 }
 
-// hasStandbyPolicy reports whether a list has callees, of which one at a time gets the calls.
+// hasStandbyPolicy reports whether list is not empty and has the policy single, first or last.
 func hasStandbyPolicy(list *registry.CalleeList) bool { return len(list.Entries) > 0 && !list.Open() }
 
 func (m *Machine) isPool(key Key) bool {
@@ -163,7 +164,7 @@ func (m *Machine) isPool(key Key) bool {
 	return s != nil && s.pool
 }
 
-// hasPoolIn reports whether all callees get the calls of some procedure in the scope of a candidate.
+// hasPoolIn reports whether any procedure that c has registered, or that is declared in scope, uses roundrobin or random.
 func (m *Machine) hasPoolIn(c *candidate, scope Scope) bool {
 	if own := m.rosters[c.key][c.entry.Session]; own != nil {
 		for key := range own.procedures {
@@ -179,7 +180,8 @@ func (m *Machine) hasPoolIn(c *candidate, scope Scope) bool {
 	return slices.ContainsFunc(scope.Procedures, open) || slices.ContainsFunc(scope.Patterns, open)
 }
 
-// declaredScope returns the encoded scope of a tenure that begins now.
+// declaredScope returns the encoded set of procedures that this router declares for a service's election, or "" for any
+// other election.
 func (m *Machine) declaredScope(election Key) cbor.ByteString {
 	s := m.declared[election]
 	if s == nil {
@@ -188,7 +190,8 @@ func (m *Machine) declaredScope(election Key) cbor.ByteString {
 	return s.encoded
 }
 
-// isOutdated reports whether the declarations of this router group the procedures of a tenure otherwise.
+// isOutdated reports whether the declarations have changed the set of procedures that c claims or holds: its procedure has
+// joined a service, or its service has other procedures now.
 func (m *Machine) isOutdated(c *candidate) bool {
 	if !c.key.IsService() {
 		return m.ServiceFor(c.key) != ""
@@ -196,8 +199,8 @@ func (m *Machine) isOutdated(c *candidate) bool {
 	return c.next.Scope != m.declaredScope(c.key)
 }
 
-// serviceHeldFor returns the id of a service that a record does not name, although its session holds that service with the
-// procedure in its scope, or "". This happens when an edit turns a pool into a service with standbys.
+// serviceHeldFor returns the id of the service through which e's session holds procedure, if e does not refer to that
+// service yet. Otherwise it returns "". This happens when an edit turns a pool into a service with standbys.
 func (m *Machine) serviceHeldFor(procedure Key, e *registry.Entry) string {
 	if e.Standing().Service != "" || m.failoverOf(procedure) == nil || procedure.IsService() {
 		return ""
@@ -215,7 +218,8 @@ func (m *Machine) electionHeldBy(session wamp.ID, procedure Key) Key {
 	return Key{}
 }
 
-// deriveGroup derives which service the record of a procedure names.
+// deriveGroup sets c.next.Service, the service whose election decides for the registration c, and makes c's session a
+// candidate in that election.
 func (m *Machine) deriveGroup(c *candidate) {
 	s := &c.next
 	wanted := cmp.Or(m.serviceHeldFor(c.key, c.entry), m.ServiceFor(c.key))
@@ -257,12 +261,14 @@ func (m *Machine) deriveGroup(c *candidate) {
 	s.Service = wanted
 	joined := m.stand(key, c.entry, place)
 	joined.pool = false
-	if s.Unreachable { // in a service, the candidacy has the mark
+	// Move the flag to the session's record in the service's election.
+	if s.Unreachable {
 		s.Unreachable = false
 		joined.next.Unreachable = true
 		m.store(joined)
 	}
-	if joined.phase == Standby && c.entry.Stamp < joined.entry.Place() { // records join in any order
+	// Registrations join the service in any order, and the earliest one determines the session's position.
+	if joined.phase == Standby && c.entry.Stamp < joined.entry.Place() {
 		joined.next.Place = c.entry.Stamp
 		m.store(joined)
 	}
@@ -273,13 +279,14 @@ func (m *Machine) deriveGroup(c *candidate) {
 	c.former = nil
 }
 
-// stand returns the candidacy of the session of a callee in a service, and adds it if there is none. place is the one
-// that it gets instead of its stamp, such as the one that the session had in another service, or 0.
+// ensureCandidacy returns the candidate of callee's session in the election of the service key, and creates it if needed. A
+// new candidate is ordered by position, such as the session's position in its previous service, or by callee's stamp if
+// position is 0.
 func (m *Machine) stand(key Key, callee *registry.Entry, place uint64) *candidate {
 	c := m.find(key, callee.Session)
 	switch {
 	case c == nil:
-		invoke := registry.First // the candidates of single and of a pool are standbys too
+		invoke := registry.First // with single, and in a pool, the candidates are ordered as with first
 		if m.table.Declaration(key).Invoke == registry.Last {
 			invoke = registry.Last
 		}
@@ -297,8 +304,9 @@ func (m *Machine) stand(key Key, callee *registry.Entry, place uint64) *candidat
 	return m.find(key, callee.Session)
 }
 
-// maintainCandidacy ends a candidacy whose session has no procedure of the service any more, and ejects it while one of
-// them is ejected. It reports false if it has changed the record.
+// maintainCandidacy removes c from its service's election if its session has no procedure of the service left, or does not
+// run its pool's job. It marks c as ejected while any of its procedures is ejected. It returns false if it has changed the
+// record.
 func (m *Machine) maintainCandidacy(c *candidate) bool {
 	if c.next.Left {
 		return true
@@ -323,8 +331,8 @@ func (m *Machine) maintainCandidacy(c *candidate) bool {
 	return false
 }
 
-// holderOf returns the callee that holds a list, or nil. The holder of a service that the list follows is none unless its
-// own record names that service.
+// holderOf returns the elected callee of list, or nil. If the procedure follows a service, the service's holder counts only
+// if its registration in list refers to that service.
 func holderOf(list *registry.CalleeList) *registry.Entry {
 	holder := list.Holder()
 	if holder == nil || !list.Tenure(holder).Phase.Holds() {
@@ -333,13 +341,14 @@ func holderOf(list *registry.CalleeList) *registry.Entry {
 	return holder
 }
 
-// hasTurn reports whether a claim precedes those of other standbys: it resumes a tenure, or a holder has named it.
+// hasPriority reports whether c's claim goes ahead of other standbys, because c was the holder and only needs a new term, or
+// because the last holder named c as its successor.
 func hasTurn(c *candidate) bool {
 	return c.next.Cause == standing.Recovered || c.list.Predecessor(c.entry) != nil
 }
 
-// awaitsIncumbents reports whether a callee without a tenure serves a procedure of the service of a candidate, because
-// its router lacks the declaration. It considers the listed procedures and one more.
+// awaitsIncumbents reports whether an unelected callee, whose router lacks the declaration, still serves a procedure of c's
+// service. It checks the given procedure and the procedures that the manifest lists.
 func (m *Machine) awaitsIncumbents(c *candidate, procedure Key) bool {
 	s := m.declared[c.key]
 	hasIncumbent := func(key Key) bool {
@@ -349,8 +358,8 @@ func (m *Machine) awaitsIncumbents(c *candidate, procedure Key) bool {
 	return s != nil && (hasIncumbent(procedure) || slices.ContainsFunc(s.listed, hasIncumbent))
 }
 
-// regroup ends a tenure, and lets its session claim the elections in which its procedures are declared now. These claims
-// precede those of standbys, so the same instance goes on, in a new term.
+// regroup ends c's term, and lets its session claim the elections in which its procedures are declared now. These claims
+// have priority over standbys, so the same instance stays active, in a new term.
 func (m *Machine) regroup(c *candidate) {
 	former := c.next.Tenure
 	if c.phase == Claiming {
@@ -358,10 +367,12 @@ func (m *Machine) regroup(c *candidate) {
 	}
 	session := c.entry.Session
 	moves := c.key.IsService() && m.isOutdated(c)
-	if m.isOutdated(c) || former.Term == 0 { // no callee that is listed now is a newcomer in the next election
+	// The next election must not treat the callees that are already registered as newly arrived.
+	if m.isOutdated(c) || former.Term == 0 {
 		former.Horizon = max(former.Horizon, m.latestPlace(c))
 	}
-	// A record cannot join a service in which its session still has a tenure, and would be without one until that ends.
+	// Evaluate the session's other merging elections in this step too. A registration cannot join a service while its
+	// session holds that service with the old scope, and would be unclaimed until then.
 	for _, t := range m.partners(c) {
 		if t.Has(func(partner tenure.Record) bool { return partner.Session == session }) {
 			m.agenda.moving = append(m.agenda.moving, seatKey{t.Election(), session})
@@ -378,8 +389,8 @@ func (m *Machine) regroup(c *candidate) {
 	m.agenda.moving = append(m.agenda.moving, seatKey{c.key, session})
 }
 
-// latestPlace returns the largest place or stamp in the list of a candidate's election, and in the lists of the procedures that
-// the candidate has registered for it. A callee with a larger one has registered after all that are listed now.
+// latestPosition returns the largest position or stamp among the candidates of c's election, and among the callees of c's
+// procedures. A callee with a larger value has registered later than all of them.
 func (m *Machine) latestPlace(c *candidate) (latest uint64) {
 	for _, key := range append(m.proceduresOf(c.key, c.entry.Session), c.key) {
 		list := m.list(key)
@@ -390,7 +401,7 @@ func (m *Machine) latestPlace(c *candidate) (latest uint64) {
 	return latest
 }
 
-// targetsOf returns the sorted services in which this router declares the procedures of a candidate.
+// declaredServicesOf returns the services in which this router now declares c's procedures, sorted.
 func (m *Machine) targetsOf(c *candidate) []Key {
 	targets := map[Key]struct{}{}
 	for _, key := range append(m.proceduresOf(c.key, c.entry.Session), c.key) {
@@ -402,9 +413,10 @@ func (m *Machine) targetsOf(c *candidate) []Key {
 	return sortedKeys(targets)
 }
 
-// partners returns the territories that are merged with the procedures of an outdated tenure, so that both have to end
-// before the next term. Their jobs stop before any of them pauses, and they finish their calls together. Otherwise a call
-// of one could wait for a procedure of another, which waits for that call.
+// partners returns the other scopes that an edit merges with c's procedures into one service. Their holders and c must all
+// end their terms before the next term begins. All their jobs stop before any calls are paused, and they finish their calls
+// together. Otherwise one holder's call could wait for another holder's paused procedure, which is waiting for that call to
+// end.
 func (m *Machine) partners(c *candidate) (found []*tenure.Territory) {
 	if !m.isOutdated(c) {
 		return nil
@@ -420,7 +432,8 @@ func (m *Machine) partners(c *candidate) (found []*tenure.Territory) {
 	return found
 }
 
-// awaitsPartnerRunOut reports whether a regrouping serves on, because a partner in another session waits for long calls.
+// awaitsPartnerRunOut reports whether the holder c keeps serving during a merge of elections, because another session's
+// holder in the merge still waits for its long calls.
 func (m *Machine) awaitsPartnerRunOut(c *candidate) bool {
 	if m.now.Sub(c.runOut.since) >= partnerPatience*c.finishWithin() {
 		return false
@@ -429,13 +442,14 @@ func (m *Machine) awaitsPartnerRunOut(c *candidate) bool {
 	return slices.ContainsFunc(m.partners(c), func(t *tenure.Territory) bool { return t.Has(runsOut) })
 }
 
-// awaitsPartnerJob reports whether a regrouping serves on, because the job of a partner has not stopped.
+// awaitsPartnerJob reports whether the holder c keeps serving during a merge of elections, because the job of another holder
+// in the merge has not stopped.
 func (m *Machine) awaitsPartnerJob(c *candidate) bool {
 	return !m.isOverdue(c) && slices.ContainsFunc(m.partners(c), func(t *tenure.Territory) bool { return t.Leased() })
 }
 
-// awaitsPartnerCalls reports whether a regrouping keeps its tenure, because a partner may still have to call it. As for other
-// callbacks, that ends after half of finishWithin.
+// awaitsPartnerCalls reports whether the holder c keeps its term during a merge of elections, because another holder in the
+// merge has open calls and may still call c. As for other callbacks, the wait ends after half of finishWithin.
 func (m *Machine) awaitsPartnerCalls(c *candidate) bool {
 	works := func(t tenure.Record) bool {
 		publishesIdle := t.Member == m.self || t.Member.Protocol.Load() >= protocol.Scopes
@@ -447,8 +461,8 @@ func (m *Machine) awaitsPartnerCalls(c *candidate) bool {
 	return slices.ContainsFunc(m.partners(c), func(t *tenure.Territory) bool { return t.Has(works) })
 }
 
-// isBlockedByPartner reports whether a handler of a holder waits for a procedure that a partner has in its scope, but has
-// not registered. Another callee can answer that call only when the partner's tenure has ended.
+// isBlockedByPartner reports whether a call handler of c waits for a procedure that another holder in the same merge was
+// elected for, but has not registered. Another callee can answer that call only when that holder's term has ended.
 func (m *Machine) isBlockedByPartner(c *candidate) bool {
 	if !m.isOutdated(c) || !m.workOf(c).Calling {
 		return false
@@ -464,13 +478,14 @@ func (m *Machine) isBlockedByPartner(c *candidate) bool {
 	})
 }
 
-// ElectionOf returns the election that decides for the registration of a session of this router.
+// ElectionOf returns the key of the election that governs a local session's registration of procedure: the procedure's own
+// election, or its service's.
 func (m *Machine) ElectionOf(procedure Key, session wamp.ID) Key {
 	e := m.list(procedure).FindSession(m.self, session)
 	if e != nil && e.Standing().Service != "" {
 		return m.serviceOfRecord(procedure, e)
 	}
-	// A holder keeps its tenure after it has unregistered, and that of a pool also after a change of the declarations.
+	// A session can still be the holder after it has unregistered, and in a pool also after a change of the declarations.
 	held := m.electionHeldBy(session, procedure)
 	if held != (Key{}) {
 		return held

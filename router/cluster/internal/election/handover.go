@@ -16,40 +16,42 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Every change that the holder's router makes is the same handover, whatever its cause:
+// The holder's router replaces the holder in the same steps, whatever the cause:
 //
-//  1. Active: the successor answers a ping, unless the holder is gone or is its own successor. Long calls run out; see runout.go.
-//  2. Stopping: the job is asked to stop, and gets finishWithin to release the lease. Calls go on.
-//  3. Finishing: new calls wait for the open ones. These may call their own service.
+//  1. Active: the successor must answer a ping, unless the holder is gone or succeeds itself. Long calls finish; see
+//     runout.go.
+//  2. Stopping: the job is asked to stop, and has finishWithin to release the lease. Calls are still delivered.
+//  3. Finishing: new calls wait until the open calls have ended. The open calls may still call their own service.
 //  4. The holder names its successor, claims again itself, or becomes a standby.
 //
-// If the cause disappears before the last step, or a call turns out to be long in step 3, the holder becomes Active again, in the same term.
-// A switchover without force fails when its time is over, and a failback waits. Any other handover goes on.
-// The end of an ejection does not end a handover; see ejection.go.
+// If the reason for the handover disappears before the last step, or a call turns out to be long in phase Finishing, the
+// holder becomes Active again, in the same term. At the timeout, a switchover without force fails, a failback keeps waiting,
+// and any other handover proceeds. A handover continues when the ejection that caused it expires; see ejection.go.
 
 const (
 	// defaultFinishWithin applies to procedures that declare no failover.
 	defaultFinishWithin = 20 * time.Second
-	// callbacksAfter is how long a handover waits before it suspects a callback. Most have ended by then.
+	// callbacksAfter is how long a handover waits before it assumes that the holder's open calls are blocked on a call back
+	// into the holder. Most handovers have ended by then.
 	callbacksAfter = 250 * time.Millisecond
 	// maxSuccessors is how many standbys a handover tries at a time.
 	maxSuccessors = 8
-	// recheck is how often a condition is checked that no event announces and that delays no call.
+	// pollInterval is the interval for polling conditions that no event signals and that delay no call.
 	recheck = 100 * time.Millisecond
 )
 
-// change is a handover that is due.
+// handoverPlan describes a handover that is due: its successor and its cause.
 type change struct {
-	// to is the successor, or nil. With regroups, the holder is its own successor.
+	// to is the successor, or nil. regroups is true if the holder succeeds itself, in a new term.
 	to       *registry.Entry
 	regroups bool
 	cause    standing.Cause
-	// planned reports that the holder could go on serving. The successor must answer a ping then.
+	// planned is true if the holder could go on serving. The successor must then answer a ping first.
 	planned bool
 }
 
-// hold ends the term of a holder that has lost its majority. Otherwise it advances the handover that is due by at most one
-// phase, or returns the holder to phase Active if none may proceed.
+// advanceHolder ends the term of a holder that has lost its majority. Otherwise it advances a due handover by at most one
+// phase, or returns the holder to phase Active if no handover may proceed.
 func (m *Machine) hold(c *candidate) {
 	m.deriveCutOff(c)
 	if !m.ledger.KeepsMajority(c.id()) && !c.next.Left && c.phase != Finishing {
@@ -75,7 +77,8 @@ func (m *Machine) hold(c *candidate) {
 	case c.phase == Stopping:
 		m.setCallbacks(c, m.pausedNeedCallbacks(c))
 		if m.mayPause(c, next) {
-			m.enter(c, Finishing) // calls are counted only after no more can be delivered
+			// Open calls are counted only in the next evaluation, when no new call can be delivered.
+			m.enter(c, Finishing)
 		}
 	case !m.mayComplete(c, next):
 		m.setCallbacks(c, m.needsCallbacks(c) || (next.regroups && m.awaitsPartnerCalls(c)))
@@ -89,8 +92,8 @@ func (m *Machine) hold(c *candidate) {
 	}
 }
 
-// noteDue adds a holder to its session's run-out while a handover is due, and removes it otherwise. If no handover is
-// due, the causes of the last one are cleared, and a pending Leave stops waiting for this election.
+// noteDue starts or ends the holder's wait for its long calls, depending on whether a handover is due. If none is due, it
+// clears the causes of the last handover, and a pending Leave stops waiting for this election.
 func (m *Machine) noteDue(c *candidate, next change, due bool) {
 	if due && runsOut(c, next) {
 		m.joinRunOut(c, next)
@@ -106,7 +109,7 @@ func (m *Machine) noteDue(c *candidate, next change, due bool) {
 	}
 }
 
-// complete ends the tenure of a holder whose work is done.
+// complete performs the last step of a handover: the holder c names its successor, claims a new term, or becomes a standby.
 func (m *Machine) complete(c *candidate, next change) {
 	m.endCalls(c)
 	switch {
@@ -131,10 +134,10 @@ func (m *Machine) complete(c *candidate, next change) {
 	}
 }
 
-// dueChange returns the handover that is due, and reports whether there is one.
+// dueHandover returns the handover that is due for the holder c, and reports whether there is one.
 func (m *Machine) dueChange(c *candidate) (change, bool) {
 	s := &c.next
-	if m.isOutdated(c) || c.outlastsElection() { // the standbys are leaving this election
+	if m.isOutdated(c) || c.outlastsElection() { // no successor is chosen, since the standbys are leaving this election
 		c.switchover = nil
 		return change{regroups: !s.Left && c.list.Held}, true
 	}
@@ -148,18 +151,20 @@ func (m *Machine) dueChange(c *candidate) (change, bool) {
 		return change{cause: CauseOfLeaving(c.entry)}, true
 	case c.ineligible.barred, c.ineligible.drained && m.drainsAll(c):
 		return change{cause: standing.InstanceDrained}, true
-	case s.Term == 0: // it may hold the procedure only in order to hand it over
+	// A holder without a term claims one, unless it is only waiting to hand over for a switchover or drain.
+	case s.Term == 0:
 		return change{regroups: true}, !s.Switching && !c.ineligible.drained
 	case s.Term < m.ledger.LargestTerm(c.key) && !m.ledger.HasRival(c.id()) && !m.members.ListsPending:
-		// Another callee was active on the other side of a split. A fence would refuse this term for ever. A pending list
-		// may show that callee as a holder, which would stay if this one resumed now.
+		// Another callee was active in a larger term on the other side of a split, so fencing would reject c's term for
+		// ever. c claims a new term, but not while a router's list is pending: the list may show the other callee as a
+		// holder, which would then stay active.
 		return change{regroups: true, cause: standing.Recovered}, true
 	}
 	return change{regroups: true}, c.declared == nil && m.ownLease(c) != nil
 }
 
-// drainsAll reports whether the declarations of this router drain every other candidate too. If they do not, a standby that
-// is marked as drained has other declarations, and the holder serves until the routers agree.
+// drainsAll reports whether this router's declarations drain all other candidates as well as c. If they do not, a standby
+// can be marked as drained only because its router has different declarations, and c serves until the routers agree.
 func (m *Machine) drainsAll(c *candidate) bool {
 	return c.list.Find(func(e *registry.Entry) bool {
 		if e == c.entry || e.Left() || e.Standing().Barred || !e.Member.Up.Load() {
@@ -170,7 +175,8 @@ func (m *Machine) drainsAll(c *candidate) bool {
 	}) == nil
 }
 
-// successor returns the change to the best standby that should replace the holder and is not known to be unfit.
+// successor returns a handover to the best standby that should replace the holder c, skipping standbys known to be unable to
+// take over. It returns the zero value if there is none.
 func (m *Machine) successor(c *candidate) change {
 	if c.next.Away && c.switchover == nil && m.hasReturned(c) {
 		return change{to: heir(c), cause: standing.Returned}
@@ -199,7 +205,8 @@ func (m *Machine) successor(c *candidate) change {
 	return change{}
 }
 
-// choose applies succession.Choose to the standbys of a holder, except for some.
+// choose returns the standby that should replace the holder c according to succession.Choose, or nil, and the reason. It
+// ignores the standbys in except.
 func (m *Machine) choose(c *candidate, except []*registry.Entry) (*registry.Entry, succession.Reason) {
 	s := &c.next
 	active := &succession.Active{
@@ -219,7 +226,7 @@ func (m *Machine) choose(c *candidate, except []*registry.Entry) (*registry.Entr
 			}
 			standby := instanceOf(e, i)
 			standby.Requested = c.switchover != nil && c.switchover.to == e.Session && !c.switchover.refused()
-			standby.Settled = standby.Settled && c.declared != nil // without a declaration, the holder does not know its rank
+			standby.Settled = standby.Settled && c.declared != nil // no failback without a declaration: the holder's own rank is unknown
 			standby.Supersedes = m.supersedes(c, e)
 			if standby.Incomplete && !c.pool && !m.isRestartOfFailedRelease(c.election, e) {
 				covered := m.coverageOf(c.election, e)
@@ -245,7 +252,7 @@ func instanceOf(e *registry.Entry, id int) succession.Instance {
 	return instance
 }
 
-// causeOf returns the cause that reports name for a reason.
+// causeOf translates the reason for a handover from c into the cause that statuses and events show.
 func (m *Machine) causeOf(c *candidate, to *registry.Entry, reason succession.Reason) standing.Cause {
 	switch reason {
 	case succession.Requested:
@@ -264,7 +271,7 @@ func (m *Machine) causeOf(c *candidate, to *registry.Entry, reason succession.Re
 	return standing.Registered
 }
 
-// CauseOfLeaving returns the cause of a change away from a callee whose registration has ended.
+// CauseOfLeaving returns the cause to report when the callee e is replaced because its registration has ended.
 func CauseOfLeaving(e *registry.Entry) standing.Cause {
 	switch {
 	case e.Standing().Away:
@@ -309,7 +316,8 @@ func (m *Machine) noteUnfit(c *candidate, next change, why string, best bool) {
 	}
 }
 
-// mayProceed reports whether a handover may begin or go on.
+// mayProceed reports whether the successor's health and the holder's long calls allow the handover next to begin or
+// continue.
 func (m *Machine) mayProceed(c *candidate, next change) bool {
 	switch {
 	case !next.planned, c.stepsBack:
@@ -321,7 +329,8 @@ func (m *Machine) mayProceed(c *candidate, next change) bool {
 	return m.mayStopJob(c, next)
 }
 
-// mayPause reports whether the job has stopped and no long call has begun meanwhile, so that new calls may wait.
+// mayPause reports whether the handover may start holding back new calls: the job has stopped, and no long call has begun
+// meanwhile.
 func (m *Machine) mayPause(c *candidate, next change) bool {
 	switch {
 	case m.awaitsJob(c):
@@ -338,12 +347,13 @@ func (m *Machine) mayPause(c *candidate, next change) bool {
 	return true
 }
 
-// awaitsJob reports whether a holder has a lease and is able to release it. If it is not able, the next claim waits instead.
+// awaitsJob reports whether the handover must wait for the holder c to release its lease. If c is unreachable or
+// disconnected, the successor's claim waits for the lease to expire instead.
 func (m *Machine) awaitsJob(c *candidate) bool {
 	return m.ownLease(c) != nil && !c.next.Unreachable && m.sessionOpen(c.entry.Session)
 }
 
-// mayComplete reports whether a holder that gets no new calls may end its tenure.
+// mayComplete reports whether the holder c, in phase Finishing, may end its term.
 func (m *Machine) mayComplete(c *candidate, next change) bool {
 	switch {
 	case m.awaitsJob(c), next.cause != standing.Switchover && m.awaitsReturn(c):
@@ -368,7 +378,7 @@ func (m *Machine) hasFinished(c *candidate, next change) bool {
 	case own.Awaited && all.Calling && m.needsSuccessor(c, next, own):
 		return true
 	case next.regroups:
-	case !c.list.Exclusive && (c.next.Unreachable || next.cause == standing.Ejected): // its calls may never end
+	case !c.list.Exclusive && (c.next.Unreachable || next.cause == standing.Ejected): // do not wait: a failed holder's calls may never end
 		return true
 	case next.cause == standing.Switchover:
 		return c.switchover.force && !m.now.Before(c.switchover.deadline)
@@ -403,7 +413,8 @@ func (m *Machine) needsSuccessor(c *candidate, next change, work contract.Work) 
 	})
 }
 
-// waitsFor reports whether a handler of a holder has made a call that only a standby, which may be nil, can answer.
+// waitsFor reports whether a call handler of the holder c is blocked on a call that only its successor standby can answer.
+// standby may be nil.
 func (m *Machine) waitsFor(c *candidate, standby *registry.Entry) bool {
 	own := m.workOf(c)
 	return own.Awaited && own.Calling && m.needsSuccessor(c, change{to: standby}, own)
@@ -416,7 +427,8 @@ func (s *seat) finishWithin() time.Duration {
 	return s.settings.FinishWithin
 }
 
-// workOf returns what a candidate has to finish. That is nothing if all its open calls are given up.
+// workOf returns the open calls that c must finish before a handover. The result is empty if the handover has stopped
+// waiting for all of them.
 func (m *Machine) workOf(c *candidate) contract.Work {
 	work := m.openWorkOf(c)
 	if len(work.Long) > 0 && !work.HasShort && len(c.awaited(m.now, work.Long)) == 0 {
@@ -425,8 +437,9 @@ func (m *Machine) workOf(c *candidate) contract.Work {
 	return work
 }
 
-// openWorkOf returns the open calls of a candidate. A call that has ended for its caller may still run, so it counts for
-// another finishWithin. Where the policy chooses the callee, a handover pauses no call, and waits only for those with a term.
+// openWorkOf returns the open calls of c. A call that has ended for its caller may still be running, so it is included for
+// another finishWithin. Where the invocation policy chooses the callee, as in a pool, a handover pauses no calls, and waits
+// only while calls that carry a term are open.
 func (m *Machine) openWorkOf(c *candidate) (work contract.Work) {
 	ended := m.now.Add(-c.finishWithin())
 	scope := tenure.ScopeOf(c.key)
@@ -449,20 +462,21 @@ func (m *Machine) openWorkOf(c *candidate) (work contract.Work) {
 	case work.Done(), !c.pool && !c.outlastsElection() && !m.hasPoolIn(c, scope):
 		return work
 	case work.HasTerm:
-		work.Awaited = false // the answer needs no successor
+		work.Awaited = false // the session's own calls can be answered without a successor
 		return work
 	}
 	return contract.Work{}
 }
 
-// sessionWork is the work of all elections that a session is handing over. They are handed over together, since their
-// calls may depend on each other.
+// sessionWork sums up a session's open calls over all elections in which it is in phase Finishing. These elections are
+// handed over together, since their calls may depend on each other.
 type sessionWork struct {
 	contract.Work
-	callbacks bool // it can still get more
+	callbacks bool // true if the session still accepts calls from other services
 }
 
-// workOfSession returns the work of the session of a candidate.
+// workOfSession returns the open calls of c's session in all elections that it is finishing. The result is cached until Run
+// returns.
 func (m *Machine) workOfSession(c *candidate) sessionWork {
 	session := c.entry.Session
 	all, known := m.cache.work[session]
@@ -495,9 +509,10 @@ func (m *Machine) setCallbacks(c *candidate, gets bool) {
 	}
 }
 
-// needsCallbacks reports whether the open calls of a finishing holder may wait for calls back from other services. WAMP
-// does not link a call to its cause, so some new work gets through as well. To limit that, a procedure whose own calls
-// are stuck opens later, and the second half of the time is left to finish.
+// needsCallbacks reports whether the holder c, in phase Finishing, should accept calls from other services, because its open
+// calls may be waiting for them. WAMP does not say which call caused another, so unrelated calls get through as well. To
+// limit them, an election whose own calls are blocked accepts callbacks later, and none are accepted in the second half of
+// the timeout.
 func (m *Machine) needsCallbacks(c *candidate) bool {
 	waited := m.now.Sub(c.phaseSince)
 	limit := c.finishWithin()
@@ -510,7 +525,7 @@ func (m *Machine) needsCallbacks(c *candidate) bool {
 	if r != nil {
 		opensAt = min(limit, longcalls.MaxFullPause) / 8
 	}
-	if r != nil && !r.pausesAll { // it serves on if its calls take longer
+	if r != nil && !r.pausesAll { // after MaxFullPause, the holder returns to phase Active anyway
 		closesAt = min(closesAt, longcalls.MaxFullPause)
 	}
 	if c.next.Left || waited < callbacksAfter || waited >= closesAt {
@@ -519,7 +534,8 @@ func (m *Machine) needsCallbacks(c *candidate) bool {
 	return m.workOfSession(c).Calling && (waited >= opensAt || !m.workOf(c).Calling)
 }
 
-// pausedNeedCallbacks is needsCallbacks for the procedures that a run-out has paused.
+// pausedNeedCallbacks reports whether the procedures that are paused while c waits for its long calls should accept calls
+// from other services. See needsCallbacks.
 func (m *Machine) pausedNeedCallbacks(c *candidate) bool {
 	r := m.runOutOf(c)
 	if r == nil || len(r.paused) == 0 {

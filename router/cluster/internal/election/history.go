@@ -13,37 +13,40 @@ import (
 // just started knows only the manifest and the present holder, and so finds fewer reasons to replace that holder.
 
 const (
-	// lostMemory is how long a procedure counts as lost. It exceeds the longest back-off of a crashing container. After
-	// that, an instance with the procedure is more likely an outdated release than a repair.
+	// lostMemory is how long the procedures of an earlier holder are still expected of the service. It exceeds the longest
+	// back-off of a crashing container. After that, an instance with such a procedure is more likely an outdated release
+	// than a repair.
 	lostMemory = 10 * time.Minute
-	// settleTime is how long a standby must have had more procedures than the holder. It is less than the default of hold,
-	// so that a call of a new procedure is still waiting then.
+	// probationTime is how long a standby must have had more procedures than the holder before it takes over. It is less
+	// than the default of the setting hold, so that a call of a new procedure is still waiting then.
 	settleTime = 5 * time.Second
-	// settleFactor multiplies settleTime for each successor that has failed, up to maxSettleTime.
+	// probationFactor multiplies probationTime for each successor that has failed, up to maxProbationTime.
 	settleFactor  = 4
 	maxSettleTime = 15 * time.Minute
-	// trialTime is how long a holder must have served for its end not to count as the failure of a successor.
+	// trialTime is the period after a take-over in which a failure of the new holder increases the back-off for its release.
 	trialTime = 5 * time.Minute
-	// failureMemory is how long such a failure counts.
+	// failureMemory is how long the early failure of a new holder is remembered.
 	failureMemory = 2 * maxSettleTime
 )
 
-// serviceHistory is what the holders of a service have served.
+// serviceHistory records which procedures the current and earlier holders of a service have served.
 type serviceHistory struct {
-	// holder is the session of the latest holder, and heldSince when it became that. ended reports that its registration has ended.
+	// holder is the session of the latest holder, and heldSince is when it took over. ended is true if its registration has
+	// ended.
 	holder    wamp.ID
 	heldSince time.Time
 	ended     bool
-	// served has the procedures of that holder. servedVersion changes whenever it does.
+	// served holds the procedures of the latest holder. servedVersion is incremented with each change of served.
 	served        map[Key]struct{}
 	servedVersion uint64
-	// unregistered has the procedures in served that the holder has just unregistered, oldest first. They stay for
+	// unregistered lists the procedures that the holder has just unregistered, oldest first. They stay in served for
 	// registerPause, because an instance that stops unregisters its procedures one by one.
 	unregistered []unregistration
-	// earlier has the procedures of earlier holders, and when the last holder with each was replaced. It is empty if complete is set.
+	// earlier maps each procedure of earlier holders to the time when its last holder was replaced. It is empty if complete
+	// is set.
 	earlier map[Key]time.Time
-	// complete reports that the holder has at some time had all procedures that are listed or in earlier. It is cleared
-	// when another instance becomes the holder, and when an edit brings procedures from another service.
+	// complete is true if the holder has at some time served all procedures in the manifest and in earlier. It is cleared
+	// when another instance becomes the holder, and when an edit moves procedures here from another service.
 	complete bool
 	trial    trial
 }
@@ -53,8 +56,8 @@ type unregistration struct {
 	at        time.Time
 }
 
-// trial follows the release that has last taken over for its procedures. Its instances are recognized by one procedure that
-// the replaced holder lacked, since their names change.
+// releaseTrial counts the failures of the application release that last took over because it had more procedures. Instance
+// names change, so the release's instances are recognized by one procedure that the replaced holder lacked.
 type trial struct {
 	procedure Key
 	failures  int
@@ -66,7 +69,7 @@ func (t *trial) hasFailed(now time.Time) bool {
 	return t.failures > 0 && now.Sub(t.failedAt) < failureMemory
 }
 
-// settleTime returns how long an instance of a release that has failed must wait.
+// probationTime returns how long an instance of the failed release must wait before it takes over again.
 func (t *trial) settleTime() time.Duration {
 	wait := settleTime
 	for i := 0; i < t.failures && wait < maxSettleTime; i++ {
@@ -75,7 +78,7 @@ func (t *trial) settleTime() time.Duration {
 	return min(wait, maxSettleTime)
 }
 
-// noteHolder keeps the history of a service in step with a change of a candidacy. Either entry may be nil.
+// noteHolder updates a service's history when a candidate's record changes from old to next. Either may be nil.
 func (m *Machine) noteHolder(el *election, list *registry.CalleeList, old, next *registry.Entry) {
 	m.noteHolderRole(el.key)
 	if m.isPool(el.key) {
@@ -91,7 +94,8 @@ func (m *Machine) noteHolder(el *election, list *registry.CalleeList, old, next 
 	}
 }
 
-// noteHolderChanged notes that the latest holder ends or fails.
+// noteHolderChanged updates a service's history if the change from old to next means that the latest holder has left or
+// failed.
 func (m *Machine) noteHolderChanged(el *election, old, next *registry.Entry) {
 	h := &el.history
 	if next == nil || next.Left() {
@@ -117,14 +121,16 @@ func (m *Machine) noteHolderChanged(el *election, old, next *registry.Entry) {
 
 func isFailing(e *registry.Entry) bool { return e.Unreachable() || e.EjectedUntil != 0 }
 
-// noteNewHolder begins the history of a holder.
+// noteNewHolder records holder as the service's latest holder, together with its procedures.
 func (m *Machine) noteNewHolder(el *election, list *registry.CalleeList, holder *registry.Entry) {
 	h := &el.history
 	m.forgetUnregistered(el)
 	own := m.rosters[el.key][holder.Session]
 	cause := holder.Standing().Cause
 	replaced := list.Find(func(e *registry.Entry) bool { return e.Session == h.holder && !e.Left() })
-	if cause == standing.Registered && replaced != nil { // what that holder has is not lost, or the two would alternate
+	// The procedures of a holder that was replaced while healthy are not expected of its successor, or the two would
+	// alternate.
+	if cause == standing.Registered && replaced != nil {
 		h.beginTrial(own)
 	} else {
 		h.rememberServed(m.now)
@@ -146,7 +152,7 @@ func (m *Machine) noteNewHolder(el *election, list *registry.CalleeList, holder 
 	}
 }
 
-// regroupHistories moves what is known about procedures to the services in which an edit has declared them.
+// regroupHistories moves the history entries of procedures that an edit has moved to another service.
 func (m *Machine) regroupHistories() {
 	for _, key := range sortedKeys(m.elections) {
 		from := &m.elections[key].history
@@ -173,8 +179,8 @@ func (m *Machine) regroupHistories() {
 	}
 }
 
-// newHistoryOf returns the history of the service of a procedure, or nil unless that is another service. It reports whether
-// that service has a holder.
+// newHistoryOf returns the history of the service that now declares procedure, and whether that service has a holder. It
+// returns nil if no service other than former declares the procedure.
 func (m *Machine) newHistoryOf(procedure, former Key) (history *serviceHistory, held bool) {
 	key, s := m.declaredIn(procedure)
 	if s == nil || key == former {
@@ -183,7 +189,8 @@ func (m *Machine) newHistoryOf(procedure, former Key) (history *serviceHistory, 
 	return &m.election(key).history, m.list(key).Holder() != nil
 }
 
-// addEarlier notes a procedure that the holder of another service has had until a time.
+// addEarlier records that another service's holder served procedure until at, so that it is now expected of this service's
+// holder.
 func (h *serviceHistory) addEarlier(procedure Key, at time.Time) {
 	if h.earlier == nil {
 		h.earlier = map[Key]time.Time{}
@@ -192,7 +199,7 @@ func (h *serviceHistory) addEarlier(procedure Key, at time.Time) {
 	h.complete = false
 }
 
-// rememberServed adds the procedures of the latest holder to those of the earlier ones.
+// rememberServed adds the latest holder's procedures to h.earlier.
 func (h *serviceHistory) rememberServed(now time.Time) {
 	h.forgetEarlier(now)
 	if h.earlier == nil {
@@ -208,7 +215,8 @@ func (h *serviceHistory) forgetEarlier(now time.Time) {
 	maps.DeleteFunc(h.earlier, func(_ Key, at time.Time) bool { return now.Sub(at) >= lostMemory })
 }
 
-// beginTrial notes that an instance replaces a healthy holder. A trial of the same release goes on.
+// beginTrial starts counting the failures of successor's release, when successor replaces a healthy holder. If that release
+// is already being tracked, its count is kept.
 func (h *serviceHistory) beginTrial(successor *roster) {
 	_, served := h.served[h.trial.procedure]
 	if successor == nil || (successor.has(h.trial.procedure) && !served) {
@@ -224,7 +232,7 @@ func (h *serviceHistory) beginTrial(successor *roster) {
 	h.trial = trial{procedure: first}
 }
 
-// noteServed notes that a session has registered or unregistered a procedure of a service.
+// noteServed updates a service's history when its holder registers or unregisters a procedure. It ignores other sessions.
 func (m *Machine) noteServed(service, procedure Key, session wamp.ID, registered bool) {
 	el := m.elections[service]
 	if el == nil || el.history.holder != session || el.history.ended {
@@ -242,7 +250,8 @@ func (m *Machine) noteServed(service, procedure Key, session wamp.ID, registered
 	}
 }
 
-// forgetUnregistered removes from the history what the holder has unregistered without stopping.
+// forgetUnregistered removes from the history the procedures that the holder unregistered at least registerPause ago, unless
+// the holder has ended.
 func (m *Machine) forgetUnregistered(el *election) {
 	h := &el.history
 	own := m.rosters[el.key][h.holder]

@@ -13,14 +13,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// This file has the requests of callees for the lease. Package tenure decides whether they may have it.
+// This file handles the lease requests of callees. Package tenure decides whether a callee may have the lease.
 
 const (
 	// defaultLeaseDuration applies where the declaration has none.
 	defaultLeaseDuration = 5 * time.Second
 	// maxLeaseRequests is how many lease requests of a session may wait for one election.
 	maxLeaseRequests = 16
-	// maxJobs bounds the memory for the names of jobs, of which a pattern selects any number. See hasNamed and admitJob.
+	// maxJobs limits the job names that are stored per session, since a service's pattern allows any number of names. See
+	// hasRequestedJob and admitJob.
 	maxJobs = 1024
 )
 
@@ -28,7 +29,8 @@ const (
 type LeaseRequest struct {
 	Procedure Key
 	Session   wamp.ID
-	// Wait delays the answer until it would differ from the last one, at most for a fifth of the lease's duration.
+	// Wait requests a long poll: the answer is delayed until it differs from the previous answer, at most for a fifth of the
+	// lease's duration.
 	Wait bool
 	// Age is how long the request has waited at this router already. The callee counts that time as part of the lease.
 	Age time.Duration
@@ -44,38 +46,38 @@ type Grant struct {
 	Exclusive bool
 }
 
-// Answer is a grant with its request. The host must call Done.
+// Answer pairs a lease request with its result. The host must call Done with Grant.
 type Answer struct {
 	Request LeaseRequest
 	Grant   Grant
 	Done    func(Grant)
 }
 
-// leaseSeat is the part of a seat that concerns the lease.
+// leaseState holds a local candidate's pending lease requests and its last renewal.
 type leaseSeat struct {
 	requests []*leaseRequest
-	// told has the last answer to each job that runs. A job is known by the procedure that its requests name. A callee has
-	// several in one election when its services were merged, and they share the lease.
+	// lastGrants maps each running job to the last answer that it was sent. A job is identified by the procedure in its
+	// requests. After a merge of services, a callee can have several jobs in one election, which share the lease.
 	told map[Key]Grant
-	// endsAt is when the last renewal runs out at the callee, at the latest. It is zero once the callee was pinged for that.
-	// A request that waits during a suspension counts as a renewal here.
+	// endsAt is the latest time at which the last renewal expires at the callee. It is reset when watchExpiry has acted on
+	// it. A request that waits while the holder has no majority extends endsAt like a renewal.
 	endsAt time.Time
-	// duration is that of the last renewal.
+	// duration is the lease duration of the last renewal.
 	duration time.Duration
 	// leasedAt is when a successor was last seen to wait for this lease. See awaitSuccessor.
 	leasedAt time.Time
 }
 
-// leaseRequest is a LeaseRequest without an answer.
+// leaseRequest is a LeaseRequest that has not been answered yet.
 type leaseRequest struct {
 	LeaseRequest
 	done              func(Grant)
 	duration          time.Duration
 	askedAt, answerBy time.Time
-	// renewal is the one that the request has caused, at renewedAt; zero before that.
+	// renewal is the lease renewal made for this request, and renewedAt is its time. Both are zero before the first attempt.
 	renewal   tenure.Renewal
 	renewedAt time.Time
-	// awaitsAcks reports that the answer is due, and waits for the routers to acknowledge that renewal.
+	// awaitsAcks is true if the answer is due, but other routers have yet to acknowledge the renewal.
 	awaitsAcks bool
 }
 
@@ -91,8 +93,8 @@ func (m *Machine) refuse(r LeaseRequest, done func(Grant), uri, format string, a
 	m.Out.Grants = append(m.Out.Grants, Answer{Request: r, Grant: refusal, Done: done})
 }
 
-// leaseCandidate returns the candidate through which a session takes the lease of a procedure, or nil. In a pool, an
-// instance becomes a candidate by asking, so a pool without a job has no election.
+// leaseCandidate returns the candidate that serves the lease request r, or nil. In a pool, an instance becomes a candidate
+// by its first request, so a pool without a job has no election.
 func (m *Machine) leaseCandidate(r LeaseRequest) *candidate {
 	if r.Procedure.IsService() {
 		return nil
@@ -132,7 +134,7 @@ func (m *Machine) Lease(r LeaseRequest, done func(Grant)) {
 	}
 }
 
-// serveNow serves the lease requests of a candidate. If its election has work left, it waits for its turn unless it goes first.
+// serveNow serves c's lease requests. If c's election has queued work, c is queued too, unless its requests have priority.
 func (m *Machine) serveNow(c *candidate) {
 	switch {
 	case !c.election.queued:
@@ -144,14 +146,14 @@ func (m *Machine) serveNow(c *candidate) {
 	}
 }
 
-// goesFirst reports whether the lease requests of a seat are served ahead of the agenda: its job runs, or may begin. The
-// rest of a handover waits for its turn, since that work would delay the renewals of other services.
+// hasLeasePriority reports whether a session's lease requests bypass the work queue, because its job is running or may
+// start. The rest of a handover stays in the queue, since that work would delay the renewals of other services.
 func (m *Machine) goesFirst(key Key, session wamp.ID, s *seat) bool {
 	return s.phase == Active || (s.phase.holds() && m.hasLease(key, session))
 }
 
-// deriveHolder derives a holder ahead of the agenda until its record is up to date, which serves its lease requests. So a
-// change of many other services costs it no lease.
+// deriveHolder evaluates a holder at once, bypassing the work queue, until its record is up to date and its lease requests
+// are served. So a change of many other services cannot make the holder lose its lease.
 func (m *Machine) deriveHolder(key Key, session wamp.ID) {
 	const maxChanges = 4
 	c := m.lookUp(key, session)
@@ -169,13 +171,14 @@ func (m *Machine) deriveHolder(key Key, session wamp.ID) {
 	}
 }
 
-// Release ends the job of a procedure, and with the last job the lease that a session has for the procedure or its service.
-// A procedure that no request has named stands for all jobs. Open requests of these jobs are answered, so that none of them
-// takes the lease again.
+// Release ends the session's job for procedure, and releases the lease when its last job ends. If no lease request has named
+// procedure, all jobs under the lease end. Pending requests of the ended jobs are refused, so that they do not take the
+// lease again.
 func (m *Machine) Release(procedure Key, session wamp.ID) {
 	elections := []Key{m.ElectionOf(procedure, session)}
 	switch {
-	case procedure.IsService(): // without a scope, a service overlaps its whole realm
+	// Do not search for overlaps: a service's key with an empty scope would overlap the whole realm.
+	case procedure.IsService():
 		elections = []Key{procedure}
 	case !m.hasLease(elections[0], session):
 		for _, t := range m.ledger.Overlapping(procedure, "") {
@@ -194,8 +197,8 @@ func (m *Machine) Release(procedure Key, session wamp.ID) {
 	}
 }
 
-// hasNamed reports whether a lease request of the session, which may be nil, has named a procedure. After maxJobs names it
-// assumes so, because a repeated release must not end the other jobs.
+// hasRequestedJob reports whether the session has requested a lease for procedure. Once maxJobs names are stored, it returns
+// true for any procedure, because a repeated release must not end the other jobs. s may be nil.
 func (s *session) hasNamed(procedure Key) bool {
 	if s == nil {
 		return false
@@ -204,8 +207,8 @@ func (s *session) hasNamed(procedure Key) bool {
 	return named || (len(s.jobs) == maxJobs && !procedure.IsService())
 }
 
-// admitJob reports whether a candidate may ask for the lease of a job. If it has maxJobs others, those whose lease has run out
-// are forgotten. If that makes no room, it must have registered the job's procedure.
+// admitJob reports whether c may request the lease for job. If c already runs maxJobs other jobs, the jobs with an expired
+// lease are dropped. If c is still at the limit, it must have registered the job's procedure.
 func (m *Machine) admitJob(c *candidate, job Key) bool {
 	if len(c.told) < maxJobs || c.told[job].Held {
 		return true
@@ -255,7 +258,7 @@ func (m *Machine) mayLease(c *candidate, procedure Key) bool {
 	return m.ownLease(c) != nil && told.Held && !m.isOverdue(c)
 }
 
-// isOverdue reports whether the time of a job to stop is over, so that renewals end.
+// isOverdue reports whether c's job has missed its deadline to stop for a handover. Its lease is then no longer renewed.
 func (m *Machine) isOverdue(c *candidate) bool {
 	switch {
 	case c.handoverSince.IsZero():
@@ -266,7 +269,7 @@ func (m *Machine) isOverdue(c *candidate) bool {
 	return m.now.Sub(c.handoverSince) >= c.finishWithin()
 }
 
-// serveLease answers the lease requests of a candidate as far as it can, and watches for the end of its lease.
+// serveLease answers those of c's lease requests whose answers are ready, and watches for the expiry of c's lease.
 func (m *Machine) serveLease(c *candidate) {
 	c.requests = slices.DeleteFunc(c.requests, func(r *leaseRequest) bool {
 		if m.ElectionOf(r.Procedure, r.Session) != c.key && !m.table.Flaw.Is(flaw.RequestStays) {
@@ -292,7 +295,7 @@ func (m *Machine) serveLease(c *candidate) {
 	m.watchLapse(c)
 }
 
-// tell notes the answer to a job.
+// recordGrant stores grant as the last answer to job, or forgets job if grant does not hold the lease.
 func (s *leaseSeat) tell(job Key, grant Grant) {
 	if !grant.Held {
 		delete(s.told, job)
@@ -308,7 +311,7 @@ func (m *Machine) answer(r *leaseRequest, grant Grant) {
 	m.Out.Grants = append(m.Out.Grants, Answer{Request: r.LeaseRequest, Grant: grant, Done: r.done})
 }
 
-// refuseRequests answers the open requests of some jobs without the lease.
+// refuseRequests answers "not held" to the pending lease requests of the jobs that the predicate selects.
 func (m *Machine) refuseRequests(s *seat, of func(job Key) bool) {
 	s.requests = slices.DeleteFunc(s.requests, func(r *leaseRequest) bool {
 		if of(r.Procedure) {
@@ -323,11 +326,13 @@ func (m *Machine) refuseRequests(s *seat, of func(job Key) bool) {
 func (m *Machine) grant(c *candidate, r *leaseRequest) (grant Grant, final bool) {
 	exclusive := c.list.Exclusive && (!m.isPool(c.key) || m.needsMajority(c.list))
 	grant = Grant{Duration: r.duration, Exclusive: exclusive}
-	// The callee counts the lease from its request. A job that began this late would lose it before the first renewal.
+	// The callee measures the lease from its request. A job that started after half of the duration would lose the lease
+	// before its first renewal.
 	if !c.told[r.Procedure].Held && m.now.Sub(r.askedAt) >= r.duration/2 {
 		return grant, true
 	}
-	// A refusal would stop the job, although its lease may outlast the suspension.
+	// While the holder waits to regain its majority, delay the answer. A refusal would stop the job, although its lease may
+	// last long enough.
 	if m.ledger.Suspended(c.id()) && m.mayRunJob(c, r.Procedure) {
 		if r.renewal == (tenure.Renewal{}) {
 			c.endsAt = m.now.Add(r.duration) // the callee has asked, so the end of its last renewal is no sign that it hangs
@@ -375,8 +380,8 @@ func (m *Machine) onLeaseAck(from *registry.Member, ack *LeaseAck) {
 	}
 }
 
-// watchLapse has a holder pinged shortly before its lease runs out. If it is still silent then, its session ends. Without
-// that, the standby would wait until failover.unresponsiveAfter.
+// watchExpiry pings the holder c shortly before its lease expires, if there is a standby. If c has not answered by the
+// expiry, its session is closed. Otherwise the standby would wait for failover.unresponsiveAfter.
 func (m *Machine) watchLapse(c *candidate) {
 	if c.endsAt.IsZero() || m.ownLease(c) == nil || c.phase == Standby || c.phase == HandedOver {
 		return

@@ -8,15 +8,15 @@ import (
 // An instance that is about to stop announces that before it unregisters. Its router then replaces it in a planned handover,
 // in which it still serves. Once it is a standby it is marked as drained, so that no router of any release chooses it again.
 
-// announcedLeave is the state of a session that has announced its end.
+// announcedLeave tracks the handovers of a session that has announced that it is about to stop.
 type announcedLeave struct {
-	// elections are those that the session has yet to hand over. done is called when there are none, and is nil afterwards.
+	// elections holds the elections that the session has yet to hand over. When it is empty, done is called and set to nil.
 	elections map[Key]struct{}
 	done      func()
 }
 
-// Leave hands over all that a session of this router holds and that has a successor. done is called in Out.Callbacks when
-// that is over. Leave reports false, and does nothing, if an earlier Leave of the session is not done.
+// Leave hands over every election that the local session id holds, where a successor exists. Afterwards done is added to
+// Out.Callbacks. Leave returns false, and does nothing, if an earlier Leave of the session is still in progress.
 func (m *Machine) Leave(id wamp.ID, done func()) bool {
 	s := m.session(id)
 	if s.departure != nil && s.departure.done != nil {
@@ -45,12 +45,13 @@ func (m *Machine) yieldsToLeave(c *candidate) bool {
 	return m.isLeaving(c.entry.Session) && c.declared != nil && m.table.Declaration(c.key).Invoke != registry.Single
 }
 
-// hasStoodDown reports whether a candidate must not become the holder, because its session is leaving.
+// isLeavingStandby reports whether c must not become the holder, because its session is leaving.
 func (m *Machine) hasStoodDown(c *candidate) bool {
 	return m.yieldsToLeave(c) && !c.phase.holds() && c.next.Service == "" && !c.list.Open() && c.list.Held
 }
 
-// noteHandedOver notes that a session has handed an election over, or has no successor in it.
+// noteHandedOver stops a pending Leave of the session id from waiting for the election key, which was handed over or has no
+// successor. It completes the Leave if no election remains.
 func (m *Machine) noteHandedOver(key Key, id wamp.ID) {
 	if !m.isLeaving(id) {
 		return

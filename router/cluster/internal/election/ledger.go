@@ -14,7 +14,7 @@ import (
 
 // This file connects the machine to its tenure.Ledger, which has the votes, terms and leases.
 
-// VoteLife is how long a router must keep the records of another one after their links broke.
+// VoteLife is how long a router must keep a peer's records after the links to that peer broke.
 const VoteLife = tenure.VoteLife
 
 // Scope is a set of procedures.
@@ -60,7 +60,7 @@ func (h ledgerHost) LeaseChanged(election Key) {
 	h.m.Wake(election)
 }
 
-// id returns the name of a candidate in the ledger.
+// id returns the key that identifies c in the tenure.Ledger.
 func (c *candidate) id() tenure.Seat { return tenure.Seat{Election: c.key, Session: c.entry.Session} }
 
 // noteTenure passes a change of a record to the ledger. Either entry may be nil. list is from before the change.
@@ -79,22 +79,23 @@ func (m *Machine) noteTenure(el *election, list *registry.CalleeList, old, next 
 	}
 }
 
-// territoryOf returns the territory of the tenure in a record, or nil.
+// scopeStateOf returns the state of the set of procedures that e claims or holds in election, or nil if e is a standby.
 func (m *Machine) territoryOf(election Key, e *registry.Entry) *tenure.Territory {
 	_, t := m.ledger.TenureOf(tenure.Seat{Election: election, Session: e.Session}, e.Member)
 	return t
 }
 
-// waitFor derives a candidate again when a territory changes.
+// waitFor schedules c to be evaluated again when a tenure in t changes or t's lease ends.
 func waitFor(t *tenure.Territory, c *candidate) { t.Await(c.id()) }
 
-// Votes returns the binding votes and the electorate of a candidate of this router, which its calls are checked against.
+// Votes returns the binding votes for the local candidate e, and the number of routers of which they must be a majority.
+// Call routing checks both before each call.
 func (m *Machine) Votes(election Key, e *registry.Entry) (votes []registry.Vote, electorate *atomic.Int64) {
 	holder := tenure.Seat{Election: election, Session: e.Session}
 	return m.ledger.Votes(holder), m.ledger.Electorate(holder)
 }
 
-// NoteList must be called when the list of another router has arrived, and with it its leases.
+// NoteList must be called when another router's list of records has arrived, which implies that its leases have arrived too.
 func (m *Machine) NoteList() { m.ledger.NoteList() }
 
 // hasLease reports whether a session has the lease of an election.
@@ -103,7 +104,7 @@ func (m *Machine) hasLease(election Key, session wamp.ID) bool {
 	return t != nil && lessee == session
 }
 
-// ownLease returns the territory of the lease that a candidate has, or nil.
+// ownLease returns the scope of the lease that c holds, or nil if c holds no lease.
 func (m *Machine) ownLease(c *candidate) *tenure.Territory {
 	lessee, t := m.ledger.LeaseOf(c.key)
 	if lessee != c.entry.Session {
@@ -112,7 +113,8 @@ func (m *Machine) ownLease(c *candidate) *tenure.Territory {
 	return t
 }
 
-// leaseCovers reports whether a lease has a procedure in its scope. c, unless it is nil, is derived when that lease ends.
+// leaseCovers reports whether any lease covers procedure. If so, and c is not nil, c is evaluated again when that lease
+// ends.
 func (m *Machine) leaseCovers(procedure Key, c *candidate) bool {
 	t := m.ledger.LeaseOver(procedure)
 	if t != nil && c != nil {
@@ -121,8 +123,8 @@ func (m *Machine) leaseCovers(procedure Key, c *candidate) bool {
 	return t != nil
 }
 
-// LeaseOf returns the session that has the lease of an election, or 0. stops reports that its job is asked to stop, which
-// only its own router knows.
+// LeaseOf returns the session that holds an election's lease, or 0. stops is true if a handover has asked the session's job
+// to stop, which only the session's own router knows.
 func (m *Machine) LeaseOf(election Key) (session wamp.ID, stops bool) {
 	session, _ = m.ledger.LeaseOf(election)
 	el := m.elections[election]

@@ -4,46 +4,47 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// The fields Drained and Exclusive of a record each have several causes, so that routers of all releases act on them. This
-// file names the causes. Code that depends on one cause must not read the field instead.
+// A record's flags Drained and Exclusive are each set for several causes, because routers of all releases understand these
+// flags. This file keeps the causes apart. Code that depends on one cause must check that cause, not the flag.
 
-// ineligibility has the causes for which a candidate must not become the holder. describe derives it anew each time.
+// ineligibility holds the reasons why a candidate must not become the holder. describe recomputes it in each evaluation.
 type ineligibility struct {
-	// drained reports that spec.traffic gives the instance no calls.
+	// drained is true if spec.traffic gives the instance no calls.
 	drained bool
-	// barred reports that its role may not register the rest of the service; see permission.go.
+	// barred is true if the instance's role may not register all required procedures of the service; see permission.go.
 	barred bool
-	// stoodDown reports that its session is leaving, and no longer holds the election; see leave.go.
+	// leaving is true if the session is about to stop, and does not hold the election; see leave.go.
 	stoodDown bool
 }
 
-// applies returns the field Drained of the record.
+// applies reports whether any reason is set. The result is published as the record's flag Drained.
 func (i ineligibility) applies() bool { return i != ineligibility{} }
 
-// isMarkedIneligible reports whether the router of a candidate has found any cause of ineligibility.
+// isMarkedIneligible reports whether e's router has published that e must not become the holder, for any reason.
 func isMarkedIneligible(e *registry.Entry) bool { return e.Standing().Drained }
 
 func (m *Machine) ineligibilityOf(c *candidate) ineligibility {
 	return ineligibility{
-		// A drained holder finishes its work too, so a drain does not keep its session from standing in.
+		// A drained holder must finish its calls too, so it may still temporarily claim a procedure that they wait for.
 		drained:   !c.list.Open() && c.standsInFor == nil && m.drains(c.key, c.instance, c.authID),
 		barred:    m.isBarred(c),
 		stoodDown: m.hasStoodDown(c),
 	}
 }
 
-// exclusiveness has the causes for which a tenure needs a majority if partitionPolicy is Majority.
+// exclusiveness holds the reasons why a holder needs a majority if partitionPolicy is Majority.
 type exclusiveness struct {
-	// declared is failover.exclusive.
+	// declared is true if failover.exclusive is set.
 	declared bool
-	// pool reports that the election is for the job of a pool.
+	// pool is true if the election is for the job of a pool.
 	pool bool
-	// presumed reports that a lease has outlasted the declaration, so that a claim cannot know whether its holder was exclusive.
+	// presumed is true if a lease has outlasted its declaration, so that a new candidate cannot know whether the lease's
+	// holder was exclusive.
 	presumed bool
-	// inherited reports that an exclusive record has outlasted its declaration. Its terms are checked by the same fences as
-	// before. That ends when the record no longer keeps the election going; see describeUndeclared.
+	// inherited is true if the record was exclusive when its declaration was deleted. The application still uses its terms
+	// for fencing. The flag is cleared when the record no longer keeps the election going; see describeUndeclared.
 	inherited bool
 }
 
-// applies returns the field Exclusive of the record.
+// applies reports whether any reason is set. The result is published as the record's flag Exclusive.
 func (e exclusiveness) applies() bool { return e != exclusiveness{} }

@@ -8,8 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Message is a *VoteRequest, *Vote, *News or *LeaseAck. Messages between two routers arrive in order, behind the changes
-// of the sender's list, or the link breaks.
+// Message is a *VoteRequest, *Vote, *News or *LeaseAck. Unless the link breaks, messages between two routers arrive in
+// order, and after the sender's earlier record changes.
 type Message any
 
 // Envelope is a message with its receiver.
@@ -25,14 +25,15 @@ type (
 	LeaseAck    = tenure.LeaseAck
 )
 
-// News has what the records do not say about an election. The names of its fields are part of the protocol.
+// News carries the election state that is not part of any record: the lease, the largest term, and the positions of lost
+// instances. The names of its fields are part of the protocol.
 type News struct {
 	Election Key
 	// LargestTerm and Places are sent on new links only.
 	LargestTerm uint64
 	Places      []RememberedPlace `cbor:",omitempty"`
-	// Replicas is the sender's size of the cluster, for control/quorum.go. It is sent here because routers before 0.6.0
-	// ignore an unknown field, but no unknown message.
+	// Replicas is the cluster size that the sender assumes; see control/quorum.go. It is part of this message because
+	// routers before 0.6.0 ignore unknown fields, but not unknown messages.
 	Replicas int `cbor:",omitempty"`
 	// The remaining fields carry a tenure.LeaseNews. Serial is 0 if the message has no lease.
 	Session      wamp.ID
@@ -70,7 +71,8 @@ func (m *Machine) Receive(from *registry.Member, message Message) {
 	}
 }
 
-// Greeting returns what a router with new links may have missed. It must be sent ahead of the list.
+// Greeting returns the messages that bring a newly connected router up to date on terms, leases and remembered positions.
+// They must be sent ahead of this router's list of records.
 func (m *Machine) Greeting() (messages []Message) {
 	if m.ledger.EndedTerm() != 0 {
 		messages = append(messages, &Vote{Ended: m.ledger.EndedTerm()})

@@ -9,28 +9,31 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Permissions concern an election in two ways. A candidate whose role may not register the rest of its service is barred:
-// it never becomes the holder. One that has lost a registration with its permission gets no lease, but keeps the calls of
-// its other procedures until a standby has more.
+// Permissions affect an election in two ways. A candidate whose role may not register all required procedures of its service
+// is barred: it never becomes the holder. A holder whose registration was revoked for lack of permission gets no lease, but
+// keeps getting the calls of its other procedures until a standby has more procedures.
 
-// permission is the part of a seat that concerns the role of its session.
+// permission holds the restrictions on a local candidate that follow from its session's role.
 type permission struct {
 	bar bar
-	// revokeAt is when the registrations may be revoked again; see revokeIfOutdone.
+	// revokeAt is the earliest time at which revokeIfOutdone may revoke the candidate's registrations again.
 	revokeAt time.Time
 }
 
-// bar has the procedures for which a candidate is barred. Each is required, and its role may not register it. Either may be zero.
+// bar names the required procedures that a candidate's role may not register, which keeps the candidate from becoming the
+// holder. Either field may be zero.
 type bar struct {
-	// declared is a listed procedure, or a pattern that the realm gives to another role. Each comparison derives it anew.
+	// declared is a forbidden procedure that the manifest lists, or a pattern of the service that the realm grants to
+	// another role. comparePermissions recomputes it each time.
 	declared Key
-	// registered is a procedure that an instance of another role has registered. It outlasts that registration, to keep a narrow
-	// role out while the owner restarts. It is cleared when the role gets the permission, when the procedure becomes optional
-	// or leaves the service, and with the seat.
+	// registered is a forbidden procedure that an instance of another role has registered. It stays set after that
+	// registration ends, so that the less privileged role does not take over while that instance restarts. It is cleared
+	// when the role gets the permission, when the procedure becomes optional or leaves the service, and when the candidate
+	// is removed.
 	registered Key
 }
 
-// procedure returns one procedure of the bar, or the zero value if there is no bar.
+// procedure returns one of the forbidden procedures, or the zero value if the candidate is not barred.
 func (b bar) procedure() Key { return cmp.Or(b.registered, b.declared) }
 
 // roleOf returns the role of a session, or "" if the session is not listed.
@@ -61,9 +64,10 @@ func (m *Machine) noteRole(service Key, session wamp.ID) {
 	}
 }
 
-// comparePermissions bars the candidates of this router whose role may not register the rest of their service.
+// comparePermissions recomputes which local candidates must not become the holder, because their role may not register all
+// required procedures of the service.
 func (m *Machine) comparePermissions(el *election) {
-	m.noteHolderRole(el.key) // a session can be listed later than its record
+	m.noteHolderRole(el.key) // the holder's session, with its role, can become known later than its record
 	unrestricted := map[string]bool{}
 	for _, session := range slices.Sorted(maps.Keys(el.seats)) {
 		s := el.seats[session]
@@ -88,8 +92,8 @@ func (m *Machine) mayRegister(session wamp.ID, procedure Key) bool {
 	return !ok || m.rules == nil || m.rules.MayRegister(procedure.Realm, info.AuthRole, procedure.Match, procedure.URI)
 }
 
-// mayRegisterAll reports whether the role of a session may register all that a service declares and that is not optional.
-// byRole keeps the answers, since most instances have the same role.
+// mayRegisterAll reports whether a session's role may register all required procedures and patterns of the service key.
+// byRole caches the results, since most instances have the same role.
 func (m *Machine) mayRegisterAll(key Key, session wamp.ID, byRole map[string]bool) bool {
 	s := m.declared[key]
 	info, ok := m.table.Sessions.Get(session)
@@ -104,7 +108,7 @@ func (m *Machine) mayRegisterAll(key Key, session wamp.ID, byRole map[string]boo
 	return may
 }
 
-// roleCovers reports whether a role may register all that a service declares and that is not optional.
+// roleCovers reports whether role may register all required procedures and patterns of s.
 func (m *Machine) roleCovers(role string, s *service) bool {
 	forbids := func(key Key) bool {
 		return !m.rules.MayRegister(key.Realm, role, key.Match, key.URI) && !m.isOptional(key)
@@ -112,8 +116,8 @@ func (m *Machine) roleCovers(role string, s *service) bool {
 	return !slices.ContainsFunc(s.scope.Patterns, forbids) && !slices.ContainsFunc(s.scope.Procedures, forbids)
 }
 
-// MissingPermissions returns the listed procedures and the patterns of a service that are not optional, and that a role may not
-// register. A role with these permissions is never barred.
+// MissingPermissions returns the required procedures and patterns of service that role may not register. A role with these
+// permissions is never barred from becoming the holder.
 func (m *Machine) MissingPermissions(service Key, role string) []Key {
 	s := m.declared[service]
 	if s == nil || m.rules == nil {
@@ -126,9 +130,9 @@ func (m *Machine) MissingPermissions(service Key, role string) []Key {
 	})
 }
 
-// patternsOfOthers returns the patterns of a service that the realm gives to another role than that of a session: that role
-// has a permission with the same pattern, may register the whole service, and has been used by an instance. A role that may
-// register much more, such as an administrator's, says nothing about whom the service belongs to.
+// patternsOfOthers returns the patterns of s that belong to a role other than the session's. A pattern belongs to a role
+// that has a permission with exactly that pattern, may register the whole service, and has been used by an instance. A much
+// broader permission, such as an administrator's, does not show which role the service belongs to.
 func (m *Machine) patternsOfOthers(s *service, session wamp.ID) []Key {
 	info, ok := m.table.Sessions.Get(session)
 	if !ok {
@@ -144,13 +148,13 @@ func (m *Machine) patternsOfOthers(s *service, session wamp.ID) []Key {
 	})
 }
 
-// forbids returns a function that reports whether a procedure is not optional, and the role of a session may not register it.
+// forbids returns a predicate for the required procedures that the session's role may not register.
 func (m *Machine) forbids(session wamp.ID) func(Key) bool {
 	return func(procedure Key) bool { return !m.mayRegister(session, procedure) && !m.isOptional(procedure) }
 }
 
-// firstForbidden returns the first of some procedures that is not optional and that the role of a session may not register, or
-// the zero value.
+// firstForbidden returns the first required procedure in procedures that the session's role may not register, or the zero
+// value.
 func (m *Machine) firstForbidden(session wamp.ID, procedures []Key) Key {
 	at := slices.IndexFunc(procedures, m.forbids(session))
 	if at < 0 {
@@ -159,7 +163,8 @@ func (m *Machine) firstForbidden(session wamp.ID, procedures []Key) Key {
 	return procedures[at]
 }
 
-// findDeclaredBar returns the field declared of a session's bar.
+// findDeclaredBar returns a required procedure or pattern in the manifest of s that keeps session from becoming the holder,
+// because its role may not register it. It returns the zero value if there is none.
 func (m *Machine) findDeclaredBar(s *service, session wamp.ID) Key {
 	if m.isOnlyProvider(s, m.roleOf(session)) {
 		return Key{}
@@ -167,15 +172,16 @@ func (m *Machine) findDeclaredBar(s *service, session wamp.ID) Key {
 	return m.firstForbidden(session, slices.Concat(s.listed, m.patternsOfOthers(s, session)))
 }
 
-// isOnlyProvider reports whether a role has held a service last, and no instance has had a role that covers the service. A bar
-// would then stop the service in favor of nobody.
+// isOnlyProvider reports whether role is the role of the latest holder of s, and no instance has had a role that may
+// register the whole service. Barring role would then leave the service without an active instance.
 func (m *Machine) isOnlyProvider(s *service, role string) bool {
 	covers := func(used string) bool { return m.roleCovers(used, s) }
 	return role == s.holderRole && !slices.ContainsFunc(slices.Collect(maps.Keys(s.roles)), covers)
 }
 
-// findRegisteredBar returns the field registered of a session's bar. It considers the previous value, and the procedures of
-// other roles that may register all that the session has. So of two roles that each have only a part, neither bars the other.
+// findRegisteredBar returns a required procedure that an instance of another role has registered and session may not
+// register, or the zero value. It keeps the previous result, before, while that is still forbidden. The other role must be
+// allowed all of session's procedures. So if two roles are each allowed a different part, neither bars the other.
 func (m *Machine) findRegisteredBar(key Key, session wamp.ID, before Key) Key {
 	s := m.declared[key]
 	if before != (Key{}) && s.scope.Contains(before) && !slices.Contains(s.scope.Patterns, before) && m.forbids(session)(before) {
@@ -187,7 +193,8 @@ func (m *Machine) findRegisteredBar(key Key, session wamp.ID, before Key) Key {
 	for _, other := range slices.Sorted(maps.Keys(m.rosters[key])) {
 		isDenied := func(procedure Key) bool { return !m.mayRegister(other, procedure) }
 		if m.rosters[key][other].role != role && !slices.ContainsFunc(own, isDenied) {
-			// A denied registration only shows that an edit of the permissions has not reached all routers.
+			// Skip procedures that the other role may not register either: they only show that an edit of the permissions
+			// has not reached all routers.
 			procedures = append(procedures, slices.DeleteFunc(m.proceduresOf(key, other), isDenied)...)
 		}
 	}
@@ -214,7 +221,7 @@ func (m *Machine) NoteRevoked(procedure Key, session wamp.ID) {
 	add(&s.revoked, procedure)
 }
 
-// noteRegistered notes a new registration, which supersedes a refusal or a revocation.
+// noteRegistered clears an earlier refusal or revocation of procedure, which session has now registered.
 func (m *Machine) noteRegistered(procedure Key, session wamp.ID) {
 	delete(m.refusals[session], procedure)
 	s := m.sessions[session]

@@ -13,26 +13,27 @@ type Phase uint8
 // The phases, in the order in which a candidate passes them.
 const (
 	Standby    Phase = iota
-	Claiming         // its router collects votes for a new term
-	Active           // it gets the calls, and may take the lease
-	Stopping         // its job is asked to stop; it still gets the calls
-	Finishing        // it finishes its open calls; new calls wait
-	HandedOver       // it has named its successor, and waits until that one is active
+	Claiming         // the candidate's router collects votes for a new term
+	Active           // the holder gets the calls, and may take the lease
+	Stopping         // the holder's job is asked to stop; calls are still delivered
+	Finishing        // the holder finishes its open calls; new calls wait
+	HandedOver       // the former holder waits until its named successor is active
 )
 
-// phaseRule is one row of the table of legal states.
+// phaseRule holds the properties of a phase and its legal transitions.
 type phaseRule struct {
 	name string
-	// published is the phase in the record. Other routers need not tell Stopping from Active.
+	// published is the phase that other routers see in the record. They see Stopping as Active.
 	published standing.Phase
 	// next are the phases that may follow.
 	next []Phase
-	// handsOver reports that a planned handover is in progress, and namesSuccessor that the record has a successor.
+	// handsOver is true if a handover is in progress in this phase. namesSuccessor is true if the record must name a
+	// successor.
 	handsOver, namesSuccessor bool
 }
 
-// phases is the table of legal states. A record in phase Standby has no tenure. Any other has one, with a term unless
-// the callee was serving when its procedure got an election.
+// phases defines the legal transitions. In every phase but Standby, a record has a term, unless the callee was already
+// serving when its procedure got an election.
 var phases = [...]phaseRule{
 	Standby:    {name: "Standby", published: standing.Standby, next: []Phase{Claiming, Active}},
 	Claiming:   {name: "Claiming", published: standing.Claiming, next: []Phase{Claiming, Active, Standby}},
@@ -91,7 +92,7 @@ func (m *Machine) enter(c *candidate, to Phase) {
 	m.enqueue(c.election)
 }
 
-// resign ends the tenure of a candidate, if it has one.
+// resign returns c to phase Standby, which ends its claim or term.
 func (m *Machine) resign(c *candidate) {
 	if c.phase != Standby {
 		m.enter(c, Standby)

@@ -6,23 +6,24 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// The holder of a pool is elected only to run the job. The packages release the lease of a job that has failed, and ask for
-// it again after a pause that doubles. So a holder that has stopped asking ends its candidacy, and is the last in line when
-// it asks again.
+// The holder of a pool is elected only to run the job. When a job fails, the client libraries release the lease, and request
+// it again with exponential back-off. So a holder that has stopped requesting the lease is removed from the election, and is
+// last in line when it requests the lease again.
 
 // jobPause is how long the holder of a pool may be without the lease between two runs of its job. It exceeds the pause after
-// which the packages restart a job that has returned.
+// which the client libraries restart a job that has returned.
 const jobPause = 1500 * time.Millisecond
 
-// poolJob is the part of a seat that tells whether the holder of a pool uses its tenure.
+// poolJob tracks whether the worker that was elected to run a pool's job is actually running it.
 type poolJob struct {
-	// term is the last one in which the holder was seen with the lease.
+	// term is the last term in which the holder was seen with the lease.
 	term uint64
 	// idleSince is since when the holder has had neither the lease nor a request for it, or zero.
 	idleSince time.Time
 }
 
-// neglectsJob reports whether the holder of a pool keeps the job from another candidate without running it.
+// hasAbandonedJob reports whether c, the holder of a pool, has neither held nor requested the lease for too long, while
+// another candidate could run the job.
 func (m *Machine) neglectsJob(c *candidate) bool {
 	job := &c.poolJob
 	if m.ownLease(c) != nil {
@@ -46,8 +47,8 @@ func (m *Machine) neglectsJob(c *candidate) bool {
 	return c.list.Best(func(e *registry.Entry) bool { return e != c.entry }) != nil
 }
 
-// standInPool makes a callee a candidate for the job of its pool. One that has given the job up gets the last place, or two
-// workers in which the job fails would pass it between them.
+// joinPoolElection makes callee a candidate for the job of its pool. A callee that has abandoned the job before goes to the
+// end of the line, or two workers in which the job fails would pass it between them.
 func (m *Machine) standInPool(key Key, callee *registry.Entry) {
 	var place uint64
 	s := m.session(callee.Session)
@@ -58,7 +59,8 @@ func (m *Machine) standInPool(key Key, callee *registry.Entry) {
 	m.stand(key, callee, place)
 }
 
-// noteJobRunner remembers the holder of a pool, which may be nil. Its group decides between equal shares; see rankByShare.
+// noteJobRunner remembers holder, if it is not nil, as the instance that runs a pool's job. Its traffic group wins a tie
+// between equal shares; see rankByShare.
 func (m *Machine) noteJobRunner(el *election, holder *registry.Entry) {
 	if holder == nil || holder.Left() {
 		return

@@ -11,27 +11,31 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// registerPause is how long an instance must have registered nothing before it counts as having all that it will have.
+// registerPause is the time without a new registration after which an instance is assumed to have registered all its
+// procedures.
 const registerPause = time.Second
 
-// roster has the procedures that a session has in a service. Those that are away count, since the instance has to bring
-// them back.
+// roster holds the procedures of one service that a session has registered. It keeps them after the instance is sent to
+// another router, since the instance must register them again there.
 type roster struct {
 	procedures map[Key]rosterEntry
-	// role is that of the session, or "" if it is not known. It is kept here because records can outlast their session.
+	// role is the session's role, or "" if it is unknown. It is kept here because records can outlast their session.
 	role string
-	// required counts the procedures that this router declares in the service and that are not optional. registered counts
-	// those that are not away, and misplaced those of them that this router declares elsewhere.
+	// required counts the non-optional procedures that this router declares in the service. registered counts the procedures
+	// whose registration has not ended. misplaced counts the registered procedures that this router does not declare in the
+	// service.
 	required, registered, misplaced int
-	// listed counts the required procedures that the manifest names, and patterns has the registered patterns.
+	// listed counts the required procedures that the manifest names. patterns holds the prefix and wildcard registrations.
 	listed   int
 	patterns map[Key]struct{}
-	// served counts the required procedures that the version servedVersion of the service's history has.
+	// served caches how many of the required procedures the latest holder has served. It is valid while servedVersion equals
+	// serviceHistory.servedVersion.
 	served        int
 	servedVersion uint64
-	// ejected has the end of the ejection of each procedure that is ejected.
+	// ejected maps each procedure for which the session is ejected to the end of the ejection.
 	ejected map[Key]uint32
-	// grewAt is when a procedure was last added. Each edit of the declarations adds them all again, which registeredAt ignores.
+	// grewAt is when a procedure was last added, which includes the rebuild after each edit of the declarations.
+	// registeredAt is the same, but ignores those rebuilds.
 	grewAt, registeredAt time.Time
 }
 
@@ -50,7 +54,7 @@ func (r *roster) has(procedure Key) bool {
 	return ok && !e.away
 }
 
-// serves reports whether a procedure is registered, or a pattern that gets its calls.
+// serves reports whether the session has registered procedure, or a pattern that matches it.
 func (r *roster) serves(procedure Key) bool {
 	for pattern := range r.patterns {
 		if tenure.Selects(pattern, procedure) {
@@ -60,7 +64,8 @@ func (r *roster) serves(procedure Key) bool {
 	return r.has(procedure)
 }
 
-// sizeOf returns how many required procedures a candidate of a service has, including those that it is refused.
+// sizeOf returns how many required procedures of service the candidate e has registered, plus the registrations that were
+// refused under the policy single.
 func (m *Machine) sizeOf(service Key, e *registry.Entry) int {
 	r := m.rosters[service][e.Session]
 	if r == nil {
@@ -89,7 +94,8 @@ func (m *Machine) serviceOfRecord(procedure Key, e *registry.Entry) Key {
 	return key
 }
 
-// noteRoster keeps the rosters in step with a record. Either entry may be nil.
+// noteRoster updates a session's set of procedures in m.rosters when its record for p changes from old to next. Either may
+// be nil.
 func (m *Machine) noteRoster(p *registry.Procedure, old, next *registry.Entry) {
 	var from, to Key
 	if old != nil {
@@ -204,7 +210,7 @@ func (m *Machine) noteRosterChange(service Key, e *registry.Entry) {
 	m.ledger.NoteRegistered(tenure.Seat{Election: service, Session: e.Session}, e.Member)
 }
 
-// proceduresOf returns the sorted procedures that a session has in a service.
+// proceduresOf returns the procedures of service that session has registered, sorted.
 func (m *Machine) proceduresOf(service Key, session wamp.ID) []Key {
 	r := m.rosters[service][session]
 	if r == nil {
@@ -217,12 +223,12 @@ func (m *Machine) isOptional(procedure Key) bool {
 	return m.rules != nil && m.rules.Optional(procedure.Realm, procedure.Match, procedure.URI)
 }
 
-// missing returns the procedures that a holder has, that a standby lacks and that are not optional.
+// missing returns the required procedures that the holder c has registered and standby has not.
 func (m *Machine) missing(c *candidate, standby *registry.Entry) []Key {
 	return lackedBy(m.rosters[c.key][c.entry.Session], m.rosters[c.key][standby.Session])
 }
 
-// lackedBy returns the required procedures of one roster that another one lacks. Either may be nil.
+// lackedBy returns the required procedures in own that other lacks. Either may be nil.
 func lackedBy(own, other *roster) []Key {
 	if own == nil {
 		return nil
@@ -231,7 +237,8 @@ func lackedBy(own, other *roster) []Key {
 	return succession.Missing(maps.Keys(own.procedures), other.has, optional, compareKeys)
 }
 
-// stillRegisters reports whether a session has just added a procedure to a service, and wakes a candidate when that is over.
+// stillRegisters reports whether session has registered a procedure of c's service within the last registerPause. If so, it
+// sets a timer for c at the end of that time.
 func (m *Machine) stillRegisters(c *candidate, session wamp.ID) bool {
 	r := m.rosters[c.key][session]
 	if r == nil || m.now.Sub(r.grewAt) >= registerPause {
@@ -241,5 +248,5 @@ func (m *Machine) stillRegisters(c *candidate, session wamp.ID) bool {
 	return true
 }
 
-// HasRosters reports whether a record belongs to a service.
+// HasRosters reports whether any session in the cluster has registered a procedure of a service.
 func (m *Machine) HasRosters() bool { return len(m.rosters) > 0 }

@@ -13,42 +13,47 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A planned handover begins with a run-out: the holder keeps its job, and serves all but the procedures that package longcalls
-// pauses, until no long call is open. If a call turns out to be long only when all calls wait for it, the run-out goes on.
-// The elections of a session run out together, since their calls may depend on each other. Calls whose duringHandover is
-// Overlap or End are not waited for at all; the dealer leaves them out.
+// A planned handover begins with a run-out, the wait until the holder has no long call open. Meanwhile the holder keeps its
+// job, and serves all procedures except those that package longcalls pauses. If a call turns out to be long only after all
+// new calls were paused, the handover returns to the run-out. All elections of a session share one run-out, since their
+// calls may depend on each other. Calls whose duringHandover is Overlap or End are not waited for at all; the dealer does
+// not report them.
 //
-// A call outlasts a handover when it has been open for finishWithin since the handover was due. A failback waits for such
-// a call, a switchover without force fails, and any other handover goes on. Streams have rules of their own: see streams.go.
+// A call outlasts a handover if it is open for finishWithin after the handover became due. A failback keeps waiting for such
+// a call, a switchover without force fails, and any other handover proceeds. Streams have rules of their own: see
+// streams.go.
 
 const (
-	// partnerPatience is how long a regrouping waits for a moment that suits its partners too, as a multiple of finishWithin.
+	// partnerTimeoutFactor, multiplied by finishWithin, is how long a holder waits for the long calls of the other holders
+	// when their elections are merged.
 	partnerPatience = 3
-	// maxLateCall is how long a switchover waits for a call that the holder got during the run-out. Such a call would have
-	// gone to the successor without the run-out, so it is no reason to fail after finishWithin.
+	// maxLateCall is how long a switchover waits for a call that the holder received after the switchover was ordered.
+	// Without the wait for long calls, the successor would have received that call, so it is no reason to fail after
+	// finishWithin.
 	maxLateCall = 5 * time.Minute
 )
 
-// runOutSeat is the part of a seat that concerns the run-out.
+// electionRunOut holds one election's settings and state for the run-out, the wait for long calls before a handover.
 type runOutSeat struct {
-	// since is when the handover became due. It is zero exactly if the election is in no run-out.
+	// since is when the handover became due. It is non-zero exactly while the election is in runOut.elections.
 	since time.Time
-	// limit is the time after which a call outlasts the handover. insists reports that the handover then goes on.
+	// limit is the handover's timeout for a call. proceedsOnTimeout is true if the handover stops waiting for a call after
+	// limit.
 	limit   time.Duration
 	insists bool
-	// endsStreams reports that the handover ends endless streams.
+	// endsStreams is true if the handover ends streams that appear to be endless, instead of waiting for them.
 	endsStreams       bool
-	hurried, optional bool // see longcalls.Situation
-	// stuck reports that a switchover has waited long enough for a call. It is cleared when the election leaves the run-out.
+	hurried, optional bool // the inputs for Hurried and Optional of longcalls.Situation
+	// stuck is true if a switchover has timed out waiting for a call. leaveRunOut clears it.
 	stuck bool
 }
 
-// outlasts reports whether a call has been open for a time since the handover became due.
+// outlasts reports whether call has been open for at least limit, counting only the time since the handover became due.
 func (s *runOutSeat) outlasts(now time.Time, call longcalls.Call, limit time.Duration) bool {
 	return !s.since.IsZero() && min(call.Age, now.Sub(s.since)) >= limit
 }
 
-// awaited returns those of the long calls of a session that a handover has not given up.
+// awaited returns the long calls in calls for which the handover still waits.
 func (s *seat) awaited(now time.Time, calls []longcalls.Call) []longcalls.Call {
 	streams := s.givenUpStreams(now, calls)
 	return slices.DeleteFunc(slices.Clone(calls), func(call longcalls.Call) bool {
@@ -56,7 +61,8 @@ func (s *seat) awaited(now time.Time, calls []longcalls.Call) []longcalls.Call {
 	})
 }
 
-// runOut is the state that the handovers away from a session share.
+// runOut is the state of the wait for a session's long calls, with which a planned handover begins. All elections that the
+// session is handing over share it.
 type runOut struct {
 	elections map[Key]struct{}
 	since     time.Time
@@ -66,32 +72,36 @@ type runOut struct {
 	realm        string
 	finishWithin time.Duration
 
-	// clear reports that no long call was awaited at the last tick. begun reports that a holder has acted on that. It is
-	// cleared when the holder serves on, because a call has turned out to be long or a partner still runs out.
+	// clear is true if there was no long call to wait for at the last tick. begun is true once a holder has been allowed to
+	// stop its job. It is reset when the holder goes back to serving, because a call has turned out to be long or another
+	// holder in the same merge still has long calls.
 	clear, begun bool
-	// paused is published in the records of the procedures. pausedSince is when it last grew.
+	// paused holds the procedures whose new calls are held back, as their records publish. pausedSince is when the set last
+	// grew.
 	paused      longcalls.Pauses
 	pausedSince time.Time
-	// pausesAll reports that the handover goes on although the paused procedures have long calls; see lacksCallbacks. It is
-	// cleared when no procedure is paused, or the holder serves on.
+	// pausesAll is true if the handover pauses all calls although long calls are still open; see lacksCallbacks. It is
+	// cleared when no procedure is paused, or the holder goes back to serving.
 	pausesAll bool
-	// hurried reports that the slow procedures without an open call were paused too.
+	// hurried is true once an urgent handover has also paused the slow procedures that have no open call.
 	hurried bool
-	// heldUp reports that a call has outlasted a failback. Gaps would then slow down other calls to no purpose.
+	// heldUp is true if a call has delayed a failback beyond its time limit. The dealer then stops pausing a procedure
+	// briefly after each long call, which would slow down other calls to no purpose.
 	heldUp bool
-	// urgent reports that a handover other than a failback was among the elections at the last tick.
+	// urgent is true if, at the last tick, any of the session's handovers was more than an optional failback.
 	urgent bool
 	// reportAt is when the calls that delay the handover are reported next.
 	reportAt time.Time
 }
 
-// runsOut reports whether a holder that is to be replaced is fit to serve on meanwhile.
+// canRunOut reports whether the holder c can keep serving while the handover next waits for its long calls.
 func runsOut(c *candidate, next change) bool {
 	unfit := c.next.Left || c.next.Barred || isFailing(c.entry) || c.ejection.pending || c.stepsBack
 	return !unfit && !c.pool && !c.outlastsElection() && next.cause != standing.Recovered
 }
 
-// joinRunOut adds a holder to the run-out of its session.
+// joinRunOut adds c's election to its session's wait for long calls, starts that wait if needed, and sets the limits for the
+// handover next.
 func (m *Machine) joinRunOut(c *candidate, next change) {
 	session := c.entry.Session
 	r := m.runOuts[session]
@@ -99,7 +109,8 @@ func (m *Machine) joinRunOut(c *candidate, next change) {
 		r = &runOut{since: m.now, handle: c.entry.Handle, realm: c.key.Realm, paused: longcalls.Pauses{}, reportAt: m.now.Add(longcalls.MaxFullPause)}
 		m.runOuts[session] = r
 		m.awaitGap(r, true)
-		r.clear = len(allWorkOf(r.handle, noTime).Long) == 0 // otherwise the next tick decides, when the other elections have joined
+		// If long calls are open, the next tick evaluates them, after the session's other elections have joined.
+		r.clear = len(allWorkOf(r.handle, noTime).Long) == 0
 	}
 	add(&r.elections, c.key)
 	s := &c.runOut
@@ -120,8 +131,9 @@ func (m *Machine) joinRunOut(c *candidate, next change) {
 	s.optional = next.cause == standing.Failback && !s.hurried
 }
 
-// postponesFailback reports whether the failback of a holder has to wait for another handover of its session. A failback can
-// wait for long calls without end, so it shares a run-out only if it has joined already and no such call is open.
+// postponesFailback reports whether a failback from c must wait until a more urgent handover of the same session is over. A
+// failback can wait for long calls without limit, so the two proceed together only if the failback has already begun and no
+// long call is open.
 func (m *Machine) postponesFailback(c *candidate) bool {
 	r := m.runOuts[c.entry.Session]
 	if r == nil || !r.urgent || m.isLeaving(c.entry.Session) {
@@ -130,7 +142,8 @@ func (m *Machine) postponesFailback(c *candidate) bool {
 	return m.runOutOf(c) == nil || !r.clear
 }
 
-// leaveRunOut removes an election from the run-out of a session, if it is in it.
+// leaveRunOut removes the election key from the session's wait for long calls. With the last election, the wait ends and the
+// paused procedures are resumed.
 func (m *Machine) leaveRunOut(s *seat, key Key, session wamp.ID) {
 	if s.runOut.since.IsZero() {
 		return
@@ -151,7 +164,7 @@ func (m *Machine) awaitGap(r *runOut, awaits bool) {
 	}
 }
 
-// runOutOf returns the run-out that a holder is in, or nil.
+// runOutOf returns the state of the wait for long calls that the holder c has joined, or nil.
 func (m *Machine) runOutOf(c *candidate) *runOut {
 	if c.runOut.since.IsZero() {
 		return nil
@@ -159,7 +172,7 @@ func (m *Machine) runOutOf(c *candidate) *runOut {
 	return m.runOuts[c.entry.Session]
 }
 
-// isPaused reports whether a run-out has paused the procedure of a record.
+// isPaused reports whether new calls of c's procedure are held back, so that its long calls can finish before a handover.
 func (m *Machine) isPaused(c *candidate) bool {
 	r := m.runOuts[c.entry.Session]
 	if r == nil {
@@ -169,7 +182,7 @@ func (m *Machine) isPaused(c *candidate) bool {
 	return paused
 }
 
-// wakePaused has the records of some procedures derived, which publishes whether they are paused.
+// wakePaused queues the session's records of procedures for evaluation, which publishes whether they are paused.
 func (m *Machine) wakePaused(realm string, session wamp.ID, procedures longcalls.Pauses) {
 	key := func(p longcalls.Procedure) Key { return Key{Realm: realm, Match: p.Match, URI: p.URI} }
 	order := func(a, b longcalls.Procedure) int { return compareKeys(key(a), key(b)) }
@@ -178,7 +191,7 @@ func (m *Machine) wakePaused(realm string, session wamp.ID, procedures longcalls
 	}
 }
 
-// mayStopJob reports whether long calls allow a handover to stop the job.
+// mayStopJob reports whether the handover next has finished waiting for long calls, so that it may ask c's job to stop.
 func (m *Machine) mayStopJob(c *candidate, next change) bool {
 	r := m.runOutOf(c)
 	switch {
@@ -195,7 +208,7 @@ func (m *Machine) mayStopJob(c *candidate, next change) bool {
 	return true
 }
 
-// hasRunOut reports whether no long call is open, or only the handover can end them.
+// hasRunOut reports whether c's session has no long call to wait for, or its calls are blocked until the handover completes.
 func (m *Machine) hasRunOut(c *candidate, next change) bool {
 	r := m.runOutOf(c)
 	if r == nil || r.clear {
@@ -205,7 +218,8 @@ func (m *Machine) hasRunOut(c *candidate, next change) bool {
 	return m.waitsFor(c, next.to) || m.isBlockedByPartner(c)
 }
 
-// advanceRunOuts decides for each session which procedures are paused, and whether all may be.
+// advanceRunOuts decides, for each session that waits for long calls before a handover, which procedures are paused and
+// whether the handover may proceed.
 func (m *Machine) advanceRunOuts() {
 	for _, session := range slices.Sorted(maps.Keys(m.runOuts)) {
 		r := m.runOuts[session]
@@ -215,7 +229,8 @@ func (m *Machine) advanceRunOuts() {
 		s.Gap = work.Gap
 		open := longcalls.ByProcedure(m.awaitedCalls(r, session, work.Long), s.Waited)
 		before := maps.Clone(r.paused)
-		if p := s.Gap.Procedure; p != nil && r.begun && len(open) == 0 && !r.paused[*p] { // the gap has to last until the job has stopped
+		// The dealer has briefly paused p, whose last long call has just ended. Keep p paused until the job has stopped.
+		if p := s.Gap.Procedure; p != nil && r.begun && len(open) == 0 && !r.paused[*p] {
 			r.paused[*p] = false
 		}
 		servesOn := m.planPauses(r, session, before, open, s)
@@ -251,7 +266,8 @@ func (m *Machine) lacksCallbacks(session wamp.ID) bool {
 	return len(m.sessions[session].callbacks) > 0 && slices.ContainsFunc(m.host.Peers(), isOlder)
 }
 
-// situationOf sums up the handovers of a session, and reports whether a job of theirs has its lease.
+// situationOf combines all handovers of session into one longcalls.Situation. leased is true if the session holds the lease
+// of any of these elections.
 func (m *Machine) situationOf(r *runOut, session wamp.ID) (s longcalls.Situation, leased bool) {
 	s = longcalls.Situation{Waited: m.now.Sub(r.since), Optional: true}
 	for key := range r.elections {
@@ -267,7 +283,8 @@ func (m *Machine) situationOf(r *runOut, session wamp.ID) (s longcalls.Situation
 	return s, leased
 }
 
-// planPauses updates and publishes the paused procedures of a session. The result is that of longcalls.Pauses.Plan.
+// planPauses updates and publishes the paused procedures of a session. It returns the result of longcalls.Pauses.Plan, which
+// is true if a procedure with long calls keeps being served.
 func (m *Machine) planPauses(r *runOut, session wamp.ID, before longcalls.Pauses, open map[longcalls.Procedure]*longcalls.OpenCalls, s longcalls.Situation) bool {
 	callee, ok := r.handle.(contract.SlowCallee)
 	if ok && s.Hurried && !r.hurried {
@@ -309,7 +326,8 @@ func (m *Machine) awaitedCalls(r *runOut, session wamp.ID, all []longcalls.Call)
 	return awaited
 }
 
-// pausingHolder returns the holder in a run-out whose pause would stop the calls of a procedure, or nil.
+// pausingHolder returns the candidate through which session holds p, if that election is part of r. It returns nil
+// otherwise, and for a procedure with roundrobin or random, which a handover does not pause.
 func (m *Machine) pausingHolder(r *runOut, p longcalls.Procedure, session wamp.ID) *candidate {
 	procedure := Key{Realm: r.realm, Match: p.Match, URI: p.URI}
 	key := m.electionHeldBy(session, procedure)
@@ -332,7 +350,8 @@ func (m *Machine) reportDelays(r *runOut, open map[longcalls.Procedure]*longcall
 	}
 }
 
-// allWorkOf returns the calls of all procedures of a session, except those that ended for their callers before a time.
+// allWorkOf returns a session's unfinished calls of all procedures. It omits calls that ended for their callers before the
+// time ended.
 func allWorkOf(handle registry.CalleeHandle, ended time.Time) contract.Work {
 	callee, ok := handle.(contract.ServiceCallee)
 	if !ok {

@@ -2,8 +2,8 @@ package election
 
 import "github.com/wamp-operator/wamp-operator/router/wamp"
 
-// LeasesOf reports whether a session of this router has any lease, and whether it has one that calls would wait for. Those of
-// pools concern only a job.
+// LeasesOf reports whether a local session holds any lease. holdsCalls is true if it holds one outside of a pool, so that
+// after a failover calls would wait for the lease to end. A pool's lease affects only its job.
 func (m *Machine) LeasesOf(session wamp.ID) (leased, holdsCalls bool) {
 	s := m.sessions[session]
 	if s == nil {

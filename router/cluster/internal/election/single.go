@@ -9,11 +9,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// With the policy single, each procedure has one callee, so instances cannot show by their registrations who has more. A
-// procedure also counts for an instance that keeps asking for it. One that asks only once would not register it after a
-// take-over.
+// With the policy single, each procedure has only one callee, so registrations do not show which instance offers more
+// procedures. Therefore a procedure is also credited to an instance that keeps retrying a refused REGISTER. An instance that
+// tries only once would not register the procedure after a take-over.
 
-// refusalMemory is how long a refused REGISTER counts. The client packages ask again within 2 s.
+// refusalMemory is how long a refused REGISTER is remembered. The client libraries retry within 2 s.
 const refusalMemory = 15 * time.Second
 
 // refusal is the last refused REGISTER of a session for a procedure.
@@ -22,8 +22,8 @@ type refusal struct {
 	repeated bool
 }
 
-// NoteRefused notes that a session of this router asks for a procedure of a service with the policy single, and that
-// another session has it.
+// NoteRefused records that a local session could not register a procedure of a service with the policy single, because
+// another session has registered it.
 func (m *Machine) NoteRefused(service, procedure Key, session wamp.ID) {
 	own := m.refusals[session]
 	if own == nil {
@@ -31,7 +31,8 @@ func (m *Machine) NoteRefused(service, procedure Key, session wamp.ID) {
 		m.refusals[session] = own
 	}
 	last, known := own[procedure]
-	if !known && len(own)&(len(own)-1) == 0 { // at each power of two, so that the cost per refusal is constant
+	// Prune only when the size is a power of two, so that the amortized cost per refusal is constant.
+	if !known && len(own)&(len(own)-1) == 0 {
 		maps.DeleteFunc(own, func(_ Key, r refusal) bool { return !m.now.Before(r.until) })
 	}
 	own[procedure] = refusal{until: m.now.Add(refusalMemory), repeated: m.now.Before(last.until)}
@@ -40,7 +41,7 @@ func (m *Machine) NoteRefused(service, procedure Key, session wamp.ID) {
 	}
 }
 
-// countRefused returns how many required procedures of its service a candidate keeps asking for.
+// countRefused returns how many required procedures of its service c keeps trying to register without success.
 func (m *Machine) countRefused(c *candidate) (count int) {
 	for procedure, r := range m.refusals[c.entry.Session] {
 		service, _ := m.declaredIn(procedure)
@@ -54,8 +55,8 @@ func (m *Machine) countRefused(c *candidate) (count int) {
 	return count
 }
 
-// HasStoppedRegistering reports whether no instance of a service has just registered a procedure, and the holder waits
-// for none.
+// HasStoppedRegistering reports whether service has instances, none of them has registered a procedure within registerPause,
+// and the holder is not retrying a refused registration.
 func (m *Machine) HasStoppedRegistering(service Key) bool {
 	holder := m.list(service).Holder()
 	if holder != nil && holder.Standing().Refused > 0 {
@@ -69,8 +70,8 @@ func (m *Machine) HasStoppedRegistering(service Key) bool {
 	return len(m.rosters[service]) > 0
 }
 
-// revokeIfOutdone takes its procedures from a standby of a service with the policy single, once it is clear that it does
-// not challenge the holder. The holder can then register them.
+// revokeIfOutdone revokes the registrations of the standby c in a service with the policy single, once it is clear that c
+// will not replace the holder. The holder can then register these procedures.
 func (m *Machine) revokeIfOutdone(c *candidate) {
 	if m.declared[c.key] == nil || c.phase != Standby || c.next.Left || m.table.Declaration(c.key).Invoke != registry.Single {
 		return
@@ -89,8 +90,8 @@ func (m *Machine) revokeIfOutdone(c *candidate) {
 	m.RevokeService(c.key, session)
 }
 
-// RevokeService revokes the registrations with the policy single that a session of this router has in a service.
-// Of those from before an edit of invoke, it revokes only the ones that keep the holder from registering the procedure.
+// RevokeService revokes a local session's registrations with the policy single in service. A registration with another
+// policy, from before an edit of invoke, is revoked only if it keeps the holder from registering the procedure.
 func (m *Machine) RevokeService(service Key, session wamp.ID) {
 	holder := m.list(service).Holder()
 	for _, key := range m.proceduresOf(service, session) {

@@ -8,18 +8,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// A merged service gets a holder only when all tenures of its parts have ended. The calls or the job of such a tenure may
-// wait for a procedure of another part, and that part may have no holder, so neither could go on. The session of the tenure
-// then claims the procedure's own election, as a stand-in. The claim needs the usual votes. The stand-in's tenure is outdated
-// from its start, so it is merged like any other part. A session also stands in for a procedure whose tenure it has ended ahead of
-// the other parts, so that no standby takes that procedure in the meantime.
+// When an edit merges several elections into one service, the service gets a holder only after all old holders have ended
+// their terms. An old holder's calls or job may wait for a procedure of another merged election that has no holder, which
+// would be a deadlock. The old holder's session then temporarily claims that procedure's own election, as a stand-in. The
+// claim needs the usual votes. The stand-in's tenure is outdated from its start, so it is merged like the others. A session
+// also stands in for a procedure whose term it has ended ahead of the other holders, so that no standby takes the procedure
+// in the meantime.
 
-// appointStandIns makes the session of a holder that regroups claim the procedures that the holder's work may wait for.
+// appointStandIns makes c's session temporarily claim the procedures without a holder that c's calls or job may be waiting
+// for, while an edit changes c's service.
 func (m *Machine) appointStandIns(c *candidate) {
 	if c.pool || !m.isOutdated(c) {
 		return
 	}
-	// The holder's own service waits for the tenure too, even if an edit has given that name to other procedures.
+	// Include c's own service: it gets no new holder until c's term ends, even if an edit has given its name to other
+	// procedures.
 	services := slices.DeleteFunc(append(m.targetsOf(c), c.key), func(service Key) bool {
 		return m.declared[service] == nil || m.declaredScope(service) == c.next.Scope
 	})
@@ -43,8 +46,8 @@ func (m *Machine) appointStandIns(c *candidate) {
 	}
 }
 
-// mayAwaitCall reports whether a handover waits for work that may itself wait for a call. All tenures of a session finish
-// their calls together, so the calls of each count.
+// mayAwaitCall reports whether c's handover is waiting for a job or a call that may itself be blocked on an outgoing call. A
+// session finishes the calls of all its elections together, so all of them are considered.
 func (m *Machine) mayAwaitCall(c *candidate) bool {
 	if c.phase == Active {
 		return c.next.RunsOut && allWorkOf(c.entry.Handle, noTime).Calling
@@ -52,8 +55,8 @@ func (m *Machine) mayAwaitCall(c *candidate) bool {
 	return m.awaitsJob(c) || (c.phase == Finishing && m.workOfSession(c).Calling)
 }
 
-// proceduresAwaiting returns the procedures that the session of a holder has in some services, or will bring into the
-// holder's own service when the tenure has ended.
+// proceduresAwaiting returns the procedures that c's session has registered in services, and its procedures that can join a
+// service only after c's term has ended.
 func (m *Machine) proceduresAwaiting(c *candidate, services []Key) []Key {
 	var found []Key
 	for _, service := range services {
@@ -68,13 +71,14 @@ func (m *Machine) proceduresAwaiting(c *candidate, services []Key) []Key {
 	return slices.Compact(found)
 }
 
-// isVacant reports whether no holder has a procedure in its scope.
+// isVacant reports whether procedure has no holder, in its own election or in any service's.
 func (m *Machine) isVacant(procedure Key) bool {
 	holds := func(t tenure.Record) bool { return t.Phase.Holds() }
 	return !slices.ContainsFunc(m.ledger.Overlapping(procedure, ""), func(t *tenure.Territory) bool { return t.Has(holds) })
 }
 
-// appointer returns the holder for which a record is a stand-in, or nil if its tenure has ended or is no longer outdated.
+// replacedHolder returns the outgoing holder, in the same session, for which c temporarily claims a procedure. It returns
+// nil if that holder's term has ended, or its scope matches the declarations again.
 func (m *Machine) appointer(c *candidate) *candidate {
 	holder := m.find(*c.standsInFor, c.entry.Session)
 	if holder == nil || !holder.phase.holds() || !m.isOutdated(holder) {
@@ -83,7 +87,7 @@ func (m *Machine) appointer(c *candidate) *candidate {
 	return holder
 }
 
-// deriveStandIn ends the appointment of a stand-in whose claim is no longer needed, or has won.
+// deriveStandIn clears c.standsInFor when c's temporary claim has won or is no longer needed.
 func (m *Machine) deriveStandIn(c *candidate) {
 	if c.standsInFor == nil {
 		return
@@ -95,8 +99,8 @@ func (m *Machine) deriveStandIn(c *candidate) {
 	m.pollAfter(c, recheck)
 }
 
-// claimAsStandIn makes one step of the claim of a stand-in. The claim resumes the tenure of the appointer, so that the
-// session keeps its turn in the merged service.
+// claimAsStandIn advances c's temporary claim of a procedure during a merge by one step. The claim continues the tenure of
+// the session's outgoing holder, so that the session keeps its priority in the merged service.
 func (m *Machine) claimAsStandIn(c *candidate) {
 	appointer := m.appointer(c)
 	switch {
@@ -111,7 +115,8 @@ func (m *Machine) claimAsStandIn(c *candidate) {
 	}
 }
 
-// mayStandIn is mayClaim for a stand-in. Claims that wait for the appointer do not precede the stand-in.
+// mayStandIn reports whether c may temporarily claim its procedure for the outgoing holder of its session. It ignores
+// competing claims that are themselves waiting for that holder.
 func (m *Machine) mayStandIn(c, appointer *candidate) bool {
 	claims := func(e *registry.Entry) bool { return e.Standing().Phase == standing.Claiming }
 	if !c.entry.Eligible() || (c.list.FindTenured(claims) != nil && m.nextOf(c.list) != c.entry) {

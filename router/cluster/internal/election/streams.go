@@ -8,15 +8,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A handover gives up a stream that is old enough to count as endless, and all streams of a procedure once one of them has
-// outlasted the handover. Each runs on at the old holder until it has that age, so that an import can finish. An older
-// stream may be a nearly finished export, so it runs on until the handover has been due for finishWithin. An exclusive
-// holder may not work beside its successor, so its streams end with its tenure. A failback gives up no stream, and an
-// instance that is leaving ends its streams itself.
+// A handover stops waiting for a stream that is old enough to be considered endless. It also stops waiting for all streams
+// of a procedure once one of them has exceeded the handover's timeout. Such a stream continues at the old holder until it
+// reaches the age of an endless stream, so that an import can finish. An older stream may be a nearly finished export, so it
+// continues until the handover has been due for finishWithin. An exclusive holder must not work at the same time as its
+// successor, so its streams end with its term. A failback waits for all streams, and an instance that is leaving ends its
+// streams itself.
 
 const ejectedReason = "the stream was ended because its callee was ejected: open it again"
 
-// streamLimit returns the time after which a stream outlasts a handover.
+// streamLimit returns how long a handover waits for a stream.
 func (s *seat) streamLimit() time.Duration { return max(s.runOut.limit, s.finishWithin()) }
 
 // givenUpStreams returns the streams among long calls that a handover no longer waits for.
@@ -39,8 +40,8 @@ func (s *seat) givenUpStreams(now time.Time, calls []longcalls.Call) map[wamp.ID
 	return givenUp
 }
 
-// endCalls ends the calls of a holder that do not finish beside its successor. It comes last, so that a caller that opens
-// its stream again reaches the next tenure.
+// endCalls ends c's calls whose duringHandover is End, and sets a deadline for the streams that the handover no longer waits
+// for. It runs last in a handover, so that a caller that reopens its stream reaches the next holder.
 func (m *Machine) endCalls(c *candidate) {
 	callee, ok := c.entry.Handle.(contract.SlowCallee)
 	if !ok || c.pool {
@@ -75,8 +76,8 @@ func (m *Machine) endCallsOfLostTerm(c *candidate) {
 	}
 }
 
-// endStreamsOfEjected ends the streams of an exclusive holder that has failed. No standby may begin beside them, so a stream that
-// hangs would keep all calls waiting for finishWithin. A callee that cannot be interrupted is still waited for.
+// endStreamsOfEjected ends the streams of an exclusive holder that was ejected. No standby may become active while they run,
+// so a hung stream would keep all calls waiting for finishWithin. A callee that cannot be interrupted is still waited for.
 func (m *Machine) endStreamsOfEjected(c *candidate) {
 	callee, ok := c.entry.Handle.(contract.StreamingCallee)
 	if ok && c.list.Exclusive {

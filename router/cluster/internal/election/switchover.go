@@ -21,7 +21,7 @@ type Switchover struct {
 	To       string
 	Timeout  time.Duration
 	Force    bool
-	// Others are the further lists in which the session of the holder has a record.
+	// Others returns the other procedures and services for which the holder's session is registered.
 	Others func(session wamp.ID) []Key
 }
 
@@ -33,32 +33,35 @@ type Switched struct {
 	Procedures []string
 }
 
-// Outcome ends a Switchover.
+// Outcome carries the result of the Switchover with the same Number.
 type Outcome struct {
 	Number   uint64
 	Switched Switched
 }
 
-// switchover is a switchover away from a session of this router. Its elections pass the steps of the handover together.
+// switchover is the state of a running switchover from a local session. All its elections take each step of the handover
+// together.
 type switchover struct {
 	number   uint64
 	from, to wamp.ID
-	// elections are those that move. The first one was asked for.
+	// elections lists the elections to hand over, beginning with the election that the order named.
 	elections []Key
 	// limit is the time for each step of the handover, and deadline the end of that time for the present step.
 	limit    time.Duration
 	deadline time.Time
 	force    bool
 	outcome  Switched
-	// proceeds reports that the successor is fit and the long calls have run out, and pauses that all jobs have stopped too.
-	// Both are reset when the run-out goes on. handedOver reports that an election was handed over.
+	// proceeds is true if the successor can take over and the long calls have ended. pauses is true if all jobs have stopped
+	// too. Both are reset if the switchover must wait for long calls again. handedOver is true once any election has been
+	// handed over.
 	proceeds, pauses, handedOver bool
-	// refusal is why the successor is not fit, or "".
+	// refusal is the reason why the successor cannot take over, or "".
 	refusal  string
 	canceled bool
 }
 
-// refused reports whether the successor was found unfit before any call had to wait. Nothing moves then.
+// refused reports whether the successor was found unable to take over before calls were paused. No election is handed over
+// then.
 func (o *switchover) refused() bool { return o.refusal != "" && !o.pauses }
 
 func failedSwitch(uri, format string, args ...any) Switched {
@@ -92,8 +95,8 @@ func (m *Machine) CancelSwitchover(number uint64) {
 	}
 }
 
-// addOtherElections adds to the switchover of a procedure all else that its callee is active for and that the successor has
-// registered. A service moves only as a whole.
+// addOtherElections adds to o the elections in keys in which the same callee is active and the successor is a healthy
+// candidate. A service is handed over only as a whole.
 func (m *Machine) addOtherElections(o *switchover, keys []Key) {
 	for _, key := range keys {
 		list := m.list(key)
@@ -114,13 +117,14 @@ func (m *Machine) addOtherElections(o *switchover, keys []Key) {
 	}
 }
 
-// addToSwitchover adds an active callee to a switchover. Without failover it becomes a holder by that.
+// addToSwitchover adds the election of the active callee c to o. If c's procedure declares no failover, c first becomes a
+// holder without a term.
 func (m *Machine) addToSwitchover(o *switchover, c *candidate) {
 	c.switchover = o
 	if c.phase == Standby {
 		m.enter(c, Active)
 	}
-	m.leaveRunOut(c.seat, c.key, o.from) // the time of the switchover counts from now
+	m.leaveRunOut(c.seat, c.key, o.from) // restart the wait for long calls, so that the timeout counts from now
 	if next := (change{cause: standing.Switchover}); runsOut(c, next) {
 		m.joinRunOut(c, next)
 	}
@@ -210,8 +214,8 @@ func (m *Machine) advanceSwitchovers() {
 	}
 }
 
-// advanceSwitchover asks the jobs of a switchover to stop when its successor is fit and has answered a ping, and its long
-// calls have run out. Then it lets the calls wait.
+// advanceSwitchover asks the holders' jobs to stop once the successor can take over and has answered a ping, and the long
+// calls have ended. When the jobs have stopped, it pauses new calls.
 func (m *Machine) advanceSwitchover(o *switchover, holders []*candidate) {
 	if len(holders) == 0 {
 		return
@@ -243,7 +247,7 @@ func (m *Machine) advanceSwitchover(o *switchover, holders []*candidate) {
 	}
 }
 
-// isSwitchoverOverdue reports whether a switchover has waited long enough for a step.
+// isSwitchoverOverdue reports whether the current step of o has timed out.
 func (m *Machine) isSwitchoverOverdue(o *switchover) bool {
 	isStuck := func(key Key) bool {
 		el := m.elections[key]
@@ -257,11 +261,11 @@ func (m *Machine) isSwitchoverOverdue(o *switchover) bool {
 	case !o.pauses, m.now.Sub(o.deadline) >= PingWait:
 		return true
 	}
-	// Streams outlast a switchover at its deadline, and are no reason to fail.
+	// At its deadline a switchover stops waiting for streams, so only other open calls make it fail.
 	return slices.ContainsFunc(m.holdersOf(o), func(c *candidate) bool { return !m.workOf(c).Done() })
 }
 
-// endSwitchovers reports the switchovers that are over.
+// endSwitchovers removes the switchovers that have succeeded or failed, and adds their results to Out.Outcomes.
 func (m *Machine) endSwitchovers() {
 	m.switchovers = slices.DeleteFunc(m.switchovers, func(o *switchover) bool {
 		outcome, over := m.outcomeOf(o)

@@ -7,7 +7,8 @@ import (
 	"slices"
 )
 
-// Check returns an error if the index of territories is inconsistent. Tests call it between steps. It reads all state.
+// Check returns an error if the index of scopes is inconsistent. It scans all state, and is meant for tests to call between
+// steps.
 func (l *Ledger) Check() error {
 	var errs []error
 	for _, election := range slices.SortedFunc(maps.Keys(l.territories.byElection), CompareKeys) {

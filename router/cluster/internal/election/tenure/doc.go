@@ -1,9 +1,12 @@
-// Package tenure decides who may hold a procedure: it has the votes, terms and leases. Package election decides who should.
-// Whatever that package claims, no two sessions get overlapping leases.
+// Package tenure keeps the votes, terms and leases that decide which session is allowed to be the active callee of a
+// procedure. Package election chooses the session that should be active. Whichever session it chooses, this package ensures
+// that no two sessions get overlapping leases.
 //
 // # Words
 //
-// Each router's [Ledger] observes the records that routers publish for their sessions. Each link delivers in order, or breaks.
+// Each router's [Ledger] observes the records that routers publish for their sessions. A link between two routers delivers
+// messages in order, or breaks. A seat is one session in one election. A router's size is the number of routers that it
+// expects the cluster to have.
 //
 //   - A tenure is a record in any phase but Standby. It has a number, its term, and a set of procedures, its scope. It begins
 //     as a claim. In the phases Active and Finishing, its session is the holder. The proof omits holders without a term,
@@ -36,23 +39,24 @@
 //     It shrinks with the cluster only while a majority of it backs the holder, as in ordinary scaling. During a suspension
 //     it also grows with the sizes of the voters.
 //
-// # Why P8 holds
+// # Why guarantee P8 of docs/guarantees.md holds
 //
-// Take one procedure with strict elections. All tenures and leases with it in their scope overlap, whichever declarations
-// each router has. Any two majorities intersect, also during scaling; see majority.Side.
+// Consider one procedure whose elections need a majority. All tenures and leases whose scope contains the procedure overlap,
+// even if the routers have different declarations. Any two majorities intersect, also during scaling; see majority.Side.
 //
 // One holder: by rule 3, two sessions that get calls at once are both backed by a majority, so some router backs both. By
 // rules 2 and 5, it voted for the later tenure only after the earlier one had ended, or its link had been broken for 1 s.
 // Backing lasts 0.8 s, so it cannot back both.
 //
-// No return: a suspended holder never serves again once another tenure has won. Otherwise take the first time that its router
-// finds it backed for a moment after that win. By rule 6, all votes that it has counted until then arrived before the win. One
-// of these voters backed the winner too. But that voter has answered on the link of its vote, at most 0.8 s before the moment
-// or later. So it has kept the holder's record from its vote until that moment, and by rule 2 has backed no other tenure. Of
-// the voters this asks only rule 2, which every release follows.
+// No return: a suspended holder never serves again once another tenure has won. Suppose that it did, and consider the first
+// time that its router finds it backed at some moment T after that win. By rule 6, all votes counted until then arrived
+// before the win. One of these voters backed the winner too. But that voter has answered on the link of its vote, no earlier
+// than 0.8 s before T. So it has kept the holder's record from its vote until T, and by rule 2 has backed no other tenure,
+// which is a contradiction. The voters only need to follow rule 2, as every release does.
 //
-// That step compares majorities of different times. By rule 7, the electorate has not shrunk since the win. So these voters
-// would have been a majority at the time of the win, however many routers have been removed since.
+// The argument for "no return" compares majorities of different times. By rule 7, the electorate has not shrunk since the
+// other tenure won. So the suspended holder's voters would have been a majority at the time of that win, however many
+// routers have been removed since.
 //
 // Growing terms: the majorities of two tenures share a router. It saw the earlier term end before it voted again, so by rule 2
 // the claim got a larger one. If it restarted meanwhile, rules 5 and 1 ensure that, given synchronized clocks.
@@ -62,9 +66,10 @@
 // claim learns of the lease, and by rule 1 waits for its end. The callee times the lease from its request, and routers from a
 // later moment, so it ends at the callee first. A suspension extends no lease.
 //
-// Routers that are removed take their terms and leases with them, like routers that are lost. P8 has an exception for that.
+// When a router is removed or lost, its knowledge of terms and leases is lost too. Guarantee P8 has an exception for that.
 //
-// No step depends on how long a router waits before it breaks a silent link. Backing runs out 0.8 s after a heartbeat was sent,
-// whether or not the link stands. A voter keeps a record for 1 s after its own side of the link broke, and answers nothing on
-// that link meanwhile. So a longer wait only prolongs votes and suspensions, and each router may have a wait of its own.
+// The proof does not depend on the timeout after which a router closes a silent link. A voter's backing expires 0.8 s after
+// a heartbeat was sent, whether or not the link is open. A voter keeps a record for 1 s after its own side of the link
+// broke, and answers nothing on that link meanwhile. So a longer timeout only prolongs votes and suspensions, and the
+// timeout may differ between routers.
 package tenure

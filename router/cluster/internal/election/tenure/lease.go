@@ -12,27 +12,30 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A lease is not part of a record, since it must outlive the session, its router and the declaration. The callee times it
-// from when it sent its request, and each router from when it learned of it, which is later. So it ends at the callee first.
+// A lease is not part of a session's record, since it must outlive the session, its router and the declaration. The callee
+// measures the lease from when it sent its request. Each router measures from when it learned of the lease, which is later.
+// So the lease expires at the callee first.
 
 const (
-	// maxLeaseMargin bounds the time that routers add to a lease, a tenth of it, for a callee whose clock is slow.
+	// maxLeaseMargin caps the margin of 10 % that routers add to a lease in case the callee's clock is slow.
 	maxLeaseMargin = 500 * time.Millisecond
-	// releaseMemory is how long a release is remembered, since older news may still be on its way from other routers.
+	// releaseMemory is how long a released lease is remembered, since older renewals may still arrive from other routers.
 	releaseMemory = 5 * time.Second
 )
 
-// lease is the latest lease of an election that this router knows.
+// lease is this router's latest information on which session may run an election's job, and until when.
 type lease struct {
-	// territory is nil once the lease is released. It then stays in the ledger, so that old news cannot revive it.
+	// scopeState is nil once the lease is released. The released lease stays in the ledger, so that a delayed renewal cannot
+	// revive it.
 	territory *Territory
 	session   wamp.ID
 	// term and serial order the changes of a lease. Only the router of the term's holder makes them.
 	term, serial uint64
 	until        time.Time
-	// jobs has, at the router of the holder, when the lease runs out for each job that has not released it.
+	// jobs maps each job that has not released the lease to the lease's expiry for that job. Only the holder's router sets
+	// it.
 	jobs map[Key]time.Time
-	// sentTo has the links on which this router has sent the lease as it is now.
+	// sentTo lists the links on which this router has sent the current version of the lease.
 	sentTo []registry.Vote
 }
 
@@ -40,11 +43,11 @@ func (l *lease) lasts() bool { return l != nil && l.territory != nil }
 
 func (l *lease) isHeldBy(session wamp.ID) bool { return l.lasts() && l.session == session }
 
-// leaseMargin returns how much longer routers honor a lease.
+// leaseMargin returns how long routers honor a lease beyond its duration.
 func leaseMargin(duration time.Duration) time.Duration { return min(duration/10, maxLeaseMargin) }
 
-// LeaseOf returns the session that has the lease of an election, and the territory of that lease. Without a lease it returns
-// 0 and nil.
+// LeaseOf returns the session that holds an election's lease, and the scope that the lease covers. If there is no lease, it
+// returns 0 and nil.
 func (l *Ledger) LeaseOf(election Key) (wamp.ID, *Territory) {
 	held := l.leases[election]
 	if !held.lasts() {
@@ -53,7 +56,7 @@ func (l *Ledger) LeaseOf(election Key) (wamp.ID, *Territory) {
 	return held.session, held.territory
 }
 
-// LeaseOver returns the territory of a lease that has a procedure in its scope, or nil.
+// LeaseCovering returns a leased scope that contains procedure, or nil.
 func (l *Ledger) LeaseOver(procedure Key) *Territory {
 	if len(l.leases) == 0 {
 		return nil
@@ -66,7 +69,7 @@ func (l *Ledger) LeaseOver(procedure Key) *Territory {
 	return nil
 }
 
-// Leases returns the leases and recent releases. Each new link must begin with them, ahead of the records.
+// Leases returns the current and the recently released leases. They must be sent on each new link, ahead of the records.
 func (l *Ledger) Leases() (all []*LeaseNews) {
 	for _, election := range slices.SortedFunc(maps.Keys(l.leases), CompareKeys) {
 		all = append(all, l.newsOf(election, l.leases[election], true))
@@ -74,7 +77,8 @@ func (l *Ledger) Leases() (all []*LeaseNews) {
 	return all
 }
 
-// store makes a lease, which may be nil, the latest one of an election.
+// store replaces an election's lease with next, or removes it if next is nil. It notifies the host if a lease begins or
+// ends.
 func (l *Ledger) store(election Key, next *lease) {
 	old := l.leases[election]
 	delete(l.leases, election)
@@ -107,7 +111,7 @@ func (l *Ledger) Expire(election Key) {
 // publish stores a change of a lease that was made here, and sends it to the other routers.
 func (l *Ledger) publish(election Key, next *lease, confirm bool) {
 	old := l.leases[election]
-	renews := old.lasts() && old.term == next.term // a term has one scope
+	renews := old.lasts() && old.term == next.term // the scope cannot change within a term
 	l.serial++
 	next.serial = l.serial
 	l.store(election, next)
@@ -135,10 +139,11 @@ func (l *Ledger) newsOf(election Key, of *lease, withScope bool) *LeaseNews {
 	return news
 }
 
-// forwardLease sends the lease of a territory to a router that asks for a vote. Each renewal is forwarded once.
+// forwardLease sends the lease on t, if any, to a router that has requested a vote. Each renewal is sent once per link.
 func (l *Ledger) forwardLease(to *registry.Member, t *Territory) {
 	held := t.lease
-	if held == nil || !l.now.Before(held.until) { // two routers would keep it alive for each other, from tick to tick
+	// An expired lease is not forwarded, or two routers would keep extending it for each other.
+	if held == nil || !l.now.Before(held.until) {
 		return
 	}
 	if slices.Contains(held.sentTo, linkTo(to)) || l.table.Flaw.Is(flaw.NoLeaseForwarding) {
@@ -148,7 +153,8 @@ func (l *Ledger) forwardLease(to *registry.Member, t *Territory) {
 	l.host.Send(to, l.newsOf(t.election, held, true))
 }
 
-// OnLeaseNews stores a change of a lease unless a later one is known, and acknowledges it if its holder has no rival.
+// OnLeaseNews stores a lease change from another router, unless a later change is known. If the sender asks for an
+// acknowledgement, it gets one unless another session competes with the lease's holder.
 func (l *Ledger) OnLeaseNews(from *registry.Member, news *LeaseNews) {
 	l.maxTerm = max(l.maxTerm, news.Term)
 	holder := l.find(news.Seat, from)
@@ -169,7 +175,8 @@ func (l *Ledger) OnLeaseNews(from *registry.Member, news *LeaseNews) {
 	}
 }
 
-// territoryOfNews returns the territory of a lease that lasts. old and holder may be nil.
+// scopeStateOfNews returns the scope of the unreleased lease in news. If news omits the scope, it falls back to that of the
+// previous lease old, of holder, or of the local declarations. old and holder may be nil.
 func (l *Ledger) territoryOfNews(news *LeaseNews, old *lease, holder *tenure) *Territory {
 	switch {
 	case !news.Election.IsService():
@@ -184,11 +191,12 @@ func (l *Ledger) territoryOfNews(news *LeaseNews, old *lease, holder *tenure) *T
 	return l.territories.acquire(news.Election, l.host.DeclaredScope(news.Election))
 }
 
-// NoteList must be called when the records of another router have arrived, and with them its leases.
+// NoteList must be called when another router's records and leases have arrived. It tracks whether this router has received
+// the leases of all routers since it started.
 func (l *Ledger) NoteList() { l.recovered = l.recovered || l.host.HasAllLists() }
 
-// mayHaveForgottenLease reports whether an earlier run of this router may have acknowledged a lease that still lasts, and
-// that this run does not know. The usual end of that, the lists of all other routers, takes milliseconds.
+// mayHaveForgottenLease reports whether this router may have acknowledged a lease before its restart that is still valid and
+// that it has not learned of again. This usually ends within milliseconds, when the lists of all other routers have arrived.
 func (l *Ledger) mayHaveForgottenLease(election Key) bool {
 	l.NoteList()
 	duration := l.host.LeaseDuration(election)

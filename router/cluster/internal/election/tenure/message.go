@@ -6,28 +6,31 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// VoteRequest asks for a vote for the tenure in a record.
+// VoteRequest asks a router to vote for one of the sender's sessions in Term. Stamp identifies the session's record.
 type VoteRequest struct {
 	Election    Key
 	Stamp, Term uint64
 }
 
-// Vote answers a VoteRequest. Binding reports that it counts for a majority. Ended is the largest term that the sender
-// knows to have ended. A vote with only that field begins each link, so that terms outlive the routers that saw them.
+// Vote answers a VoteRequest. Binding is true if the vote counts toward a majority. Ended is the largest term that the
+// sender knows to have ended. Each new link begins with a Vote that sets only Ended, so that this knowledge outlives the
+// sender.
 type Vote struct {
 	Request          VoteRequest
 	Granted, Binding bool
 	Ended            uint64
 }
 
-// LeaseNews is a change of a lease. Term and Serial order the changes in an election.
+// LeaseNews announces to another router that a lease was taken, renewed or released. Term and Serial order these changes
+// within an election.
 type LeaseNews struct {
 	Seat
 	Term, Serial uint64
-	// Remaining is 0 if the lease was released. Scope is empty in a renewal whose receiver has it.
+	// Remaining is the time until the lease expires, or 0 if it was released. Scope is omitted from a renewal if the
+	// receiver already knows it.
 	Remaining time.Duration
 	Scope     Scope
-	// Confirm asks for a LeaseAck.
+	// Confirm is true if the receiver should answer with a LeaseAck.
 	Confirm bool
 }
 

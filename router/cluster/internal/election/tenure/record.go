@@ -12,28 +12,29 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Record is what a router publishes about one of its sessions in an election.
+// Record is the election state that a router publishes for one of its sessions.
 type Record struct {
 	Member  *registry.Member
 	Session wamp.ID
-	// Stamp identifies the record in a VoteRequest. Place is only kept for the readers of a [Territory].
+	// Stamp identifies the record in a VoteRequest. Position is the session's position in the order of succession; the
+	// ledger only stores it for callers of [ScopeState.Has].
 	Stamp, Place uint64
-	// Of the standing, the ledger reads Phase, Term and Scope.
+	// The ledger uses only the fields Phase, Term and Scope.
 	standing.Tenure
-	// FollowsTerm reports that another session held the election in a term when this router learned of the tenure. It
-	// matters only for a tenure without a term, which has made no claim.
+	// FollowsTerm is true if another session was already the elected holder when this router learned of the record. It
+	// matters only for a holder without a term, which became active without a vote.
 	FollowsTerm bool
 }
 
-// Counts reports whether a tenure is taken into account. Unless the election is strict, that of a router out of reach is
-// not, so that each side of a split can go on.
+// IsRelevant reports whether the election must take the record into account. Unless the election needs a majority (strict),
+// the records of unreachable routers are ignored, so that each side of a split can elect a holder.
 func (r Record) Counts(strict bool) bool { return strict || r.Member.Up.Load() }
 
-// tenure is a record of any router that is not in phase Standby.
+// tenure is the record of a session, at any router, that is claiming, holding or handing over an election.
 type tenure struct {
 	Record
 	territory *Territory
-	// voted reports that this router has voted for the tenure in its present term.
+	// voted is true if this router has voted for the session in the record's current term.
 	voted bool
 }
 
@@ -42,7 +43,8 @@ type tenureKey struct {
 	member member.ID
 }
 
-// Observe must be called with each change of a tenure, of this router too. A record that was removed is in phase Standby.
+// Observe applies a changed record to the ledger. It must be called for each change of a tenure, local or remote. A removed
+// record is passed with phase Standby.
 func (l *Ledger) Observe(election Key, r Record) {
 	key := tenureKey{Seat{election, r.Session}, r.Member.ID}
 	t := l.territories.tenures[key]
@@ -75,7 +77,7 @@ func (l *Ledger) Observe(election Key, r Record) {
 	l.move(t, l.territories.acquire(election, l.scopeOf(key.Seat, t)))
 }
 
-// move gives a tenure another territory, or none.
+// move detaches t from its current scope and attaches it to the scope to, which may be nil.
 func (l *Ledger) move(t *tenure, to *Territory) {
 	from := t.territory
 	t.territory = to
@@ -91,7 +93,7 @@ func (l *Ledger) move(t *tenure, to *Territory) {
 	l.noteChange(from)
 }
 
-// noteChange wakes the seats that wait for a territory, and removes it if it is empty.
+// noteChange wakes the sessions that wait for a change of t, and removes t if no tenure or lease uses it.
 func (l *Ledger) noteChange(t *Territory) {
 	waiting := t.Waiting()
 	t.waiting = nil
@@ -101,7 +103,8 @@ func (l *Ledger) noteChange(t *Territory) {
 	l.territories.release(t)
 }
 
-// scopeOf returns the encoded scope of a tenure.
+// scopeOf returns the encoded set of procedures that t covers. If the record of a service has no scope, the session's
+// registered procedures are used.
 func (l *Ledger) scopeOf(seat Seat, t *tenure) cbor.ByteString {
 	if !seat.Election.IsService() || t.Scope != "" {
 		return t.Scope
@@ -118,8 +121,8 @@ func (l *Ledger) NoteRegistered(seat Seat, at *registry.Member) {
 	}
 }
 
-// updateScopes brings the tenures in territories.unscoped up to date. It is put off until they are read, since a session
-// may register thousands of procedures in one step.
+// updateScopes recomputes the scopes of the tenures in scopeIndex.unscoped. This is done lazily, before a read, since a
+// session may register thousands of procedures in one step.
 func (l *Ledger) updateScopes() {
 	all := &l.territories
 	if len(all.unscoped) == 0 {
@@ -135,13 +138,14 @@ func (l *Ledger) updateScopes() {
 	}
 }
 
-// find returns the tenure of a session of a router, or nil.
+// find returns the tenure that the router at has published for seat, or nil if the session is a standby or unknown.
 func (l *Ledger) find(seat Seat, at *registry.Member) *tenure {
 	l.updateScopes()
 	return l.territories.tenures[tenureKey{seat, at.ID}]
 }
 
-// TenureOf returns the tenure of a session of a router, and its territory. That is nil if the session has no tenure.
+// TenureOf returns the record that the router at has published for seat, and the state of the record's scope. The state is
+// nil if the session is a standby or unknown.
 func (l *Ledger) TenureOf(seat Seat, at *registry.Member) (Record, *Territory) {
 	t := l.find(seat, at)
 	if t == nil {

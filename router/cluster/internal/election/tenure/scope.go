@@ -13,16 +13,17 @@ import (
 
 // Scope is a set of procedures. Both lists are sorted, and are never modified.
 type Scope struct {
-	// Procedures are named one by one, and Patterns select any number of them.
+	// Procedures lists individual procedures. Patterns lists prefixes and wildcards, which match any number of procedures.
 	Procedures, Patterns []Key
 }
 
-// NewScope returns the scope of some procedures and patterns. It leaves out what another pattern selects, so that
-// an entry which only changes the settings of a procedure does not change the scope.
+// NewScope returns the scope with the given procedures and patterns. It omits entries that another pattern already covers,
+// so that a WampService entry which only overrides a procedure's settings does not change the scope.
 func NewScope(procedures, patterns []Key) Scope {
 	var s Scope
 	slices.SortFunc(patterns, CompareKeys)
-	prefix := -1 // the last prefix that was kept; those that it selects follow it directly
+	// prefix is the index of the last prefix pattern kept. The patterns that it covers sort directly after it.
+	prefix := -1
 	for _, key := range patterns {
 		if prefix >= 0 && Selects(s.Patterns[prefix], key) {
 			continue
@@ -37,7 +38,7 @@ func NewScope(procedures, patterns []Key) Scope {
 	return s
 }
 
-// ScopeOf returns the scope that has one procedure.
+// ScopeOf returns the scope that contains only the procedure key.
 func ScopeOf(key Key) Scope { return Scope{Procedures: []Key{key}} }
 
 // Contains reports whether a procedure is in the scope.
@@ -60,7 +61,7 @@ func Selects(pattern, key Key) bool {
 	return services.Selects(asEntry(pattern), v1alpha1.MatchPolicy(key.Match.String()), key.URI)
 }
 
-// head returns the text with which every URI begins that a pattern selects.
+// head returns the literal prefix that all URIs matching pattern share.
 func head(pattern Key) string {
 	if pattern.Match == registry.Wildcard {
 		return v1alpha1.LiteralHead(pattern.URI)
@@ -68,7 +69,7 @@ func head(pattern Key) string {
 	return pattern.URI
 }
 
-// encodedScope is a scope in a record, without the realm.
+// encodedScope is the wire format of a Scope. It omits the realm.
 type encodedScope struct {
 	_                    struct{} `cbor:",toarray"`
 	Procedures, Patterns []encodedKey
@@ -80,7 +81,7 @@ type encodedKey struct {
 	URI   string
 }
 
-// Encode returns the scope as it stands in a record. Equal scopes have equal encodings.
+// Encode returns the CBOR encoding of the scope, which records carry. Equal scopes have equal encodings.
 func (s Scope) Encode() cbor.ByteString {
 	short := func(keys []Key) (encoded []encodedKey) {
 		for _, key := range keys {
@@ -95,7 +96,7 @@ func (s Scope) Encode() cbor.ByteString {
 	return cbor.ByteString(b)
 }
 
-// decodeScope returns the scope in a record. One that cannot be decoded stands for the whole realm.
+// decodeScope is the inverse of Scope.Encode. If text is invalid, it returns a scope that covers the whole realm.
 func decodeScope(realm string, text cbor.ByteString) Scope {
 	var encoded encodedScope
 	err := cbor.Unmarshal([]byte(text), &encoded)

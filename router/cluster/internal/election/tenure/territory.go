@@ -13,39 +13,40 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
-// Territory is a scope in an election, with the tenures and the lease that have it. It exists while it has one of these.
-// Which territories overlap is found once, when one is added, and does not depend on the declarations of this router.
+// ScopeState holds the tenures and the lease that cover one set of procedures in one election. It exists while it has a
+// tenure or a lease. Its overlaps with other scopes are computed once, when it is added, and do not depend on this router's
+// declarations.
 type Territory struct {
 	election Key
 	scope    Scope
-	// encoded is the scope as it stands in records. It is empty in the election of a procedure.
+	// encoded is the scope's encoding in records. It is empty in the election of a single procedure.
 	encoded cbor.ByteString
-	// overlaps has the territory itself, the others of its election, and all that have a procedure in common with it.
+	// overlaps lists this scope, the other scopes of its election, and all scopes that share a procedure with it.
 	overlaps []*Territory
 	tenures  []*tenure
 	lease    *lease
-	// waiting has the seats that have called Await since the last change.
+	// waiting holds the sessions that have called Await since the scope's last change.
 	waiting map[Seat]struct{}
 }
 
-// Election returns the election of the territory.
+// Election returns the key of the election that the scope belongs to.
 func (t *Territory) Election() Key { return t.election }
 
-// Scope returns the procedures of the territory.
+// Scope returns the set of procedures.
 func (t *Territory) Scope() Scope { return t.scope }
 
-// Leased reports whether the territory has a lease.
+// Leased reports whether a session holds a lease on the scope.
 func (t *Territory) Leased() bool { return t.lease != nil }
 
-// Has reports whether the territory has a tenure that which selects.
+// Has reports whether which returns true for the record of any tenure with this scope.
 func (t *Territory) Has(which func(Record) bool) bool {
 	return slices.ContainsFunc(t.tenures, func(other *tenure) bool { return which(other.Record) })
 }
 
-// Overlaps reports whether two territories are in one election, or have a procedure in common.
+// Overlaps reports whether t and other belong to the same election, or share a procedure.
 func (t *Territory) Overlaps(other *Territory) bool { return slices.Contains(t.overlaps, other) }
 
-// Await has Host.Wake called for a seat at the next change of the tenures, or at the end of the lease.
+// Await requests one call of Host.Wake for seat, when a tenure with this scope changes or the scope's lease ends.
 func (t *Territory) Await(seat Seat) {
 	if t.waiting == nil {
 		t.waiting = map[Seat]struct{}{}
@@ -53,27 +54,28 @@ func (t *Territory) Await(seat Seat) {
 	t.waiting[seat] = struct{}{}
 }
 
-// Waiting returns the sorted seats that wait for the territory.
+// Waiting returns the seats that have called Await and have not been woken yet, sorted.
 func (t *Territory) Waiting() []Seat { return slices.SortedFunc(maps.Keys(t.waiting), compareSeats) }
 
-// territories indexes all territories.
+// scopeIndex indexes all ScopeStates by election and by URI, to find overlapping scopes.
 type territories struct {
 	byElection map[Key][]*Territory
 	tenures    map[tenureKey]*tenure
-	// unscoped has the tenures in services at routers that publish no scope, and whose procedures have changed. Their scope
-	// is what their session has registered.
+	// unscoped holds the tenures whose scope must be recomputed. Their routers publish no scope, so it is inferred from the
+	// session's registrations, which have changed.
 	unscoped map[tenureKey]struct{}
-	// parts has each procedure and pattern of each scope. headLengths counts the patterns by the length of their head.
+	// parts holds every procedure and pattern of every scope. headLengths maps a length to the number of patterns whose
+	// literal prefix has that length.
 	parts       *btree.BTreeG[part]
 	headLengths map[int]int
 }
 
-// part is a procedure or pattern of a scope, ordered by the text with which its URIs begin.
+// part is one procedure or pattern of a scope. Parts are sorted by realm and by head, the literal prefix of their URIs.
 type part struct {
 	key       Key
 	head      string
 	pattern   bool
-	territory *Territory // nil in a search
+	territory *Territory // nil if the part is only a search key
 }
 
 func newTerritories() territories {
@@ -117,7 +119,7 @@ func (a part) overlaps(b part) bool {
 	return a.key == b.key
 }
 
-// find returns the territory of a scope in an election, or nil.
+// find returns the state of the encoded scope in election, or nil.
 func (all *territories) find(election Key, encoded cbor.ByteString) *Territory {
 	for _, t := range all.byElection[election] {
 		if t.encoded == encoded {
@@ -127,7 +129,7 @@ func (all *territories) find(election Key, encoded cbor.ByteString) *Territory {
 	return nil
 }
 
-// search returns the territories that a scope in an election overlaps.
+// search returns all scopes of election, and the scopes of other elections that share a procedure with scope.
 func (all *territories) search(election Key, scope Scope) []*Territory {
 	found := slices.Clone(all.byElection[election])
 	seen := map[*Territory]bool{}
@@ -156,7 +158,7 @@ func (all *territories) search(election Key, scope Scope) []*Territory {
 	return found
 }
 
-// acquire returns the territory of a scope in an election, and adds it if there is none.
+// acquire returns the state of the encoded scope in election, and creates it if needed.
 func (all *territories) acquire(election Key, encoded cbor.ByteString) *Territory {
 	t := all.find(election, encoded)
 	if t != nil {
@@ -185,7 +187,7 @@ func scopeIn(election Key, encoded cbor.ByteString) Scope {
 	return decodeScope(election.Realm, encoded)
 }
 
-// release removes a territory if it has neither a tenure nor a lease.
+// release removes t from the index if no tenure or lease uses it.
 func (all *territories) release(t *Territory) {
 	if len(t.tenures) > 0 || t.lease != nil {
 		return
@@ -211,8 +213,9 @@ func without[T comparable](list []T, value T) []T {
 	return slices.DeleteFunc(list, func(other T) bool { return other == value })
 }
 
-// Overlapping returns the territories that a scope in an election overlaps. The scope is empty in the election of a
-// procedure. The result must not be modified, and is valid until the next input.
+// Overlapping returns all scopes of election, and the scopes of other elections that share a procedure with the encoded
+// scope. encoded is empty in the election of a single procedure. The result must not be modified, and is valid until the
+// ledger's next input.
 func (l *Ledger) Overlapping(election Key, encoded cbor.ByteString) []*Territory {
 	l.updateScopes()
 	all := &l.territories

@@ -8,13 +8,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
-// OnVoteRequest answers a request for a vote. The leases that overlap the tenure are sent ahead of the answer.
+// OnVoteRequest answers another router's request for a vote. Leases on any of the claimed procedures are sent ahead of the
+// answer.
 func (l *Ledger) OnVoteRequest(from *registry.Member, r *VoteRequest) {
 	answer := &Vote{Request: *r, Ended: l.endedTerm}
 	t := l.requested(from, r)
 	if t != nil {
 		answer.Granted = l.vote(t, l.isStrict(r.Election))
-		// No other session has got a lease while a holder kept its majority.
+		// Forgotten leases do not matter for a holder: no other session can have got a lease while it kept its majority.
 		knowsLeases := t.Phase.Holds() || !l.mayHaveForgottenLease(r.Election)
 		// The partition policy of this router does not matter, since an edit may have reached only the router that asks.
 		answer.Binding = l.host.Exclusive(r.Election) && !l.hasRival(t, true) && !l.mayHaveVoted() && knowsLeases
@@ -26,7 +27,7 @@ func (l *Ledger) OnVoteRequest(from *registry.Member, r *VoteRequest) {
 	l.host.Send(from, answer)
 }
 
-// requested returns the tenure of a router that a request is about, or nil.
+// findRequested returns the tenure, published by the router at, for which r requests a vote, or nil.
 func (l *Ledger) requested(at *registry.Member, r *VoteRequest) *tenure {
 	l.updateScopes()
 	for _, territory := range l.territories.byElection[r.Election] {
@@ -39,7 +40,7 @@ func (l *Ledger) requested(at *registry.Member, r *VoteRequest) *tenure {
 	return nil
 }
 
-// vote gives the vote of this router to a tenure unless it has a rival, and reports whether it did.
+// vote casts this router's vote for t, unless another session competes with t. It reports whether it voted.
 func (l *Ledger) vote(t *tenure, strict bool) bool {
 	if l.hasRival(t, strict) {
 		return false
@@ -48,9 +49,9 @@ func (l *Ledger) vote(t *tenure, strict bool) bool {
 	return true
 }
 
-// hasRival reports whether a tenure of another session overlaps a tenure, and holds or has the vote of this router. A
-// holder without a term only finishes the calls from before its election, so it is no rival of another holder. It has a rival
-// only if a term began first, as on the other side of a split.
+// hasRival reports whether another session holds procedures that overlap with subject's, or claims them and already has this
+// router's vote. A holder without a term only finishes the calls from before its election began, so it is no rival of
+// another holder. Such a holder has a rival only if another session was elected first, as on the other side of a split.
 func (l *Ledger) hasRival(subject *tenure, strict bool) bool {
 	if subject.Term == 0 {
 		return subject.FollowsTerm
@@ -72,13 +73,14 @@ func (l *Ledger) hasRival(subject *tenure, strict bool) bool {
 	})
 }
 
-// HasRival reports whether this router would refuse its vote to the tenure of one of its sessions.
+// HasRival reports whether this router would refuse to vote for a local session, because another session holds or claims the
+// same procedures.
 func (l *Ledger) HasRival(seat Seat) bool {
 	t := l.find(seat, l.self)
 	return t != nil && l.hasRival(t, l.isStrict(seat.Election))
 }
 
-// mayHaveVoted reports whether an earlier run of this router may have given a vote that still counts.
+// mayHaveVoted reports whether this router started so recently that a vote from before its restart may still be valid.
 func (l *Ledger) mayHaveVoted() bool {
 	return l.now.Sub(l.started) < VoteLife && !l.table.Flaw.Is(flaw.EarlyVote)
 }

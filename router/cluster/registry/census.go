@@ -9,16 +9,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// census answers reports without a walk over all procedures, most of which may be undeclared.
+// census keeps the figures for state reports up to date, so that a report need not scan all procedures, most of which may be
+// undeclared.
 type census struct {
 	mu sync.Mutex
-	// declared has the procedures of the table that have a declaration, including the elections of services.
+	// declared maps a local id to its procedure, for all procedures with a declaration and for the candidate lists of
+	// services.
 	declared map[wamp.ID]*Procedure
-	// local is the number of callees here, in all procedures but those elections.
+	// local is the number of local registrations, not counting the candidate lists of services.
 	local atomic.Int64
 }
 
-// countAdded notes a procedure that was added to the table.
+// countAdded adds the new procedure p to census.declared if p has a declaration.
 func (t *Table) countAdded(p *Procedure) {
 	if t.Declaration(p.Key) == nil {
 		return
@@ -31,7 +33,7 @@ func (t *Table) countAdded(p *Procedure) {
 	t.census.declared[p.ID] = p
 }
 
-// countCallees notes that next is about to replace the list of a procedure.
+// countCallees updates t.census before next replaces the callee list of p.
 func (t *Table) countCallees(p *Procedure, next *CalleeList) {
 	if !p.Key.IsService() {
 		t.census.local.Add(int64(next.summary().local - p.Callees().summary().local))
@@ -43,7 +45,7 @@ func (t *Table) countCallees(p *Procedure, next *CalleeList) {
 	}
 }
 
-// countDeclared finds the declared procedures anew.
+// countDeclared rebuilds census.declared after the declarations have changed.
 func (t *Table) countDeclared() {
 	declared := map[wamp.ID]*Procedure{}
 	t.Procedures.Each(func(id wamp.ID, p *Procedure) {
@@ -56,14 +58,15 @@ func (t *Table) countDeclared() {
 	t.census.declared = declared
 }
 
-// DeclaredProcedures returns the procedures that have a declaration and the elections of services, in no order.
+// DeclaredProcedures returns the procedures that have a declaration, and the internal procedures that hold the candidates of
+// services, in no order.
 func (t *Table) DeclaredProcedures() []*Procedure {
 	t.census.mu.Lock()
 	defer t.census.mu.Unlock()
 	return slices.AppendSeq(make([]*Procedure, 0, len(t.census.declared)), maps.Values(t.census.declared))
 }
 
-// Census returns the number of procedures without a declaration, and that of the registrations of callees here.
+// Census returns the number of procedures without a declaration, and the number of local registrations.
 func (t *Table) Census() (undeclared, local int) {
 	t.census.mu.Lock()
 	defer t.census.mu.Unlock()

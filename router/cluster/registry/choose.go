@@ -4,10 +4,9 @@ import "slices"
 
 // This file decides which callees may get a call. Among those, the invocation policy picks one (policies.go).
 
-// Choose returns the callee for one call by the policy of the list, or nil if there is none. For
-// roundrobin, cursor is the stamp of the callee that got the previous turn. Callees on replicas
-// that are leaving are chosen only if there are no others, and ejected ones only after these.
-// Unreachable callees come last. The callee may be Paused.
+// Choose returns the callee for one call by the policy of the list, or nil if there is none. For roundrobin, cursor is the
+// stamp of the callee that got the previous call. Callees on draining replicas are chosen only if there are no others, then
+// ejected callees, and unreachable callees last. The result may be a callee for which [CalleeList.Paused] is true.
 func (v *CalleeList) Choose(cursor uint64, s *Skip) *Entry {
 	if v.Held {
 		s.skipDraining, s.allowLeft = false, true
@@ -29,7 +28,8 @@ func (v *CalleeList) Choose(cursor uint64, s *Skip) *Entry {
 	return e
 }
 
-// chooseHealthy is Choose among the callees that are reachable, or among all.
+// chooseHealthy chooses among the callees that s allows. It returns an ejected callee only if no other callee could take the
+// call.
 func (v *CalleeList) chooseHealthy(cursor uint64, s *Skip) *Entry {
 	if v.avoidsEjected == noEjections {
 		return v.choose(cursor, s)
@@ -43,7 +43,8 @@ func (v *CalleeList) chooseHealthy(cursor uint64, s *Skip) *Entry {
 	return e
 }
 
-// choose is Choose for callees that are not ejected, or for all.
+// choose chooses among the callees that s allows. It prefers local callees under LocalFirst, and avoids callees on draining
+// replicas.
 func (v *CalleeList) choose(cursor uint64, s *Skip) *Entry {
 	s.skipDraining = true
 	if v.Selection == LocalFirst && v.hasLocal() {
@@ -60,29 +61,30 @@ func (v *CalleeList) choose(cursor uint64, s *Skip) *Entry {
 	return v.pick(cursor, s)
 }
 
-// Skip selects the callees that may not get a call. It also supplies random numbers for the choice.
+// Skip holds the inputs for choosing the callee of one call: the callees to skip, the call's key, and a source of random
+// numbers.
 type Skip struct {
 	Random  func(n int) int
 	Gone    []uint64 // stamps of callees that their replica did not find
 	Busy    []uint64 // stamps of callees whose queue is full
 	Limited []uint64 // stamps of callees that are at their concurrency limit
 	Tried   []uint64 // stamps of callees that answered wamp.error.unavailable
-	Key     uint64   // of the call, for ByKey; 0 if it has none
-	// Position decides on the group of a call without a key; see GroupFor. It is 0 until it is drawn.
+	Key     uint64   // the hash of the call's key, for ByKey; 0 if it has none
+	// Position determines which spec.traffic group gets a call without a key. It is 0 until GroupFor assigns it.
 	Position uint16
 	// Load returns the load of a callee, for LeastBusy. If it is nil, the policy alone chooses.
 	Load func(*Entry) Load
-	// Order saves comparing the loads of all callees. It may be nil.
+	// Order keeps the callees sorted by load, so that LeastBusy need not compare them all. It may be nil.
 	Order *LoadOrder
-	// Full is set when a callee was skipped because it is full.
+	// Full is set to true if LeastBusy has skipped a callee that is at its concurrency limit.
 	Full            bool
-	skipDraining    bool      // skip callees on replicas that are leaving
+	skipDraining    bool      // skip callees on draining replicas
 	skipRemote      bool      // skip callees on other replicas
 	skipEjected     ejections // skip ejected callees
-	skipUnreachable bool      // skip callees whose host is silent
-	allowLeft       bool      // allow callees that are away
+	skipUnreachable bool      // skip callees whose host does not respond
+	allowLeft       bool      // allow callees that are reconnecting
 
-	passed *passedSet // see passedOver
+	passed *passedSet // Busy and Limited as a set; built by passedOver
 }
 
 // allows reports whether the callee may get the call.

@@ -8,13 +8,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/pattern"
 )
 
-// Declaration is what a WampProcedure declares about a procedure.
+// Declaration holds the settings that a WampProcedure or WampService declares for a procedure.
 type Declaration struct {
 	Invoke   Policy
 	Override bool // apply Invoke to every REGISTER, instead of refusing those that ask for another policy
-	// LocalRotation gives each replica a rotation of its own.
+	// LocalRotation is true if each replica runs its own round-robin rotation.
 	LocalRotation bool
-	// Selection and Key determine which callee gets a call if Invoke leaves the choice open.
+	// Selection and Key determine which callee gets a call if Invoke is roundrobin or random.
 	Selection Selection
 	Key       KeySource
 	// Idempotent allows a call that was lost with its callee to be sent to the next one.
@@ -24,32 +24,32 @@ type Declaration struct {
 	// Timeout is the longest time that a call may take. 0 means no limit. The caller's dealer reads
 	// it with Realm.Timeout.
 	Timeout time.Duration
-	// Concurrency is the declared limit of calls that a callee has at once. 0 means none.
+	// Concurrency is the declared limit of open calls per callee. 0 means no limit.
 	Concurrency int
-	// Outliers ejects callees that fail. nil means that none is ejected.
+	// Outliers configures the ejection of failing callees. If it is nil, no callee is ejected.
 	Outliers *OutlierDetection
-	// Pool has the settings for overload and for broken workers.
+	// Pool holds the settings for handling overload and failing workers.
 	Pool callsettings.Pool
-	// KeyWaits makes a call wait for the callee of its key when that one is at its concurrency.
+	// KeyWaits is true if a call waits for the callee that its key selects when that callee is at its concurrency limit.
 	KeyWaits bool
-	// Failover is nil if the procedure declares none.
+	// Failover holds spec.failover, or is nil if that is not set.
 	Failover *Failover
 	// Traffic divides the calls among groups of instances, and drains instances.
 	Traffic *Traffic
-	// Service is the id of the WampService that the procedure belongs to, or "". If the policy has one active callee,
-	// the service has a declaration too, under its ServiceKey.
+	// Service is the id of the WampService that the procedure belongs to, or "". The service itself has a declaration too,
+	// under its ServiceKey.
 	Service string
-	// Covers is set for a pattern of a service. It is the declaration of the procedures that the pattern selects,
-	// unless they have their own.
+	// Covers is set only for a pattern of a service. It is the declaration for the matching procedures that have no
+	// declaration of their own.
 	Covers *Declaration
-	// Refined reports, for a procedure of a service, that a WampProcedure names it.
+	// Refined is true if the procedure belongs to a service and also has its own WampProcedure.
 	Refined bool
-	// ForCalls is what the resources declare for calls under this name. Unlike the other fields, it keeps apart what
-	// each entry of a service overrides. If it is the zero value, the other fields apply.
+	// ForCalls holds the declared per-call settings, such as the timeout. Unlike the other fields, it keeps the overrides of
+	// each WampService entry separate. If it is the zero value, the other fields apply.
 	ForCalls callsettings.Declaration
 }
 
-// Failover is spec.failover of a WampProcedure, which describes the fields. Those that are absent are 0.
+// Failover holds spec.failover of a WampProcedure; the API type documents the fields. Unset fields are 0.
 type Failover struct {
 	UnreachableAfter, UnresponsiveAfter time.Duration
 	MaxAttempts                         int
@@ -68,7 +68,7 @@ type CallLimits struct {
 	settingsByRealm map[string]*callsettings.Realm
 }
 
-// NewCallLimits returns the limits in a set of declarations.
+// NewCallLimits indexes the per-call settings in declared by realm and URI.
 func NewCallLimits(declared map[ProcedureKey]*Declaration) *CallLimits {
 	byRealm := map[string][]callsettings.Declaration{}
 	for key, d := range declared {
@@ -83,7 +83,7 @@ func NewCallLimits(declared map[ProcedureKey]*Declaration) *CallLimits {
 	return &CallLimits{Timeouts: newTimeouts(declared), settingsByRealm: realms}
 }
 
-// forCalls returns the declaration as an input of the lookup of a call's settings.
+// forCalls converts d, the declaration of key, to the form that package callsettings uses.
 func (d *Declaration) forCalls(key ProcedureKey) callsettings.Declaration {
 	if d.ForCalls != (callsettings.Declaration{}) {
 		return d.ForCalls
@@ -122,8 +122,8 @@ func (h *CallLimits) Hold(realm, uri string) time.Duration {
 	return h.Settings(realm).Lookup(uri, nil).Hold
 }
 
-// declareResends marks a list that is not published yet if some of its calls are idempotent. All calls of an exact
-// procedure have the same settings, so the list keeps these and the calls need no lookup.
+// declareResends sets the flag Idempotent and the retry settings on the unpublished list v, if any calls of key are declared
+// idempotent. All calls of an exact procedure have the same settings, so storing them in the list saves a lookup per call.
 func (t *Table) declareResends(key ProcedureKey, v *CalleeList) {
 	realm := t.CallLimits.Load().Settings(key.Realm)
 	name := key.name()
@@ -135,8 +135,8 @@ func (t *Table) declareResends(key ProcedureKey, v *CalleeList) {
 	v.MaxAttempts = uint8(min(v.Settings.MaxAttempts, math.MaxUint8))
 }
 
-// RealmTimeouts are the timeouts of the declarations of one realm, with 0 for those that have none. A realm without
-// any declared timeout has no RealmTimeouts, so that its calls need no lookup.
+// RealmTimeouts indexes the declared timeouts of one realm. A declaration without a timeout maps to 0. A realm without any
+// declared timeout has no RealmTimeouts, so that its calls need no lookup.
 type RealmTimeouts struct {
 	Declared map[ProcedureKey]time.Duration
 	Patterns pattern.Index[time.Duration]

@@ -1,6 +1,6 @@
 package registry
 
-// Error is a refusal by the cluster: a WAMP error URI and a message for people.
+// Error is a refusal by the cluster: a WAMP error URI and a human-readable message.
 type Error struct {
 	URI     string
 	Message string

@@ -2,11 +2,11 @@ package registry
 
 import "github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 
-// Flaw switches off one of the mechanisms that keep the cluster's promises. Only tests set one,
-// before the table is in use. They show that the simulation detects what the mechanism prevents.
+// Flaw is a defect that a test plants by switching off one of the cluster's safety mechanisms. It shows that the simulation
+// detects the resulting violation. It must be set before the table is used.
 type Flaw = flaw.Flaw
 
-// The released names of flaws. Package flaw describes them, and has all others.
+// These aliases are kept because they were released. Package flaw defines and documents all defects that tests can plant.
 const (
 	FlawNone             = flaw.None
 	FlawNoFence          = flaw.NoFence

@@ -6,7 +6,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/pattern"
 )
 
-// ForgetRealm drops the name of a realm, and its indexes if they are empty. Only package control's steps may call it.
+// ForgetRealm frees a realm's interned name, and its pattern indexes if they are empty. It must be called only within a step
+// of package control.
 func (t *Table) ForgetRealm(name string) {
 	delete(t.realms, name)
 	dropIfEmpty[*Procedure](&t.patterns, name)

@@ -9,29 +9,31 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// shortList is the length up to which a search of a list is cheaper than an index.
+// shortList is the length up to which a linear search of a list is cheaper than an index.
 const shortList = 8
 
-// listIndex answers questions about a long callee list without a search.
+// listIndex holds precomputed results for a long callee list, to avoid linear searches.
 type listIndex struct {
-	// These are collected when the list is made, since control asks for them after each change.
+	// These fields are computed when the list is built, since package control reads them after each change.
 	summary   summary
 	tenured   []*Entry  // the callees that are not standbys
-	away      []*Entry  // the callees that are away
-	publicIDs []wamp.ID // the different ones of the callees, without 0
-	services  []string  // the different ones that the standings name
-	members   []*Member // the different ones of the callees
+	away      []*Entry  // the callees that are reconnecting to another router
+	publicIDs []wamp.ID // the callees' distinct public ids, except 0
+	services  []string  // the distinct services that the callees belong to
+	members   []*Member // the distinct routers of the callees
 	ofSession sessionTable
-	// memory is the array behind the list's entries, with its spare capacity. The next list can append a callee there
-	// without copying. Only one list may do so, so handOver sets it to nil. Only the goroutine that changes the table uses it.
+	// memory is the backing array of the list's entries, including spare capacity. The next version of the list can append a
+	// callee there without copying. Only one list may do so, so extend sets memory to nil. Only the goroutine that changes
+	// the table uses it.
 	memory []Entry
 
 	ofInstance lookup[string]
-	// local is built when the first call needs it, so a burst of registrations builds none.
+	// local indexes the local callees by session. It is built on first use, so that a burst of registrations does not
+	// rebuild it each time.
 	local atomic.Pointer[sessionIndex]
 }
 
-// sessionIndex has the callees of a list that are connected here, by session.
+// sessionIndex maps a local session to its entries in a callee list.
 type sessionIndex map[wamp.ID][]*Entry
 
 // buildIndex creates the index of a new list if the list is long. The spare capacity of the entries moves to the index.
@@ -47,8 +49,8 @@ func (v *CalleeList) buildIndex() {
 	v.index.Store(index)
 }
 
-// handOver returns the index of the successor with these entries, of which the last one is new. It takes over the
-// memory. So an index has at most one such successor, which may append to its slices.
+// extend returns the index for entries, which are the indexed entries plus one new entry at the end. The new index takes
+// over the backing array. So an index is extended at most once, which makes it safe to append to its slices.
 func (index *listIndex) handOver(entries []Entry) *listIndex {
 	next := &listIndex{
 		summary: index.summary, tenured: index.tenured, away: index.away, publicIDs: index.publicIDs, services: index.services,
@@ -60,7 +62,7 @@ func (index *listIndex) handOver(entries []Entry) *listIndex {
 	return next
 }
 
-// add collects the callee that follows those in the index.
+// add adds e, the next callee of the list, to the index.
 func (index *listIndex) add(e *Entry) {
 	index.summary.add(e)
 	index.members = appendNew(index.members, e.Member)
@@ -86,11 +88,11 @@ func appendNew[T comparable](values []T, value T) []T {
 	return append(values, value)
 }
 
-// searchesPerMap is about how many searches of a list cost as much as a map of its callees.
+// searchesPerMap is roughly the number of linear searches of a list that cost as much as building a map of its callees.
 const searchesPerMap = 32
 
-// lookup is a map of the callees of a list. It is built once searches of that list have cost as much as building
-// it, because most lists are replaced after a few searches.
+// lookup is a lazily built map from a key to the callees of one list. It is built only after searchesPerMap searches,
+// because most lists are replaced after a few searches.
 type lookup[K comparable] struct {
 	searches atomic.Int32
 	callees  atomic.Pointer[map[K][]*Entry]
@@ -128,7 +130,7 @@ func (v *CalleeList) FindSession(at *Member, session wamp.ID) *Entry {
 	return nil
 }
 
-// Named returns the callees that have an instance name. The result must not be modified.
+// Named returns the callees with the given instance name. The result must not be modified.
 func (v *CalleeList) Named(instance string) []*Entry {
 	if index := v.index.Load(); index != nil {
 		callees, ok := index.ofInstance.get(v, instance, func(e *Entry) string { return e.Standing().Instance })
@@ -188,7 +190,7 @@ func (v *CalleeList) Members() []*Member {
 	return members
 }
 
-// HasDropped reports whether the member of some callee is Dropped.
+// HasDropped reports whether any callee belongs to a router that is gone (Member.Dropped).
 func (v *CalleeList) HasDropped() bool {
 	if index := v.index.Load(); index != nil {
 		return slices.ContainsFunc(index.members, func(m *Member) bool { return m.Dropped.Load() })
@@ -212,7 +214,7 @@ func (v *CalleeList) EachLocal(session wamp.ID, f func(*Entry)) {
 	}
 }
 
-// FindAway is Find among the callees that are away.
+// FindAway is like Find, but considers only the callees that were sent to another router and may return.
 func (v *CalleeList) FindAway(which func(*Entry) bool) *Entry {
 	index := v.index.Load()
 	if index == nil {
@@ -246,7 +248,8 @@ func (v *CalleeList) FindTenured(which func(*Entry) bool) *Entry {
 	return findAmong(index.tenured, which)
 }
 
-// withStamp returns the part of the list that has a stamp. The parts of a split cluster can grant equal stamps.
+// withStamp returns the entries with the given stamp. There can be several, because the sides of a split cluster can assign
+// equal stamps.
 func (v *CalleeList) withStamp(stamp uint64) []Entry {
 	first, _ := slices.BinarySearchFunc(v.Entries, stamp, func(e Entry, stamp uint64) int { return cmp.Compare(e.Stamp, stamp) })
 	end := first
@@ -256,8 +259,8 @@ func (v *CalleeList) withStamp(stamp uint64) []Entry {
 	return v.Entries[first:end]
 }
 
-// FindAt returns the callee with a stamp at a member, or nil. The parts of a split cluster can grant
-// equal stamps.
+// FindAt returns the callee with the given stamp on the router at, or nil. The stamp alone is not unique, because the sides
+// of a split cluster can assign equal stamps.
 func (v *CalleeList) FindAt(at *Member, stamp uint64) *Entry {
 	i, _ := slices.BinarySearchFunc(v.Entries, stamp, func(e Entry, stamp uint64) int { return cmp.Compare(e.Stamp, stamp) })
 	for ; i < len(v.Entries) && v.Entries[i].Stamp == stamp; i++ {
@@ -268,10 +271,11 @@ func (v *CalleeList) FindAt(at *Member, stamp uint64) *Entry {
 	return nil
 }
 
-// passedSet has the first stamps of Skip.Busy and Skip.Limited. These only grow during a choice.
+// passedSet holds the stamps of Skip.Busy and Skip.Limited as a set. Both slices only grow while a callee is chosen, so the
+// set is extended incrementally.
 type passedSet struct {
 	stamps        map[uint64]struct{}
-	busy, limited int // how many of each are in stamps
+	busy, limited int // how many elements of each slice have been added to stamps
 }
 
 // passedOver reports whether a stamp is in Busy or Limited.

@@ -11,7 +11,7 @@ type SubscriptionInfo struct {
 	Topic    string
 	Match    Match
 	ID       wamp.ID
-	Created  time.Time // of the oldest subscription in it
+	Created  time.Time // when the oldest current subscriber subscribed
 	Sessions []wamp.ID // in the order in which they subscribed
 }
 
@@ -42,28 +42,28 @@ type CalleeInfo struct {
 	Stamp   uint64
 	Replica string
 	Session wamp.ID
-	// EjectedUntil is when the callee gets calls again, if they avoid it because it failed.
+	// EjectedUntil is when the callee's ejection ends. It is zero unless calls avoid the callee because it has failed.
 	EjectedUntil time.Time
-	// EjectionIgnored reports that calls do not avoid an ejected callee, because too many are ejected.
+	// EjectionIgnored is true if the callee is ejected but still gets calls, because too many callees are ejected.
 	EjectionIgnored bool
-	// Unreachable reports that its host is silent.
+	// Unreachable is true if the callee's host has stopped responding.
 	Unreachable bool
-	// Left reports that the registration has ended, and the callee is finishing its calls or is Away: its
-	// place is kept for its Instance.
+	// Left is true if the registration has ended, and the callee is either finishing its calls or Away. Away is true if its
+	// position in the list is reserved until its Instance reconnects.
 	Left, Away bool
 	Instance   string
 }
 
-// ProcedureInfo describes a procedure for administration.
+// ProcedureInfo describes a procedure and its callees, for the meta API and status reports.
 type ProcedureInfo struct {
 	ProcedureKey
-	// Registration is the id that this replica uses, and PublicID the one that clients see.
+	// Registration is this replica's local id of the procedure, and PublicID is the id that clients see.
 	Registration wamp.ID
 	PublicID     wamp.ID
 	Invoke       Policy
-	Created      time.Time    // of the oldest registration
-	Callees      []CalleeInfo // by stamp
-	// Active is the stamp of the callee that calls of single, first and last go to or wait for. Term is that
-	// of its activation.
+	Created      time.Time    // when the oldest listed callee registered
+	Callees      []CalleeInfo // in the order of registration
+	// Active is the Stamp of the callee that calls go to or wait for under the policy single, first or last. Term is the
+	// term in which that callee was elected, or 0.
 	Active, Term uint64
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// CalleeName identifies the session of a callee for people.
+// CalleeName identifies a callee's session in logs, errors and reports.
 type CalleeName struct {
 	Session                   wamp.ID
 	Instance, AuthID, Address string
@@ -19,7 +19,7 @@ type CalleeName struct {
 	PodNamespace string `cbor:",omitempty"`
 }
 
-// String returns the instance, else authid@address.
+// String returns the instance name, or else authid@address, or only the authid if there is no address.
 func (n CalleeName) String() string {
 	if n.Instance != "" || n.Address == "" {
 		return cmp.Or(n.Instance, n.AuthID)
@@ -53,7 +53,8 @@ func (s *SessionInfo) ClientAddress() string {
 	return cmp.Or(s.transportAddress(ForwardedPeer), s.transportAddress("peer"))
 }
 
-// transportAddress returns an address in the "transport" of the details, without its network.
+// transportAddress returns the address under key in the session's transport details, without its network prefix. It returns
+// "" for a Unix socket.
 func (s *SessionInfo) transportAddress(key string) string {
 	value, ok := wamp.Dict{Format: wamp.CBOR, Raw: []byte(s.Details)}.Get("transport")
 	if !ok {
@@ -68,9 +69,9 @@ func (s *SessionInfo) transportAddress(key string) string {
 	return address
 }
 
-// InstanceOf returns the instance of a session, its authid if that was authenticated, and a hash of instance
-// and principal. Anonymous sessions of one role are one principal, unless an authenticator has named them. The
-// hash is 0 for a session without a name. The patterns of prefer and traffic are matched with the first two results.
+// InstanceOf returns a session's instance name, its authid if that was authenticated, and a hash of instance name and
+// principal. Anonymous sessions of one role are one principal, unless an authenticator has named them. The hash is 0 without
+// an instance name. The patterns in failover.prefer and spec.traffic are matched against instance and authID.
 func (t *Table) InstanceOf(session wamp.ID) (instance, authID string, identity uint64) {
 	s, ok := t.Sessions.Get(session)
 	if !ok {

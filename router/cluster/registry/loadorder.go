@@ -2,27 +2,26 @@ package registry
 
 import "github.com/google/btree"
 
-// fewLoads is the length up to which comparing the loads of all callees is cheaper than a LoadOrder.
+// fewLoads is the number of callees up to which comparing all their loads is cheaper than using a LoadOrder.
 const fewLoads = 16
 
 // LoadOrder finds the least busy callee of a long list in O(log n). It is not safe for concurrent use. The zero value
 // is ready to use.
 //
-// It sorts the callees by the loads that it has last read, which are never above their present loads. A load that has
-// risen is noticed when its callee comes up first. A load that has fallen must be reported with Update. Calls that
-// began before the procedure had LeastBusy end without a report, so all loads are read again after as many choices as
-// there are callees.
+// The callees are sorted by cached loads, which must not exceed their current loads. An increase is noticed when the callee
+// is about to be picked. A decrease must be reported with Update. Calls that began before the procedure used LeastBusy end
+// without such a report, so all loads are read again after as many picks as there are callees.
 type LoadOrder struct {
-	// list is nil if no loads are known.
+	// list is the callee list whose loads are cached, or nil.
 	list *CalleeList
-	// loads is indexed like list.Entries, and sorted has one element for each of them.
+	// loads holds the cached load for each index of list.Entries. sorted holds the same callees, ordered by load.
 	loads  []Load
 	sorted *btree.BTreeG[rankedCallee]
 	// choicesLeft is the number of choices until all loads are read again.
 	choicesLeft int
 }
 
-// rankedCallee is a callee in a LoadOrder.
+// rankedCallee is a callee with its cached load, as an element of LoadOrder.sorted.
 type rankedCallee struct {
 	load  Load
 	index int // in CalleeList.Entries
@@ -33,10 +32,10 @@ func (a rankedCallee) less(b rankedCallee) bool {
 	return order < 0 || order == 0 && a.index < b.index
 }
 
-// Forget makes the next choice read all loads.
+// Forget discards the cached loads, so that the next pick reads them all again.
 func (o *LoadOrder) Forget() { o.list = nil }
 
-// Update reads the load of the callee with a stamp again.
+// Update refreshes the cached load of the callee with the given stamp.
 func (o *LoadOrder) Update(stamp uint64, loadOf func(*Entry) Load) {
 	if o.list == nil {
 		return
@@ -53,7 +52,7 @@ func (o *LoadOrder) move(index int, load Load) {
 	o.sorted.ReplaceOrInsert(rankedCallee{load, index})
 }
 
-// read sorts the callees of a list by their loads.
+// read caches the current loads of all callees in v, and sorts the callees by load.
 func (o *LoadOrder) read(v *CalleeList, loadOf func(*Entry) Load) {
 	const degree = 16
 	o.list = v
@@ -66,8 +65,8 @@ func (o *LoadOrder) read(v *CalleeList, loadOf func(*Entry) Load) {
 	}
 }
 
-// pick returns the least busy callee that s allows and that is not full, or nil. Of several, it returns the first one
-// from the index start on, in the order of the rotation.
+// pick returns the least busy callee that s allows and that is below its concurrency limit, or nil. A tie goes to the first
+// callee at or after the index start, wrapping around.
 func (o *LoadOrder) pick(v *CalleeList, start int, s *Skip) *Entry {
 	if o.list != v || o.choicesLeft == 0 {
 		o.read(v, s.Load)
@@ -93,7 +92,8 @@ func (o *LoadOrder) pick(v *CalleeList, start int, s *Skip) *Entry {
 	}
 }
 
-// firstFrom returns the first callee from a position on that s allows and that is not known to be full.
+// firstFrom returns the first callee at or after from, in the order of load, that s allows and whose cached load is below
+// its limit.
 func (o *LoadOrder) firstFrom(from rankedCallee, s *Skip) (first rankedCallee, found bool) {
 	o.sorted.AscendGreaterOrEqual(from, func(c rankedCallee) bool {
 		switch {

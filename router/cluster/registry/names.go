@@ -8,33 +8,32 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A procedure is identified by its name, the ProcedureKey. Within one replica a number stands for the name: its
-// local id. Whoever keeps state under that id holds the name meanwhile: the table while the procedure has callees
-// or is declared, a line while calls wait, a dealer while a session has registered it. Two names that are held
-// never have the same id.
+// A procedure is identified by its name, the ProcedureKey. Within one replica, each name also has a number, its local id.
+// Code that keeps state under that id must hold a reference on the name (Table.Hold): the table while the procedure has
+// callees or is declared, a queue while calls wait, a dealer while a session has registered it. Two held names never have
+// the same id.
 //
-// The id is the hash of the name, unless another name holds that already. Then the name is displaced to an id of
-// the same slot. Which name comes first differs between replicas, so they exchange names and never local ids.
-// Clients see neither of these; see publicids.go.
+// A name's local id is its hash. After a collision, the later name gets another id of the same slot. Which name comes first
+// differs between replicas, so they exchange names and never local ids. Clients see other ids; see publicids.go.
 
 const (
 	// slotBits are the bits of an id that SlotOf reads.
 	slotBits = (SlotCount - 1) << 3
-	// unassigned is set in the id of a name that is not held, and whose hash another name holds. No state is
-	// found under such an id.
+	// unassigned is a bit that IDOf sets for a name without a local id whose hash collides with a name in use. A lookup of
+	// such an id finds nothing.
 	unassigned = 1 << 63
 )
 
-// names are the names that are held.
+// names assigns unique, reference-counted local ids to procedure names.
 type names struct {
 	mu       sync.RWMutex
 	held     map[wamp.ID]heldName
 	heldPeak shrink.Peak
-	// displaced are the ids of the held names that do not have their hash, by that hash.
+	// displaced maps a hash to the names that got another id because of a collision, and to their ids.
 	displaced map[wamp.ID]map[ProcedureKey]wamp.ID
-	// anyDisplaced reports whether displaced has entries, so that calls need no lock otherwise.
+	// anyDisplaced is true if displaced has entries. While it is false, calls look up ids without the mutex.
 	anyDisplaced atomic.Bool
-	// attempts counts the ids that were tried for displaced names.
+	// attempts counts the alternative ids that were tried after collisions, and seeds the next one.
 	attempts uint64
 }
 
@@ -43,11 +42,11 @@ type heldName struct {
 	holders int
 }
 
-// Hash returns the hash of the name. Different names can have the same one.
+// Hash returns the hash of the key. Different keys can have the same hash.
 func (k ProcedureKey) Hash() wamp.ID { return RegistrationID(k.Realm, k.Match, k.URI) }
 
-// Hold returns the local id of a name. No other name gets that id until each Hold has had its Release. The
-// strings of the key are kept.
+// Hold returns the local id of key, and increments its reference count. No other key gets that id until each Hold is matched
+// by a Release. The table retains the key's strings.
 func (t *Table) Hold(key ProcedureKey) wamp.ID {
 	n := &t.names
 	hash := key.Hash()
@@ -66,7 +65,7 @@ func (t *Table) Hold(key ProcedureKey) wamp.ID {
 	return id
 }
 
-// Release ends one Hold.
+// Release drops a reference taken by Hold. The last Release frees the id.
 func (t *Table) Release(id wamp.ID) {
 	n := &t.names
 	n.mu.Lock()
@@ -89,8 +88,7 @@ func (t *Table) Release(id wamp.ID) {
 	n.anyDisplaced.Store(len(n.displaced) > 0)
 }
 
-// IDOf returns the local id of a name. For a name that is not held it returns an id that no other name holds
-// at the moment.
+// IDOf returns the local id of key. If no Hold has reserved one, it returns an id that no other key currently uses.
 func (t *Table) IDOf(key ProcedureKey) wamp.ID {
 	hash := key.Hash()
 	if p, ok := t.Procedures.Get(hash); ok && p.Key == key {
@@ -101,8 +99,8 @@ func (t *Table) IDOf(key ProcedureKey) wamp.ID {
 	return t.names.find(key, hash)
 }
 
-// LikelyID is IDOf for the path of a call, and usually takes no lock. For a name that is not held it may return
-// the id of another one. So the caller must compare the name of what it finds.
+// LikelyID is a fast IDOf for routing calls, which usually takes no lock. If no Hold has reserved an id for key, it may
+// return the id of another key. So the caller must check the key of any entry that it finds under the id.
 func (t *Table) LikelyID(key ProcedureKey) wamp.ID {
 	if t.names.anyDisplaced.Load() {
 		return t.IDOf(key)
@@ -110,7 +108,7 @@ func (t *Table) LikelyID(key ProcedureKey) wamp.ID {
 	return key.Hash()
 }
 
-// KeyOf returns the name that holds a local id.
+// KeyOf returns the procedure key with the given local id, and reports whether the id is in use.
 func (t *Table) KeyOf(id wamp.ID) (ProcedureKey, bool) {
 	t.names.mu.RLock()
 	defer t.names.mu.RUnlock()
@@ -118,7 +116,7 @@ func (t *Table) KeyOf(id wamp.ID) (ProcedureKey, bool) {
 	return name.key, ok
 }
 
-// IDsWithHash returns the local ids of all held names that have a hash, in no order.
+// IDsWithHash returns the local ids in use whose keys have the given hash, in no order.
 func (t *Table) IDsWithHash(hash wamp.ID) []wamp.ID {
 	t.names.mu.RLock()
 	defer t.names.mu.RUnlock()
@@ -132,7 +130,7 @@ func (t *Table) IDsWithHash(hash wamp.ID) []wamp.ID {
 	return ids
 }
 
-// HeldNames returns the number of names that are held.
+// HeldNames returns the number of keys for which Hold has reserved a local id.
 func (t *Table) HeldNames() int {
 	t.names.mu.RLock()
 	defer t.names.mu.RUnlock()
@@ -150,12 +148,12 @@ func (n *names) find(key ProcedureKey, hash wamp.ID) wamp.ID {
 	return hash
 }
 
-// displace returns a free id in the slot of a name whose hash is taken. mu must be held.
+// displace assigns key, whose hash is already in use as an id, a free id in the same slot. mu must be held.
 func (n *names) displace(key ProcedureKey, hash wamp.ID) wamp.ID {
 	id := hash
 	for n.held[id].holders > 0 {
 		n.attempts++
-		// Hashes are odd, so an even id displaces no further name.
+		// Hashes are odd, so an even id cannot collide with the hash of a later name.
 		id = wamp.ID(mix(n.attempts))&(1<<53-1)&^slotBits&^1 | hash&slotBits | 2
 	}
 	if n.displaced[hash] == nil {

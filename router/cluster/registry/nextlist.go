@@ -2,17 +2,17 @@ package registry
 
 import "slices"
 
-// This file makes the next list of a procedure from the last one.
+// This file builds a new version of a procedure's immutable callee list from the previous version.
 //
-// A new callee usually has the latest stamp. A long list has spare room behind its entries for such callees, and its
-// successor uses the same memory with a greater length. Readers of the older list see nothing of that. So the start of
-// a pool takes linear time. Any other change copies the list.
+// A new callee usually sorts last. A long list has spare capacity for such callees, and the next version of the list uses
+// the same backing array with a greater length, which does not affect readers of the older version. So registering all
+// workers of a pool takes linear time. Any other change copies the list.
 
-// spareShare is the length of a long list divided by the spare room that it gets when it grows.
+// spareShare sets the spare capacity that a long list gets when it grows: 1/spareShare of its length.
 const spareShare = 4
 
-// with returns a list with one more callee, and without those that drop selects. Both add and drop
-// may be nil.
+// with returns a new list with the callee add, and without the callees for which drop returns true. Both add and drop may be
+// nil.
 func (v *CalleeList) with(add *Entry, drop func(*Entry) bool, declared *Declaration) *CalleeList {
 	var next *CalleeList
 	if add != nil && drop == nil {
@@ -25,7 +25,8 @@ func (v *CalleeList) with(add *Entry, drop func(*Entry) bool, declared *Declarat
 	return next
 }
 
-// adding returns a list with one more callee, and without derived fields.
+// adding returns a new list with the callee add, and reuses v's backing array if possible. The caller must call derive on
+// the result.
 func (v *CalleeList) adding(add *Entry) *CalleeList {
 	index := v.index.Load()
 	if index == nil {
@@ -33,7 +34,8 @@ func (v *CalleeList) adding(add *Entry) *CalleeList {
 	}
 	n := len(v.Entries)
 	if compareEntries(v.Entries[n-1], *add) >= 0 {
-		// Records from several routers overtake each other. The next one that does so will leave the room unused.
+		// Records from several routers are arriving out of order. Reserve little capacity, since the next such record forces
+		// another copy.
 		return v.copying(add, nil, shortList)
 	}
 	if len(index.memory) <= n {
@@ -45,20 +47,21 @@ func (v *CalleeList) adding(add *Entry) *CalleeList {
 	return next
 }
 
-// extends reports whether the list is before with one more callee at its end, in the same memory.
+// extends reports whether v was made by appending one callee to before, in the same backing array.
 func (v *CalleeList) extends(before *CalleeList) bool {
 	n := len(before.Entries)
 	return n > 0 && len(v.Entries) == n+1 && &v.Entries[0] == &before.Entries[0]
 }
 
-// copying is like with, but derives no fields. The list has memory of its own, with spare room for some callees.
+// copying returns a copy of v with the callee add, without the callees for which drop returns true, and with capacity for
+// spare more. The caller must call derive on the result.
 func (v *CalleeList) copying(add *Entry, drop func(*Entry) bool, spare int) *CalleeList {
 	size := len(v.Entries) + spare
 	if add != nil {
 		size++
 	}
 	next := newCalleeList(size)
-	kept := 0 // the start of the callees that stay and are not copied yet
+	kept := 0 // index of the first entry that has been neither copied nor dropped
 	for i := 0; drop != nil && i < len(v.Entries); i++ {
 		if drop(&v.Entries[i]) {
 			next.Entries = append(next.Entries, v.Entries[kept:i]...)
@@ -84,12 +87,12 @@ func (v *CalleeList) replacing(changed *Entry, declared *Declaration) *CalleeLis
 	return next
 }
 
-// newCalleeList returns an empty list with room for some callees.
+// newCalleeList returns an empty list with capacity for size callees.
 func newCalleeList(size int) *CalleeList {
 	if size != 1 {
 		return &CalleeList{Entries: make([]Entry, 0, size)}
 	}
-	// Most procedures have one callee, which this makes a single allocation.
+	// Most procedures have one callee, so allocate the list and its entry together.
 	one := &struct {
 		CalleeList
 		entry [1]Entry

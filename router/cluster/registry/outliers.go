@@ -16,19 +16,21 @@ type ejections uint8
 
 const (
 	noEjections          ejections = iota
-	unavailableEjections           // those with Entry.EjectedAsUnavailable
+	unavailableEjections           // callees with Entry.EjectedAsUnavailable
 	allEjections
 )
 
-// include reports whether a callee has one of the ejections.
+// include reports whether e is ejected, and its ejection is of a kind that the receiver selects.
 func (which ejections) include(e *Entry) bool {
 	return e.EjectedUntil != 0 && (which == allEjections || which == unavailableEjections && e.EjectedAsUnavailable)
 }
 
-// observedEjections returns the ejections that calls observe in a list with a summary and a number of callees. d may be nil.
+// effectiveEjections returns which ejected callees calls avoid, given a list's summary s and its number of callees. d may be
+// nil.
 //
-// At least one callee must remain. Listed errors may eject fewer, because one caller's bad arguments can cause them at
-// every callee. If half of the callees stayed ejected then, that would halve the pool.
+// At least one callee must remain. Ejections for outlierDetection.errors are ignored once more than half of the callees are
+// ejected, because one caller's bad arguments can cause these errors at every callee. Keeping half of the callees ejected
+// would then halve the pool.
 func (d *Declaration) observedEjections(s *summary, callees int) ejections {
 	switch {
 	case d == nil || d.Outliers == nil || s.ejected == 0:
@@ -46,8 +48,8 @@ func (v *CalleeList) Avoids(e *Entry) bool {
 	return v.avoidsEjected.include(e) || e.Unreachable()
 }
 
-// HasOther reports whether a callee that is not avoided can take the call now or as soon as it has
-// room. If there is none, the avoided ones get the call.
+// HasOther reports whether a callee that is neither ejected nor unreachable can take the call, now or once it is no longer
+// busy. If there is none, an ejected or unreachable callee gets the call.
 func (v *CalleeList) HasOther(s *Skip) bool {
 	for i := range v.Entries {
 		if e := &v.Entries[i]; !v.Avoids(e) && e.Eligible() && !s.refusedBy(e) {

@@ -6,17 +6,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 )
 
-// After a pause, an owner must make sure that it was not replaced. That takes a round trip within one run of its process,
-// which routers that take turns on a processor never complete. But a router that is short of CPU announces that, and the
-// others then keep their links to it for some seconds of silence (link/monitor.go). No member replaces an owner that it has
-// a link to without asking it. So while all of them are known to wait, a pause casts no doubt on the rotation.
+// After its process was paused, a slot's owner must make sure that it was not replaced. That takes a round trip without
+// another pause, which routers that share a processor never complete. But a router that is short of CPU announces that, and
+// its peers then keep their links to it through some seconds of silence (link/monitor.go). No router replaces an owner to
+// which it has a link without asking that owner. So while all peers are known to use the longer timeout, the owner can
+// continue its round-robin rotations after a pause.
 //
-// Links can still break for other reasons during the pause. That is a split, in which each side has its own rotation unless
-// the partition policy is Majority. A grant would outlast the split. So grants, and all decisions with Majority, wait for the
-// round trip.
+// Links can still break for other reasons while the owner's process is paused. That is a split, in which each side has its
+// own rotation unless the partition policy is Majority. But an accepted registration would outlast the split. So
+// registrations, and all decisions under Majority, wait until the peers have confirmed the ownership.
 
-// PeersArePatient reports whether this replica has links, and no member that it is linked to can have given it up for its
-// silence. It is false in Majority mode. It takes no lock.
+// PeersArePatient reports whether this replica has connected peers, and all of them use an extended link timeout for it that
+// has not expired. None of them can then have declared it lost. The result is false in Majority mode. It takes no lock.
 func (t *Table) PeersArePatient(now time.Time) bool {
 	if t.Quorum.Load() != 0 {
 		return false
@@ -35,7 +36,8 @@ func (t *Table) PeersArePatient(now time.Time) bool {
 	return patient
 }
 
-// DealingEpoch is [Table.ActingEpoch] for the turns of a rotation, which go on after a pause if [Table.PeersArePatient].
+// DealingEpoch is like [Table.ActingEpoch], for choosing round-robin callees. Unlike other decisions, that may continue
+// after a pause of the process if [Table.PeersArePatient] is true.
 func (t *Table) DealingEpoch(s *Slot, now time.Time) uint64 {
 	epoch := t.ActingEpoch(s, now)
 	if epoch == 0 && !t.ListsIncomplete.Load() && t.PeersArePatient(now) {

@@ -6,18 +6,18 @@ import "sync"
 type Session struct {
 	SessionInfo
 	previous, next *Session
-	// Remote reports that the session is connected to another replica. It is set before Add.
+	// Remote is true if the session is connected to another replica. It must be set before Add.
 	Remote bool
-	// Stamp is that of the session's record, so all routers order sessions alike by it.
+	// Stamp is the creation time in the session's record. It is the same on all routers, so they order sessions alike.
 	Stamp uint64
 }
 
-// principals finds the sessions of a principal. Each login counts them, so this must be fast when
-// thousands log in at once. Package control writes it.
+// principals indexes the cluster's sessions by principal. Each login counts its principal's sessions, so this must be fast
+// when thousands log in at once. Package control writes it.
 type principals struct {
 	mu    sync.RWMutex
 	first map[Principal]*Session
-	// remote is the number of sessions on other replicas, by realm.
+	// remote maps a realm to its number of sessions on other replicas.
 	remote map[string]int
 }
 
@@ -26,7 +26,7 @@ type Principal struct{ Realm, AuthID string }
 
 func (s *Session) principal() Principal { return Principal{s.Realm, s.AuthID} }
 
-// Add adds a session to those of its principal.
+// Add adds s to its principal's list of sessions.
 func (l *principals) Add(s *Session) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -40,7 +40,7 @@ func (l *principals) Add(s *Session) {
 	}
 }
 
-// Remove removes a session.
+// Remove removes s from its principal's list of sessions.
 func (l *principals) Remove(s *Session) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -6,17 +6,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The public id of a registration or subscription is the one that clients see. It is random, and new whenever
-// the first callee or subscriber comes. Some clients keep their ids over a reconnect, and fail or handle each
-// event twice if they get the same id again. Later sessions take over the id, and each record has it.
+// The public id of a registration or subscription is the id that clients see. It is chosen at random whenever the first
+// callee or subscriber arrives. Some clients keep their ids over a reconnect, and fail or handle each event twice if they
+// get the same id again. Later callees or subscribers adopt the existing id, and each record carries it.
 //
-// Sessions that came without knowing of each other have different ids: callees on both sides of a split, or
-// first subscribers at different replicas. Each keeps its id, and all of these ids are found.
+// Sessions that arrive concurrently can get different public ids: callees on both sides of a split, or first subscribers at
+// different replicas. Each session keeps its id, and lookups accept all of these ids.
 
-// PublicID returns the id that clients see for the procedure: that of its oldest callee that has not left.
+// PublicID returns the registration id that clients see for the procedure. It is the id of the oldest callee that is still
+// registered.
 func (p *Procedure) PublicID() wamp.ID { return wamp.ID(p.publicID.Load()) }
 
-// PublicIDOf returns the id that a callee of the procedure has got.
+// PublicIDOf returns the public registration id that was assigned to the callee e.
 func (p *Procedure) PublicIDOf(e *Entry) wamp.ID {
 	if e.PublicID == 0 {
 		return p.ID
@@ -24,8 +25,8 @@ func (p *Procedure) PublicIDOf(e *Entry) wamp.ID {
 	return e.PublicID
 }
 
-// FindPublic returns the procedure that has a public id. It also accepts the hash of the name, which is
-// the public id of a procedure that was first registered beside a router of release 0.3.0.
+// FindPublic returns the procedure with the given public id. It also accepts the hash of the name, which is the public id if
+// the cluster had a router of release 0.3.0 when the procedure was first registered.
 func (t *Table) FindPublic(id wamp.ID) (*Procedure, bool) {
 	if p, ok := t.byPublicID.Get(id); ok {
 		return p, true
@@ -49,7 +50,7 @@ func (t *Table) indexPublicIDs(p *Procedure, before, after *CalleeList) {
 	}
 }
 
-// updatePublicID sets the id that clients see from the list that the procedure is about to get.
+// updatePublicID sets p's public id from after, the callee list that is about to be published.
 func (p *Procedure) updatePublicID(after *CalleeList) {
 	if oldest := after.Find(func(e *Entry) bool { return !e.Left() }); oldest != nil {
 		p.publicID.Store(uint64(p.PublicIDOf(oldest)))
@@ -58,7 +59,7 @@ func (p *Procedure) updatePublicID(after *CalleeList) {
 	}
 }
 
-// publicIDs appends the different ids in the records of the callees. There is nearly always one.
+// publicIDs appends the callees' distinct public ids to ids. There is nearly always exactly one.
 func (v *CalleeList) publicIDs(ids []wamp.ID) []wamp.ID {
 	if index := v.index.Load(); index != nil {
 		return append(ids, index.publicIDs...)

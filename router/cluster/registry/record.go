@@ -13,20 +13,20 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Record is one record of a member's list. The stamp of a registration is its place among the
-// callees, granted by the owner of the slot. The stamp of any other record is the time at which it
-// was made. Both are in microseconds since 1970.
+// Record is a registration, subscription, session or testament in the list that a router replicates to the others. For a
+// registration, Stamp is its position among the callees, assigned by the slot's owner. For any other record, Stamp is the
+// creation time. Both are in microseconds since 1970.
 type Record struct {
 	Key    RecordKey
 	Stamp  uint64
 	Invoke Policy
 	Flags  RegistrationFlags
 	Detail cbor.ByteString
-	// EjectedUntil and EjectedAsUnavailable are those of the callee; see Entry.
+	// EjectedUntil and EjectedAsUnavailable describe the callee's ejection; see the same fields of Entry.
 	EjectedUntil         uint32
 	EjectedAsUnavailable bool
-	// PublicID is the id that clients see for a registration or subscription; see publicids.go. It never
-	// changes. It is 0 if it is the hash of the name.
+	// PublicID is the id that clients see for a registration or subscription; see publicids.go. It never changes. 0 means
+	// that the hash of the name is used.
 	PublicID wamp.ID
 }
 
@@ -41,7 +41,7 @@ type RecordKey struct {
 	Session wamp.ID
 }
 
-// RecordKind is what a record describes.
+// RecordKind says whether a record is a registration, subscription, session or testament.
 type RecordKind uint8
 
 // The kinds of records. Their values are part of the protocol between replicas.
@@ -60,8 +60,8 @@ func (k RecordKey) Procedure() ProcedureKey {
 // Registration returns the RegistrationID of a registration.
 func (k RecordKey) Registration() wamp.ID { return RegistrationID(k.Realm, k.Match, k.URI) }
 
-// CompareKeys orders records so that those that belong to a session come before it: registrations,
-// subscriptions, testaments, then sessions.
+// CompareKeys orders records by kind, so that a session's own record comes last: registrations, subscriptions, testaments,
+// then sessions.
 func CompareKeys(a, b RecordKey) int {
 	switch {
 	case a.Kind != b.Kind:
@@ -85,10 +85,10 @@ func (k RecordKind) order() int {
 	return int(k)
 }
 
-// StampTime returns the time in a stamp.
+// StampTime converts a record's stamp, in microseconds since 1970, to a time.
 func StampTime(stamp uint64) time.Time { return time.UnixMicro(int64(stamp)) }
 
-// Record returns the record of a callee, as it is in its member's list.
+// Record converts the callee e back to the record that its router replicates.
 func (p *Procedure) Record(e *Entry) Record {
 	var detail cbor.ByteString
 	if e.state != nil {
@@ -107,12 +107,13 @@ func (t *Table) Registrations(who *Member) []Record {
 	return collect(t, who, (*Procedure).Record)
 }
 
-// RegistrationKeys returns the keys of Registrations. Those of one procedure are adjacent.
+// RegistrationKeys returns the keys of a member's registrations. The keys of one procedure are adjacent.
 func (t *Table) RegistrationKeys(who *Member) []RecordKey {
 	return collect(t, who, func(p *Procedure, e *Entry) RecordKey { return p.Record(e).Key })
 }
 
-// collect returns a value for each callee of a member. It allocates the result once, since that can have megabytes.
+// collect returns the result of describe for each callee of the member who. It allocates the result once, since it can be
+// megabytes large.
 func collect[T any](t *Table, who *Member, describe func(*Procedure, *Entry) T) []T {
 	type callee struct {
 		of    *Procedure
@@ -134,7 +135,7 @@ func collect[T any](t *Table, who *Member, describe func(*Procedure, *Entry) T) 
 	return all
 }
 
-// Hash returns a hash of what all members must agree on.
+// Hash returns a hash of the fields on which all routers must agree: realm, match, URI, stamp and session.
 func (e *Record) Hash() uint64 {
 	var d xxhash.Digest
 	d.Reset()

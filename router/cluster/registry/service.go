@@ -12,20 +12,20 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/pattern"
 )
 
-// A service is elected like a procedure, in a callee list of its own that clients can neither register nor call.
-// That list has one record, the candidacy, for each session that has registered a procedure of the service. The
-// records of these procedures name the service, and their lists follow its list: their holder is the session that
-// holds the service. So a take-over changes two records, however many procedures there are.
+// The active instance of a service is elected in an internal callee list, which clients can neither register nor call. That
+// list has one record, the candidacy, for each session that has registered a procedure of the service. The records of these
+// procedures refer to the service, and the procedures follow its election: their active callee is the session elected for
+// the service. So a take-over changes two records, however many procedures there are.
 
-// servicePrefix begins the URI of a service's list. URIs that begin with wamp. are reserved.
+// servicePrefix begins the URI of a service's internal candidate list. Clients cannot register URIs that begin with "wamp.".
 const servicePrefix = "wamp.service."
 
-// ServiceKey returns the key of the list in which a service is elected. id is "namespace/name".
+// ServiceKey returns the key of the internal list in which a service's active instance is elected. id is "namespace/name".
 func ServiceKey(realm, id string) ProcedureKey {
 	return ProcedureKey{Realm: realm, URI: servicePrefix + id}
 }
 
-// IsService reports whether the key is that of a service's list, and not that of a procedure.
+// IsService reports whether k was made by ServiceKey, and so names a service instead of a procedure.
 func (k ProcedureKey) IsService() bool { return strings.HasPrefix(k.URI, servicePrefix) }
 
 // ServiceID returns the id that was passed to ServiceKey, or "" for the key of a procedure.
@@ -36,8 +36,8 @@ func (k ProcedureKey) ServiceID() string {
 	return k.URI[len(servicePrefix):]
 }
 
-// election links the lists of a service's procedures to its own list. It exists while that list has a candidacy or a
-// record names the service.
+// election connects a service's candidate list with the callee lists of its procedures. It exists while the service has a
+// candidate, or a registration refers to the service.
 type election struct {
 	key  ProcedureKey
 	list atomic.Pointer[CalleeList]
@@ -67,15 +67,16 @@ func (t *Table) forgetIfUnused(e *election) {
 	}
 }
 
-// publishCandidates shows the list of a service to the procedures that follow the service. Calls read the list from
-// then on, so it must not be modified any more.
+// publishCandidates makes candidates the current candidate list for the procedures of service. Calls read the list from then
+// on, so it must not be modified any more.
 func (t *Table) publishCandidates(service ProcedureKey, candidates *CalleeList) {
 	own := t.election(service)
 	own.list.Store(candidates)
 	t.forgetIfUnused(own)
 }
 
-// linkService connects next, which is about to become the list of the procedure p, with the service that it follows.
+// linkService connects next, which is about to become the callee list of p, with the service whose election chooses p's
+// active callee.
 func (t *Table) linkService(p *Procedure, next *CalleeList) {
 	before := p.Callees()
 	named := t.namedServices(p, next)
@@ -101,7 +102,7 @@ func (t *Table) linkService(p *Procedure, next *CalleeList) {
 	}
 }
 
-// setFollower adds a follower to an election, which may be nil, or removes it.
+// setFollower adds p to e.followers if follows is true, and removes it otherwise. e may be nil.
 func (e *election) setFollower(p *Procedure, follows bool) {
 	if e == nil {
 		return
@@ -115,8 +116,8 @@ func (e *election) setFollower(p *Procedure, follows bool) {
 	}
 }
 
-// namedServices returns the services that the records of a list name. It returns none while a callee has a tenure in the
-// list itself.
+// namedServices returns the services that the records in v refer to. It returns none while a callee claims, holds or hands
+// over the procedure's own election.
 func (t *Table) namedServices(p *Procedure, v *CalleeList) (named []*election) {
 	if !v.Held || v.FindTenured(func(*Entry) bool { return true }) != nil {
 		return nil
@@ -127,7 +128,7 @@ func (t *Table) namedServices(p *Procedure, v *CalleeList) (named []*election) {
 	return named
 }
 
-// serviceIDs appends the different services that the records of the callees name, in the order of the list.
+// serviceIDs appends to ids the distinct services that the callees' records refer to, in the order of the list.
 func (v *CalleeList) serviceIDs(ids []string) []string {
 	if index := v.index.Load(); index != nil {
 		return append(ids, index.services...)
@@ -138,8 +139,8 @@ func (v *CalleeList) serviceIDs(ids []string) []string {
 	return ids
 }
 
-// followed returns the one of the named services that decides for a list, or nil: the one whose holder has the procedure
-// in it, else the first.
+// followed returns the service in named whose election governs v, or nil if named is empty. It prefers a service whose
+// active instance has registered the procedure in it, with the largest term, and otherwise returns the first.
 func (v *CalleeList) followed(named []*election) *election {
 	if len(named) == 0 {
 		return nil
@@ -157,7 +158,8 @@ func (v *CalleeList) followed(named []*election) *election {
 	return best
 }
 
-// settleDisputes lets the disputed procedures of a service follow the right one after the list of the service has changed.
+// settleDisputes is called after the candidates of service have changed. For each procedure whose records refer to this
+// service and to another one, it decides again which service's election applies.
 func (t *Table) settleDisputes(service ProcedureKey) {
 	found, ok := t.elections.Load(service)
 	if !ok {
@@ -172,8 +174,8 @@ func (t *Table) settleDisputes(service ProcedureKey) {
 	}
 }
 
-// listDeclaration returns the declaration from which the list of a procedure or service is derived, or nil. The candidates
-// of a pool compete for its lease, so the policy of its calls does not apply to them.
+// listDeclaration returns the declaration that configures the list of key, or nil. The candidate list of a pool only elects
+// the runner of the job, so it does not use the pool's invocation policy.
 func (t *Table) listDeclaration(key ProcedureKey) *Declaration {
 	d := t.Declaration(key)
 	if d != nil && (d.Invoke == RoundRobin || d.Invoke == Random) && key.IsService() {
@@ -182,10 +184,11 @@ func (t *Table) listDeclaration(key ProcedureKey) *Declaration {
 	return d
 }
 
-// poolCandidates orders the candidates of a pool, also those that were listed under an earlier policy.
+// poolCandidates orders the candidates for a pool's job by the policy first, including candidates that were added under
+// another policy.
 var poolCandidates = Declaration{Invoke: First, Override: true}
 
-// Followers returns the procedures that follow a service, in no order.
+// Followers returns the procedures whose active callee the election of service chooses, in no order.
 func (t *Table) Followers(service ProcedureKey) []*Procedure {
 	found, ok := t.elections.Load(service)
 	if !ok {
@@ -197,7 +200,8 @@ func (t *Table) Followers(service ProcedureKey) []*Procedure {
 	return slices.Collect(maps.Keys(e.followers))
 }
 
-// Follows returns the key of the service that elects the holder of this list, and reports whether there is one.
+// Follows returns the key of the service whose election chooses this list's active callee, and reports whether there is such
+// a service.
 func (v *CalleeList) Follows() (ProcedureKey, bool) {
 	if v.service == nil {
 		return ProcedureKey{}, false
@@ -213,8 +217,8 @@ func (v *CalleeList) SameSession(e *Entry) *Entry {
 	return v.FindSession(e.Member, e.Session)
 }
 
-// elected returns the list in which a callee is elected, and its entry there. The entry is nil for a callee of a
-// service that has no candidacy, or whose record does not name the service.
+// elected returns the list in which the callee e is a candidate, which is v or its service's candidate list, and e's entry
+// there. The entry is nil if e's session is no candidate of the service, or e does not refer to the service.
 func (v *CalleeList) elected(e *Entry) (*CalleeList, *Entry) {
 	if v.service == nil {
 		return v, e
@@ -226,7 +230,8 @@ func (v *CalleeList) elected(e *Entry) (*CalleeList, *Entry) {
 	return list, list.SameSession(e)
 }
 
-// Tenure returns the tenure of a callee, which in a service is that of its candidacy. It must not be modified.
+// Tenure returns the election phase and term of the callee e. For a procedure of a service they come from the service's
+// election. The result must not be modified.
 func (v *CalleeList) Tenure(e *Entry) *standing.Tenure {
 	_, candidate := v.elected(e)
 	if candidate == nil {
@@ -249,7 +254,7 @@ func (v *CalleeList) Served() bool {
 	return v.SameSession(holder) != nil
 }
 
-// covering finds the declarations of procedures that the patterns of services select, by realm.
+// covering maps a realm to an index of its services' patterns, which declare all procedures that they match.
 type covering map[string]*pattern.Index[cover]
 
 type cover struct {
@@ -271,8 +276,8 @@ func newCovering(declared map[ProcedureKey]*Declaration) covering {
 	return all
 }
 
-// find returns the pattern that selects a procedure, or the zero value. A prefix selects every registration below
-// it, a wildcard only those of exact URIs.
+// find returns the service pattern that matches key, or the zero value. A prefix matches registrations of any kind below it,
+// and a wildcard matches only exact registrations.
 func (c covering) find(key ProcedureKey) cover {
 	index := c[key.Realm]
 	if index == nil || key.IsService() {
@@ -285,8 +290,8 @@ func (c covering) find(key ProcedureKey) cover {
 	return found
 }
 
-// DeclaredAs returns the key of the declaration of a procedure: its own, or that of the pattern of a service that
-// selects it. It returns key itself if there is no declaration.
+// DeclaredAs returns the key under which a procedure is declared: its own key, or the key of a matching service pattern. It
+// returns key itself if there is no declaration.
 func (t *Table) DeclaredAs(key ProcedureKey) ProcedureKey {
 	t.declaredMu.RLock()
 	defer t.declaredMu.RUnlock()

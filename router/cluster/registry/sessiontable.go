@@ -10,11 +10,11 @@ import (
 // sessionTable finds the callees of a session in a long list. It is a hash table with linear probing, whose length is a
 // power of two and at least twice the number of callees. An element is 1 plus an index of the entries, or 0.
 //
-// The lists that share their entries share the table. Elements are only added, and a list ignores those beyond its
-// length. So calls read the table without a lock while control adds a callee.
+// Lists that share a backing array also share the table. Elements are only added, and a list ignores indexes beyond its
+// length. So calls read the table without a lock while package control adds a callee.
 type sessionTable []uint32
 
-// newSessionTable returns the table of some entries, with room for as many as their capacity.
+// newSessionTable returns a table that indexes entries, sized for cap(entries) callees.
 func newSessionTable(entries []Entry) sessionTable {
 	t := make(sessionTable, 1<<bits.Len(uint(2*cap(entries)-1)))
 	for i := range entries {
@@ -23,7 +23,7 @@ func newSessionTable(entries []Entry) sessionTable {
 	return t
 }
 
-// add adds the last of the entries to a table that may have readers.
+// add indexes the last element of entries. Concurrent readers are allowed.
 func (t sessionTable) add(entries []Entry) {
 	atomic.StoreUint32(t.vacancy(entries[len(entries)-1].Session), uint32(len(entries)))
 }

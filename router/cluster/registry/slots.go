@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// SlotCount is the number of slots that procedures are hashed to. Ownership moves by slot. So this
-// number limits the size of a claim, and how evenly members share the work.
+// SlotCount is the number of slots that procedures are hashed to. Routers own whole slots, so this number bounds the size of
+// an ownership claim, and how evenly routers share the work.
 const SlotCount = 1024
 
 // SlotID is the number of a slot, less than SlotCount.

@@ -2,17 +2,17 @@ package registry
 
 import "github.com/wamp-operator/wamp-operator/internal/callsettings"
 
-// summary is what a list derives from all of its callees, whatever its policy and declaration. A long list keeps its
-// summary, so that a further callee is added without a pass over the others.
+// summary aggregates the properties of a list's callees, independently of policy and declaration. A long list caches its
+// summary, so that a callee can be added without a scan of the others.
 type summary struct {
-	flags RegistrationFlags // the union
-	// local, ejected and drained count the callees that are connected here, are ejected, and are drained without a tenure.
+	flags RegistrationFlags // the union of the callees' flags
+	// local, ejected and drained count the callees that are local, that are ejected, and that are drained and not active.
 	local, ejected, drained int
 	// unavailable counts the callees with EjectedAsUnavailable.
 	unavailable int
-	// latest is the largest stamp or place.
+	// latest is the largest Stamp or Place of any callee.
 	latest uint64
-	// The other fields report that at least one callee has the property.
+	// Each of the following fields is true if at least one callee has the property.
 	needsHolder    bool
 	exclusive      bool
 	holdsExclusive bool
@@ -46,7 +46,7 @@ func (s *summary) add(e *Entry) {
 	}
 }
 
-// summary returns the summary of the callees.
+// summary returns the aggregated properties of v's callees, from the index if v has one.
 func (v *CalleeList) summary() summary {
 	if index := v.index.Load(); index != nil {
 		return index.summary
@@ -58,7 +58,8 @@ func (v *CalleeList) summary() summary {
 	return s
 }
 
-// LatestPlace returns the largest stamp or place of a callee, or 0 if there is none.
+// LatestPlace returns the last position in the order of succession: the largest Stamp or Place of any callee, or 0 for an
+// empty list.
 func (v *CalleeList) LatestPlace() uint64 { return v.summary().latest }
 
 // derive sets the fields of a new list that follow from its callees, its policy and its declaration, which may be nil.

@@ -14,12 +14,12 @@ import (
 // read which other replicas need an event, and lookups read the subscribers.
 type topics struct {
 	byName   Shards[ProcedureKey, *Topic]
-	ByID     Shards[wamp.ID, *Topic] // by Topic.ID and Topic.otherIDs
-	patterns sync.Map                // by realm: *pattern.Index[*Topic]
+	ByID     Shards[wamp.ID, *Topic] // indexed by Topic.ID and by each of Topic.otherIDs
+	patterns sync.Map                // maps a realm to its *pattern.Index[*Topic]
 	attempts uint64                  // counts the ids that were tried for topics whose own id was taken
 
-	// remoteSubscribers is the number of subscribers at other replicas, and patternCount that of the patterns. While they
-	// are 0, they save each event a lookup.
+	// remoteSubscribers is the number of subscribers at other replicas, and patternCount the number of subscribed patterns.
+	// While a count is 0, events skip the corresponding lookup.
 	remoteSubscribers, patternCount atomic.Int64
 }
 
@@ -28,20 +28,21 @@ type Topic struct {
 	Realm string
 	URI   string
 	Match Match
-	// ID is the public id in the first record that this replica got. No other topic has it.
+	// ID is the public subscription id from the first record that this replica received for the topic. It is unique among
+	// topics.
 	ID wamp.ID
-	// otherIDs are the public ids of subscribers that came at the same time at other replicas. Only package
-	// control uses it.
+	// otherIDs holds the different public ids that other replicas gave to concurrent first subscribers. Only package control
+	// uses it.
 	otherIDs []wamp.ID
 
 	// remote are the other replicas with subscribers. The slice is replaced and never modified.
 	remote atomic.Pointer[[]Receiver]
-	// all contains the topic. It is nil for a topic that is in no table.
+	// all is the table that contains the topic, or nil.
 	all *topics
 
 	mu sync.Mutex
-	// subscribers is sorted. One that has left keeps its place without a Member until half of them have, since thousands
-	// can leave at once. left is their number.
+	// subscribers is sorted by stamp and session. Thousands can leave at once, so a removed subscriber stays as a tombstone
+	// with a nil Member until half of the elements are tombstones. left counts the tombstones.
 	subscribers []Subscriber
 	left        int
 }
@@ -56,11 +57,11 @@ type Subscriber struct {
 // Receiver is another replica that an event must reach.
 type Receiver struct {
 	Member *Member
-	// Subscribers is the number of its subscriptions that match.
+	// Subscribers is the number of matching subscriptions at the replica.
 	Subscribers int
 }
 
-// addReceiver adds subscribers of a member to a list, which it modifies.
+// addReceiver adds r's subscriber count to the element of list with the same member, or appends r. It modifies list.
 func addReceiver(list []Receiver, r Receiver) []Receiver {
 	i := slices.IndexFunc(list, func(o Receiver) bool { return o.Member == r.Member })
 	if i < 0 {
@@ -70,7 +71,7 @@ func addReceiver(list []Receiver, r Receiver) []Receiver {
 	return list
 }
 
-// Find returns the topic or pattern with a name.
+// Find returns the topic or pattern with the given name, and reports whether it exists.
 func (s *topics) Find(name ProcedureKey) (*Topic, bool) { return s.byName.Get(name) }
 
 // Each calls f for each topic and pattern, in no order.
@@ -106,7 +107,7 @@ func (s *topics) taken(id wamp.ID) bool {
 	return ok
 }
 
-// add adds a topic with an id, or with another one if that is taken.
+// add creates the topic of k with the given id, or with a generated id if that one is in use.
 func (s *topics) add(k RecordKey, id wamp.ID) *Topic {
 	for s.taken(id) {
 		s.attempts++
@@ -154,7 +155,7 @@ func (s *topics) Remove(t *Topic, who *Member, session wamp.ID) (last bool) {
 	return s.RemoveSubscriber(t, Subscriber{Session: session, Member: who})
 }
 
-// RemoveSubscriber is Remove. It needs no linear search if the subscriber has its stamp.
+// RemoveSubscriber is like Remove, but avoids a linear search if subscriber.Stamp is set.
 func (s *topics) RemoveSubscriber(t *Topic, subscriber Subscriber) (last bool) {
 	who := subscriber.Member
 	t.mu.Lock()
@@ -215,8 +216,8 @@ func (t *Topic) receivers() []Receiver {
 	return nil
 }
 
-// Audience returns the other replicas with subscribers that an event on the topic must reach, with the
-// number of these. The result must not be modified.
+// Audience returns the other replicas that have subscribers for an event on uri, each with its number of matching
+// subscriptions. The result must not be modified.
 func (s *topics) Audience(realm, uri string) []Receiver {
 	if s.remoteSubscribers.Load() == 0 {
 		return nil
@@ -238,7 +239,7 @@ func (s *topics) Audience(realm, uri string) []Receiver {
 	return to
 }
 
-// Receivers returns the members of Audience.
+// Receivers returns the other replicas that have subscribers for an event on uri.
 func (s *topics) Receivers(realm, uri string) []*Member {
 	var to []*Member
 	for _, r := range s.Audience(realm, uri) {
@@ -257,7 +258,7 @@ func (s *topics) EachPattern(realm, uri string, f func(*Topic)) {
 	}
 }
 
-// Info describes the topic for lookups.
+// Info returns a description of the topic with its current subscribers.
 func (t *Topic) Info() SubscriptionInfo {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -11,20 +11,21 @@ import (
 // spec.traffic divides the callees of a roundrobin or random procedure into groups: one for each rule, and
 // one for the rest. Each group is a CalleeList of its own, so policy, selection and ejection apply within it.
 //
-// A call has a position between 0 and 100 %, and each group a range as wide as its share. The position comes
-// from the call's key. Without a key the caller's replica draws it once, and the call keeps it while it waits
-// or is returned. So a share does not depend on which callees are full, and no replica needs another's counts.
+// Each call has a position between 0 and 100 %, and each traffic group covers a range as wide as its share. The position is
+// a hash of the call's key. Without a key, the caller's replica generates it once, and the call keeps it while it waits or
+// is retried. So the shares do not depend on which callees are busy, and replicas need not exchange counts.
 
 const (
-	// positions is the number of positions, and percent how many of them make one percent.
+	// positions is the resolution of the traffic split: each call is mapped to a number below it. percent is 1 % of that
+	// range.
 	positions = 100 * percent
 	percent   = 100
-	// maxRules is the limit of the API.
+	// maxRules is the API's limit on the entries of spec.traffic.
 	maxRules = 64
 
-	// AllCallees is the group of every call and callee if the list is not divided.
+	// AllCallees is the group of every call and callee if spec.traffic does not split the list.
 	AllCallees = 0
-	// NoGroup is the group of a call if no callee can be reached that is not drained.
+	// NoGroup is the group of a call if all callees are drained or out of reach.
 	NoGroup = -1
 )
 
@@ -60,26 +61,27 @@ func (t *Table) TrafficRuleOf(traffic *Traffic, e *Entry) int {
 		return -1
 	}
 	instance, authID, _ := t.InstanceOf(e.Session)
-	return traffic.Match(cmp.Or(instance, e.Standing().Instance), authID) // the standing outlasts the session
+	return traffic.Match(cmp.Or(instance, e.Standing().Instance), authID) // the entry still has the instance name after the session has ended
 }
 
-// division is a list in groups. Group i+1 is that of rule i, and the last one has the rest.
+// trafficSplit holds the groups into which spec.traffic divides a callee list. Group i+1 belongs to rule i, and the last
+// group holds the callees that match no rule.
 type division struct {
 	traffic *Traffic
-	groups  []group // the first one is unused
+	groups  []group // index 0, AllCallees, is unused
 	// drained is the number of callees in drained groups.
 	drained int
-	// draws counts the positions that were drawn. Successive lists of a procedure share it.
+	// draws counts the calls without a key, and seeds their positions. Successive lists of a procedure share it.
 	draws *atomic.Uint32
 }
 
 type group struct {
 	list    *CalleeList
-	width   int // of its range of positions
+	width   int // the group's share of the calls, in hundredths of a percent
 	drained bool
 }
 
-// divide forms the groups of a list that is not published yet. before is the list that it replaces.
+// divide splits the unpublished list v into the groups of spec.traffic. before is the list that v replaces.
 func (t *Table) divide(v, before *CalleeList, d *Declaration) {
 	if d == nil || d.Traffic == nil || len(d.Traffic.Rules) == 0 || len(d.Traffic.Rules) > maxRules || !v.Open() {
 		return
@@ -97,7 +99,8 @@ func (t *Table) divide(v, before *CalleeList, d *Declaration) {
 	case unchanged:
 		lists = t.extendGroups(v, before.division)
 	default:
-		v.Entries = slices.Clone(v.Entries) // their groups change, and calls still read them in the list before
+		// The entries' groups change, and calls still read the backing array that is shared with before.
+		v.Entries = slices.Clone(v.Entries)
 		v.buildIndex()
 		lists = t.formGroups(v, d.Traffic, false)
 	}
@@ -120,7 +123,7 @@ func (t *Table) divide(v, before *CalleeList, d *Declaration) {
 	v.division = next
 }
 
-// groupOf returns the group that the rules give a callee.
+// groupOf returns the number of the traffic group that e belongs to.
 func (t *Table) groupOf(traffic *Traffic, e *Entry) uint8 {
 	if rule := t.TrafficRuleOf(traffic, e); rule >= 0 {
 		return uint8(rule + 1)
@@ -128,7 +131,8 @@ func (t *Table) groupOf(traffic *Traffic, e *Entry) uint8 {
 	return uint8(len(traffic.Rules) + 1)
 }
 
-// formGroups returns the list of each group, without derived fields. If the rules are unchanged, a callee keeps its group.
+// formGroups returns one callee list per traffic group; the caller must call derive on each. If unchanged is true, the rules
+// are as before, and callees keep their groups.
 func (t *Table) formGroups(v *CalleeList, traffic *Traffic, unchanged bool) []*CalleeList {
 	lists := make([]*CalleeList, len(traffic.Rules)+2)
 	for g := 1; g < len(lists); g++ {
@@ -147,7 +151,7 @@ func (t *Table) formGroups(v *CalleeList, traffic *Traffic, unchanged bool) []*C
 	return lists
 }
 
-// extendGroups is formGroups for a list that has one callee more than a division, at its end.
+// extendGroups is a fast formGroups for the case that v has the callees of before, plus one at the end.
 func (t *Table) extendGroups(v *CalleeList, before *division) []*CalleeList {
 	added := &v.Entries[len(v.Entries)-1]
 	if added.group == AllCallees {
@@ -166,10 +170,10 @@ func (t *Table) extendGroups(v *CalleeList, before *division) []*CalleeList {
 	return lists
 }
 
-// Divided reports whether the callees are in groups.
+// Divided reports whether spec.traffic splits the callees into groups.
 func (v *CalleeList) Divided() bool { return v.division != nil }
 
-// Group returns the callees of a group. Its entries are copies of those of v.
+// Group returns the callees of traffic group g. Their entries are copies of the entries of v.
 func (v *CalleeList) Group(g int) *CalleeList {
 	switch {
 	case g == AllCallees:
@@ -180,10 +184,10 @@ func (v *CalleeList) Group(g int) *CalleeList {
 	return v.division.groups[g].list
 }
 
-// InGroup reports whether a callee of the list is in a group.
+// InGroup reports whether the callee e belongs to traffic group g.
 func (v *CalleeList) InGroup(e *Entry, g int) bool { return g == AllCallees || g == int(e.group) }
 
-// Drained reports whether a callee of a divided list must get no new calls.
+// Drained reports whether e belongs to a traffic group with 0 percent, and so must get no new calls.
 func (v *CalleeList) Drained(e *Entry) bool {
 	return v.division != nil && int(e.group) < len(v.division.groups) && v.division.groups[e.group].drained
 }
@@ -193,9 +197,9 @@ func (v *CalleeList) AllDrained() bool {
 	return v.division != nil && v.division.drained > 0 && v.division.drained == len(v.Entries)
 }
 
-// GroupFor returns the group that gets a call. It draws Skip.Position if the call needs one and has none.
-// Groups whose callees are all ejected or unreachable get calls only if there are no others. Last come groups whose
-// instances are all away, for which the call then waits.
+// GroupFor returns the traffic group that gets a call, and assigns Skip.Position if needed. Groups whose callees are all
+// ejected or unreachable get calls only if there are no others. Last come groups whose instances are all reconnecting; the
+// call then waits for them.
 func (v *CalleeList) GroupFor(s *Skip) int {
 	if v.division == nil {
 		return AllCallees
@@ -215,7 +219,7 @@ func (v *CalleeList) positionOf(s *Skip) int {
 		return int(mix(s.Key) % positions)
 	}
 	if s.Position == 0 {
-		// Multiples of the golden ratio spread more evenly than random numbers, in every run of calls.
+		// Multiples of the golden ratio spread any sequence of consecutive calls more evenly than random numbers do.
 		const golden = 0x9e3779b9
 		fraction := v.division.draws.Add(1) * golden
 		s.Position = 1 + uint16(uint64(fraction)*positions>>32)
@@ -223,8 +227,8 @@ func (v *CalleeList) positionOf(s *Skip) int {
 	return int(s.Position-1) % positions
 }
 
-// pick returns the group whose range has a position. If that group is not usable, its range is divided
-// among the usable ones by their shares. So the positions of the other groups do not move.
+// pick returns the group whose range contains position. If that group is not usable, its range is divided among the usable
+// groups by their shares. So the calls of the other groups stay where they are.
 func (d *division) pick(position int, usable func(*group) bool) int {
 	own := 1
 	for ; position >= d.groups[own].width; own++ {
@@ -248,7 +252,8 @@ func (d *division) pick(position int, usable func(*group) bool) int {
 		}
 		position -= widths[g]
 	}
-	if rest := len(d.groups) - 1; usable(&d.groups[rest]) { // it has no share, but is not drained
+	// Fall back to the callees that match no rule: their share is 0, but they are not drained.
+	if rest := len(d.groups) - 1; usable(&d.groups[rest]) {
 		return rest
 	}
 	return NoGroup
@@ -263,8 +268,8 @@ const (
 	groupHealthy
 )
 
-// health returns whether a group has a callee for a call, now or as soon as that has room. An instance that
-// is away keeps its keys.
+// health returns the state of the best callee that group g has for a call, busy or not. For a call with a key, a
+// reconnecting instance counts as present, since it keeps its keys.
 func (v *CalleeList) health(g *group, s *Skip) groupHealth {
 	health := groupEmpty
 	if g.drained {
@@ -287,13 +292,15 @@ func (v *CalleeList) health(g *group, s *Skip) groupHealth {
 	return health
 }
 
-// TrafficState is equal for two lists if they give each call to the same group.
+// TrafficState is a comparable fingerprint of a list's traffic split. Lists with equal values send each call to the same
+// group.
 type TrafficState struct {
 	traffic *Traffic
-	health  uint64 // a hash
+	health  uint64 // a hash of the health of all groups
 }
 
-// TrafficState returns the state now. It also changes when members come and go.
+// TrafficState returns the current fingerprint of v's traffic split. It also changes when routers become reachable or
+// unreachable.
 func (v *CalleeList) TrafficState() TrafficState {
 	if v.division == nil {
 		return TrafficState{}
@@ -307,8 +314,8 @@ func (v *CalleeList) TrafficState() TrafficState {
 	return state
 }
 
-// GroupCursor returns where the stamp of the callee is kept that got the last turn in a group. Each group has
-// a rotation of its own, which begins anew with a new owner. RotationMu must be held.
+// GroupCursor returns a pointer to the round-robin cursor of traffic group g: the stamp of the callee that got the group's
+// last call. Each group has its own rotation, which restarts when the slot gets a new owner. RotationMu must be held.
 func (r *Rotation) GroupCursor(g int) *uint64 {
 	if r.groups == nil {
 		r.groups = new([maxRules + 2]uint64)

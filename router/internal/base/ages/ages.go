@@ -1,8 +1,9 @@
-// Package ages lets the calls that a move hands back keep their age, so that they do not start last in their queue again.
+// Package ages lets queued calls keep their waiting time when their caller moves from a stopping router to another router.
+// The stopping router refuses these calls and the client repeats them, which would otherwise put them last in the queue.
 //
-// The stopping router lists the URI and the age of each such call, and sends the list to the router of the successor. The
-// first calls of the successor with these URIs inherit the ages, in the order of the list. The client never sees the list.
-// So it gets only the positions that it has given up: each once, for the same URI, and for a short time.
+// The stopping router sends the URI and age of each refused call to the router of the client's new session. That session's
+// first calls with these URIs inherit the ages, in the order of the list. The client never sees the list. So it regains only
+// the queue positions that it has given up: each once, for the same URI, and for a short time.
 package ages
 
 import (
@@ -13,30 +14,31 @@ import (
 )
 
 const (
-	// maxRuns bounds the size of a list. The youngest calls of a longer one lose their age.
+	// maxRuns limits the entries of an encoded list. If more are needed, the youngest calls lose their age.
 	maxRuns = 4096
-	// precision bounds the error of an age. All calls of a run get the age of the youngest, so a call can lose up to
-	// 1/precision of its age.
+	// precision bounds the error of an age. Calls that are encoded as one entry all get the age of the youngest, so a call
+	// can lose up to 1/precision of its age.
 	precision = 200
-	// life is how long a list can be used.
+	// listTTL is how long a received list of ages stays valid.
 	life = 10 * time.Second
 )
 
-// Call is a call that was handed back.
+// Call is a queued call that a stopping router has refused, for the client to repeat at another router.
 type Call struct {
 	URI string
-	// Since is when its first router got it.
+	// Since is when the call first reached a router.
 	Since time.Time
 }
 
-// message is an encoded list. Routers of different releases exchange it. It has no time of day, since clocks may differ.
+// message is the wire format of a list of ages. Routers of different releases exchange it. It contains no timestamps, since
+// clocks may differ.
 type message struct {
 	Runs []run `cbor:"runs"`
 }
 
-// run stands for consecutive calls with one URI, and has the age of the last one.
+// run encodes consecutive calls with the same URI and a similar age. Age is the age of the youngest.
 type run struct {
-	URI   []byte        `cbor:"1,keyasint"` // it may be cut within a character
+	URI   []byte        `cbor:"1,keyasint"` // bytes, since a truncated URI may not be valid UTF-8
 	Calls int           `cbor:"2,keyasint"`
 	Age   time.Duration `cbor:"3,keyasint"`
 }
@@ -45,7 +47,7 @@ type run struct {
 func Encode(calls []Call, now time.Time) []byte {
 	slices.SortStableFunc(calls, func(a, b Call) int { return a.Since.Compare(b.Since) })
 	var runs []run
-	var youngest time.Duration // that the last run may take
+	var youngest time.Duration // the minimum age of a call that may still join the last run
 	for _, c := range calls {
 		age := now.Sub(c.Since)
 		if len(runs) == 0 || string(runs[len(runs)-1].URI) != c.URI || age < youngest {
@@ -66,13 +68,13 @@ func Encode(calls []Call, now time.Time) []byte {
 	return encoded
 }
 
-// List has the ages that a successor has not used yet. The zero value is empty.
+// List holds the ages that the calls of a client's new session have yet to inherit. The zero value is empty.
 type List struct {
 	runs     []run
 	received time.Time
 }
 
-// Decode returns the list that another router has encoded a moment ago.
+// Decode parses the result of another router's Encode. The ages are taken as of now.
 func Decode(encoded []byte, now time.Time) (List, error) {
 	var m message
 	if err := cbor.Unmarshal(encoded, &m); err != nil {
@@ -81,11 +83,12 @@ func Decode(encoded []byte, now time.Time) (List, error) {
 	return List{runs: m.Runs, received: now}, nil
 }
 
-// Take returns when the successor's next call was first made at the stopping router, or the zero time for a new call.
+// Take consumes the next entry for uri, and returns when that call first reached the stopping router. It returns the zero
+// time if there is no entry, so that the call is new.
 //
-// A call must not inherit an age above that of an earlier call with its URI, which it would then overtake. So Take drops
-// the entries before the one that matches, whose calls the client has given up. A new call leaves the list as it is, since
-// a client may prepare its session with calls before it sends the repeats.
+// A call must not inherit a greater age than an earlier call with the same URI, or it would overtake that call. So Take
+// drops the entries before the match, whose calls the client has abandoned. A call without a match leaves the list
+// unchanged, since a client may make other calls to set up its session before it repeats the refused calls.
 func (l *List) Take(uri string, now time.Time) time.Time {
 	if now.Sub(l.received) > life {
 		l.runs = nil

@@ -1,12 +1,12 @@
-// Package departure finds a moment at which a session can be sent away without failing a call.
+// Package departure finds a moment at which a stopping router can close a session without failing a call.
 //
-// The session keeps its registrations until then, so its procedures lack a callee only while the client
-// connects again. A busy session is never idle by itself. So in an attempt its registrations are paused
-// until its invocations have ended, and its new calls are held until the open ones are answered. An
-// attempt that takes too long is undone, and repeated later.
+// The session keeps its registrations until it is closed, so its procedures lack a callee only while the client reconnects.
+// A busy session never becomes idle by itself. So the router makes attempts: it pauses the session's registrations until its
+// invocations have ended, and holds its new calls until its open calls are answered. An attempt that takes too long is
+// undone, and repeated later.
 //
-// A stream can keep a session until the deadline. Its registrations serve on meanwhile, except those whose
-// calls are so long that the deadline would cut them. Such calls wait for the next session.
+// A stream can keep a session open until the drain deadline. The session's registrations keep serving meanwhile, unless
+// their calls are so long that the deadline would cut them off. Such calls wait for the client's next session.
 package departure
 
 import (
@@ -17,59 +17,63 @@ import (
 )
 
 const (
-	// blockingAge is the age from which on an invocation keeps no other registration paused. It may be
-	// waiting for one of them.
+	// blockingAge is the age of an open invocation at which the session's other registrations are resumed, since the
+	// invocation may be waiting for one of them.
 	blockingAge = 500 * time.Millisecond
-	// maxOwnPause is the age from which on it does not keep its own registration paused either.
+	// maxOwnPause is the age of an open invocation at which its own registration is resumed too.
 	maxOwnPause = 3 * blockingAge
-	// maxAttempt bounds the wait for the session's own calls. The first attempts are shorter.
+	// maxAttempt limits how long one attempt to make the session idle waits for the session's own calls. The first attempts
+	// are shorter.
 	maxAttempt = 2 * time.Second
-	// rest is the least time between two attempts.
+	// minRetryDelay is the minimum time between two attempts to make the session idle.
 	rest = 1500 * time.Millisecond
-	// LastAttempt is how long before the deadline the session gets no more work, other than calls back: see finish.
+	// LastAttempt is how long before the drain deadline the session stops getting new invocations, except for possible
+	// callbacks: see finish.
 	LastAttempt = 2500 * time.Millisecond
 )
 
-// Session is a session that is to end.
+// Session lets a Departure observe and pause the work of the session that is to be closed.
 type Session interface {
-	// Open returns the number of its calls without an answer, and of the invocations that it has to answer.
+	// Open returns the number of the session's own unanswered calls, and the number of invocations that it has yet to
+	// answer.
 	Open() (calls, invocations int)
-	// Workloads returns the work of each registration.
+	// Workloads maps each of the session's registrations to its open and recent invocations.
 	Workloads() map[wamp.ID]Workload
 	// Pause sets whether calls of other sessions to a registration wait.
 	Pause(registration wamp.ID, paused bool)
-	// Hold sets whether its new calls wait. They do not count as open.
+	// Hold sets whether the session's own new calls are held back. Held calls do not count as open.
 	Hold(held bool)
 }
 
-// Workload is the work of a registration.
+// Workload describes the open and the recent invocations of one registration.
 type Workload struct {
-	Open    []wamp.ID // invocations
-	Streams int       // how many of them have had a progressive result
-	Limit   int       // of open invocations; 0 is none
-	Ended   uint32    // counts invocations
+	Open    []wamp.ID // the ids of the open invocations
+	Streams int       // how many open invocations have had a progressive result
+	Limit   int       // the concurrency limit, or 0 for none
+	Ended   uint32    // the number of invocations that have ended
 	Latest  Durations
 }
 
-// Departure is the state of one session. It is not safe for concurrent use.
+// Departure tracks the attempts to make one session idle, so that it can be closed. It is not safe for concurrent use.
 type Departure struct {
 	session  Session
 	deadline time.Time
 	last     time.Time
-	// lastRest is when earlier attempts end at the latest, so that waiting calls are served before the last one.
+	// retriesEnd is when ordinary attempts end at the latest, so that waiting calls are served before the final attempt
+	// begins.
 	lastRest time.Time
 	repeats  bool
 
 	registrations map[wamp.ID]*registration
 
-	failed         int       // attempts
-	attempt, until time.Time // zero outside of an attempt
-	next           time.Time // of the next attempt
-	review         time.Time // see serve
+	failed         int       // the number of failed attempts
+	attempt, until time.Time // the start and deadline of the current attempt; attempt is zero if there is none
+	next           time.Time // the earliest start of the next attempt
+	review         time.Time // when serve next reconsiders which registrations are paused
 }
 
-// New begins a departure. repeats is whether the client is known to repeat the calls that were held. For
-// other clients the first attempt holds none.
+// New returns a Departure that tries to make s idle before deadline. repeats is true if the client is known to repeat held
+// calls after it reconnects. For other clients, the first attempt holds no calls.
 func New(s Session, now, deadline time.Time, repeats bool) *Departure {
 	last := deadline.Add(-min(LastAttempt, deadline.Sub(now)/2))
 	lastRest := last.Add(-min(blockingAge, last.Sub(now)/10))
@@ -98,7 +102,7 @@ func (d *Departure) Step(now time.Time) bool {
 	return false
 }
 
-// observe updates the registrations, and reports whether an invocation is long.
+// observe refreshes d.registrations from the session, and reports whether any invocation has been open for blockingAge.
 func (d *Departure) observe(now time.Time) (anyLong bool) {
 	known := d.registrations
 	d.registrations = map[wamp.ID]*registration{}
@@ -111,15 +115,16 @@ func (d *Departure) observe(now time.Time) (anyLong bool) {
 		r.observe(w, now, d.last)
 		r.streams = w.Streams
 		r.short = w.Latest.areShort()
-		r.late = w.Latest.outlast(d.deadline.Sub(now) - blockingAge) // serve reviews the pauses only that often
+		// The margin is needed because serve reconsiders the pauses only once per blockingAge.
+		r.late = w.Latest.outlast(d.deadline.Sub(now) - blockingAge)
 		d.registrations[id], anyLong = r, anyLong || r.oldest >= blockingAge
 	}
 	return anyLong
 }
 
-// serve undoes an attempt. A registration whose invocations may end soon stays paused, so that those
-// are its last ones. That is reviewed only now and then: otherwise each would get new calls while the
-// others finish.
+// serve abandons the current attempt, and lets the session work again. A registration whose invocations may end soon stays
+// paused, so that they are its last. The pauses are reconsidered only once per blockingAge: otherwise each registration
+// would get new calls while the others finish.
 func (d *Departure) serve(now time.Time) {
 	d.attempt = time.Time{}
 	d.session.Hold(false)
@@ -132,10 +137,10 @@ func (d *Departure) serve(now time.Time) {
 	}
 }
 
-// try begins or continues an attempt.
+// try begins or continues an attempt to make the session idle, and abandons the attempt when it times out.
 func (d *Departure) try(now time.Time, invocations int) {
 	if d.attempt.IsZero() {
-		// Sessions that call each other must not try and give up at the same times.
+		// Add jitter, so that sessions that call each other do not begin and abandon their attempts at the same times.
 		d.attempt, d.until = now, now.Add(min(blockingAge<<min(d.failed, 2), maxAttempt)+blockingAge/2+rand.N(blockingAge/2))
 	}
 	if !now.Before(d.until) || !now.Before(d.lastRest) {
@@ -149,12 +154,14 @@ func (d *Departure) try(now time.Time, invocations int) {
 	for id, r := range d.registrations {
 		d.pause(id, r.paused || r.late || len(r.seen) > 0 || all)
 	}
-	// They may also need further calls. But a session that keeps calling itself always has invocations.
+	// Open invocations may need to make calls, so calls are normally held only when no invocation is open. But a session
+	// that keeps calling itself always has invocations, so every third attempt holds calls regardless.
 	d.session.Hold(invocations == 0 && (d.repeats || d.failed > 0) || d.failed%3 == 2)
 }
 
-// finish pauses the registrations for the last attempt. An invocation may wait for a call of its own, whose callee calls
-// back. While that is possible, idle registrations with short calls serve on, except at the very end.
+// finish pauses the registrations for the final attempt before the deadline. An open invocation may be waiting for an
+// outgoing call whose callee calls back. While that is possible, idle registrations with short calls keep serving, until
+// just before the deadline.
 func (d *Departure) finish(now time.Time, calls int) {
 	mayAwaitCallback := false
 	if calls > 0 && d.deadline.Sub(now) > blockingAge {

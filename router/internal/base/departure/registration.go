@@ -6,31 +6,32 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// registration is what a departure knows about the invocations of one registration.
+// registration tracks how long one registration's invocations take while its session is being drained.
 type registration struct {
 	paused bool
 	seen   map[wamp.ID]time.Time // when each open invocation was first seen
-	oldest time.Duration         // of the open ones
-	// slow means that further calls would probably be long too, and outlast the deadline.
+	oldest time.Duration         // the age of the oldest open invocation
+	// slow is true if the open invocations suggest that new calls would be long too, and miss the drain deadline.
 	slow bool
-	// late means the same, judged by its last calls that have ended.
+	// late is true if the last two finished calls suggest that a new call would miss the drain deadline.
 	late bool
-	// short means that its last calls were not long.
+	// short is true if the last two finished calls took less than blockingAge.
 	short   bool
-	streams int // see Workload
+	streams int // a copy of Workload.Streams
 
-	// Only invocations that began after since show what further calls would take.
+	// since is the start of the observation. Only invocations that began later predict the duration of new calls.
 	since       time.Time
-	endedBefore uint32        // Workload.Ended when all earlier ones have ended
-	longest     time.Duration // of those that have ended
+	endedBefore uint32        // the value of Workload.Ended once the invocations from before since have ended
+	longest     time.Duration // the longest finished invocation that began after since
 }
 
-// begin starts to judge the invocations that begin from now on.
+// begin restarts the observation, so that only invocations that begin after now are measured.
 func (r *registration) begin(w Workload, now time.Time) {
 	r.since, r.endedBefore, r.longest, r.slow = now, w.Ended+uint32(len(w.Open)), 0, false
 }
 
-// observe updates the registration. last is when its invocations should have ended.
+// observe updates the ages of the open invocations from w, and recomputes r.slow. last is the time by which the invocations
+// should have ended.
 func (r *registration) observe(w Workload, now, last time.Time) {
 	ended := r.seen
 	r.seen, r.oldest = make(map[wamp.ID]time.Time, len(w.Open)), 0
@@ -59,8 +60,8 @@ func (r *registration) observe(w Workload, now, last time.Time) {
 			r.longest = max(r.longest, now.Sub(at))
 		}
 	}
-	// The open invocations may be exceptions that take far longer than the others did. They keep the
-	// session here anyway, so it serves on if there is time.
+	// The open invocations may be outliers that take far longer than the finished ones. They keep the session open anyway,
+	// so resume the registration if there is time for more calls.
 	if r.slow && r.longest > 0 && now.Sub(newest) >= 2*r.longest && now.Add(2*r.longest).Before(last) {
 		r.begin(w, now)
 		return

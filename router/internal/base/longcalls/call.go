@@ -7,13 +7,14 @@ import (
 )
 
 const (
-	// RunOutAge is the age from which on a handover lets a call run out before it pauses other calls.
+	// RunOutAge is the age from which a call is considered long: a handover lets it finish before it pauses the other calls.
 	RunOutAge = 250 * time.Millisecond
 	// QuickCall is the longest duration of a call that other calls can wait for without harm.
 	QuickCall = time.Second
-	// AffordablePause is how long calls can wait and still end within the default timeout of the packages.
+	// AffordablePause is how long calls can wait and still end within the client libraries' default timeout.
 	AffordablePause = 8 * time.Second
-	// EndlessAfter is the age from which on a stream counts as endless, as a multiple of the time that open calls get.
+	// EndlessAfter is the age from which a stream is considered endless, as a multiple of the timeout for finishing open
+	// calls.
 	EndlessAfter = 3
 )
 
@@ -23,13 +24,15 @@ type Procedure struct {
 	URI   string
 }
 
-// Gap describes the time after a long call has ended; see contract.SlowCallee.AwaitGap.
+// Gap describes the short pause that the dealer makes after a long call has ended, so that a waiting handover can proceed;
+// see contract.SlowCallee.AwaitGap.
 type Gap struct {
-	// Procedure is the registration that takes no call at this moment, or nil.
+	// Procedure is the registration that the dealer is pausing at this moment, or nil.
 	Procedure *Procedure
-	// Trailed reports that a short pause is likely to end all long calls: they are of the same registration, which also answers
-	// quickly, and began at most AffordablePause after the call that ended. Trailed is set for AffordablePause and a
-	// moment. Overdue is set for that moment, so that the pause is given up.
+	// Trailed is true if a short pause is likely to end all long calls: they belong to the same registration as the call
+	// that ended, began at most AffordablePause after it, and the registration also answers calls quickly. It stays true for
+	// slightly longer than AffordablePause. Overdue is true during that extra time, and means that the pause should be given
+	// up.
 	Trailed, Overdue bool
 }
 
@@ -38,35 +41,36 @@ type Call struct {
 	ID  wamp.ID
 	Age time.Duration
 	Procedure
-	// Stream reports that the callee may send progressive results, and Streamed that it has.
+	// Stream is true if the callee may send progressive results, and Streamed if it has sent one.
 	Stream, Streamed bool
-	// Overtaken reports that the callee has answered a later call of the procedure.
+	// Overtaken is true if the callee has answered a later call of the same procedure.
 	Overtaken bool
 	History   Summary
 }
 
-// Summary describes the last calls of a registration.
+// Summary holds the durations and timeouts of a registration's recent calls.
 type Summary struct {
 	// Shorter and Longer are the durations of the last two calls that have ended. Both are 0 until a call has ended.
 	Shorter, Longer time.Duration
-	// Timeout is that of the last call that has begun, or 0.
+	// Timeout is the timeout of the most recently delivered call, or 0.
 	Timeout time.Duration
-	// ShortestTimeout is the shortest timeout of that call and of the calls in about the minute before it, or 0 if none had one.
+	// ShortestTimeout is the shortest timeout among the most recent call and the calls of about the minute before it, or 0
+	// if none had a timeout.
 	ShortestTimeout time.Duration
-	// Unanswered reports that both have timed out or were given up, without a progressive result.
+	// Unanswered is true if the last two calls both timed out or were canceled, without a progressive result.
 	Unanswered bool
-	// FinishesStreams reports that the callee has ever sent the final result of a stream.
+	// FinishesStreams is true if the callee has ever sent the final result of a stream.
 	FinishesStreams bool
 }
 
-// Quick reports whether one of the last two calls was quick.
+// Quick reports whether one of the last two calls took less than QuickCall.
 func (h Summary) Quick() bool { return h.Shorter != 0 && h.Shorter < QuickCall }
 
-// Slow reports whether calls have ended, and neither of the last two was quick.
+// Slow reports whether the last two calls both took at least QuickCall. It is false until a call has ended.
 func (h Summary) Slow() bool { return h.Shorter >= QuickCall }
 
-// EndlessStreams returns the streams that no handover needs to wait for: those that have reached an age, and their
-// younger siblings if the procedure has never finished a stream.
+// EndlessStreams returns the ids of the streams that no handover needs to wait for, because they are at least age old.
+// Younger streams of the same procedure are included if that procedure has streamed but has never finished a stream.
 func EndlessStreams(calls []Call, age time.Duration) map[wamp.ID]bool {
 	endless := map[wamp.ID]bool{}
 	neverFinishes := map[Procedure]bool{}

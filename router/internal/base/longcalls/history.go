@@ -7,15 +7,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
-// History has the last calls of a registration. It is not safe for concurrent use.
+// History records the durations and timeouts of a registration's recent calls. It is not safe for concurrent use.
 type History struct {
-	// took has the durations of the last two calls that have ended. The first call stands for both.
+	// took holds the durations of the last two calls that have ended, newest first. The very first call fills both elements.
 	took [2]time.Duration
-	// newestAnswered is when the newest call began that the callee has answered.
+	// newestAnswered is the latest start time of any call that the callee has answered.
 	newestAnswered  backlog.Moment
 	timeouts        timeouts
 	finishesStreams bool
-	// unanswered reports for the calls in took whether the callee has sent nothing.
+	// unanswered is true for each call in took for which the callee sent no result at all.
 	unanswered [2]bool
 }
 
@@ -25,7 +25,7 @@ func (h *History) add(took time.Duration, unanswered bool) {
 	h.took[0] = took
 }
 
-// Summary returns the history as the election reads it. h may be nil.
+// Summary returns a copy of the recorded durations and timeouts. h may be nil.
 func (h *History) Summary() Summary {
 	if h == nil {
 		return Summary{}
@@ -50,15 +50,15 @@ func (h *History) NoteAnswered(began backlog.Moment, took time.Duration, finishe
 	h.finishesStreams = h.finishesStreams || finishedStream
 }
 
-// NoteInterrupted records a call that has ended without an answer. That shows only that the callee needs longer, so a young
-// call is left out.
+// NoteInterrupted records a call that has ended without an answer. Its age is only a lower bound of the time that the callee
+// needs, so a call younger than QuickCall is ignored.
 func (h *History) NoteInterrupted(age time.Duration, streamed bool) {
 	if age >= QuickCall {
 		h.add(age, !streamed)
 	}
 }
 
-// HasAnsweredAfter reports whether the callee has answered a call that began after a moment. h may be nil.
+// HasAnsweredAfter reports whether the callee has answered a call that started later than began. h may be nil.
 func (h *History) HasAnsweredAfter(began backlog.Moment) bool {
 	return h != nil && h.newestAnswered > began
 }

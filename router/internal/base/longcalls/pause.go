@@ -6,63 +6,72 @@ import (
 	"time"
 )
 
-// This file decides which procedures of a session get no new calls while its long calls run out.
+// This file decides which procedures of a session get no new calls while a handover waits for its long calls to end.
 //
-// Pausing a procedure always ends its calls, but its callers wait. So the session serves on while a few calls from before the
-// handover are open. It does so for up to twice finishWithin if the procedure also answers quickly, unless a gap is trailed:
-// see Gap. A crowd of slow calls leaves no gap, though an outlier among them may end first. Then the procedures with
-// the longest calls are paused, a quick one when a long call has just ended. The others follow later, so that their callers wait less.
+// Pausing a procedure ensures that its open calls run down, but makes its callers wait. So the session keeps serving while
+// only a few calls from before the handover are open. If the procedure also answers calls quickly, it keeps serving for up
+// to twice finishWithin, unless Gap.Trailed is set. With many overlapping slow calls the procedure never becomes idle, so it
+// must be paused, though an unusually long call is allowed to end first. The procedures with the longest calls are paused
+// first; a procedure with quick calls is paused just after a long call has ended. The others follow later, so that their
+// callers wait less.
 //
-// A hurried handover is followed by a kill, so it pauses at once each procedure whose next call would end too late. A failback
-// gains too little to fail calls for, so it pauses only procedures whose callers can afford that.
+// After an urgent handover (Situation.Hurried) the instance is killed, so each procedure whose next call would end too late
+// is paused at once. A failback is not worth failed calls, so it pauses only procedures whose callers can wait without
+// timing out.
 
 const (
-	// MaxFullPause is the age of a call from which on all procedures are no longer paused for it.
+	// MaxFullPause is how old an open call may become while a handover keeps all procedures paused for it.
 	MaxFullPause = 3 * time.Second
-	// crowd is how many long calls of one procedure show that its calls leave no gap. Two also overlap by chance.
+	// continuousLoadCalls is the number of concurrent long calls which shows that a procedure will not become idle by
+	// itself. Two calls can overlap by chance.
 	crowd = 3
-	// outlierFactor is how many times longer than the last calls of its procedure an outlier is.
+	// outlierFactor is how many times longer than its procedure's last calls a call must take to be considered an outlier.
 	outlierFactor = 3
-	// gapPatience is how long a handover hopes for a gap, as a multiple of the time that open calls get.
+	// gapTimeoutFactor, multiplied by Situation.Limit, is how long a handover waits for a moment without long calls before
+	// it pauses quick procedures too.
 	gapPatience = 2
 )
 
-// Situation describes the handovers of a session.
+// Situation holds the timing and urgency of a session's pending handovers, as input for Pauses.Plan.
 type Situation struct {
-	// Waited is the age of the run-out, and Limit the time that open calls get.
+	// Waited is how long the handover has waited for long calls. Limit is its timeout for finishing a call.
 	Waited, Limit time.Duration
-	// Hurried reports that the session is leaving, or that a switchover has force. Optional reports that all are failbacks.
+	// Hurried is true if the session is about to stop, or a switchover is forced. Optional is true if all handovers are
+	// failbacks.
 	Hurried, Optional bool
-	// AwaitsJob reports that a job is slow to stop, which paused calls would have to wait for too.
+	// AwaitsJob is true if a job is slow to stop, so that paused calls would have to wait for the job too.
 	AwaitsJob bool
 	Gap       Gap
 }
 
-// OpenCalls sums up the calls of one procedure that keep a handover from pausing all calls.
+// OpenCalls summarizes the long calls of one procedure that a handover is waiting for.
 type OpenCalls struct {
 	count  int
 	Oldest Call
-	// open reports streams that have never been seen to finish.
+	// mayBeEndless is true if one of the calls is streaming, and the procedure has never finished a stream.
 	open bool
 }
 
 // longest returns the longest time that a recent call has taken.
 func (l *OpenCalls) longest() time.Duration { return max(l.Oldest.Age, l.Oldest.History.Longer) }
 
-// isAffordable reports whether a call can wait for the open ones and still end within its timeout, or fails anyway.
+// isAffordable reports whether pausing the procedure fails no extra calls: a new call can wait for the open calls and still
+// end within its timeout, or would fail anyway.
 func (l *OpenCalls) isAffordable(s Situation) bool {
 	h := l.Oldest.History
 	fits := (h.ShortestTimeout == 0 || 2*l.longest() <= h.ShortestTimeout) && l.longest() <= s.Limit && !h.Quick() && !l.open
 	return fits || (s.Gap.Trailed && !l.open) || l.longest() <= AffordablePause || (h.Unanswered && !l.Oldest.Overtaken)
 }
 
-// hasOutlier reports whether a call from before the run-out is far longer than the later calls of its procedure.
+// hasOutlier reports whether the oldest call began before the handover, and takes far longer than later calls of its
+// procedure.
 func (l *OpenCalls) hasOutlier(s Situation) bool {
 	call := l.Oldest
 	return call.Age >= s.Waited && call.Overtaken && (call.History.Quick() || call.Age >= outlierFactor*call.History.Longer)
 }
 
-// expectsGap reports whether serving on is likely to end the calls. pausing reports that the time for pauses has come.
+// expectsGap reports whether the procedure is likely to run out of long calls without being paused. pausing is true if the
+// handover or the dealer has begun to pause procedures.
 func (l *OpenCalls) expectsGap(s Situation, pausing bool) bool {
 	quick := l.Oldest.History.Quick()
 	patient := !s.Hurried && s.Waited < gapPatience*s.Limit && (l.open || (quick && !s.Gap.Trailed))
@@ -91,10 +100,12 @@ func ByProcedure(calls []Call, waited time.Duration) map[Procedure]*OpenCalls {
 	return all
 }
 
-// Pauses has the paused procedures of a session. The value is true for those that stay paused until the handover is over.
+// Pauses is the set of a session's paused procedures. The value is true if the procedure stays paused until the handover is
+// over.
 type Pauses map[Procedure]bool
 
-// Plan updates the pauses, and reports whether the session serves on in the hope of a gap.
+// Plan updates the set of paused procedures. It reports whether the session keeps serving, to wait for a moment without long
+// calls instead of pausing.
 func (p Pauses) Plan(open map[Procedure]*OpenCalls, s Situation) (servesOn bool) {
 	var longest time.Duration
 	servesOn = s.Gap.Overdue && len(open) > 0 && (s.Optional || s.Waited < gapPatience*s.Limit)

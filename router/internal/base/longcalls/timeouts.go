@@ -12,11 +12,12 @@ const (
 	timeoutPeriod = timeoutMemory / 4
 )
 
-// timeouts has the timeouts of the recent calls of a registration, in milliseconds. 0 stands for none.
+// timeouts tracks the shortest timeout of a registration's recent calls in a sliding window. Values are in milliseconds, and
+// 0 means no timeout.
 type timeouts struct {
-	// periodBegan is when the latest period began.
+	// periodBegan is the start of the timeoutPeriod that byPeriod[0] covers.
 	periodBegan backlog.Moment
-	// byPeriod has the shortest timeout in each period, the latest first.
+	// byPeriod holds the shortest timeout of each timeoutPeriod, newest first.
 	byPeriod [timeoutMemory/timeoutPeriod + 1]uint32
 	// last is the timeout of the latest call.
 	last uint32
@@ -24,8 +25,9 @@ type timeouts struct {
 
 // add records the timeout of a call that begins.
 //
-// A call that has waited arrives with the rest of its timeout. During a handover, the handover's own pause may have caused
-// that wait, and must not rule out the next pause. So such a call renews the remembered timeout, but does not lower it.
+// A call that has waited arrives with only the rest of its timeout. During a handover, the handover's own pause may have
+// caused that wait, and must not make the next pause look unaffordable. So such a call renews the remembered timeout, but
+// does not lower it.
 func (t *timeouts) add(now backlog.Moment, timeout uint32, duringHandover bool) {
 	t.last = timeout
 	if duringHandover && timeout != 0 {

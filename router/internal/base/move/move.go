@@ -1,4 +1,4 @@
-// Package move has the names of the protocol by which a busy client leaves a stopping router without losing a call.
+// Package move defines the protocol by which a busy client leaves a stopping router without losing a call.
 //
 // A move is a reconnect in which the old session stays open for the answers to its calls:
 //
@@ -20,41 +20,45 @@
 //
 // # Calls that wait
 //
-// With [RepeatFeature], waiting calls do not delay step 4. Step 5 hands back those that have reached no callee: each gets
-// wamp.error.unavailable with [HandedBackKey] before the result. The client repeats them in the successor, in the order in
-// which it made them and before any new call of their procedures. It may first spend a moment on preparing the successor, also
-// with calls. The repeats keep their age in the queue: see package ages.
+// With [RepeatFeature], queued calls do not delay [PrepareProcedure]. [Procedure] hands back the calls that have reached no
+// callee: before its result, each gets wamp.error.unavailable with [HandedBackKey]. The client repeats them in the new
+// session, in their original order and before any new call of the same procedures. It may first briefly set up the new
+// session, also with calls. The repeated calls keep their age in the queue: see package ages.
 //
-// Without the feature, only a call whose wait spec.queue ends before the router stops does not delay step 4. Step 5 waits
-// a second for such calls, and then refuses them as not executed.
+// Without [RepeatFeature], a queued call delays [PrepareProcedure], unless spec.queue ends its wait before the router stops.
+// [Procedure] waits a second for such calls, and then refuses them as not executed.
 package move
 
 const (
-	// AbleKey is the entry of HELLO.Details.authextra by which a client asks for the notice. Its value is true.
+	// AbleKey is the entry of HELLO.Details.authextra by which a client asks to be notified when its router stops, so that
+	// it can move. Its value is true.
 	AbleKey = "moves"
 	// OverlapFeature is the feature of a callee that can move while invocations with duringHandover: Overlap are open.
 	// Clients that were written for 0.7.0 rely on a moved session having none, and may close it before they have answered.
 	OverlapFeature = "x_overlapping_moves"
-	// RepeatFeature is the feature of a caller that repeats the calls that are handed back, in order and before new ones.
+	// RepeatFeature is announced by a caller that repeats calls refused with HandedBackKey in its new session, in order and
+	// before new calls.
 	RepeatFeature = "x_ordered_repeats"
-	// HandedBackKey is the entry of ERROR.Details for a call that is refused because its session moves or ends. Its value
-	// is true. Only callers with RepeatFeature get it, and it counts only together with the mark of package refusals.
+	// HandedBackKey is the entry of ERROR.Details for a call that is refused because its session moves or ends. Its value is
+	// true. Only callers with RepeatFeature get it, and it is valid only if the error also carries the marker of package
+	// refusals.
 	HandedBackKey = "x_handed_back"
-	// PrefixKey accompanies HandedBackKey if the call is for a pattern. Its value is what all URIs of that procedure begin
-	// with, since the client has to keep the order of their calls too.
+	// PrefixKey accompanies HandedBackKey if the call matched a pattern registration. Its value is the prefix that all URIs
+	// of that registration share, since the client has to keep the calls of all these URIs in order.
 	PrefixKey = "x_prefix"
-	// SucceedsKey is the entry of HELLO.Details.authextra with the id of the session that has got the notice.
+	// SucceedsKey is the entry of HELLO.Details.authextra in which a new session names the id of the old session that it
+	// replaces.
 	SucceedsKey = "succeeds"
-	// NoticeSubscription is the subscription id of the notice: the largest id.
+	// NoticeSubscription is the subscription id of the EVENT that asks a client to move. It is the largest WAMP id.
 	NoticeSubscription = 1 << 53
-	// NoticeTopic is the detail topic of the notice.
+	// NoticeTopic is Details.topic of the EVENT that asks a client to move.
 	NoticeTopic = "wamp.session.on_stop"
-	// PrepareProcedure states that the client has a successor.
+	// PrepareProcedure is called in the old session once the client has opened its new session.
 	PrepareProcedure = "wamp.session.prepare_move"
-	// Procedure is the last request of the old session.
+	// Procedure completes a move. Calling it is the last request of the old session.
 	Procedure = "wamp.session.move"
 )
 
-// IsProcedure reports whether a URI is that of a step of a move. These need no permission, since they concern only the
-// caller's own session.
+// IsProcedure reports whether uri is PrepareProcedure or Procedure. Calling them needs no permission, since they affect only
+// the caller's own session.
 func IsProcedure(uri string) bool { return uri == PrepareProcedure || uri == Procedure }

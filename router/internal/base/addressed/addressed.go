@@ -1,15 +1,15 @@
-// Package addressed has the names of the protocol by which a caller reaches one callee of a pool, or each of them.
+// Package addressed defines the protocol by which a caller reaches one particular callee of a pool, or each of them.
 //
 //  1. The caller checks that WELCOME has the ability AddressedCalls (package abilities). An older router would ignore the
 //     option and choose a callee itself, so the check is repeated in each session in which a call is sent.
 //  2. It calls [FindProcedure] with the URI, and gets the sessions and instance names of its callees.
 //  3. It makes an ordinary call for each callee that it wants, with the session in [Option].
 //
-// Only the caller's router knows the session. It chooses that callee as it would choose one by a policy, so the owner of the
-// procedure is not involved, and the callee's router may be of any release.
+// Only the caller's router reads the option. It routes the call to that callee as if a policy had chosen it. So the
+// procedure's owner is not involved, and the callee's router may be of any release.
 //
-// An addressed call that its session cannot take is refused with wamp.error.no_available_callee. A repeat would not change
-// that, because a callee that reconnects has another session.
+// If the addressed session cannot take the call, the call is refused with wamp.error.no_available_callee. A retry would not
+// help, because a callee that reconnects has a new session id.
 package addressed
 
 import "github.com/wamp-operator/wamp-operator/router/wamp"
@@ -32,7 +32,7 @@ type Callee struct {
 	Instance string `json:"instance"`
 }
 
-// ProcedureIn returns the called URI among the arguments of FindProcedure, or "" if they have none.
+// ProcedureIn returns the URI argument from the payload of a FindProcedure call, or "" if it is missing.
 func ProcedureIn(p wamp.Payload) string {
 	if args, ok := (wamp.Value{Format: p.Format, Raw: p.Args}).Walk(); ok {
 		if first, ok := args.Next(); ok {

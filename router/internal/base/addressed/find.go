@@ -7,14 +7,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Refusal is an error of FindProcedure.
+// Refusal is the WAMP error URI and message with which a call of FindProcedure fails.
 type Refusal struct {
 	URI, Text string
 }
 
-// Answer returns the argument of the result of FindProcedure, given all callees of a URI. If instance is not empty, the
-// result has the one callee with that name. Two sessions with a name may be two workers, or one that has reconnected before
-// its old session has ended. Neither is chosen then.
+// Answer builds the result of FindProcedure from all callees of uri. If instance is not empty, the result contains only the
+// callee with that name. If several sessions have that name, the call is refused: they may be two workers, or one worker
+// that has reconnected before its old session has ended.
 func Answer(uri string, callees []Callee, instance string) ([]any, *Refusal) {
 	if len(callees) == 0 {
 		return nil, &Refusal{wamp.ErrNoSuchProcedure, fmt.Sprintf("no callee has registered %q", uri)}

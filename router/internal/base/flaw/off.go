@@ -4,8 +4,8 @@ package flaw
 
 const built = false
 
-// Is reports whether a flaw is in effect.
+// Is reports whether a test has planted the given defect. Without the build tag "flaws", it always returns false.
 func Is(Flaw) bool { return false }
 
-// Set puts a flaw into effect in place of the current one. It reports false if flaws are not compiled in.
+// Set would plant a defect for a test. Without the build tag "flaws", it does nothing and returns false.
 func Set(Flaw) bool { return false }

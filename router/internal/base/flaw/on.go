@@ -8,10 +8,11 @@ const built = true
 
 var current atomic.Int32
 
-// Is reports whether a flaw is in effect.
+// Is reports whether a test has planted the defect f.
 func Is(f Flaw) bool { return current.Load() == int32(f) }
 
-// Set puts a flaw into effect in place of the current one. It reports false if flaws are not compiled in.
+// Set plants the defect f for the whole process, and replaces the previous one. It returns true, since defects are compiled
+// in.
 func Set(f Flaw) bool {
 	current.Store(int32(f))
 	return true

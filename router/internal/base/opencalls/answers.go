@@ -2,12 +2,12 @@ package opencalls
 
 import "time"
 
-// Answers describes whether a procedure answers.
+// Answers records when an authenticator or authorizer last answered, and how many calls it has missed since.
 type Answers struct {
 	// Last is the time of the last answer, or zero.
 	Last time.Time
-	// Missed counts the calls since then that got no answer, or were not made because of ErrSilent. The first and the
-	// last of them ended at FirstMissed and LastMissed.
+	// Missed counts the calls since Last that got no answer, or were not made because of ErrSilent. The first and the last
+	// of them ended at FirstMissed and LastMissed.
 	Missed                  uint64
 	FirstMissed, LastMissed time.Time
 }
@@ -20,7 +20,8 @@ func (a *Answers) miss(now time.Time) {
 	a.LastMissed = now
 }
 
-// Answers returns those of a procedure. They may be forgotten a minute after its last call.
+// Answers returns when procedure last answered, and the calls that it has missed since. The data may be dropped a minute
+// after the procedure's last call.
 func (l *Limits) Answers(realm, procedure string) Answers {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -3,63 +3,70 @@ package opencalls
 import "time"
 
 const (
-	// uncached is the time from which on an answer is taken to come from the procedure's workers, and not from a cache.
+	// uncachedLatency is the latency from which an answer is assumed to come from the procedure's workers, and not from a
+	// cache.
 	uncached = 500 * time.Millisecond
-	// runPause is the time without such an answer that ends a run.
+	// runPause is the time without an uncached answer after which a new answerRun begins.
 	runPause = 5 * time.Second
-	// leastBehind is how many calls must time out behind a run to show a queue, and again for each timeout within the run.
+	// minTimeoutsBehind is how many calls made after the answered calls must time out to indicate a queue. Each timeout
+	// among the answered calls requires that many more.
 	leastBehind = 8
-	// holdFor is how long retries stay bounded after the queue should have become empty.
+	// holdFor is how long retries stay limited after the procedure's internal queue is estimated to be empty.
 	holdFor = 15 * time.Second
 )
 
-// hiddenQueue detects a queue behind a cache, and then bounds the open retries: the calls about unanswered subjects.
+// hiddenQueue detects that a procedure queues calls internally behind a cache. It then limits the open retries, which are
+// the calls for a Call.Subject whose last call got no answer.
 //
-// Answers from a cache overtake calls that have not begun, so the window lets a whole burst into the queue. Its calls are
-// then answered in their order and ever later, until all further ones time out. Calls that hang and workers that are slow
-// in parallel give another picture: their timeouts are scattered among the answers.
+// Answers from a cache overtake calls that the procedure has not started, so the adaptive limit lets a whole burst into the
+// procedure's queue. The burst is then answered in order with growing latency, until all remaining calls time out. Hanging
+// calls and slow parallel workers look different: their timeouts are scattered among the answers.
 //
-// The procedure still works on the calls that have timed out, which takes at most the time that the burst needs anyway.
-// Few retries are made meanwhile, and afterwards as many as it answers in time. So a storm takes about twice that time.
-// First calls are never held back by this bound, and so cached clients still get in at once.
+// The procedure still works on the calls that have timed out, which takes at most the time that the burst needs anyway. Few
+// retries are made meanwhile, and afterwards as many as the procedure answers in time. So clearing a burst takes about twice
+// that time. First attempts are never held back by this limit, so clients whose answer is cached still get in at once.
 //
-// A router that gets fewer than two of the queue's answers, or no late one, cannot tell it from calls that hang. That happens
-// if the procedure stalls or needs seconds for a call, or if other routers have filled the queue. Taking weaker evidence
-// for a queue delays the retries at parallel procedures. Only a declared concurrency ends such a storm. A slow procedure
-// that goes on with interrupted calls also needs spec.queue, so that these keep their places.
+// A router that gets fewer than two of the queue's answers, or no late answer, cannot distinguish the queue from hanging
+// calls. That happens if the procedure stalls or needs seconds for a call, or if other routers have filled the queue.
+// Accepting weaker evidence would delay retries at procedures that work in parallel. In these cases only a declared
+// concurrency limit ends the retry storm. A slow procedure that keeps working on interrupted calls also needs spec.queue, so
+// that these calls still count against its concurrency limit.
 type hiddenQueue struct {
 	run answerRun
-	// retries counts the open retries. Before until, limit bounds them, and is at least 1.
+	// retries counts the open retries. limit, which is at least 1, caps them up to the time until.
 	retries, limit int
 	until          time.Time
-	// pace is the time that the queue needs for one call of this router.
+	// pace is the estimated time that the procedure's queue needs per call of this router.
 	pace time.Duration
-	// found is when the queue was detected. busyUntil is the earliest time at which it can be done with the calls that have
-	// timed out. An earlier answer to a later call disproves the queue, or shows that the procedure drops such calls.
+	// found is when the queue was detected. busyUntil is the earliest time at which the procedure can have finished the
+	// calls that timed out. If a later call is answered before then, there is no queue, or the procedure drops calls that
+	// time out.
 	found, busyUntil time.Time
 	// lastAnswer is when a retry was last answered.
 	lastAnswer time.Time
 }
 
-// answerRun describes the latest answers that were not cached.
+// answerRun holds the statistics of the latest series of answers that did not come from a cache.
 type answerRun struct {
 	// began is when the first answered call was made, and last the time of the last answer.
 	began, last time.Time
 	answers     int
 	// newest is when the latest of the answered calls was made. Calls that are opened together arrive in any order.
 	newest time.Time
-	// firstTook and newestTook are how long the first answer took, and that to the newest call.
+	// firstTook is the latency of the first answer, and newestTook the latency of the most recently made call that was
+	// answered.
 	firstTook, newestTook time.Duration
 	// numbers is the sum of request.number over the answered calls.
 	numbers uint64
-	// among counts the timeouts of calls that were made before the average answered one, which are rare in a queue.
-	// behind counts those of calls from newest on, since its answer.
+	// among counts the timeouts of calls made before the average answered call, which are rare in a queue. behind counts the
+	// timeouts of calls made at or after newest, since that call was answered.
 	among, behind int
 }
 
 func (a *answerRun) add(r *request, now time.Time) {
 	took := now.Sub(r.began)
-	// In a queue that fills, no call is much quicker than an earlier one.
+	// Start a new series after a pause, or if the latency has halved: in a growing queue, no call is much quicker than an
+	// earlier call.
 	if now.Sub(a.last) > runPause || r.began.After(a.newest) && took < a.newestTook/2 {
 		*a = answerRun{began: r.began, firstTook: took}
 	}
@@ -82,7 +89,8 @@ func (a *answerRun) addTimeout(r *request) {
 	}
 }
 
-// showsQueue reports whether the answers have grown late in the order of their calls, and the calls behind them time out.
+// showsQueue reports whether the latency has grown from call to call until it neared the timeout, and the following calls
+// time out.
 func (a *answerRun) showsQueue(now time.Time) bool {
 	grewLate := a.newestTook > late && a.newestTook > a.firstTook+a.firstTook/2
 	return grewLate && a.behind >= leastBehind*(1+a.among) && a.among <= a.answers && now.Sub(a.last) <= holdFor
@@ -106,10 +114,11 @@ func (q *hiddenQueue) answered(r *request, now time.Time) {
 		return
 	}
 	q.lastAnswer = now
-	if took >= uncached { // the calls that had timed out are done
+	if took >= uncached { // the procedure has finished the calls that had timed out
 		q.until = now.Add(holdFor)
 	}
-	// The pace sets the limit. Beyond that, only timely answers of the workers show that they have become faster.
+	// Raise the limit as far as q.pace allows. Beyond that, raise it only for timely uncached answers, which show that the
+	// workers have become faster.
 	hasRoom := time.Duration(q.limit+1)*q.pace <= late || took >= uncached && took < horizon
 	if hasRoom && q.retries >= q.limit {
 		q.limit++
@@ -120,14 +129,16 @@ func (q *hiddenQueue) answered(r *request, now time.Time) {
 func (q *hiddenQueue) timedOut(r *request, now time.Time) {
 	q.run.addTimeout(r)
 	if now.Before(q.until) {
-		q.until = q.until.Add(2 * q.pace) // twice, because an early end would fill the queue again
+		// Allow twice the estimate, because lifting the limit too early would fill the queue again.
+		q.until = q.until.Add(2 * q.pace)
 		q.busyUntil = q.busyUntil.Add(q.pace / 4)
 		if r.retry && now.Sub(q.lastAnswer) > late {
 			q.limit = max(q.limit/2, 1)
 		}
 		return
 	}
-	if r.inBacklog == nil && q.run.showsQueue(now) { // the window handles calls that nothing has overtaken
+	// If no later call has been answered, window.timedOut handles the timeout instead.
+	if r.inBacklog == nil && q.run.showsQueue(now) {
 		q.pace = min(q.run.last.Sub(q.run.began)/time.Duration(q.run.answers), horizon)
 		q.limit = 1
 		q.found = now

@@ -1,17 +1,17 @@
 // Package opencalls bounds the calls that a router has open at an authenticator or an authorizer.
 //
-// Calls that queue inside the procedure use up their time there. When thousands of clients come at once, it then works
-// only on calls that have timed out, and admits no client. So further calls wait in the router, where waiting costs no
-// part of their time, and where a call is dropped when its client has gone.
+// Calls that queue inside the procedure use up their timeout there. When thousands of clients arrive at once, the procedure
+// then works only on calls that have timed out, and admits no client. So excess calls wait in the router, where their
+// timeout does not run, and where a call is dropped when its client disconnects.
 //
-// The bound applies only to calls that can be in such a queue. A procedure begins its calls in the order of their
-// arrival, so an answer shows that all earlier calls have begun. These are overtaken: they may hang or be refused late,
-// but they no longer count, and their end changes nothing. The other open calls are the backlog. Each answer to a call
-// of the backlog measures how fast the procedure begins calls, and sets the limit of the backlog (window.go).
+// The limit applies only to calls that may still be queued inside the procedure. A procedure starts calls in the order of
+// their arrival, so an answer shows that all earlier calls have started. These earlier calls are overtaken: they may hang or
+// be refused late, but they no longer count against the limit. The other open calls are the backlog. Each answer to a call
+// of the backlog measures how fast the procedure starts calls, and adjusts the limit (window.go).
 //
-// A backlog of calls that all hang gives no measurement. While there is none, the router makes single calls beyond the
-// limit, called probes. It also remembers the subjects that got no answer, and asks about all others first (queue.go).
-// Those subjects are not probed, so clients that try again cannot keep a procedure overloaded with probes.
+// If all calls of the backlog hang, there is no answer to measure. The router then makes single calls beyond the limit,
+// called probes. It also remembers the subjects (Call.Subject) that got no answer, and sends the calls for other subjects
+// first (queue.go). Unanswered subjects are never used as probes, so retrying clients cannot keep a procedure overloaded.
 //
 // A procedure with a cache before its queue does not begin its calls in order. The router notices that only when calls
 // time out, and then bounds the calls of the clients that try again (hiddenqueue.go).
@@ -28,36 +28,37 @@ import (
 const (
 	// checkEvery is how often a waiting call checks whether it is still wanted.
 	checkEvery = time.Second
-	// forgetAfter is how long measurements are used without being confirmed.
+	// forgetAfter is how long the measurements of a procedure stay valid without new evidence.
 	forgetAfter = time.Minute
 )
 
 var (
-	// ErrSilent is returned for a call that was not made because the procedure answers no earlier one.
+	// ErrSilent is returned for a call that was not made because the procedure is not answering earlier calls.
 	ErrSilent = errors.New("earlier calls get no answer")
 	// ErrUnwanted is returned for a call that was not made because Call.Unwanted reported true.
 	ErrUnwanted = errors.New("the answer is no longer needed")
 )
 
-// Call is a call that is about to be made.
+// Call describes a call that the router is about to make to an authenticator or authorizer.
 type Call struct {
 	Realm, Procedure string
-	// Group names the calls that wait in one queue. Groups take turns.
+	// Group names the queue in which the call waits. The queues are served round-robin.
 	Group string
-	// Subject is what the procedure is asked about. It is the same when a client tries again.
+	// Subject identifies the client or request that the procedure is to decide on. It is the same when a client retries.
 	Subject string
-	// Proof distinguishes clients that share a subject. It is used only while another call about that subject is open or
-	// waits, because a single client may bring a new proof for each attempt.
+	// Proof distinguishes clients that share a Subject. It is used only while another call for that subject is open or
+	// waiting, because a single client may present a new proof with each attempt.
 	Proof string
-	// Patience is how long the call waits while the procedure gives no answer at all.
+	// SilenceTimeout is how long the call waits while the procedure answers no call at all. Begin then returns ErrSilent.
 	Patience time.Duration
 	// BeforeWait is called if the call has to wait. It may be nil.
 	BeforeWait func()
-	// Unwanted is checked during a wait and at its end. It may be nil.
+	// Unwanted reports whether the answer is no longer needed. It is checked during a wait and at its end, and may be nil.
 	Unwanted func() bool
 }
 
-// Limits has the limits of all procedures. The zero value is ready to use. It is safe for concurrent use.
+// Limits keeps an adaptive limit of open calls for each procedure. The zero value is ready to use. It is safe for concurrent
+// use.
 type Limits struct {
 	// mu is taken before the lock of a procedure.
 	mu     sync.Mutex
@@ -81,7 +82,8 @@ func (l *Limits) Begin(ctx context.Context, c Call) (end func(answered bool), er
 	return func(answered bool) { p.end(r, answered, errors.Is(ctx.Err(), context.Canceled)) }, nil
 }
 
-// enter passes a request to its procedure, and reports whether the call may be made at once.
+// enter admits or queues r at the procedure n, whose state it creates if needed. It reports whether the call may be made at
+// once.
 func (l *Limits) enter(n name, r *request) (*procedure, bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

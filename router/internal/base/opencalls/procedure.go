@@ -5,28 +5,31 @@ import (
 	"time"
 )
 
-// procedure has the open and the waiting calls of one procedure.
+// procedure holds the open and the waiting calls of one authenticator or authorizer, and their limits.
 type procedure struct {
 	mu     sync.Mutex
 	window window
 	hidden hiddenQueue
 	// opened counts the calls that were made.
 	opened uint64
-	// waiting has only retries that hidden holds back, unless backlog has reached the limit of the window.
+	// waiting holds the calls that have not been admitted. While backlog is below its limit, these are only retries that the
+	// field hidden holds back.
 	waiting queue
 	// requests counts the open and the waiting calls.
 	requests int
-	// byName counts them for each request.named. It has no zero.
+	// bySubject maps the hash of a Call.Subject to its number of open and waiting calls. Zero counts are deleted.
 	byName map[uint64]int
-	// backlog has the open calls that no answer has overtaken, the oldest first.
+	// backlog lists the open calls that were made after every answered call, oldest first. They may still be queued inside
+	// the procedure.
 	backlog requestList
 
 	answers Answers
 	lastEnd time.Time
-	// quietSince is the time of the last measurement, or when the backlog began if that is later.
+	// quietSince is when a call in backlog was last answered, or when backlog became non-empty if that is later.
 	quietSince time.Time
 	lastProbe  time.Time
-	// probeTimer runs while a call waits that can be a probe. It is nil before the first one.
+	// probeTimer triggers the next probe, a call beyond the limit. It runs while a first attempt is waiting, and is nil
+	// until first needed.
 	probeTimer *time.Timer
 }
 
@@ -41,7 +44,7 @@ func (p *procedure) isUnused() bool {
 	return p.requests == 0 && time.Since(p.lastEnd) > forgetAfter
 }
 
-// enter opens a call and returns true, or else queues it.
+// enter admits r and returns true if the limits allow it. Otherwise it queues r.
 func (p *procedure) enter(r *request) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -81,7 +84,8 @@ func (p *procedure) open(r *request, now time.Time) {
 	}
 }
 
-// end records the outcome of an open call. One that was canceled shows nothing, unless it was answered.
+// end records the outcome of an open call, and admits waiting calls. A call that was canceled before its answer does not
+// affect the limits.
 func (p *procedure) end(r *request, answered, canceled bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -97,7 +101,7 @@ func (p *procedure) end(r *request, answered, canceled bool) {
 			p.quietSince = now
 		}
 	case canceled:
-	case took < timedOutAfter: // the procedure has no callee, or has lost it
+	case took < timedOutAfter: // failed too early for a timeout: the procedure has no callee, or lost it
 		p.answers.miss(now)
 	default:
 		p.answers.miss(now)
@@ -108,7 +112,7 @@ func (p *procedure) end(r *request, answered, canceled bool) {
 	p.leave(r, now)
 }
 
-// overtake removes the calls before an answered one from the backlog, and returns their number.
+// overtake removes the calls that were made before answered from p.backlog, and returns their number.
 func (p *procedure) overtake(answered *request) int {
 	overtaken := 0
 	for p.backlog.first() != answered {
@@ -123,7 +127,7 @@ func (p *procedure) removeFromBacklog(r *request) {
 	r.inBacklog = nil
 }
 
-// giveUp removes a call that waits, or that was admitted and is not made.
+// giveUp removes a call that is still waiting, or that was admitted but will not be made.
 func (p *procedure) giveUp(r *request) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -153,8 +157,8 @@ func (p *procedure) leave(r *request, now time.Time) {
 	p.scheduleProbe(now)
 }
 
-// refuse reports whether a call still waits although the procedure has given no answer for a time. Its subject then
-// counts as unanswered.
+// refuse reports whether r should fail, because it is still waiting and the procedure has answered nothing for timeout. If
+// so, it records r's subject as unanswered.
 func (p *procedure) refuse(r *request, patience time.Duration) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -166,7 +170,7 @@ func (p *procedure) refuse(r *request, patience time.Duration) bool {
 	return true
 }
 
-// untilProbe returns the time until the next probe is due.
+// untilProbe returns the time until the next probe, a call beyond the limit, is due.
 func (p *procedure) untilProbe(now time.Time) time.Duration {
 	first, next := p.window.probePauses(now)
 	return max(first-now.Sub(p.quietSince), next-now.Sub(p.lastProbe))

@@ -9,7 +9,8 @@ import (
 )
 
 const (
-	// maxSubjects is how many unanswered subjects are remembered at least. At most twice as many are.
+	// maxSubjects is the size of one generation of a subjectSet. So at least that many unanswered subjects can be
+	// remembered, and at most twice as many.
 	maxSubjects = 1 << 14
 	// minCompacted is the number of removed requests below which a queue is not compacted.
 	minCompacted = 64
@@ -20,20 +21,23 @@ var subjectSeed = maphash.MakeSeed()
 // request is a call from Begin to its end. The lock of its procedure guards it.
 type request struct {
 	group string
-	// named is the hash of Call.Subject, and proven that of subject and proof. subject is one of them; see Call.Proof.
+	// subjectHash is the hash of Call.Subject, and proofHash the hash of subject and proof. subject is whichever of the two
+	// is used to recognize retries; see Call.Proof.
 	subject, named, proven uint64
-	// retry reports that the last call about the subject had got no answer when this one arrived.
+	// retry is true if, when this call arrived, the previous call for its subject had got no answer.
 	retry bool
-	// number orders the calls of a procedure as they were opened.
+	// number is the call's sequence number at its procedure, assigned when it is admitted.
 	number uint64
 
-	// waits is set while the request is in the queue. admitted is nil unless it has been there.
+	// waits is true while the request is queued. admitted is closed when a queued request may proceed; it is nil if the
+	// request was never queued.
 	waits    bool
 	admitted chan struct{}
-	// inArrivals and inBacklog are its places in queue.arrivals and procedure.backlog, or nil.
+	// inArrivals and inBacklog are the request's elements in queue.arrivals and procedure.backlog, or nil.
 	inArrivals, inBacklog *list.Element
 
-	// began, position and limit are set when the call is opened; see window.
+	// began is when the call was admitted. position is the length of procedure.backlog at that time, including the call, and
+	// limit is the backlog's limit at that time.
 	began           time.Time
 	position, limit int
 }
@@ -53,18 +57,19 @@ type requestList struct{ list.List }
 func (l *requestList) first() *request { return l.Front().Value.(*request) }
 func (l *requestList) last() *request  { return l.Back().Value.(*request) }
 
-// queue has the waiting calls of a procedure. A retry is taken from it only when no other call waits, so
-// clients whose calls hang cannot delay the others.
+// queue holds the waiting calls of a procedure. A retry is dequeued only when no first attempt is waiting, so clients whose
+// calls hang cannot delay the others.
 type queue struct {
-	// unanswered has the subjects whose last call got no answer.
+	// unanswered holds the subjects whose last call got no answer.
 	unanswered subjectSet
-	// fresh and repeated have the calls about other subjects and about those. They also have removed requests.
+	// fresh holds the first attempts, and repeated the retries. Removed requests stay in both until they are popped or
+	// compacted away.
 	fresh, repeated fair.Queues[*request]
-	// arrivals has the waiting calls of fresh, the oldest first.
+	// arrivals lists the waiting first attempts, oldest first.
 	arrivals requestList
-	// waiting and removed count the requests in fresh and repeated.
+	// waiting counts the live requests in fresh and repeated, and removed counts the removed requests still stored there.
 	waiting, removed int
-	// probeInTurn is set if the next probe is the call whose turn it is, and not the newest.
+	// probeInOrder is true if popProbe next returns the head of the queue, and false if it returns the newest call.
 	probeInTurn bool
 }
 
@@ -81,7 +86,7 @@ func (q *queue) push(r *request) {
 	r.inArrivals = q.arrivals.PushBack(r)
 }
 
-// pop removes the call whose turn it is. The queue must not be empty.
+// pop removes and returns the next call, preferring first attempts to retries. The queue must not be empty.
 func (q *queue) pop() *request {
 	for {
 		r, found := q.fresh.Pop()
@@ -96,11 +101,11 @@ func (q *queue) pop() *request {
 	}
 }
 
-// hasProbe reports whether a call waits whose subject is not known to go unanswered.
+// hasProbe reports whether a first attempt is waiting. Only first attempts may be sent beyond the limit, as probes.
 func (q *queue) hasProbe() bool { return q.arrivals.Len() > 0 }
 
-// popProbe removes a call for which hasProbe holds. Every second one is the newest call, which is the least likely to
-// be of the same kind as those that hang.
+// popProbe removes and returns a first attempt; hasProbe must be true. It alternates between the head of the queue and the
+// newest call, which is the least likely to resemble the hanging calls.
 func (q *queue) popProbe() *request {
 	inTurn := q.probeInTurn
 	q.probeInTurn = !inTurn
@@ -112,7 +117,7 @@ func (q *queue) popProbe() *request {
 	return r
 }
 
-// remove removes a waiting call out of turn.
+// remove marks the waiting call r as removed, and compacts the queue once many such calls have accumulated.
 func (q *queue) remove(r *request) {
 	q.release(r)
 	q.removed++

@@ -11,44 +11,47 @@ const (
 	maxLimit     = 1 << 16
 	// maxGrowth is the factor by which one round of answers raises the limit at most.
 	maxGrowth = 2
-	// horizon is the time within which the procedure should answer the whole backlog. A call may take 5 s.
+	// targetLatency is the time within which the procedure should answer all calls that are queued inside it. Calls time out
+	// after 5 s.
 	horizon = 2 * time.Second
-	// late is the time from which on an answer has come near the timeout.
+	// lateLatency is the latency above which an answer is considered close to the timeout.
 	late = 3 * time.Second
 	// timedOutAfter is how long a call without an answer must have been open to count as timed out.
 	timedOutAfter = 3 * time.Second
-	// firstProbeAfter is the shortest time without a measurement before a probe, and probeEvery that between two probes.
+	// firstProbeAfter is the minimum time without an answer before a call is made beyond the limit, as a probe. probeEvery
+	// is the minimum interval between probes.
 	firstProbeAfter = 500 * time.Millisecond
 	probeEvery      = 125 * time.Millisecond
 )
 
-// window computes the limit of a backlog from the answers.
+// window is an adaptive limit on a procedure's backlog, the open calls that it may not have started yet. It is computed from
+// the latency of the answers.
 //
-// The position of a call is the length of the backlog when the call was made, including itself. Its answer shows that
-// the procedure begins that many calls in the time that the answer took, so the limit moves to as many calls as it
-// begins within the horizon. That rule alone would hold back a procedure that is slow without having a queue. A queue
-// shows in times that grow with the position, so the limit also doubles as long as they do not.
+// The position of a call is the length of the backlog when the call was made, including itself. Its answer shows that the
+// procedure starts that many calls within the answer's latency. So the limit moves toward the number of calls that the
+// procedure starts within targetLatency. That rule alone would throttle a procedure that is slow but has no queue. With a
+// queue, latency grows with position, so the limit also doubles as long as latency does not grow.
 type window struct {
-	// limit is between 1 and maxLimit.
+	// limit is the allowed length of the backlog, between 1 and maxLimit.
 	limit float64
-	// confirmed is when an answer last justified half of the limit.
+	// confirmed is when an answer last showed that the procedure can handle at least half of limit.
 	confirmed time.Time
-	// lastLate is when an answer last came late and showed a queue.
+	// lastLate is when an answer last took longer than lateLatency because of queueing.
 	lastLate time.Time
-	// overloaded is when a call last timed out in a queue. For forgetAfter from then on, late answers lower the limit and
-	// prolong that time, and beyond half of ceiling the limit grows by only one a round. An answer that overtakes many
-	// calls still raises it at once. ceiling is the backlog that the procedure could just answer in time.
+	// overloaded is when a call last timed out because of queueing. For forgetAfter from then on, late answers lower the
+	// limit and prolong that period, and above half of ceiling the limit grows by only one per round trip. An answer that
+	// overtakes many calls still raises it at once. ceiling is the longest backlog that the procedure could answer in time.
 	overloaded time.Time
 	ceiling    float64
-	// latest has the time of the last answer for each bit length of a position, or 0.
+	// latest holds the latency of the last answer, or 0, indexed by the bit length of the call's position in the backlog.
 	latest [bits.UintSize + 1]time.Duration
-	// afterTimeout is set from a timeout to the next answer. That answer may have waited for calls that have timed out.
+	// afterTimeout is true from a timeout until the next answer, which may have been delayed by the calls that timed out.
 	afterTimeout bool
-	// pace is the time of the last answer, divided by its position.
+	// pace estimates the time per call: the last answer's latency divided by the call's position in the backlog.
 	pace time.Duration
 }
 
-// measurement is the answer to a call of the backlog.
+// measurement holds the latency of an answered call, and the call's position in the backlog when it was made.
 type measurement struct {
 	position int
 	// overtaken is the number of earlier calls that were still in the backlog.
@@ -56,10 +59,10 @@ type measurement struct {
 	took      time.Duration
 }
 
-// size returns how many calls the backlog may have.
+// size returns the current limit, rounded to a whole number of calls.
 func (w *window) size() int { return int(math.Round(w.limit)) }
 
-// measure changes the limit for an answer.
+// measure adjusts the limit to the latency of one answer.
 func (w *window) measure(m measurement, now time.Time) {
 	queued := w.showsQueue(m)
 	growth := min(maxGrowth, float64(horizon)/float64(max(m.took, 1)))
@@ -70,7 +73,8 @@ func (w *window) measure(m measurement, now time.Time) {
 	if w.isOverloaded(now) && w.limit >= w.ceiling/2 && m.overtaken < initialLimit {
 		growth = min(growth, 1+1/w.limit)
 	}
-	// An answer stands for itself and the calls that it has overtaken, so the whole growth takes a whole round.
+	// Grow by one share for the answered call and for each call that it overtook, so that the full growth takes a full round
+	// of answers.
 	raised := w.limit + (growth-1)*float64(1+m.overtaken)
 	w.limit = max(w.limit, min(raised, justified))
 	if 2*justified >= w.limit {
@@ -108,9 +112,9 @@ func (w *window) showsQueue(m measurement) bool {
 
 // timedOut lowers the limit for a call that got no answer.
 //
-// Late answers alone may be slow refusals, and timeouts alone may be calls that hang. Both together are an overload, and
-// the limit falls to what the procedure begins within the horizon. Otherwise a call of the backlog halves the limit
-// under which it was made, since the procedure may have stalled.
+// Late answers alone may be slow refusals, and timeouts alone may be hanging calls. Both together mean overload, and the
+// limit falls to the number of calls that the procedure starts within targetLatency. In addition, if no later call has been
+// answered (inBacklog), the limit falls to half of limitAtBegin, since the procedure may have stalled.
 func (w *window) timedOut(limitAtBegin int, inBacklog bool, now time.Time) {
 	if now.Sub(w.lastLate) <= horizon && w.pace > 0 {
 		w.overloaded = now
@@ -130,8 +134,8 @@ func (w *window) expire(now time.Time) {
 	}
 }
 
-// probePauses returns the time from the last measurement to the first probe, and that between probes. Probes come at
-// no more than half the rate at which the procedure is known to begin calls.
+// probePauses returns the delay from the last answer to the first probe, a call beyond the limit, and the interval between
+// probes. Probes are sent at no more than half the rate at which the procedure is known to start calls.
 func (w *window) probePauses(now time.Time) (first, next time.Duration) {
 	first = firstProbeAfter
 	if w.isOverloaded(now) { // the answers of a few slow workers come in batches

@@ -11,12 +11,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Package contract has the methods that the dealer adds to Callee and Caller. The adapters here supply them for
-// other implementations.
+// Package contract defines the methods that the dealer implements in addition to Callee and Caller. The adapters in this
+// file supply defaults for other implementations.
 
 var _ contract.RemoteCaller = (*remoteCaller)(nil)
 
-// sessionOf returns the rest of the contract of a callee that is connected here.
+// sessionOf returns the local callee e as a contract.Callee, using an adapter if it does not implement that interface.
 func sessionOf(e *registry.Entry) contract.Callee {
 	complete, ok := e.Handle.(contract.Callee)
 	if ok {
@@ -25,7 +25,7 @@ func sessionOf(e *registry.Entry) contract.Callee {
 	return basicCallee{calleeOf(e)}
 }
 
-// basicCallee adapts a callee that has only the released methods.
+// basicCallee implements contract.Callee with defaults, for a callee that implements only Callee.
 type basicCallee struct{ callee Callee }
 
 func (c basicCallee) Room(registration wamp.ID) (int, error) {
@@ -50,7 +50,7 @@ func (basicCallee) OpenCalls() (calls, invocations int) { return 0, 0 }
 
 func (basicCallee) WhenResponsive(f func()) { f() }
 
-// dealerCall returns the rest of the contract of the caller.
+// dealerCall returns c.caller as a contract.Caller, or a no-op implementation if it does not implement that interface.
 func (c *callRecord) dealerCall() contract.Caller {
 	complete, ok := c.caller.(contract.Caller)
 	if ok {
@@ -59,7 +59,7 @@ func (c *callRecord) dealerCall() contract.Caller {
 	return basicCaller{}
 }
 
-// basicCaller adapts a caller that has only the released methods, such as the router itself.
+// basicCaller implements contract.Caller with no-ops, for a caller that implements only Caller, such as the router itself.
 type basicCaller struct{}
 
 func (basicCaller) Copy() (wamp.Payload, bool) { return wamp.Payload{}, false }

@@ -10,12 +10,14 @@ import (
 )
 
 // An addressed call names the session of its callee (package addressed). The caller's router looks that callee up, and sends
-// the call to it directly. So the call passes no owner, moves no cursor and draws no position of spec.traffic. To its queue it
-// is like a call with a key and whenBusy: Wait, so it waits in the lane of that callee alone.
+// the call to it directly. So the call bypasses the procedure's owner, does not advance a rotation, and does not count
+// toward the shares of spec.traffic. In a queue it behaves like a call with a key and whenBusy: Wait, so it waits for that
+// callee alone.
 //
-// It waits only for room. Whatever would make another call wait for a callee, or go to another one, refuses it.
+// An addressed call waits only while its callee is busy. It is refused in every case in which an ordinary call would wait
+// for a callee to register, or would go to another callee.
 
-// Addressees implements cluster.Realm.Addressees, which has the contract.
+// Addressees returns the callees that a call of uri can be addressed to. See cluster.Realm.Addressees.
 func (x *Router) Addressees(realm, uri string) ([]addressed.Callee, error) {
 	if x.table.InMinority.Load() {
 		return nil, x.table.MinorityError(fmt.Sprintf("the callees of %q cannot be listed", uri))
@@ -31,7 +33,7 @@ func (x *Router) Addressees(realm, uri string) ([]addressed.Callee, error) {
 	callees := make([]addressed.Callee, 0, len(v.Entries))
 	for i := range v.Entries {
 		e := &v.Entries[i]
-		session, listed := x.table.Sessions.Get(e.Session) // a callee of spec.http is not
+		session, listed := x.table.Sessions.Get(e.Session) // a callee of spec.http has no listed session
 		if listed && !e.Left() {
 			instance, _ := session.Instance()
 			callees = append(callees, addressed.Callee{Session: e.Session, Instance: instance.Name})
@@ -47,7 +49,7 @@ func notAPool(uri string, v *registry.CalleeList) string {
 // isAddressed reports whether the call names its callee.
 func (r *routing) isAddressed() bool { return r.flags&Addressed != 0 }
 
-// addressee returns the callee that an addressed call names, or nil. It is one that Addressees would list.
+// addressee returns the callee in v that the addressed call r names, or nil. It considers the same callees as Addressees.
 func (x *Router) addressee(v *registry.CalleeList, r *routing) *registry.Entry {
 	id := r.dealerCall().Addressee()
 	session, listed := x.table.Sessions.Get(id)
@@ -61,7 +63,7 @@ func (x *Router) addressee(v *registry.CalleeList, r *routing) *registry.Entry {
 	return e
 }
 
-// refuseAddressed answers an addressed call that its callee must not get or cannot get, and reports whether it did.
+// refuseAddressed fails the addressed call r if its callee must not or cannot get it, and reports whether it did.
 func (x *Router) refuseAddressed(v *registry.CalleeList, r *routing) bool {
 	e := x.addressee(v, r)
 	switch {
@@ -87,7 +89,7 @@ func (x *Router) refuseAddressed(v *registry.CalleeList, r *routing) bool {
 
 func isReachable(e *registry.Entry) bool { return !e.Unreachable() && e.Member.Up.Load() }
 
-// sendToAddressee is route for an addressed call that refuseAddressed has passed.
+// sendToAddressee sends r to the callee that it names, or returns why r must wait. refuseAddressed must have accepted r.
 func (x *Router) sendToAddressee(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.Verdict {
 	why := waiting.Gone
 	e := x.addressee(v, r)
@@ -118,7 +120,7 @@ func (x *Router) offerToAddressee(p *registry.Procedure, v *registry.CalleeList,
 	return x.sendToCallee(p, e, r)
 }
 
-// failAddressee refuses an addressed call. fact completes a sentence about its callee.
+// failAddressee fails an addressed call. fact completes the error message after "the session …, which".
 func (r *routing) failAddressee(fact string) {
 	r.fail(wamp.ErrNoAvailableCallee, fmt.Sprintf("%q was called at the session %d, which %s", r.uri, r.dealerCall().Addressee(), fact))
 }

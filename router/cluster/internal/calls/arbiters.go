@@ -20,9 +20,10 @@ type calleeKey struct {
 	stamp     uint64
 }
 
-// arbiters has the waiting.Arbiter of each callee here for which calls wait.
+// arbiters holds a waiting.Arbiter for each local callee for which calls are waiting. An arbiter divides the callee's
+// capacity among the callers' routers.
 type arbiters struct {
-	// byKey and all have the same arbiters, and count is their number. It saves calls a lookup if there are none.
+	// byKey indexes the arbiters in all, and count is their number. While count is 0, calls skip the lookup.
 	byKey registry.Shards[calleeKey, *arbiter]
 	count atomic.Int64
 
@@ -38,15 +39,17 @@ type arbiter struct {
 
 	mu sync.Mutex
 	waiting.Arbiter[*registry.Member]
-	// resting reports that the callee has refused a call with a credit. It gets no more until it reports
-	// room, or until the next poll.
+	// backingOff is true if the callee has refused a call although it appeared to have capacity. The arbiter then grants no
+	// credits until the callee reports free capacity, or until the next poll.
 	resting bool
 	removed bool
-	// instance is nil unless the callee has an instanceConcurrency. It is nil once the arbiter is removed.
+	// instance is the instanceConcurrency limit that this registration shares with others. It is nil without such a limit,
+	// and once the arbiter is removed.
 	instance *instance
-	// sharesTime reports queue.share: Time, as of the last roomAt.
+	// sharesTime is true if the procedure declared queue.share: Time when roomAt last ran.
 	sharesTime bool
-	// chargedCalls is the number of open calls for which the instance charges the procedure.
+	// chargedCalls is the number of open calls whose running time counts toward the procedure's share of
+	// instanceConcurrency.
 	chargedCalls int
 }
 
@@ -58,7 +61,7 @@ func (s *arbiters) find(key calleeKey) *arbiter {
 	return a
 }
 
-// lockArbiter returns the arbiter of a callee with its lock held, and adds one if there is none.
+// lockArbiter returns the arbiter of the local callee key with its mutex locked, and creates the arbiter if needed.
 func (x *Router) lockArbiter(key calleeKey) *arbiter {
 	s := &x.arbiters
 	a := s.find(key)
@@ -86,7 +89,8 @@ func (x *Router) lockArbiter(key calleeKey) *arbiter {
 	return a
 }
 
-// pollArbiters removes the arbiters without tickets, and lets the others grant room that no callee has reported.
+// pollArbiters runs periodically. It removes idle arbiters, and lets the others grant credits for free capacity that their
+// callees have not reported.
 func (x *Router) pollArbiters() {
 	s := &x.arbiters
 	now := x.clock.Now()
@@ -113,8 +117,8 @@ func (x *Router) pollArbiters() {
 	}
 }
 
-// roomAt returns how many more calls the callee of an arbiter takes now, or 0 and the reason. It keeps the arbiter's
-// instance and accounts current. a.mu must be held.
+// roomAt returns how many more calls a's callee accepts now, or 0 and the reason. It also refreshes a.instance and a's usage
+// accounting. a.mu must be held.
 func (x *Router) roomAt(a *arbiter) (int, waiting.Reason) {
 	p, ok := x.table.Procedures.Get(a.key.procedure)
 	if !ok {
@@ -141,15 +145,18 @@ func (x *Router) roomAt(a *arbiter) (int, waiting.Reason) {
 	return room, reasonOf(err)
 }
 
-// admit delivers a call to a callee here, unless others wait for it. origin is the caller's router.
+// admit delivers r to the local callee e, unless e is paused or busy, or other calls are waiting for e. It returns 0 or the
+// reason for the refusal. origin is the caller's router.
 func (x *Router) admit(p *registry.Procedure, e *registry.Entry, r *routing, origin *registry.Member, caller Caller) waiting.Reason {
 	v := p.Callees()
 	switch {
-	case v.Guarded && takesCallbacks(v, e): // its arbiter gives no credit
+	// Callbacks during a handover bypass the arbiter, which grants no credits for a paused callee.
+	case v.Guarded && takesCallbacks(v, e):
 		return x.deliverTo(calleeOf(e), p, e.Stamp, r, caller)
 	case x.paused(p, v, e):
 		return waiting.Paused
-	case e.Unreachable() && !v.Held && v.HasOther(&r.skip): // the router that chose it does not know that yet
+	// The router that chose e does not know yet that e is unreachable.
+	case e.Unreachable() && !v.Held && v.HasOther(&r.skip):
 		return waiting.Gone
 	}
 	key := calleeKey{p.ID, e.Stamp}
@@ -162,7 +169,8 @@ func (x *Router) admit(p *registry.Procedure, e *registry.Entry, r *routing, ori
 	if a.instance != nil {
 		room, lacks = a.instance.lock(a, room, lacks)
 		defer a.instance.unlock(x, a, lacks)
-		if lacks == waiting.Limit { // the callee may have a place, which belongs to another procedure
+		// Any free place in the instance's concurrency limit is reserved for another procedure.
+		if lacks == waiting.Limit {
 			return lacks
 		}
 	}
@@ -178,7 +186,8 @@ func (x *Router) admit(p *registry.Procedure, e *registry.Entry, r *routing, ori
 	return why
 }
 
-// sendTicket sends a ticket of this router to the arbiter of a callee. If that is here, it returns its answer.
+// sendCreditRequest asks the router at for capacity at its callee key. If that router is this one, it returns the credit
+// directly.
 func (x *Router) sendTicket(via *backlog.Via, at *registry.Member, key calleeKey, t waiting.Ticket) waiting.Credit {
 	if at == x.self {
 		return x.askArbiter(via, key, at, t)
@@ -187,7 +196,8 @@ func (x *Router) sendTicket(via *backlog.Via, at *registry.Member, key calleeKey
 	return waiting.Credit{}
 }
 
-// askArbiter passes the ticket of a member to the arbiter of a callee here. The result is that of grant.
+// askArbiter passes a credit request of the router from to the arbiter of the local callee key. It returns any credit that
+// the arbiter then grants to this router.
 func (x *Router) askArbiter(via *backlog.Via, key calleeKey, from *registry.Member, t waiting.Ticket) waiting.Credit {
 	a := x.lockArbiter(key)
 	defer a.mu.Unlock()
@@ -195,8 +205,8 @@ func (x *Router) askArbiter(via *backlog.Via, key calleeKey, from *registry.Memb
 	return x.grant(via, a)
 }
 
-// grant sends credits for the room of a callee. It returns the one for this router, which is empty
-// if there is none. a.mu must be held.
+// grant divides the free capacity of a's callee among the waiting routers, and sends them their credits. It returns this
+// router's own credit, which may be zero. a.mu must be held.
 func (x *Router) grant(via *backlog.Via, a *arbiter) (own waiting.Credit) {
 	if a.instance == nil && !a.Charges() && (a.Empty() || a.resting) {
 		return own
@@ -219,7 +229,7 @@ func (x *Router) grant(via *backlog.Via, a *arbiter) (own waiting.Credit) {
 	return own
 }
 
-// regrant grants credits after the room of a callee here may have grown. a may be nil.
+// regrant lets waiting calls use the capacity that a's callee may have freed. a may be nil.
 func (x *Router) regrant(via *backlog.Via, a *arbiter) {
 	if a == nil {
 		return
@@ -231,7 +241,8 @@ func (x *Router) regrant(via *backlog.Via, a *arbiter) {
 	x.useCredit(via, x.self, a.key, own)
 }
 
-// onTicket passes the ticket of another router to its arbiter. That can cause a credit for this router too.
+// onCreditRequest handles another router's request for capacity at a local callee. The arbiter may then grant a credit to
+// this router too.
 func (x *Router) onTicket(via *backlog.Via, from *registry.Member, ticket wire.Ticket) {
 	key := calleeKey{ticket.Procedure.ID, ticket.Callee}
 	own := x.askArbiter(via, key, from, ticket.Ticket)
@@ -242,14 +253,14 @@ func (x *Router) onCredit(via *backlog.Via, from *registry.Member, credit wire.C
 	x.useCredit(via, from, calleeKey{credit.Procedure.ID, credit.Callee}, credit.Credit)
 }
 
-// useCredit passes the answer of an arbiter at a member, which may be this one, to the queue. If there is no
-// queue, it withdraws the ticket.
+// useCredit passes a credit for the callee key, granted by the router from, to the queue of waiting calls. from may be this
+// router. If the queue no longer exists, the credit request is withdrawn.
 func (x *Router) useCredit(via *backlog.Via, from *registry.Member, key calleeKey, credit waiting.Credit) {
 	if credit == (waiting.Credit{}) {
 		return
 	}
 	name, ok := x.table.KeyOf(key.procedure)
-	if !ok { // an open queue keeps its id in the table, so there is none
+	if !ok { // no queue exists, since a queue would keep the id reserved
 		x.sendTicket(via, from, key, waiting.Ticket{})
 		return
 	}
@@ -261,7 +272,7 @@ func (x *Router) useCredit(via *backlog.Via, from *registry.Member, key calleeKe
 	})
 }
 
-// wakeArbiters schedules regrant for the callees of a procedure.
+// wakeArbiters schedules a new distribution of free capacity for each local callee of p.
 func (x *Router) wakeArbiters(p *registry.Procedure) {
 	if x.arbiters.count.Load() == 0 {
 		return
@@ -276,7 +287,8 @@ func (x *Router) wakeArbiters(p *registry.Procedure) {
 	})
 }
 
-// Ended implements cluster.Realm.Ended, which has the contract.
+// Ended notes that a call of a local registration has ended, and offers the freed capacity to waiting calls. See
+// cluster.Realm.Ended.
 func (x *Router) Ended(via *backlog.Via, registration, session wamp.ID) {
 	p, ok := x.table.Procedures.Get(registration)
 	if !ok {

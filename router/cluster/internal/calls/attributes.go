@@ -10,10 +10,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// If one callee of a procedure asks for the identity of callers, all calls have it, and the routers of the other callees
-// remove it. A router before protocol.Attributes would leave the attributes in. So it gets them only if every callee may.
+// If any callee of a procedure asks for the callers' identity, all calls carry it, and the routers of the other callees
+// remove it. A router older than protocol.Attributes would not remove the caller's attributes. So it is sent attributes only
+// if every callee may see them.
 
-// guardAttributes removes the caller's attributes from a request that a router could pass to the wrong callee.
+// guardAttributes removes the caller's attributes from request if the router to is an older release that could disclose them
+// to a callee which has not asked for them.
 func (x *Router) guardAttributes(request *wire.Request, to *registry.Member) {
 	if len(request.Details.Raw) == 0 || CallFlags(request.Flags)&Disclosed != 0 || to.Protocol.Load() >= protocol.Attributes {
 		return

@@ -12,25 +12,27 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A cancellation can be lost with a link or an owner, and a lost router sends none. So the callee's
-// router audits its invocations: it asks the callers' routers which of the calls are over.
+// A cancellation can be lost when a link breaks or an owner fails, and a router that has crashed sends none. So the callee's
+// router audits its open invocations: it asks the callers' routers which of these calls have ended.
 
-// AuditInterval is the time between audits. A call is asked about when two in a row have found it.
+// AuditInterval is the interval at which a router checks its open invocations for lost cancellations. It asks the caller's
+// router about each call that was open in two consecutive checks.
 const AuditInterval = time.Second
 
 type audits struct {
-	// scheduled is true while a callee here has a call from another router, except during an audit.
+	// scheduled is true while the timer for the next audit is set. That is the case while a local callee has a call from
+	// another router, except during an audit.
 	scheduled atomic.Bool
 
 	mu sync.Mutex
-	// found are the calls that the last audit has found.
+	// found holds the calls from other routers that were open at the last audit.
 	found map[remoteCall]bool
 }
 
 // auditLater schedules an audit after a call from another router was delivered.
 func (x *Router) auditLater() {
 	a := &x.audits
-	if a.scheduled.Load() || a.scheduled.Swap(true) { // the Load saves most calls a write to shared memory
+	if a.scheduled.Load() || a.scheduled.Swap(true) { // the Load avoids a write to shared memory for most calls
 		return
 	}
 	x.clock.AfterFunc(AuditInterval, func() {
@@ -39,7 +41,8 @@ func (x *Router) auditLater() {
 	})
 }
 
-// audit ends the invocations of callers whose router is lost, and asks about the others.
+// audit interrupts the invocations whose caller's router is disconnected, and asks the other routers whether their
+// long-running calls are still open.
 func (x *Router) audit() {
 	if flaw.Is(flaw.NoAudit) {
 		return
@@ -56,7 +59,7 @@ func (x *Router) audit() {
 			return
 		}
 		if !c.to.Connected.Load() {
-			if c.abandon(callee) { // the answer matters if the links return
+			if c.abandon(callee) { // the error reaches the caller if the links come back
 				answerLost(c, "the call was lost: the routers of its caller and its callee could not reach each other")
 			}
 			return
@@ -78,7 +81,8 @@ func (x *Router) audit() {
 	}
 }
 
-// onAudit answers with the calls that are over, and repeats the cancellations that wait for an answer.
+// onAudit replies with those of the audited calls that have ended. For calls that were canceled with mode Kill and are still
+// unanswered, it repeats the cancellation.
 func (x *Router) onAudit(from *registry.Member, audit wire.Audit) {
 	var over wire.Numbers
 	for call := range audit.Calls.All {
@@ -94,7 +98,7 @@ func (x *Router) onAudit(from *registry.Member, audit wire.Audit) {
 	}
 }
 
-// onOver interrupts the calls that their caller's router no longer has.
+// onOver interrupts the invocations whose calls have ended, according to the caller's router.
 func (x *Router) onOver(from *registry.Member, over wire.Over) {
 	for call := range over.Calls.All {
 		inv, ok := x.findInvocation(remoteCall{from, call})
@@ -104,7 +108,7 @@ func (x *Router) onOver(from *registry.Member, over wire.Over) {
 	}
 }
 
-// abandon interrupts the call at its callee, and reports whether the callee had it.
+// abandon interrupts c's invocation at callee, and reports whether the invocation was still open.
 func (c *remoteCaller) abandon(callee Callee) bool {
 	defer c.forget()
 	return callee.Interrupt(&Interruption{Caller: c, Mode: KillNoWait, Reason: wamp.ErrCanceled})

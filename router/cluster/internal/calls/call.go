@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Call implements cluster.Realm.Call, which has the contract.
+// Call sends, queues or fails a local caller's call. It returns a Waiter if memory is short. See cluster.Realm.Call.
 func (x *Router) Call(realm string, c *Call) Waiter {
 	var route routing
 	route.fromCall(x, realm, c)
@@ -30,7 +30,7 @@ func (x *Router) Call(realm string, c *Call) Waiter {
 	if lacks == nil {
 		lacks = x.wait(route)
 	}
-	// The dealer ends the wait for memory earlier, with an error that names the limit.
+	// This is a fallback. The dealer normally ends the wait for memory earlier, with an error that names the limit.
 	if lacks != nil && now.Sub(c.wait.since) > RouteWait+time.Second {
 		route.fail(wamp.ErrUnavailable, "there is no memory for a copy of the call")
 		return nil
@@ -41,7 +41,8 @@ func (x *Router) Call(realm string, c *Call) Waiter {
 // sendAtOnce is the fast path. It reports whether the call was sent or answered without a queue.
 func (x *Router) sendAtOnce(r *routing) bool {
 	if !x.Alone {
-		// A recall must not be sent between the check for a queue and the frame; see lastSent.
+		// A new queue must not recall the calls in flight between this call's check for a queue and its sending; see
+		// lastSent.
 		sending := &x.sending[r.via.Number()%uint32(len(x.sending))]
 		sending.RLock()
 		defer sending.RUnlock()
@@ -49,7 +50,7 @@ func (x *Router) sendAtOnce(r *routing) bool {
 	return !x.othersWait(r) && x.attempt(r).Reason == 0
 }
 
-// noteAbsence returns for how long a call that waits for memory has had no callee.
+// noteAbsence records whether the call's procedure has no callee now, and returns for how long it has had none.
 func (w *memoryWait) noteAbsence(absent bool, now time.Time) time.Duration {
 	if !absent {
 		w.absent = time.Time{}
@@ -61,8 +62,9 @@ func (w *memoryWait) noteAbsence(absent bool, now time.Time) time.Duration {
 	return now.Sub(w.absent)
 }
 
-// attempt chooses a callee for a call of a caller here, and sends the call to it. Every such call leaves through
-// here, also one that has waited or has a credit.
+// attempt chooses a callee for a local caller's call, and sends the call to it. It returns the zero Verdict if the call was
+// sent or has failed, and otherwise why it must wait. Every local call is sent through attempt, whether or not it has
+// waited.
 func (x *Router) attempt(r *routing) waiting.Verdict {
 	p := x.resolve(r)
 	v := registry.NoCallees
@@ -77,7 +79,8 @@ func (x *Router) attempt(r *routing) waiting.Verdict {
 		return waiting.Verdict{Reason: x.withoutCallee(r)}
 	case len(v.Entries) == 0 || q != nil && q.Callees() != v:
 		return waiting.Verdict{Reason: waiting.Changed}
-	case q == nil && !x.Alone && x.formerOwner(p) != nil: // a queue has to recall the calls in flight first
+	// The path of calls has changed. To keep their order, a queue must first wait for the calls in flight on the old path.
+	case q == nil && !x.Alone && x.formerOwner(p) != nil:
 		return waiting.Verdict{Reason: waiting.Changed}
 	case v.Exclusive && x.table.InMinority.Load():
 		x.refuseInMinority(r)
@@ -106,14 +109,15 @@ func (x *Router) attempt(r *routing) waiting.Verdict {
 	return verdict
 }
 
-// withoutCallee handles a call for which this router knows no callee.
+// withoutCallee holds, fails or forwards to the owner a call for which this router knows no callee. It returns why the call
+// must wait, or 0.
 func (x *Router) withoutCallee(r *routing) waiting.Reason {
 	if x.mayHold(r) {
 		return waiting.NoCallee
 	}
 	p, ok := x.table.Find(r.called())
 	if ok {
-		// Its callees are drained, or are standbys of a service. The owner has no other one.
+		// If all callees are drained or are standbys of a service, fail at once: the owner knows no other callee.
 		v := p.Callees()
 		if len(v.Entries) > 0 && !v.Served() {
 			x.failNoProcedure(r)
@@ -122,7 +126,9 @@ func (x *Router) withoutCallee(r *routing) waiting.Reason {
 	}
 	q := r.queue()
 	if q != nil && q.UsesHold() && r.wait.HoldUsed() >= waiting.OrderWait && !x.table.InMinority.Load() {
-		x.failNoProcedure(r) // a registration would be known by now, and the call could be lost with the owner
+		// Do not ask the owner: any registration would have arrived here by now, and the call could be lost if the owner
+		// fails.
+		x.failNoProcedure(r)
 		return 0
 	}
 	return x.askOwner(r)
@@ -136,7 +142,7 @@ func (x *Router) sendToOwner(s *registry.Slot, r *routing) waiting.Reason {
 			x.refuseInMinority(r)
 			return 0
 		}
-		return waiting.NotOwner // a new one will be elected soon
+		return waiting.NotOwner // a new owner will be elected soon
 	}
 	q := r.queue()
 	if owner.Full() || q != nil && q.AwaitsOwner(owner) {
@@ -168,8 +174,8 @@ func (x *Router) sendToOwner(s *registry.Slot, r *routing) waiting.Reason {
 	return 0
 }
 
-// askOwner handles a call to a procedure without callees on this router's list. The owner already
-// knows a registration that was confirmed elsewhere a moment ago.
+// askOwner forwards a call for which this router knows no callee to the procedure's owner. The owner may already know a
+// registration that another router confirmed a moment ago.
 func (x *Router) askOwner(r *routing) waiting.Reason {
 	s := &x.table.Slots[registry.SlotOf(r.procedure)]
 	if x.OwnedEpoch(s) == 0 {
@@ -190,8 +196,8 @@ func (x *Router) askOwner(r *routing) waiting.Reason {
 	return 0
 }
 
-// memoryWait has the times of a call that waits for memory.
+// memoryWait records how long a call has been waiting for memory.
 type memoryWait struct {
 	since  time.Time
-	absent time.Time // since when it has found no callee; zero while there is one
+	absent time.Time // since when the procedure has had no callee; zero while it has one
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Cancel implements cluster.Realm.Cancel, which has the contract.
+// Cancel cancels a call that is queued or at another router. See cluster.Realm.Cancel.
 func (x *Router) Cancel(call uint64, i *Interruption) {
 	if x.cancelAt(call, i) {
 		return
@@ -53,8 +53,8 @@ func (x *Router) cancelAt(call uint64, i *Interruption) bool {
 	return true
 }
 
-// cancellation returns the frame that cancels a call. at is the member that has the call, or nil if the receiver has
-// it or that is not known.
+// cancellation returns the frame that cancels call. at is the router to which the receiver should forward the frame. It is
+// nil if the receiver has the call, or the call's location is unknown.
 func (x *Router) cancellation(call uint64, procedure wamp.ID, at *registry.Member, i *Interruption) wire.Cancel {
 	cancel := wire.Cancel{
 		Number:    call,
@@ -97,19 +97,19 @@ func (x *Router) onCancel(via *backlog.Via, from *registry.Member, cancel wire.C
 	}
 }
 
-// interrupt interrupts a call from another router, and reports whether a callee here had it.
+// interrupt interrupts the local invocation of a call from another router, and reports whether it was still open.
 func (x *Router) interrupt(call remoteCall, mode CancelMode, reason string) bool {
 	inv, ok := x.findInvocation(call)
 	if !ok {
 		return false
 	}
-	if mode != Kill { // no answer will end the call
+	if mode != Kill { // no answer will follow that would clean up
 		defer inv.caller.forget()
 	}
 	return inv.callee.Interrupt(&Interruption{Caller: inv.caller, Mode: mode, Reason: reason})
 }
 
-// Withdraw implements cluster.Realm.Withdraw, which has the contract.
+// Withdraw removes a queued call that no callee has seen, and reports whether it did. See cluster.Realm.Withdraw.
 func (x *Router) Withdraw(call uint64) (withdrawn bool) {
 	x.withWaiting(call, func(s *waitState) {
 		r := s.Request.(*routing)
@@ -121,13 +121,14 @@ func (x *Router) Withdraw(call uint64) (withdrawn bool) {
 	return withdrawn
 }
 
-// QueueDeadline implements cluster.Realm.QueueDeadline, which has the contract.
+// QueueDeadline returns when spec.queue ends a queued call's wait, and reports whether there is such a deadline. See
+// cluster.Realm.QueueDeadline.
 func (x *Router) QueueDeadline(call uint64) (deadline time.Time, ok bool) {
 	x.withWaiting(call, func(s *waitState) { deadline, ok = s.Deadline() })
 	return deadline, ok
 }
 
-// Waits implements cluster.Realm.Waits, which has the contract.
+// Waits reports whether call is in a queue. See cluster.Realm.Waits.
 func (x *Router) Waits(call uint64) (waits bool) {
 	x.withWaiting(call, func(*waitState) { waits = true })
 	return waits

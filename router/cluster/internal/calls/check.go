@@ -8,11 +8,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 )
 
-// The methods here verify the invariants that stand at the fields of Router and its parts. They are not safe for
-// concurrent use, so only the simulation calls them. waiting.Machine.Check covers the queues.
+// The methods in this file verify the invariants that are documented at the fields of Router and its parts. They are not
+// safe for concurrent use, so only the simulation calls them. waiting.Machine.Check covers the queues.
 
-// CheckStep verifies the calls in flight, and that the counters and indexes of queues and arbiters agree with what they
-// count. The queues of a realm may be locked.
+// CheckStep verifies the state of the calls in flight, and the counters and indexes of queues and arbiters. It may be called
+// while a realm's queues are locked.
 func (x *Router) CheckStep() error {
 	queues := 0
 	for _, room := range x.queued.byRealm.Range {
@@ -37,7 +37,7 @@ func (x *Router) CheckStep() error {
 	return x.checkInFlight()
 }
 
-// checkInFlight verifies the invariant of openCalls.
+// checkInFlight verifies that each call in x.open is in stateInFlight, names a router, and is in no queue.
 func (x *Router) checkInFlight() error {
 	for i := range x.open.shards {
 		shard := &x.open.shards[i].calls
@@ -87,7 +87,7 @@ func (x *Router) CheckRecords() error {
 	return broken
 }
 
-// CheckIdle verifies that nothing is left of calls. All calls of the cluster must have ended some seconds ago.
+// CheckIdle verifies that no state of any call has leaked. All calls of the cluster must have ended some seconds ago.
 func (x *Router) CheckIdle() error {
 	inFlight := 0
 	x.open.each(func(uint64, openCall) { inFlight++ })

@@ -12,15 +12,15 @@ import (
 // This file decides which callee gets a call, whether the call waits or not. The rules themselves are those of
 // registry.CalleeList, and there are two kinds:
 //
-//   - A restriction says which callees may get a call: its group of spec.traffic, its key, callees that have
-//     declined it, ejection. It binds every call. choose applies it, and the methods of waiting.Selector below
-//     repeat it to the queue, which asks only those callees for room.
-//   - A preference orders the callees that have room: the rotation, LocalFirst, LeastBusy. A call that waits
-//     because none has room takes the first that gives a credit.
+//   - A restriction says which callees may get a call: its group of spec.traffic, its key, callees that have declined it,
+//     ejection. Restrictions apply to every call. choose enforces them, and the methods of waiting.Selector below expose
+//     them to the queue, which requests capacity only from the permitted callees.
+//   - A preference orders the callees that have capacity: the rotation, LocalFirst, LeastBusy. A call that waits because all
+//     callees are busy goes to the first callee that grants a credit.
 //
-// A call that names its callee follows none of these rules: see addressed.go.
+// None of this applies to a call that is addressed to one particular callee: see addressed.go.
 
-// route sends a call of a caller here to a callee of a list.
+// route sends a local caller's call to a callee in v, directly or through the procedure's owner.
 func (x *Router) route(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.Verdict {
 	if r.isAddressed() {
 		return x.sendToAddressee(p, v, r)
@@ -34,12 +34,12 @@ func (x *Router) route(p *registry.Procedure, v *registry.CalleeList, r *routing
 	case registry.Owner:
 		return x.rotateByOwner(p, v, r)
 	}
-	// All routers choose from the same list by the same rule.
+	// No owner is needed, since all routers choose from the same list by the same rule.
 	return x.choose(p, v, r, r.group(v), 0, func(e *registry.Entry) waiting.Reason { return x.sendToCallee(p, e, r) })
 }
 
-// choose offers a call to the callees of its group in the order of the procedure's policy, until send accepts
-// one or the call has to wait. cursor is the stamp of the callee that got the previous turn of a rotation.
+// choose offers r to the callees of a traffic group in the order of the procedure's policy, until send returns 0 or the call
+// has to wait. cursor is the stamp of the callee that got the previous round-robin call.
 func (x *Router) choose(p *registry.Procedure, v *registry.CalleeList, r *routing, group int, cursor uint64,
 	send func(*registry.Entry) waiting.Reason,
 ) waiting.Verdict {
@@ -70,19 +70,20 @@ func (x *Router) choose(p *registry.Procedure, v *registry.CalleeList, r *routin
 			return waiting.Verdict{}
 		}
 		if why.LacksRoom() && r.keyHasMoved(v) {
-			// If it waited for this callee only, later calls with its key would overtake it at the key's own callee.
+			// Do not wait for this substitute callee alone, or later calls with the same key would overtake r at the key's
+			// usual callee.
 			why = waiting.Limit
 		}
 		if !r.passOver(v, e.Stamp, why) {
 			return waiting.Verdict{Reason: why, Callee: v.FindAt(e.Member, e.Stamp)}
 		}
 		if v.Selection == registry.ByPolicy {
-			cursor = e.Stamp // the callees before it are passed over already
+			cursor = e.Stamp // continue after e, since the callees before it were already skipped
 		}
 	}
 }
 
-// obstacle returns why a call is not even offered to a callee, or 0.
+// skipReason returns why r must not be offered to the callee e, such as e being paused or known to be busy, or 0.
 func (x *Router) obstacle(p *registry.Procedure, v *registry.CalleeList, e *registry.Entry, r *routing) waiting.Reason {
 	q := r.queue()
 	switch {
@@ -95,13 +96,13 @@ func (x *Router) obstacle(p *registry.Procedure, v *registry.CalleeList, e *regi
 	case v.Open() && !r.Keyed(v) && len(v.Entries) > 1:
 		return waiting.Limit
 	}
-	// The callee's arbiter has not answered yet, and will correct the reason. Busy moves no key and keeps
-	// the order across procedures.
+	// The call needs a credit, and the callee's router has not answered yet; its answer will correct the reason. Busy is the
+	// safe guess: it moves no key to another callee, and keeps the order across procedures.
 	return waiting.Busy
 }
 
-// passOver makes a call skip a callee that does not take it. It reports false if the call has to
-// wait for that callee.
+// passOver adds the callee with this stamp, which cannot take r for the reason why, to r.skip. It returns false instead if r
+// must wait for that callee.
 func (r *routing) passOver(v *registry.CalleeList, stamp uint64, why waiting.Reason) bool {
 	switch {
 	case why == waiting.Gone:
@@ -116,7 +117,8 @@ func (r *routing) passOver(v *registry.CalleeList, stamp uint64, why waiting.Rea
 	return true
 }
 
-// keyHasMoved reports whether a call has skipped the callee of its key, which is at its concurrency.
+// keyHasMoved reports whether r has skipped the callee that its key selects, because that callee is at its concurrency
+// limit.
 func (r *routing) keyHasMoved(v *registry.CalleeList) bool {
 	if !r.Keyed(v) || len(r.skip.Limited) == 0 {
 		return false
@@ -169,7 +171,8 @@ func (r *routing) Class(v *registry.CalleeList) waiting.Class {
 	}
 	declined := r.skip.Tried
 	if !slices.IsSorted(declined) {
-		// Otherwise each order in which the same callees have declined would be a lane, and a queue visits all its lanes.
+		// Sort the stamps, or calls that the same callees declined in different orders would get separate lanes in the
+		// queue, which scans all its lanes.
 		declined = slices.Sorted(slices.Values(declined))
 	}
 	return waiting.Class{Declined: string(wire.SkipsOf(&registry.Skip{Tried: declined})), Lost: r.lost > 0, Group: r.group(v)}
@@ -236,8 +239,8 @@ func (x *Router) chooser(p *registry.Procedure, v *registry.CalleeList, r *routi
 	return registry.Owner
 }
 
-// rotateLocally sends a call to the next callee in this router's own rotation. A turn that a callee on
-// another router refused is used up.
+// rotateLocally sends r to the next callee in this router's own rotation. If a callee on another router later refuses the
+// call, the rotation is not moved back.
 func (x *Router) rotateLocally(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.Verdict {
 	return r.rotate(p, func() waiting.Verdict {
 		rotation := p.EnsureRotation()
@@ -252,7 +255,8 @@ func (x *Router) rotateLocally(p *registry.Procedure, v *registry.CalleeList, r 
 	})
 }
 
-// sendToCallee sends a call of a caller here to a callee, without an owner.
+// sendToCallee sends a local caller's call directly to the callee e, bypassing the procedure's owner. It returns 0 or the
+// reason why it could not.
 func (x *Router) sendToCallee(p *registry.Procedure, e *registry.Entry, r *routing) waiting.Reason {
 	switch {
 	case e.Member == x.self:

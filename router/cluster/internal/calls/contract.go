@@ -18,9 +18,9 @@ type Callee interface {
 	// outbound queue is full, and ErrLimit if the registration has as many open invocations as its
 	// concurrency allows and the delivery does not ask to be queued.
 	//
-	// Deliver never blocks, and must not call the cluster, since the rotation may be locked. The
-	// delivery and what it points to are valid only during the call, except for its Caller. If the
-	// Caller is no longer open, the call is dropped and Deliver returns nil.
+	// Deliver never blocks, and must not call the cluster, since Procedure.RotationMu may be held. d and the memory that it
+	// refers to are valid only until Deliver returns, except for d.Caller. If the Caller is no longer open, the call is
+	// dropped and Deliver returns nil.
 	Deliver(d *Delivery) error
 	// Continue writes a further INVOCATION of a progressive call that was delivered here. SameCall
 	// identifies the call by the Caller of the delivery. Continue returns nil if that call is over,
@@ -29,11 +29,11 @@ type Callee interface {
 	// Interrupt cancels the call of i.Caller at the session. It reports false if the session does
 	// not have that call. Otherwise it is like Deliver.
 	Interrupt(i *Interruption) bool
-	// Load returns the number of calls of a registration that the callee has, including those that
-	// wait, and its concurrency, which is 0 if there is none.
+	// Load returns the number of a registration's open calls, including calls queued at the callee, and its concurrency
+	// limit, or 0 if it has none.
 	Load(registration wamp.ID) (open, limit int)
-	// Release writes the INVOCATION of a call that was delivered with Early. Otherwise it is like
-	// Deliver.
+	// Release writes the INVOCATION of a call that was held back because of Delivery.Early. The restrictions of Deliver
+	// apply.
 	Release(registration wamp.ID, c Caller)
 	// WaitRoom blocks until the outbound queue has room or the session is closed.
 	WaitRoom(ctx context.Context) error
@@ -51,19 +51,20 @@ type Caller interface {
 	// call has been sent to another router or waits here. A call that is sent again gets another
 	// number.
 	Sent(call uint64)
-	// Room returns nil if the caller can take further progressive results, else what to wait for.
+	// Room returns nil if the caller can accept more progressive results. Otherwise it returns a Waiter that blocks until
+	// the caller can.
 	Room() Waiter
-	// Memory is the budget for copies of the call. It is nil if they are not counted.
+	// Memory returns the budget that copies of the call are charged to, or nil if they are not counted.
 	Memory() *budget.Budget
-	// Role is the name of the caller's role, for callees on other routers that queue the call. It
-	// is nil if the caller may do everything. It must not be modified.
+	// Role returns the name of the caller's role, for callees on other routers that queue the call. It returns nil if the
+	// caller has all permissions. The result must not be modified.
 	Role() []byte
 	// Refusal returns an error if the caller may not call the procedure by the current rules, else
 	// nil. It is called before a call that had to wait, or was lost, is sent again.
 	Refusal(procedure string) *registry.Error
 }
 
-// SameCall reports whether two callers stand for the same call.
+// SameCall reports whether a and b receive the answers of the same call.
 func SameCall(a, b Caller) bool {
 	if a == b {
 		return true
@@ -83,8 +84,8 @@ var (
 	ErrLimit = errors.New("the callee has as many open invocations as its concurrency allows")
 )
 
-// NoRoom is an ErrBusy because there is no memory for a copy of the call. The Waiter waits for that
-// memory.
+// NoRoom is the ErrBusy for a call that cannot be copied because the memory budget is used up. The Waiter blocks until
+// memory is available.
 type NoRoom struct{ Waiter }
 
 func (NoRoom) Error() string { return "there is no memory for a copy of the call" }
@@ -96,21 +97,19 @@ func (NoRoom) Is(target error) bool { return target == ErrBusy }
 type CallFlags uint8
 
 const (
-	// ReceiveProgress reports that the caller accepts progressive results
-	// (CALL.Options.receive_progress).
+	// ReceiveProgress is set if the caller accepts progressive results (CALL.Options.receive_progress).
 	ReceiveProgress CallFlags = 1 << iota
-	// Progress reports that further pieces of this call follow (CALL.Options.progress).
+	// Progress is set if further pieces of this call follow (CALL.Options.progress).
 	Progress
 	// Queue makes the call wait at its callee, because every callee is at its concurrency limit.
 	// The cluster does not set it: calls wait at their caller's router.
 	Queue
-	// Disclosed reports that the caller's identity is disclosed to every callee
-	// (CALL.Options.disclose_me).
+	// Disclosed is set if the caller's identity is disclosed to every callee (CALL.Options.disclose_me).
 	Disclosed
-	// LastAttempt reports that an idempotent call is not sent again if it is lost once more.
+	// LastAttempt is set if an idempotent call will not be retried if this attempt is lost.
 	LastAttempt
-	// Addressed reports that only the callee of contract.Caller.Addressee may get the call. Routers of every release return a
-	// call with all its flags.
+	// Addressed is set if only the session named by contract.Caller.Addressee may get the call. The flag survives a refusal,
+	// because routers of every release return a call with all its flags.
 	Addressed
 )
 
@@ -134,28 +133,30 @@ type Delivery struct {
 	// Realm.Return.
 	Stamp uint64
 	Tried []uint64
-	// Must is that of the Call. Role is the role of a caller on another router. It is empty if it
-	// is not known.
+	// Must is true if the call may be copied even when the memory budget is used up. Role is the role of a caller on another
+	// router, or empty if it is unknown.
 	Must bool
 	Role []byte
-	// Reports requests a call of Realm.Ended when a call of the registration has ended, or its
-	// concurrency has changed.
+	// Reports is true if the callee must call Realm.Ended when a call of the registration ends, or its concurrency limit
+	// changes.
 	Reports bool
-	// Watched requests that the outcome of the call is recorded in a CalleeHealth.
+	// Watched is true if the callee must record the call's outcome in a CalleeHealth, for outlier detection.
 	Watched bool
-	// Early reports that an earlier call of the same caller is still on its way here. The callee
-	// must delay this one until Release.
+	// Early is true if an earlier call of the same caller is still on its way to this router. The callee must hold this call
+	// back until Callee.Release.
 	Early bool
 
 	calls     *Router
 	procedure *registry.Procedure
-	called    string     // the procedure that was called, even if it is not a pattern
-	key       uint64     // see Call.Key
-	number    uint64     // gives the call its position if it comes back; 0 if no earlier call can be waiting
-	record    callRecord // the zero value if the caller is on another router
+	called    string // the registered URI; Procedure returns it if URI is empty
+	key       uint64 // the hash of the call's routing key; see Call.Key
+	// number is the call's position in its queue if the callee returns it. It is 0 if no earlier call can be waiting.
+	number uint64
+	record callRecord // the zero value if the caller is on another router
 
-	converted *conversions // see Converted; may be nil
-	// rotationHolder points to the delivery itself while the RotationMu of its procedure is held for it.
+	converted *conversions // the payload in other serializations, or nil; see Converted
+	// rotationHolder points to this Delivery while the procedure's RotationMu is held for it. The self-pointer keeps a copy
+	// of the Delivery from unlocking the mutex.
 	rotationHolder *Delivery
 }
 
@@ -195,20 +196,19 @@ type Answer struct {
 	Via      *backlog.Via
 	Progress bool
 	Error    string
-	// Lost reports that the callee or its router was lost after the call was delivered, or may
-	// have been.
+	// Lost is true if the callee or its router was lost after the call was delivered, or may have been.
 	Lost bool
-	// Declined reports that every callee has declined the call. Only the caller's router sets it.
+	// Declined is true if every callee has declined the call. Only the caller's router sets it.
 	Declined bool
-	// Served is how long the callee had the call. It is 0 if the callee did not answer. Routers
-	// before 0.6.0 also send 0 if the procedure is not declared.
+	// Served is how long the callee took to answer, or 0 if it did not answer. Routers before 0.6.0 also send 0 if the
+	// procedure is not declared.
 	Served  time.Duration
 	Details wamp.Dict
 	Payload wamp.Payload
 }
 
-// Waiter is what a call waits for if there is no room for it.
+// Waiter applies backpressure: it lets a goroutine block until memory or buffer space is available.
 type Waiter interface {
-	// WaitRoom blocks until there may be room.
+	// WaitRoom blocks until space may be available, or ctx is done.
 	WaitRoom(ctx context.Context) error
 }

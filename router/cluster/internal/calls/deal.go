@@ -13,7 +13,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// rotateByOwner sends a call to the owner of the slot, which deals the next turn of the rotation.
+// rotateByOwner has the procedure's owner, which may be this router, choose the next callee of the cluster-wide rotation for
+// r.
 func (x *Router) rotateByOwner(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.Verdict {
 	if x.table.InMinority.Load() {
 		x.refuseInMinority(r)
@@ -21,14 +22,14 @@ func (x *Router) rotateByOwner(p *registry.Procedure, v *registry.CalleeList, r 
 	}
 	q := r.queue()
 	if q != nil && (q.HasBlocked() || r.wait.NeedsCredit() || !q.ReachesCallee()) {
-		// The owner skips the callees that the queue waits for, and those that cannot be reached. If these are all, it is
-		// not asked, since it would return the whole call.
+		// The owner would skip the callees that the queue knows to be busy, and the unreachable callees. If that leaves
+		// none, do not send the call, since the owner would only send it back with its payload.
 		verdict := x.choose(p, v, r, r.group(v), 0, func(*registry.Entry) waiting.Reason { return 0 })
 		if verdict.Reason != 0 {
 			return verdict
 		}
 	}
-	// At the owner, deal checks the epoch. That reads the clock, so it is not done twice.
+	// If this router is the owner, leave the check of the epoch to deal, to avoid reading the clock twice.
 	if p.Slot.Owner.Load() != x.self && x.OwnedEpoch(p.Slot) == 0 {
 		return waiting.Verdict{Reason: x.sendToOwner(p.Slot, r)}
 	}
@@ -40,23 +41,23 @@ func (x *Router) rotateByOwner(p *registry.Procedure, v *registry.CalleeList, r 
 	return result
 }
 
-// deal sends a call to a callee, as the owner of the procedure's slot. In a rotation that is the
-// next turn. origin is the caller's router, and call the number of the call there. Both are used
-// only if it is another router.
+// deal chooses the next callee for r and sends the call to it, as the owner of the procedure's slot. origin is the caller's
+// router. call is the call's number at origin, and is used only if origin is another router.
 func (x *Router) deal(p *registry.Procedure, origin *registry.Member, call uint64, r *routing) waiting.Verdict {
 	d := dealing{origin: origin, call: call}
 	return r.rotate(p, func() waiting.Verdict { return x.dealTurn(p, r, &d) })
 }
 
-// dealing is the state of one call of deal.
+// dealing holds the state that Router.deal keeps across its attempts to choose a callee.
 type dealing struct {
 	origin *registry.Member
 	call   uint64
-	// rerouted reports that the caller's router was told of another router, to which the turn could not be sent.
+	// rerouted is true if the caller's router was told that the call went to another router. If that send fails and a local
+	// callee gets the call, the caller's router must be told again.
 	rerouted bool
 }
 
-// dealTurn is one choice of deal. RotationMu must be held.
+// dealTurn makes one attempt to choose the next callee of the rotation and send r to it. RotationMu must be held.
 func (x *Router) dealTurn(p *registry.Procedure, r *routing, d *dealing) waiting.Verdict {
 	epoch := x.table.DealingEpoch(p.Slot, x.clock.Now())
 	if epoch == 0 {
@@ -69,8 +70,8 @@ func (x *Router) dealTurn(p *registry.Procedure, r *routing, d *dealing) waiting
 	rotation := p.EnsureRotation()
 	next := registry.Turn{Epoch: epoch, Seq: rotation.Dealt.Seq + 1}
 	if rotation.Dealt.Epoch != epoch {
-		// Numbers start at the current time. So they continue to grow if the procedure was removed,
-		// because it had no callees, and is registered again.
+		// Sequence numbers start at the current time. So they keep growing if the procedure is removed for lack of callees,
+		// and is registered again.
 		next.Seq = uint64(x.clock.Now().UnixMicro())
 	}
 	balance := x.balance(p, r)
@@ -106,11 +107,11 @@ func (x *Router) dealTurn(p *registry.Procedure, r *routing, d *dealing) waiting
 	})
 }
 
-// dealHere delivers a turn to a callee at the owner.
+// dealLocal delivers r to the chosen callee e, which is connected to this router, the procedure's owner.
 func (x *Router) dealHere(p *registry.Procedure, e *registry.Entry, r *routing, d *dealing) waiting.Reason {
 	caller := r.caller
 	if d.origin != x.self {
-		// An earlier call may have come directly, for a credit, and been returned.
+		// Keep the order: an earlier call may have been sent directly to this callee, with a credit, and been refused.
 		barred := x.bars.Check(waiting.Way{Origin: d.origin.Hash, Procedure: uint64(p.ID), Callee: e.Stamp}, d.call)
 		if barred != 0 {
 			return barred
@@ -128,10 +129,11 @@ func (x *Router) dealHere(p *registry.Procedure, e *registry.Entry, r *routing, 
 	return 0
 }
 
-// dealAway sends a turn to a callee at another router. balance may be nil.
+// dealRemote forwards r to the chosen callee e at another router. balance may be nil.
 //
-// RotationMu stays held while the frame is added to the link. An owner that hands its slot over takes that lock before
-// it sends its fence, which must not overtake a turn. And a reported load includes all turns up to a number.
+// RotationMu stays held while the frame is queued on the link, for two reasons. An owner that hands over its slot locks the
+// mutex before it sends its fence frame, which must not overtake a forwarded call. And calls must arrive in the order of
+// their sequence numbers, since a load report covers all calls up to a number.
 func (x *Router) dealAway(p *registry.Procedure, e *registry.Entry, r *routing, d *dealing, next registry.Turn, balance *balancer) waiting.Reason {
 	if e.Member.Full() {
 		return waiting.Busy
@@ -147,7 +149,8 @@ func (x *Router) dealAway(p *registry.Procedure, e *registry.Entry, r *routing, 
 	return 0
 }
 
-// sendTurn sends a turn to the router of its callee.
+// sendTurn sends a call whose callee this router has chosen as the owner to the callee's router. It returns false if the
+// call must be routed elsewhere.
 func (x *Router) sendTurn(origin, to *registry.Member, r *routing, turn *wire.Turn) bool {
 	f := peer.NewFrame()
 	if origin == x.self {
@@ -156,7 +159,7 @@ func (x *Router) sendTurn(origin, to *registry.Member, r *routing, turn *wire.Tu
 		return x.endSend(r, turn.Number, to, peer.SendFrame(to, r.via, f))
 	}
 	x.guardAttributes(&turn.Request, to)
-	// Routed must be sent before the turn. Then it arrives before the news that the link broke.
+	// Send Routed first, so that the caller's router knows where the call went before any report that this link broke.
 	peer.Send(origin, nil, wire.Routed{Number: turn.Number, To: to.Hash, Callee: turn.Turn.Stamp})
 	turn.Fill(f)
 	return peer.SendFrame(to, r.via, f)
@@ -183,8 +186,8 @@ func (x *Router) owns(procedure wamp.ID) bool {
 	return x.OwnedEpoch(&x.table.Slots[registry.SlotOf(procedure)]) != 0
 }
 
-// deals reports whether this router may choose the next callee in the rotation of a procedure. Unlike owns, it stays true
-// after a pause of this process, as long as no other router can have given this one up.
+// mayDeal reports whether this router may choose the next callee in a procedure's rotation. Unlike owns, it stays true after
+// a pause of this process, as long as no other router can have declared this router lost.
 func (x *Router) deals(procedure wamp.ID) bool {
 	return x.table.DealingEpoch(&x.table.Slots[registry.SlotOf(procedure)], x.clock.Now()) != 0
 }
@@ -198,7 +201,8 @@ func (x *Router) onDeal(from *registry.Member, f *wire.Frame) {
 	case why == 0:
 		why = x.dealFor(f.Via, from, &deal)
 	case why == waiting.NoCallee && !deal.Listed:
-		// A call that is not listed fails if it is returned for lack of a callee. With this reason it is sent again.
+		// If the caller's router knows no callee either, the reason NoCallee would fail the call. With Stale it is sent
+		// again.
 		why = waiting.Stale
 	}
 	if why == 0 {
@@ -210,7 +214,8 @@ func (x *Router) onDeal(from *registry.Member, f *wire.Frame) {
 	x.refuse(from, f, why)
 }
 
-// dealFor deals a call of another router.
+// dealFor chooses a callee for a call from another router, and sends the call to it. It returns 0 or the reason for refusing
+// the call.
 func (x *Router) dealFor(via *backlog.Via, from *registry.Member, deal *wire.Deal) waiting.Reason {
 	p, ok := deal.Procedure.Find(x.table)
 	if !ok {

@@ -27,8 +27,8 @@ func (x *Router) onCall(from *registry.Member, f *wire.Frame) {
 	}
 }
 
-// deliver delivers a call that has arrived to the callee with this stamp, if that is still connected here. origin is
-// the caller's router.
+// deliver delivers a call that has arrived over a link to the local callee with this stamp. It returns 0 or the reason for
+// refusing the call. origin is the caller's router.
 func (x *Router) deliver(p *registry.Procedure, stamp uint64, r *routing, origin *registry.Member, caller Caller) waiting.Reason {
 	e := p.Callees().FindAt(x.self, stamp)
 	if e == nil {
@@ -51,7 +51,7 @@ func (x *Router) deliver(p *registry.Procedure, stamp uint64, r *routing, origin
 	return why
 }
 
-// delivered notes that a callee here has a call.
+// delivered starts tracking a call that a local callee has accepted, if the caller is on another router.
 func (x *Router) delivered(caller Caller, callee Callee) {
 	c, ok := caller.(*remoteCaller)
 	if ok {
@@ -64,15 +64,14 @@ func (x *Router) delivered(caller Caller, callee Callee) {
 // calleeOf returns the session of a callee that is connected here.
 func calleeOf(e *registry.Entry) Callee { return e.Handle.(Callee) }
 
-// deliveries recycles deliveries. Each one would be allocated otherwise, since Callee is an
-// interface.
+// deliveries is a pool of *Delivery. Passing a Delivery to the interface Callee would otherwise cost an allocation per call.
 var deliveries = sync.Pool{New: func() any { return new(Delivery) }}
 
 // deliverTo delivers a call to a callee that is connected here.
 func (x *Router) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *routing, caller Caller) waiting.Reason {
 	d := deliveries.Get().(*Delivery)
 	v := p.Callees()
-	// A composite literal would be built on the stack and then copied.
+	// Set the fields one by one, since a composite literal would be built on the stack and then copied.
 	d.Via = r.via
 	d.Registration = p.ID
 	d.Caller = caller
@@ -104,8 +103,8 @@ func (x *Router) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *ro
 	if r.caller != nil && r.order != nil && r.order.paths.Remote() {
 		behind = x.ordering.DepartHere(&r.order.paths)
 		if len(v.Entries) > 1 {
-			// This callee may return the call. With a number, it then sorts behind earlier calls of the session that are
-			// still in flight and may be returned too.
+			// This callee may hand the call back. A sequence number then queues it behind the session's earlier calls, which
+			// are still in flight and may come back too.
 			d.number = x.last.Add(1)
 		}
 	}
@@ -129,7 +128,7 @@ func (x *Router) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *ro
 	return reasonOf(err)
 }
 
-// reasonOf returns the reason for an error of Callee.Deliver.
+// reasonOf converts an error of Callee.Deliver to a waiting.Reason.
 func reasonOf(err error) waiting.Reason {
 	switch {
 	case err == nil:

@@ -24,7 +24,7 @@ func (x *Router) procedureName(r *routing) string {
 	return "the procedure"
 }
 
-// failNoProcedure answers a call because there is no callee.
+// failNoProcedure fails r with wamp.error.no_such_procedure.
 func (x *Router) failNoProcedure(r *routing) {
 	why := x.whyUnserved(r)
 	if why != "" {
@@ -69,30 +69,30 @@ func (x *Router) whyUnserved(r *routing) string {
 	return fmt.Sprintf("every instance that has registered %q is drained (spec.traffic)", p.Key.URI)
 }
 
-// failDrained answers a call because spec.traffic drains all instances.
+// failDrained fails r because spec.traffic drains all instances.
 func (x *Router) failDrained(r *routing) {
 	r.fail(wamp.ErrNoAvailableCallee, fmt.Sprintf("every instance that has registered %q is drained (spec.traffic)", x.procedureName(r)))
 }
 
-// failNoneAvailable answers a call because all callees have refused it.
+// failNoneAvailable fails r because all callees have declined it.
 func (x *Router) failNoneAvailable(r *routing) {
 	a := r.failure(wamp.ErrNoAvailableCallee, fmt.Sprintf("every callee of %q answered that it is not available", x.procedureName(r)))
 	a.Declined = true
 	r.caller.Answer(a)
 }
 
-// failTimeout answers a call that has waited too long.
+// failTimeout fails r because no callee became reachable in time.
 func (x *Router) failTimeout(r *routing) {
 	waited := max(RouteWait, x.holdTime(r))
 	r.fail(wamp.ErrNoAvailableCallee, fmt.Sprintf(
 		"no callee of %q could take the call within %v: their routers, or the one that chooses among them, cannot be reached", x.procedureName(r), waited))
 }
 
-// fail refuses a call of a caller at this router that finds no callee. If a callee had it before, the error is
-// wamp.error.canceled, since that callee may have executed it.
+// fail answers a local caller's call with the error uri. If an earlier attempt was lost with its callee, the error is
+// wamp.error.canceled instead, since that callee may have executed the call.
 func (r *routing) fail(uri, text string) { r.caller.Answer(r.failure(uri, text)) }
 
-// failure returns the answer for fail.
+// failure builds the ERROR that fail sends.
 func (r *routing) failure(uri, text string) *Answer {
 	if r.lost > 0 {
 		uri = wamp.ErrCanceled
@@ -105,7 +105,7 @@ func answerError(caller Caller, uri, text string) {
 	caller.Answer(&Answer{Error: uri, Payload: sentence(text)})
 }
 
-// answerLost answers a call that a callee had, or may have had.
+// answerLost fails a call that a callee has or may have received, with wamp.error.canceled.
 func answerLost(caller Caller, text string) {
 	caller.Answer(&Answer{Error: wamp.ErrCanceled, Lost: true, Payload: sentence(text)})
 }
@@ -115,7 +115,8 @@ func sentence(text string) wamp.Payload {
 	return wamp.Payload{Format: wamp.MessagePack, Args: msgp.AppendString(list, strings.ToValidUTF8(text, "\uFFFD"))}
 }
 
-// quote is strconv.Quote, and faster for usual URIs. A client can cause such an error with each message.
+// quote is like strconv.Quote, but faster for ordinary URIs. Speed matters because a client can cause an error message with
+// each call.
 func quote(s string) string {
 	for i := range len(s) {
 		c := s[i]

@@ -1,6 +1,6 @@
 package calls
 
-// ForgetRealm drops the machine for the waiting calls of a realm that has no sessions and no callees any more.
+// ForgetRealm frees the queueing state of a realm that has no sessions and no callees any more, unless it still has queues.
 func (x *Router) ForgetRealm(realm string) {
 	found, ok := x.queued.byRealm.Load(realm)
 	if !ok {

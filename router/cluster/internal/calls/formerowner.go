@@ -6,20 +6,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The calls of a procedure change their path when its slot gets another owner, and when it gets its first callee while
-// calls are on their way to ask the owner. A call on the former path is likely to be returned. Bars do not stop the
-// calls on the new path, and marks delay these only until the earlier call has been refused. So the first call after
-// such a change opens a queue, and that queue recalls the calls on the former path before it sends any.
+// A procedure's calls change their path when its slot gets another owner. They also do when it gets its first callee while
+// calls are on their way to the owner to look for one. A call on the old path is likely to be refused, and later calls could
+// then overtake it: a refusal blocks only the calls behind it on the same path, and package ordering delays the others only
+// until the refusal. So the first call after such a change opens a queue, which sends nothing until the calls on the old
+// path have been delivered or returned.
 
-// question is a call that was sent to an owner because this router knew no callee.
+// ownerLookup records that calls of a procedure were sent to its owner because this router knew no callee.
 type question struct {
 	procedure wamp.ID
 	owner     *registry.Member
-	// old reports that no such call was sent since the last ForgetQuestions.
+	// old is true if no such call has been sent since the last ExpireOwnerLookups.
 	old bool
 }
 
-// noteQuestion records that a call is about to be sent to an owner that may know a callee.
+// noteOwnerLookup records that a call is about to be sent to owner because this router knows no callee.
 func (x *Router) noteQuestion(procedure wamp.ID, owner *registry.Member) {
 	last := &x.questions[registry.SlotOf(procedure)]
 	known := last.Load()
@@ -28,8 +29,8 @@ func (x *Router) noteQuestion(procedure wamp.ID, owner *registry.Member) {
 	}
 }
 
-// ForgetQuestions drops the questions that were last asked before its previous call, because they refer to members. It
-// must run so rarely that those calls have arrived by then.
+// ExpireOwnerLookups drops the entries of x.ownerLookups that have not been used since its previous run, so that they do not
+// keep departed members in memory. The interval between runs must be long enough for those calls to have arrived.
 func (x *Router) ForgetQuestions() {
 	for i := range x.questions {
 		last := &x.questions[i]
@@ -43,15 +44,15 @@ func (x *Router) ForgetQuestions() {
 	}
 }
 
-// noteOwner records the owner that is about to choose a callee of a procedure. It may be this router.
+// noteOwner sets p.LastOwner, unless it is set, to the owner that is about to choose a callee. That may be this router.
 func noteOwner(p *registry.Procedure, owner *registry.Member) {
 	if p.LastOwner.Load() == nil {
 		p.LastOwner.CompareAndSwap(nil, owner)
 	}
 }
 
-// formerOwner returns the owner on a path that new calls of a procedure no longer take, or nil. Calls may be in flight
-// on that path until a queue has recalled them.
+// formerOwner returns an owner through which earlier calls of p were sent and new calls no longer go, or nil. Calls may
+// still be in flight on that path, until a queue has recalled them.
 func (x *Router) formerOwner(p *registry.Procedure) *registry.Member {
 	if flaw.Is(flaw.NoFormerPath) {
 		return nil
@@ -67,7 +68,7 @@ func (x *Router) formerOwner(p *registry.Procedure) *registry.Member {
 	return nil
 }
 
-// ownerDiffers reports whether a procedure has an owner other than a member.
+// ownerDiffers reports whether procedure has an owner, and that owner is not from.
 func (x *Router) ownerDiffers(procedure wamp.ID, from *registry.Member) bool {
 	owner := x.table.Slots[registry.SlotOf(procedure)].Owner.Load()
 	return owner != nil && owner != from

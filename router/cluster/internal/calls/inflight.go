@@ -24,27 +24,28 @@ type openCall struct {
 	// forwarder is the owner that forwarded the call to at, if there is one. If the links between
 	// the two break, the call may not have arrived.
 	forwarder *registry.Member
-	// killed reports that it was canceled with Kill.
+	// killed is true if the call was canceled with mode Kill, and awaits the callee's answer.
 	killed bool
-	// asks reports that it went to the owner because this router knew no callee.
+	// calleeUnknown is true if the call was sent to the owner because this router knew no callee.
 	asks bool
-	// departure counts the call on its path until it is answered. It is the zero value if the order does not matter.
+	// departure registers the call as in flight with package ordering, until it is answered. It is the zero value if the
+	// order does not matter.
 	departure ordering.SentCall
-	// window is set when progressive results have arrived.
+	// window is the flow control for progressive results. It is nil until the first one arrives.
 	window *resultWindow
 }
 
 // followed reports whether the caller has sent further calls behind this one.
 func (c *openCall) followed() bool { return c.order != nil && c.order.paths.SentAfter(c.departure) }
 
-// openShards is the number of locks in openCalls. Calls visit the shards in turn, so more of them would only take
-// more of the processor's cache.
+// openShards is the number of locks in openCalls. Consecutive calls cycle through all shards, so more shards would only use
+// more CPU cache.
 const openShards = 8
 
-// openCalls are the calls of callers here that are on another router, by number. Consecutive numbers
-// are in different shards, so concurrent calls rarely share a lock.
+// openCalls holds the local callers' calls that are at another router, by call number. Consecutive numbers are in different
+// shards, so concurrent calls rarely share a lock.
 //
-// Each of them is in stateInFlight, names the router that has it, and is in no queue.
+// Invariant: each call is in stateInFlight, names the router that has it, and is in no queue.
 type openCalls struct {
 	shards [openShards]struct {
 		sync.Mutex
@@ -91,7 +92,7 @@ func (o *openCalls) take(call uint64) (openCall, bool) {
 	return c, ok
 }
 
-// remove is take for a call that still counts on its path.
+// remove is like take, but package ordering still treats the call as in flight, until departure.End is called.
 func (o *openCalls) remove(call uint64) (openCall, bool) {
 	s := &o.shards[call%openShards]
 	s.Lock()
@@ -100,8 +101,8 @@ func (o *openCalls) remove(call uint64) (openCall, bool) {
 	return c, ok
 }
 
-// each calls f for every call. It copies one shard at a time, so f may change it. The order is
-// fixed, so that simulations are reproducible.
+// each calls f for every call. It copies one shard at a time, so f may modify o. The order is fixed, so that simulations are
+// reproducible.
 func (o *openCalls) each(f func(uint64, openCall)) {
 	for i := range o.shards {
 		s := &o.shards[i]
@@ -121,9 +122,9 @@ func (o *openCalls) each(f func(uint64, openCall)) {
 	}
 }
 
-// beginSend puts a call of a caller here in flight to a member, and completes its request. The frame must be sent
-// next, and endSend called with the result. The record is stored first because the answer can arrive at once.
-// dealt reports that the member chooses the callee.
+// beginSend records a local caller's call as in flight to the router to, and completes request. The caller must then send
+// the frame, and call endSend with the result. The record is stored first because the answer can arrive at once. dealt is
+// true if the receiving router chooses the callee.
 func (x *Router) beginSend(r *routing, request *wire.Request, to *registry.Member, dealt bool) {
 	x.guardAttributes(request, to)
 	request.Number = x.last.Add(1)
@@ -151,7 +152,8 @@ func (x *Router) endSend(r *routing, number uint64, to *registry.Member, sent bo
 	if r.caller.Open() {
 		return true
 	}
-	// The call was canceled meanwhile: with an earlier number, or with this one before the call was sent.
+	// The call was canceled meanwhile, and the cancellation missed it: it used an earlier call number, or was sent before
+	// the call.
 	i := &Interruption{Mode: KillNoWait, Reason: wamp.ErrCanceled}
 	if !x.cancelAt(number, i) {
 		peer.Send(to, nil, x.cancellation(number, r.procedure, nil, i))
@@ -182,10 +184,10 @@ func (x *Router) onRouted(owner *registry.Member, routed wire.Routed) {
 	}
 }
 
-// answers recycles answers. Each one would be allocated otherwise, since Caller is an interface.
+// answers is a pool of *Answer. Passing an Answer to the interface Caller would otherwise cost an allocation per call.
 var answers = sync.Pool{New: func() any { return new(Answer) }}
 
-// onAnswer passes an answer to its caller. Only the first final answer finds the record.
+// onAnswer passes an answer from another router to the local caller. Answers after the first final answer are dropped.
 func (x *Router) onAnswer(via *backlog.Via, from *registry.Member, answer wire.Answer) {
 	var c openCall
 	var ok bool
@@ -205,7 +207,8 @@ func (x *Router) onAnswer(via *backlog.Via, from *registry.Member, answer wire.A
 	a.Served = answer.Served
 	a.Details = answer.Details
 	a.Payload = answer.Payload
-	if a.Error != "" { // the callee's router may be of a release that leaves the mark in place
+	// A callee's error must not look like a refusal by the router. Older routers do not remove that marker, so do it here.
+	if a.Error != "" {
 		a.Error, a.Payload = refusals.PassedOn(a.Error, a.Payload)
 	}
 	c.caller.Answer(a)
@@ -216,7 +219,7 @@ func (x *Router) onAnswer(via *backlog.Via, from *registry.Member, answer wire.A
 	}
 }
 
-// InFlight implements cluster.Realm.InFlight, which has the contract.
+// InFlight reports whether call is at another router, or on its way there. See cluster.Realm.InFlight.
 func (x *Router) InFlight(call uint64) bool {
 	_, ok := x.open.get(call)
 	return ok

@@ -7,8 +7,8 @@ import (
 
 // The methods here let the simulation look into a Router.
 
-// SetWaitingHooks sets the functions for cluster.Config.CallHeld, and for a check after each step of waiting calls.
-// Either may be nil.
+// SetWaitingHooks sets two callbacks, either of which may be nil. holdBegan is cluster.Config.CallHeld. afterStep is called
+// after each step of a realm's queues, so that tests can check them.
 func (x *Router) SetWaitingHooks(holdBegan func(), afterStep func(*waiting.Machine)) {
 	x.queued.holdBegan = holdBegan
 	x.queued.afterStep = afterStep
@@ -20,7 +20,8 @@ func (x *Router) Queues() int { return int(x.queued.queueCount.Load()) }
 // Arbiters returns the number of callees here for which calls wait.
 func (x *Router) Arbiters() int { return int(x.arbiters.count.Load()) }
 
-// Overtakes reports whether a call of a member would overtake others that wait for a callee here.
+// Overtakes reports whether delivering call, from the router with the hash origin, to the local callee with this stamp would
+// overtake waiting or refused calls.
 func (x *Router) Overtakes(origin uint64, procedure wamp.ID, stamp, call uint64) bool {
 	a := x.arbiters.find(calleeKey{procedure, stamp})
 	if a != nil && !a.Empty() {

@@ -11,8 +11,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The dealer enforces instanceConcurrency. This file decides which procedure gets a free place: the arbiters of one
-// session and service grant only the room that their common waiting.InstanceArbiter assigns to them.
+// The dealer enforces instanceConcurrency. This file decides which procedure gets a free place in that limit. The arbiters
+// of a session's procedures in one service share a waiting.InstanceArbiter, and grant only the capacity that it assigns to
+// them.
 
 // instanceKey identifies the registrations that share one instanceConcurrency.
 type instanceKey struct {
@@ -20,7 +21,7 @@ type instanceKey struct {
 	service string
 }
 
-// instanceOf returns the key of a callee, or the zero value if it has no instanceConcurrency.
+// instanceOf returns the key of the instanceConcurrency limit that applies to the callee e, or the zero value if none does.
 func instanceOf(v *registry.CalleeList, e *registry.Entry) instanceKey {
 	if v.Pool == nil || v.Pool.InstanceConcurrency == 0 {
 		return instanceKey{}
@@ -28,9 +29,9 @@ func instanceOf(v *registry.CalleeList, e *registry.Entry) instanceKey {
 	return instanceKey{e.Session, v.Pool.Service}
 }
 
-// instances has the instance of each arbiter that has one.
+// instances holds the shared state of each local instanceConcurrency limit for which calls are waiting.
 type instances struct {
-	// mu is a leaf. It guards byKey and instance.arbiters.
+	// mu guards byKey and instance.arbiters. No other lock is taken while it is held.
 	mu    sync.RWMutex
 	byKey map[instanceKey]*instance
 }
@@ -38,19 +39,20 @@ type instances struct {
 type instance struct {
 	key    instanceKey
 	callee contract.Callee
-	// load is Callee.Load.
+	// load returns a registration's open calls and concurrency limit; it is Callee.Load.
 	load func(wamp.ID) (open, limit int)
 	now  func() time.Time
-	// arbiters is the number of arbiters with this instance. It is not 0.
+	// arbiters counts the arbiters that refer to this instance. The instance is deleted when it reaches 0.
 	arbiters int
 
 	mu sync.Mutex
 	waiting.InstanceArbiter[*arbiter]
-	// sharingTime has the arbiters of this instance whose procedures declare queue.share: Time.
+	// sharingTime holds this instance's arbiters whose procedures declare queue.share: Time.
 	sharingTime map[*arbiter]bool
 }
 
-// find returns the instance of a callee. It returns nil if no call waits for a limit that the callee shares.
+// find returns the state of the instanceConcurrency limit that applies to e. It returns nil if there is no such limit, or no
+// call waits for it.
 func (s *instances) find(v *registry.CalleeList, e *registry.Entry) *instance {
 	key := instanceOf(v, e)
 	if key.session == 0 {
@@ -61,7 +63,8 @@ func (s *instances) find(v *registry.CalleeList, e *registry.Entry) *instance {
 	return s.byKey[key]
 }
 
-// assign links an arbiter to the instance of its callee, which follows the declaration. a.mu must be held.
+// assign points a.instance to the instanceConcurrency limit that is currently declared for the callee e, if any. a.mu must
+// be held.
 func (s *instances) assign(x *Router, a *arbiter, v *registry.CalleeList, e *registry.Entry) {
 	key := instanceOf(v, e)
 	if a.instance != nil && a.instance.key == key {
@@ -83,8 +86,8 @@ func (s *instances) assign(x *Router, a *arbiter, v *registry.CalleeList, e *reg
 	a.instance.arbiters++
 }
 
-// release removes an arbiter from its instance, if it has one. The others get its room with the next poll at the latest.
-// a.mu must be held.
+// release detaches a from a.instance, if that is set. The instance's other arbiters get a's capacity at the next poll at the
+// latest. a.mu must be held.
 func (s *instances) release(a *arbiter) {
 	in := a.instance
 	if in == nil {
@@ -103,7 +106,8 @@ func (s *instances) release(a *arbiter) {
 	}
 }
 
-// lock begins a decision of an arbiter. room and why are the results of Router.roomAt, which it reduces to the arbiter's part.
+// lock locks the instance while a admits calls or grants credits. It takes the results of Router.roomAt, room and why, and
+// returns them reduced to a's share of instanceConcurrency.
 func (in *instance) lock(a *arbiter, room int, why waiting.Reason) (int, waiting.Reason) {
 	in.mu.Lock()
 	own := in.update(a, why)
@@ -117,8 +121,8 @@ func (in *instance) lock(a *arbiter, room int, why waiting.Reason) (int, waiting
 	return room, 0
 }
 
-// unlock ends a decision, and wakes the arbiters that have the turn after it. Their locks precede that of the
-// instance, so another goroutine takes them.
+// unlock unlocks the instance, and wakes the arbiters that are next to get capacity. Their mutexes come before the
+// instance's in the lock order, so they run on another goroutine.
 func (in *instance) unlock(x *Router, a *arbiter, why waiting.Reason) {
 	in.update(a, why)
 	due := in.Due()
@@ -133,7 +137,8 @@ func (in *instance) unlock(x *Router, a *arbiter, why waiting.Reason) {
 	})
 }
 
-// callEnded passes on the place that a call of a procedure has left. That procedure need not have an arbiter. in may be nil.
+// callEnded offers the capacity that an ended call of procedure has freed to the instance's waiting procedures. procedure
+// need not have an arbiter. in may be nil.
 func (in *instance) callEnded(x *Router, via *backlog.Via, procedure wamp.ID) {
 	if in == nil {
 		return
@@ -150,7 +155,8 @@ func (in *instance) callEnded(x *Router, via *backlog.Via, procedure wamp.ID) {
 	}
 }
 
-// update reads the callee's room and an arbiter's demand. It returns what the procedure's own concurrency leaves.
+// update passes the callee's free capacity and a's demand to the InstanceArbiter. It returns the capacity left under the
+// procedure's own concurrency limit.
 func (in *instance) update(a *arbiter, why waiting.Reason) int {
 	own, shared, ok := in.callee.SharedRoom(a.key.procedure)
 	if ok {
@@ -158,7 +164,7 @@ func (in *instance) update(a *arbiter, why waiting.Reason) int {
 	}
 	demand := a.Demand(own)
 	if a.resting || why != 0 && why != waiting.Limit {
-		demand.Wants = false // it must not keep a place from the others
+		demand.Wants = false // a cannot use capacity now, so reserve none for it
 	}
 	in.Update(a, demand)
 	in.chargeProcedure(a)

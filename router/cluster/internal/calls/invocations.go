@@ -13,23 +13,21 @@ type remoteCall struct {
 	number uint64
 }
 
-// remoteInvocation is a call from another router that a callee here has.
+// remoteInvocation is a call from another router that is open at a local callee.
 type remoteInvocation struct {
 	callee Callee
 	caller *remoteCaller
 }
 
-// invocationIndex finds the callee of a call from another router, so that a cancellation searches no
-// session.
+// invocationIndex maps a call from another router to its local callee, so that a cancellation need not search the sessions.
 //
-// Most calls are never canceled and should not pay for an index. So the first cancellation builds it,
-// deliveries keep it current from then on, and the next audit drops it. Building costs as much as
-// that audit does.
+// Most calls are never canceled and should not pay for an index. So the first cancellation builds the index, deliveries keep
+// it current from then on, and the next Router.audit drops it. Building it costs as much as one audit.
 type invocationIndex struct {
-	// building is held while the index is filled, so that no lookup sees a part of it.
+	// building is held while the index is filled, so that no lookup sees an incomplete index.
 	building sync.Mutex
-	// byCall is nil while there is no index. Otherwise it has every open call from another router.
-	// It may also have calls that have ended.
+	// byCall is nil until the index is built. It then contains every open call from another router, and possibly some that
+	// have ended.
 	byCall atomic.Pointer[registry.Shards[remoteCall, remoteInvocation]]
 }
 
@@ -50,7 +48,8 @@ func (i *invocationIndex) remove(caller *remoteCaller) {
 
 func (i *invocationIndex) drop() { i.byCall.Store(nil) }
 
-// findInvocation returns the callee here that has a call from another router.
+// findInvocation returns the local invocation of a call from another router, and reports whether it found one. It builds the
+// index if needed.
 func (x *Router) findInvocation(call remoteCall) (remoteInvocation, bool) {
 	i := &x.invocations
 	i.building.Lock()
@@ -61,7 +60,7 @@ func (x *Router) findInvocation(call remoteCall) (remoteInvocation, bool) {
 	}
 	index = &registry.Shards[remoteCall, remoteInvocation]{}
 	index.Init()
-	// The index is published before it is filled. A call that the search misses is added by its delivery.
+	// Publish the index before filling it, so that a concurrent delivery adds any call that the scan misses.
 	i.byCall.Store(index)
 	x.pending(func(callee Callee, caller Caller) {
 		remote, ok := caller.(*remoteCaller)

@@ -10,15 +10,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The owner of the procedure's slot chooses the least busy callee. It deals the calls of all
-// routers as turns of the rotation. It asks the callees of its own router for their load. The
-// other routers report the load of their callees whenever a call ends.
+// With LeastBusy, the owner of the procedure's slot chooses the callee for the calls of all routers, on the same path as for
+// round-robin. It reads the load of its local callees directly. The other routers report the load of their callees whenever
+// a call ends.
 
-// balancer is the owner's state of a procedure, for one epoch. Procedure.RotationMu guards it.
+// balancer holds the callees' loads at the owner of a LeastBusy procedure, for one ownership epoch. Procedure.RotationMu
+// guards it.
 type balancer struct {
 	epoch uint64
-	loads map[uint64]*remoteLoad // of callees on other routers, by stamp
-	// order must learn of each load that falls.
+	loads map[uint64]*remoteLoad // the loads of callees on other routers, by stamp
+	// order keeps the callees sorted by load. It must be updated whenever a load falls.
 	order registry.LoadOrder
 }
 
@@ -26,12 +27,12 @@ type balancer struct {
 type remoteLoad struct {
 	member *registry.Member
 	registry.Load
-	// dealt are the numbers of the callee's turns that the last report does not include.
+	// dealt holds the sequence numbers of the calls sent to the callee that its last load report does not include.
 	dealt []uint64
 }
 
-// balance prepares the choice for a call, and returns nil if the policy alone chooses.
-// RotationMu must be held.
+// balance sets up r.skip to choose the least busy callee, and returns p's balancer. It returns nil if p does not use
+// LeastBusy. RotationMu must be held.
 func (x *Router) balance(p *registry.Procedure, r *routing) *balancer {
 	r.skip.Load = nil
 	r.skip.Order = nil
@@ -40,19 +41,20 @@ func (x *Router) balance(p *registry.Procedure, r *routing) *balancer {
 	}
 	b := x.balancerOf(p)
 	r.skip.Load = func(e *registry.Entry) registry.Load { return b.load(p, e) }
-	if !p.Callees().Divided() { // each group of spec.traffic is a list of its own
+	// b.order caches one list, but spec.traffic makes a list for each group.
+	if !p.Callees().Divided() {
 		r.skip.Order = &b.order
 	}
 	return b
 }
 
-// reorder notes that the load of a callee may have fallen.
+// reorder updates b.order after the load of the callee with this stamp may have fallen.
 func (b *balancer) reorder(p *registry.Procedure, stamp uint64) {
 	b.order.Update(stamp, func(e *registry.Entry) registry.Load { return b.load(p, e) })
 }
 
-// balancerOf returns the state of a procedure for the epoch in which this router owns it. What an
-// earlier epoch left is void: other owners have dealt since.
+// balancerOf returns p's balancer for the current ownership epoch, and creates it if needed. Loads from an earlier epoch are
+// discarded, since other owners have sent calls meanwhile.
 func (x *Router) balancerOf(p *registry.Procedure) *balancer {
 	b, _ := p.Balancer.(*balancer)
 	epoch := p.Slot.Active.Load()
@@ -60,7 +62,7 @@ func (x *Router) balancerOf(p *registry.Procedure) *balancer {
 		b = &balancer{epoch: epoch, loads: map[uint64]*remoteLoad{}}
 		p.Balancer = b
 		x.balanced.Set(p.ID, p)
-		if x.newBalancers.Add(1) > x.table.ProcedureCount.Load() { // so each one pays for a constant part of the pass
+		if x.newBalancers.Add(1) > x.table.ProcedureCount.Load() { // prune rarely, so that the amortized cost is constant
 			x.pruneBalanced()
 		}
 	}
@@ -76,10 +78,10 @@ func (b *balancer) load(p *registry.Procedure, e *registry.Entry) registry.Load 
 	if l != nil {
 		return registry.Load{Open: l.Open + len(l.dealt), Limit: l.Limit}
 	}
-	return registry.Load{Limit: int(p.Callees().Concurrency)} // until the first call causes a report
+	return registry.Load{Limit: int(p.Callees().Concurrency)} // assume that the callee is idle until its first report
 }
 
-// dealt notes that a callee on another router got a turn. b may be nil.
+// dealt adds a call that was just sent to the remote callee e to e's load. b may be nil.
 func (b *balancer) dealt(x *Router, p *registry.Procedure, e *registry.Entry, turn registry.Turn) {
 	if b == nil {
 		return
@@ -89,7 +91,7 @@ func (b *balancer) dealt(x *Router, p *registry.Procedure, e *registry.Entry, tu
 		b.prune(p)
 		l = &remoteLoad{member: e.Member, Load: registry.Load{Limit: int(p.Callees().Concurrency)}}
 		b.loads[e.Stamp] = l
-		// It may have calls of which no end is near.
+		// Ask for the callee's load, since it may have long calls whose end would be reported only much later.
 		peer.Send(e.Member, nil, wire.Load{Procedure: wire.Procedure{ID: p.ID}, Asker: x.self.Hash, Turn: turn})
 	}
 	l.dealt = append(l.dealt, turn.Seq)
@@ -108,15 +110,15 @@ func (x *Router) reportLoad(p *registry.Procedure, stamp uint64, via *backlog.Vi
 	}
 }
 
-// sendLoad sends the load of a callee here to a procedure's owner. The load includes the owner's turns
-// up to seen.
+// sendLoad sends the load of the local callee e to p's owner. seen identifies the owner's last call that the load includes.
 func sendLoad(owner *registry.Member, p *registry.Procedure, e *registry.Entry, seen registry.Turn, via *backlog.Via) {
 	seen.Stamp = e.Stamp
 	open, limit := calleeOf(e).Load(p.ID)
 	peer.Send(owner, via, wire.Load{Procedure: wire.Procedure{ID: p.ID}, Turn: seen, Load: registry.Load{Open: open, Limit: limit}})
 }
 
-// skipTurn handles a turn whose call is over: the owner counts it until it gets a report.
+// skipTurn handles a forwarded call that is not delivered because it has already ended. With LeastBusy it sends a load
+// report, since the owner counts the call until then.
 func (x *Router) skipTurn(turn *wire.Turn) {
 	p, ok := turn.Procedure.Find(x.table)
 	if !ok || !turn.WantsLoad {
@@ -130,7 +132,7 @@ func (x *Router) skipTurn(turn *wire.Turn) {
 	}
 }
 
-// isIdle reports whether a callee here has no call besides one.
+// isIdle reports whether the local callee with this stamp has no open call other than the call just delivered.
 func (x *Router) isIdle(p *registry.Procedure, stamp uint64) bool {
 	e := p.Callees().FindLocal(stamp)
 	if e == nil {
@@ -140,7 +142,7 @@ func (x *Router) isIdle(p *registry.Procedure, stamp uint64) bool {
 	return open <= 1
 }
 
-// onLoad handles a report of another router, or the question of an owner.
+// onLoad handles a load report from a callee's router, or an owner's request for such a report.
 func (x *Router) onLoad(from *registry.Member, load wire.Load) {
 	p, ok := load.Procedure.Find(x.table)
 	if !ok {
@@ -149,7 +151,7 @@ func (x *Router) onLoad(from *registry.Member, load wire.Load) {
 	p.RotationMu.Lock()
 	defer p.RotationMu.Unlock()
 	if load.Asker != 0 {
-		// The owner's turns up to this one came before the question, so the load includes them.
+		// The owner's calls up to load.Turn arrived before this request, so the load includes them.
 		e := p.Callees().FindLocal(load.Turn.Stamp)
 		if e != nil {
 			sendLoad(from, p, e, load.Turn, nil)
@@ -173,7 +175,7 @@ func (x *Router) onLoad(from *registry.Member, load wire.Load) {
 	b.reorder(p, load.Turn.Stamp)
 }
 
-// prune removes callees that have left.
+// prune deletes the loads of callees that have left, once they outnumber the current callees.
 func (b *balancer) prune(p *registry.Procedure) {
 	v := p.Callees()
 	if len(b.loads) <= 2*len(v.Entries) {
@@ -186,7 +188,7 @@ func (b *balancer) prune(p *registry.Procedure) {
 	}
 }
 
-// pruneBalanced removes procedures that no longer exist.
+// pruneBalanced removes the procedures that no longer exist from x.balanced.
 func (x *Router) pruneBalanced() {
 	x.newBalancers.Store(0)
 	x.balanced.Each(func(id wamp.ID, p *registry.Procedure) {
@@ -195,14 +197,14 @@ func (x *Router) pruneBalanced() {
 			return
 		}
 		taken, ok := x.balanced.Take(id)
-		if ok && taken != p { // it was registered again meanwhile
+		if ok && taken != p { // the procedure was registered again meanwhile
 			x.balanced.Set(id, taken)
 		}
 	})
 }
 
-// dropLoads removes what is known of a member whose links broke: its callees' loads, since turns may
-// be lost with the links.
+// dropLoads discards the loads of the callees at m after the links to m broke, since calls counted in them may have been
+// lost.
 func (x *Router) dropLoads(m *registry.Member) {
 	x.pruneBalanced()
 	x.balanced.Each(func(_ wamp.ID, p *registry.Procedure) {

@@ -12,10 +12,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 )
 
-// LinkDown answers the calls that a member had when the links to it broke, up to the call
-// last. Whether a callee has received them is not known. Turns that one of the two members dealt to
-// the other may be lost as well, even for callers on third members. These members are informed,
-// with the numbers of their open calls that were delivered here.
+// LinkDown fails the calls up to the number last that were at m when the links to m broke. Whether a callee has received
+// them is unknown. Calls that this router and m forwarded to each other as owners may be lost as well, even if their callers
+// are on other routers. So LinkDown notifies all routers, and sends each the numbers of its open calls that were delivered
+// here.
 func (x *Router) LinkDown(m *registry.Member, last uint64) {
 	m.LastLostCall.Store(last)
 	x.dropProgress(m)
@@ -29,9 +29,9 @@ func (x *Router) LinkDown(m *registry.Member, last uint64) {
 	x.audit()
 }
 
-// askForOpenCalls asks the members to which a lost owner forwarded calls made here whether they
-// have these calls. They report it themselves when their own links to the owner break. But on their
-// side the links may have been down before, while the owner still forwarded calls on them.
+// askForOpenCalls asks the routers to which the lost owner forwarded local calls whether these calls have arrived. Those
+// routers report that unasked when their own links to the owner break. But they may have seen the links break earlier, while
+// the owner was still forwarding calls on them.
 func (x *Router) askForOpenCalls(owner *registry.Member, last uint64) {
 	at := map[*registry.Member]bool{}
 	x.open.each(func(call uint64, c openCall) {
@@ -49,16 +49,14 @@ func (x *Router) askForOpenCalls(owner *registry.Member, last uint64) {
 	}
 }
 
-// LinkUp handles that the links to a member are new. What it sent on the old ones may be lost.
-// So a call that was made until now may have been answered already, even if an owner reports only
-// later where it is.
+// LinkUp is called when new links to m are established. Answers that m sent on the old links may be lost. So any call made
+// until now is treated as lost if an owner reports later that it was forwarded to m.
 func (x *Router) LinkUp(m *registry.Member) {
 	m.LastLostCall.Store(x.last.Load())
 	x.ordering.LinkUp(m)
 }
 
-// deliveredHere returns the numbers of the open calls that were delivered here, by the member of
-// their caller.
+// deliveredHere maps each other router to the numbers of its calls that are open at local callees.
 func (x *Router) deliveredHere() map[*registry.Member]wire.Numbers {
 	delivered := map[*registry.Member]wire.Numbers{}
 	x.pending(func(_ Callee, caller Caller) {
@@ -70,10 +68,9 @@ func (x *Router) deliveredHere() map[*registry.Member]wire.Numbers {
 	return delivered
 }
 
-// onLost handles that the links between two other members broke. Calls made here that one of them
-// forwarded to the other are lost if the other does not have them. The sender has included the
-// calls that it has. The other member is asked, since it may have sent its report before the sender
-// noticed.
+// onLost handles a report that the links between the sender and a third router broke. A local call that one of them
+// forwarded to the other is lost unless it has arrived. The report lists the calls that have arrived at the sender. The
+// third router is asked for its list, since it may have sent its own report before the sender noticed the break.
 func (x *Router) onLost(from *registry.Member, report wire.Lost) {
 	lost := x.table.Member(report.Router)
 	if lost == nil {
@@ -97,7 +94,8 @@ func (x *Router) onOpenCallsQuery(from *registry.Member, query wire.OpenCallsQue
 	answer()
 }
 
-// onOpenCalls handles that answer, for the calls up to the last one at the time of the query.
+// onOpenCalls handles the answer to a wire.OpenCallsQuery: it fails the calls made before the query that have not arrived at
+// from.
 func (x *Router) onOpenCalls(from *registry.Member, open wire.OpenCalls) {
 	owner := x.table.Member(open.Owner)
 	if owner != nil {
@@ -105,7 +103,8 @@ func (x *Router) onOpenCalls(from *registry.Member, open wire.OpenCalls) {
 	}
 }
 
-// cancelMissing answers the calls that an owner forwarded to a member that does not have them.
+// cancelMissing fails the calls up to the number last that owner forwarded to the router at, unless they are listed in
+// present.
 func (x *Router) cancelMissing(at, owner *registry.Member, present wire.Numbers, last uint64) {
 	delivered := map[uint64]bool{}
 	for call := range present.All {
@@ -116,7 +115,7 @@ func (x *Router) cancelMissing(at, owner *registry.Member, present wire.Numbers,
 	})
 }
 
-// answerLostWhere answers the calls that which selects, because they were lost with a member.
+// answerLostWhere fails the calls in flight that satisfy the predicate, as lost with the router m.
 func (x *Router) answerLostWhere(m *registry.Member, which func(uint64, *openCall) bool) {
 	if flaw.Is(flaw.NoLostAnswers) {
 		return
@@ -138,8 +137,9 @@ func (x *Router) answerLostWhere(m *registry.Member, which func(uint64, *openCal
 	})
 }
 
-// answerLostQuestion answers an idempotent call that went to the owner only because this router knew no callee. It
-// counts as lost if there is a registration that the owner may have known. That is known here after OrderWait.
+// answerLostLookup fails an idempotent call that was lost at the owner, to which it went only because this router knew no
+// callee. It first waits for OrderWait, by which time any registration known to the owner has arrived here. If there is one,
+// the call is reported as lost, and otherwise as having no callee.
 func (x *Router) answerLostQuestion(c callRecord, text string) {
 	x.clock.AfterFunc(waiting.OrderWait, func() {
 		p := x.Serving(c.realm, c.name)
@@ -151,11 +151,11 @@ func (x *Router) answerLostQuestion(c callRecord, text string) {
 	})
 }
 
-// lossPause is what each loss of a call adds to the pause of answerUnreachable.
+// lossPause is the delay that answerUnreachable adds for each earlier loss of the same call.
 const lossPause = 250 * time.Millisecond
 
-// answerUnreachable answers a call that an owner has forwarded beyond the links of this router. While a
-// split heals, that happens to each attempt of an idempotent call. So the pause grows with its losses.
+// answerUnreachable fails a call that an owner has forwarded to a router which this router cannot reach. While a split
+// heals, that happens to each retry of an idempotent call. So the answer is delayed in proportion to losses, as a back-off.
 func (x *Router) answerUnreachable(caller Caller, losses int) {
 	answer := func() { answerLost(caller, "the call was lost: the router of its callee cannot be reached") }
 	if losses == 0 {
@@ -165,9 +165,8 @@ func (x *Router) answerUnreachable(caller Caller, losses int) {
 	x.clock.AfterFunc(min(time.Duration(losses)*lossPause, waiting.OrderWait), answer)
 }
 
-// mayHaveLost reports whether links on the path of the call, or of its answer, broke after the call
-// began, and before this router knew that the member has it. In that case no other router will
-// report the loss.
+// mayHaveLost reports whether a link that call or its answer needs broke after the call began, and before this router
+// learned that owner forwarded it to m. In that case no other router will report the loss.
 func mayHaveLost(m *registry.Member, call uint64, owner *registry.Member) bool {
 	if !m.Up.Load() || call <= m.LastLostCall.Load() {
 		return true

@@ -9,33 +9,33 @@ import (
 )
 
 const (
-	// CopyOverhead is the size that a copy of a call counts in addition to its payload and details.
+	// CopyOverhead is the number of bytes charged for a copy of a call in addition to its payload and details.
 	CopyOverhead = 256
 	// waitOverhead is the size of the routing and the waitState of a waiting call, beyond CopyOverhead.
 	waitOverhead = 768
-	// queueOverhead is the size of a waiting.Queue with one lane and its entries in maps, without its URI.
+	// queueOverhead is the number of bytes charged for a minimal waiting.Queue and its map entries, not counting its URI.
 	queueOverhead = 1280
 )
 
-// callMemory is what a routing has taken from its caller's budget. All of it is returned by freeMemory.
+// callMemory tracks the memory that a call has charged to its caller's budget. freeMemory returns all of it.
 type callMemory struct {
-	must  bool // see Call.Must
+	must  bool // the call may exceed the budget; see Call.Must
 	owned bool // details, payload and uri are copies that belong to the call
-	// paysQueue reports that overhead includes a queue, or will when the call is copied.
+	// paysQueue is true if the memory of the call's queue is charged to this call, now or when the call is copied.
 	paysQueue bool
-	// overhead and content are the bytes for the structures and for the copies.
+	// overhead is the number of bytes charged for bookkeeping, and content the number charged for the copy of the call.
 	overhead, content int
-	// buffer has the payload, unless the caller keeps a copy.
+	// buffer holds the copied payload. It is nil if the call uses the caller's own copy.
 	buffer *waiting.Buffer
 }
 
-// size returns the size that a copy of the call counts.
+// size returns the number of bytes that are charged for a copy of the call.
 func (r *routing) size() int {
 	return CopyOverhead + len(r.uri) + len(r.details.Raw) + r.payload.Size()
 }
 
-// own makes a call independent of its message or frame. If there is no memory for the copy, it
-// returns what to wait for. freeMemory must be called when the call is on its way or over.
+// own copies the call's content out of its message or frame, and charges the caller's budget. If the budget is used up, it
+// returns a Waiter. freeMemory must be called when the call has been sent or has ended.
 func (r *routing) own() Waiter {
 	if r.owned {
 		return nil
@@ -111,8 +111,8 @@ func (r *routing) freeMemory() {
 	}
 }
 
-// refuseForbidden answers a call that its caller may not make any more, and reports whether it did.
-// It is used for calls that had to wait, or were lost with their callee.
+// refuseForbidden fails r if its caller no longer has permission for it, and reports whether it did. It is used for calls
+// that had to wait, or were lost with their callee.
 func (x *Router) refuseForbidden(r *routing) bool {
 	if !r.caller.Open() {
 		return false
@@ -136,8 +136,8 @@ func (x *Router) copyFrame(f *wire.Frame) *wire.Frame {
 	return f.Copy()
 }
 
-// freeFrame returns the memory of a copied frame.
+// freeFrame returns the memory of a frame from copyFrame to the budget.
 func (x *Router) freeFrame(f *wire.Frame) { x.Memory.Give(copySize(f)) }
 
-// copySize returns the size that a copy of a frame counts.
+// copySize returns the number of bytes that are charged for a copy of f.
 func copySize(f *wire.Frame) int { return CopyOverhead + f.ContentSize() }

@@ -13,14 +13,15 @@ import (
 
 // Order preserves the order of the calls of one session. The zero value is ready to use.
 type Order struct {
-	// queued counts its calls that wait, which later ones must not overtake.
+	// queued counts the session's waiting calls, which its later calls must not overtake.
 	queued waiting.Caller
-	// paths has its calls in flight.
+	// paths tracks the session's calls in flight, by the path that they took.
 	paths ordering.Session
 }
 
-// deliverBehind delivers a call that must arrive behind marks. If one is missing, the callee stores the call until
-// Release. number is that of the call at its caller's router, or 0 if it was not sent.
+// deliverBehind delivers a call that must not overtake its session's calls on other paths. behind lists the marker frames
+// that follow those calls. If one has not arrived, the callee holds the call until Callee.Release. number is the call's
+// number at its caller's router, or 0 if the call never left that router.
 func (x *Router) deliverBehind(to Callee, d *Delivery, behind wire.Marks, number uint64) error {
 	origin := x.self
 	c, ok := d.Caller.(*remoteCaller)
@@ -41,7 +42,8 @@ func (x *Router) deliverBehind(to Callee, d *Delivery, behind wire.Marks, number
 // minAwaitPause is the shortest pause between two checks of AwaitCalls.
 const minAwaitPause = 100 * time.Microsecond
 
-// AwaitCalls implements cluster.Realm.AwaitCalls, which has the contract.
+// AwaitCalls blocks until a session's earlier calls of registration have reached the local callees or wait for capacity, for
+// at most waiting.OrderWait. See cluster.Realm.AwaitCalls.
 func (x *Router) AwaitCalls(ctx context.Context, realm string, via *backlog.Via, o *Order, registration wamp.ID) {
 	queues := x.queuesOf(realm)
 	routed := func() bool {
@@ -56,7 +58,7 @@ func (x *Router) AwaitCalls(ctx context.Context, realm string, via *backlog.Via,
 			return false
 		}
 		behind := x.ordering.DepartHere(&o.paths)
-		return x.ordering.Arrived(behind) && routed() // a call may have been returned before the mark
+		return x.ordering.Arrived(behind) && routed() // check again: a call may have been refused and queued meanwhile
 	}
 	began := time.Now()
 	for !arrived() && time.Since(began) < waiting.OrderWait && ctx.Err() == nil {

@@ -9,33 +9,33 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Outlier detection: the router of a callee counts the calls that it fails in a row, whichever
-// routers they come from. When there are too many, it records in its list that the callee is ejected.
-// Calls avoid the callee at every router until the ejection ends.
+// Outlier detection: a callee's router counts the callee's consecutive failed calls, whichever routers they come from. When
+// there are too many, it marks the callee's record as ejected. All routers then avoid the callee until the ejection ends.
 
-// CalleeHealth is the record of one registration of a callee. The callee keeps it, from the first
-// call that failed. The zero value is that of a callee that has not failed.
+// CalleeHealth is the outlier-detection state of one registration. The callee's session keeps it from the first failed call
+// on. The zero value describes a callee that has not failed.
 type CalleeHealth struct {
 	mu       sync.Mutex
-	failures int  // in a row
-	ejected  bool // at the moment
-	// ejections is how often it was ejected, less one for each Base in which it worked.
+	failures int  // consecutive failed calls
+	ejected  bool // true during an ejection
+	// ejections is the exponent of the back-off: the number of ejections, less one for each OutlierDetection.Base for which
+	// the callee has worked since.
 	ejections int
-	// back is when it got calls again after an ejection, and answered whether it has answered one
-	// since.
+	// readmittedAt is when the last ejection ended. answered is true if the callee has answered a call since then.
 	back     time.Time
 	answered bool
-	// period changes when it gets calls again. Calls that it received before do not count then.
+	// period is incremented when an ejection ends. The outcomes of calls from an earlier period are ignored.
 	period uint32
-	// listed reports that the next failure is an error of outlierDetection.errors.
+	// listed is true if the failure about to be recorded is an error listed in outlierDetection.errors.
 	listed bool
-	// unlisted counts the other failures in a row. It goes on during an ejection for listed errors, which calls may ignore.
+	// unlisted counts the consecutive failures that are not in outlierDetection.errors. It keeps counting during an ejection
+	// for listed errors, since the callee may still get calls then.
 	unlisted int
-	// unavailable is registry.Entry.EjectedAsUnavailable.
+	// unavailable is true if the callee would be ejected even without outlierDetection.errors.
 	unavailable bool
 
-	// publishing is held while the ejection is written to the list, so that no change follows its end. It precedes mu, and
-	// guards until, which is the end that was written last.
+	// publishing serializes the writes of the ejection to the callee's record, so that no late write follows the ejection's
+	// end. It is locked before mu. It guards until, the end time that was last written.
 	publishing sync.Mutex
 	until      time.Time
 }
@@ -43,7 +43,8 @@ type CalleeHealth struct {
 // maxEjections bounds the exponent of the ejection time.
 const maxEjections = 30
 
-// Period returns the value to pass with the outcome of a call that is delivered now.
+// Period returns the number of ejections that have ended. It must be read when a call is delivered, and passed with the
+// call's outcome, so that outdated outcomes are ignored. h may be nil.
 func (h *CalleeHealth) Period() uint32 {
 	if h == nil {
 		return 0
@@ -74,7 +75,8 @@ func (h *CalleeHealth) NoteListedError() {
 	h.listed = true
 }
 
-// countUnlisted must precede fail. It reports whether this failure would eject the callee without outlierDetection.errors.
+// countUnlisted updates h.unlisted for a failed call, and reports whether this failure would eject the callee without
+// outlierDetection.errors. It must be called before fail.
 func (h *CalleeHealth) countUnlisted(period uint32, d *registry.OutlierDetection) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -108,7 +110,7 @@ func (h *CalleeHealth) fail(period uint32, d *registry.OutlierDetection, now tim
 	if h.failures < d.Failures && !onProbation {
 		return 0
 	}
-	if !onProbation { // each Base in which it worked makes up for one ejection
+	if !onProbation { // each d.Base without an ejection lowers the back-off by one step
 		h.ejections -= min(h.ejections, int(now.Sub(h.back)/d.Base))
 	}
 	pause := d.Base
@@ -133,7 +135,7 @@ func (h *CalleeHealth) readmit(now time.Time) {
 	h.unavailable = false
 }
 
-// publish writes the ejection of a callee to the list. A zero time ends it.
+// publish writes to the callee's record that it is ejected until the given time. A zero time ends the ejection.
 func (h *CalleeHealth) publish(x *Router, callee registry.Record, until time.Time) {
 	h.publishing.Lock()
 	defer h.publishing.Unlock()
@@ -144,7 +146,7 @@ func (h *CalleeHealth) publish(x *Router, callee registry.Record, until time.Tim
 	x.Eject(&callee, until)
 }
 
-// publishUnavailable adds EjectedAsUnavailable to the ejection in the list, if there is one.
+// publishUnavailable sets EjectedAsUnavailable in the callee's record, if the callee is still ejected.
 func (h *CalleeHealth) publishUnavailable(x *Router, callee registry.Record) {
 	h.publishing.Lock()
 	defer h.publishing.Unlock()
@@ -154,7 +156,7 @@ func (h *CalleeHealth) publishUnavailable(x *Router, callee registry.Record) {
 	}
 }
 
-// CallFailed implements cluster.Realm.CallFailed, which has the contract.
+// CallFailed records a failed call of a local callee, and ejects the callee after too many. See cluster.Realm.CallFailed.
 func (x *Router) CallFailed(h *CalleeHealth, period uint32, registration, session wamp.ID) {
 	p, ok := x.table.Procedures.Get(registration)
 	if !ok {
@@ -174,7 +176,7 @@ func (x *Router) CallFailed(h *CalleeHealth, period uint32, registration, sessio
 	unavailable := h.countUnlisted(period, d.Outliers)
 	pause := h.fail(period, d.Outliers, now)
 	if pause == 0 {
-		if unavailable { // it was ejected for listed errors before
+		if unavailable { // the callee is already ejected, for outlierDetection.errors
 			x.clock.AfterFunc(0, func() { h.publishUnavailable(x, e) })
 		}
 		return
@@ -187,8 +189,9 @@ func (x *Router) CallFailed(h *CalleeHealth, period uint32, registration, sessio
 	until := now.Add(pause)
 	x.clock.AfterFunc(0, func() {
 		h.publish(x, e, until)
-		// This timer is set only now. Timers that are both due, as after a pause of the process, run in any order, and
-		// the callee would stay ejected. A callee that is still silent would only fail further calls.
+		// Set the timer for the end only after publishing the ejection. Two timers that are both due, as after a pause of
+		// the process, run in any order, and the callee could stay ejected. Readmission waits until the callee responds, or
+		// it would only fail more calls.
 		x.clock.AfterFunc(max(0, until.Sub(x.clock.Now())), func() { callee.WhenResponsive(readmit) })
 	})
 }

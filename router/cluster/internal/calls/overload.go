@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// This file has what a waiting call needs for spec.queue.
+// This file implements spec.queue for a waiting call: fairness and the queue timeout.
 
 // Flow implements waiting.Request.
 func (r *routing) Flow(fairness v1alpha1.QueueFairness) contract.Flow {
@@ -35,14 +35,14 @@ func (r *routing) Refuse(waited time.Duration) {
 	}
 }
 
-// flowLacksMemory returns what a new call must wait for because its flow has more than its share of the memory that is
-// left, or nil. The call must be in its queue.
+// flowLacksMemory returns a Waiter if the new call's fairness group (flow) already uses more than its share of the remaining
+// memory, and otherwise nil. The call must be in its queue.
 func (r *routing) flowLacksMemory() Waiter {
 	if r.must {
 		return nil
 	}
 	calls, bytes := r.queue().FlowOf(r)
-	if calls <= 1 { // the call itself
+	if calls <= 1 { // r is the only call of its flow
 		return nil
 	}
 	lacks := r.caller.Memory().CheckShare(bytes + calls*(waitOverhead+waiting.PolicyOverhead))

@@ -6,9 +6,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// paused reports whether calls for a callee must wait: it is away, drained, finishing its calls, or has no term.
+// paused reports whether calls for the callee e must wait, because it is reconnecting, is drained, is handing over, or has
+// no valid term.
 func (x *Router) paused(p *registry.Procedure, v *registry.CalleeList, e *registry.Entry) bool {
-	if v.Drained(e) { // a router with older documents has chosen it
+	if v.Drained(e) { // a router with an older spec.traffic may have chosen e
 		return true
 	}
 	if !v.Guarded || e.Member != x.self {
@@ -18,14 +19,15 @@ func (x *Router) paused(p *registry.Procedure, v *registry.CalleeList, e *regist
 	return !ok
 }
 
-// finishing reports whether a callee is still registered and holds its procedure, but gets no new calls.
+// finishing reports whether the callee e is finishing its calls before a handover: it is still registered and elected, but
+// gets no new calls.
 func finishing(v *registry.CalleeList, e *registry.Entry) bool {
 	return !e.Left() && (v.Tenure(e).Phase == standing.Finishing || e.Standing().Paused)
 }
 
-// Admitted reports whether the callee may get the call now, and returns its term if the procedure has an
-// election. The callee must ask under the lock with which it counts its invocations, so that none begins after
-// it was found to have finished. It takes no lock.
+// Admitted reports whether the callee may get the call now, and returns its term if the procedure has an election. The
+// callee must call it under the mutex that guards its open invocations, so that no invocation begins after a handover has
+// found the callee idle. Admitted itself takes no lock.
 func (d *Delivery) Admitted() (term uint64, ok bool) {
 	if d.procedure == nil || !d.procedure.Callees().Guarded {
 		return 0, true
@@ -33,8 +35,8 @@ func (d *Delivery) Admitted() (term uint64, ok bool) {
 	return d.calls.table.Admits(d.procedure, d.Stamp, d.calls.clock.Now)
 }
 
-// Finishing reports whether a session here is finishing its calls of a registration before a handover. term
-// is as for Admitted.
+// Finishing reports whether a local session is finishing its calls of registration before a handover. If so, it also returns
+// the session's term.
 func (d *Delivery) Finishing(registration, session wamp.ID) (term uint64, ok bool) {
 	p, ok := d.calls.table.Procedures.Get(registration)
 	if !ok {
@@ -52,7 +54,8 @@ func takesCallbacks(v *registry.CalleeList, e *registry.Entry) bool {
 	return finishing(v, e) && v.Tenure(e).Callbacks
 }
 
-// AdmittedAsCallback is Admitted for a callee that is finishing, and may need calls of other services for that.
+// AdmittedAsCallback is like Admitted, for a callee in a handover that still accepts calls from other services, because its
+// open calls may be waiting for them.
 func (d *Delivery) AdmittedAsCallback() (term uint64, ok bool) {
 	v := d.procedure.Callees()
 	e := v.FindLocal(d.Stamp)

@@ -10,13 +10,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// progressiveCall is a progressive call on another router. A piece is sent when the callee has
-// taken the previous one. So the pieces keep their order, and a slow callee slows down its caller.
+// progressiveCall is the flow control of a progressive call whose callee is on another router. A piece is sent only after
+// the callee has accepted the previous piece. So the pieces keep their order, and a slow callee slows down its caller.
 type progressiveCall struct{ taken chan struct{} }
 
 func newProgressiveCall() *progressiveCall { return &progressiveCall{taken: make(chan struct{}, 1)} }
 
-// markTaken lets the next piece go on.
+// markTaken records that the callee has accepted a piece, so that the next piece may be sent.
 func (p *progressiveCall) markTaken() {
 	select {
 	case p.taken <- struct{}{}:
@@ -33,7 +33,7 @@ func (p *progressiveCall) WaitRoom(ctx context.Context) error {
 	defer timer.Stop()
 	select {
 	case <-p.taken:
-		p.markTaken() // for Continue, which will be called again
+		p.markTaken() // put the token back for Continue, which will be called again
 	case <-timer.C:
 	case <-ctx.Done():
 		return ctx.Err()
@@ -41,7 +41,8 @@ func (p *progressiveCall) WaitRoom(ctx context.Context) error {
 	return nil
 }
 
-// Continue implements cluster.Realm.Continue, which has the contract.
+// Continue sends the next piece of a progressive call, or returns a Waiter if it cannot be sent yet. See
+// cluster.Realm.Continue.
 func (x *Router) Continue(call uint64, c *Call) Waiter {
 	open, ok := x.open.get(call)
 	if !ok || open.progress == nil {
@@ -59,13 +60,13 @@ func (x *Router) Continue(call uint64, c *Call) Waiter {
 	if !ok {
 		return x.waitForNumber(call, c)
 	}
-	// By now it is known where the callee is.
+	// The acknowledgement of the previous piece has set open.at to the callee's router.
 	peer.Send(open.at, c.Via, wire.Piece{Number: call, Flags: uint8(c.Flags), Details: c.Details, Payload: c.Payload})
 	return nil
 }
 
-// waitForNumber handles a piece of a call that is not on another router. The call is over, or it
-// waits and will be sent with another number.
+// waitForNumber handles a piece of a progressive call that is not in flight. It returns nil if the call has ended. Otherwise
+// it returns a Waiter, since the call is queued or being routed, and will get a new number.
 func (x *Router) waitForNumber(call uint64, c *Call) Waiter {
 	if !c.Caller.Open() {
 		return nil
@@ -107,7 +108,7 @@ func (x *Router) startProgress(c *remoteCaller, callee Callee) {
 	peer.Send(c.to, nil, wire.PieceTaken{Number: c.call})
 }
 
-// onPieceTaken handles that the callee has taken a piece.
+// onPieceTaken handles the acknowledgement of a progressive call's piece, which allows the next piece to be sent.
 func (x *Router) onPieceTaken(from *registry.Member, taken wire.PieceTaken) {
 	var progress *progressiveCall
 	x.open.update(taken.Number, func(c *openCall) {
@@ -121,7 +122,7 @@ func (x *Router) onPieceTaken(from *registry.Member, taken wire.PieceTaken) {
 	}
 }
 
-// onPiece passes a piece to its callee, now or when that has room.
+// onPiece passes a piece of a progressive call to its local callee, or retries later if the callee's outbound queue is full.
 func (x *Router) onPiece(from *registry.Member, f *wire.Frame) {
 	to, ok := x.progressive.Get(remoteCall{from, f.Piece().Number})
 	if ok && !x.deliverPiece(from, f, to) {
@@ -129,7 +130,8 @@ func (x *Router) onPiece(from *registry.Member, f *wire.Frame) {
 	}
 }
 
-// deliverPiece passes a piece to the callee. It reports false if the callee has no room.
+// deliverPiece passes a piece of a progressive call to the callee, and acknowledges it. It returns false if the callee's
+// outbound queue is full.
 func (x *Router) deliverPiece(from *registry.Member, f *wire.Frame, to remoteInvocation) bool {
 	piece := f.Piece()
 	flags := CallFlags(piece.Flags)
@@ -168,7 +170,7 @@ func (x *Router) dropProgress(m *registry.Member) {
 	})
 }
 
-// pause waits for a short time.
+// pause is a Waiter that blocks for RoutePause.
 type pause struct{ clock Clock }
 
 func (p pause) WaitRoom(ctx context.Context) error {

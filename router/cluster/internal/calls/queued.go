@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 )
 
-// A routing in stateQueued is a waiting.Request. Its methods are called under the lock of its realm's queues.
-// Those of waiting.Selector are in choose.go.
+// While a call is queued, its *routing acts as the waiting.Request. These methods are called with realmQueues.mu held. The
+// methods of waiting.Selector are in choose.go.
 var _ waiting.Request = (*routing)(nil)
 
 // queue returns the queue that the call is in, or nil.
@@ -95,7 +95,8 @@ func (x *Router) holdTime(r *routing) time.Duration {
 	return hold
 }
 
-// mayHold reports whether a call has some of its hold left. If it has waited, its queues must be locked.
+// mayHold reports whether r may still wait for a callee to register. If r has been queued before, its realm's queues must be
+// locked.
 func (x *Router) mayHold(r *routing) bool {
 	if flaw.Is(flaw.NoHold) {
 		return false

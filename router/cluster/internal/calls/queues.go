@@ -15,37 +15,39 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// allQueues has the waiting calls of this router.
+// allQueues holds this router's waiting calls, for all realms.
 type allQueues struct {
-	byRealm sync.Map // *realmQueues
-	// ids has the id of every waiting.Queue, and queueCount is its size. They tell a new call whether
-	// others wait, without the lock of a realm. While none waits, that costs one atomic load.
+	byRealm sync.Map // maps a realm's name to its *realmQueues
+	// ids holds the procedure id of every waiting.Queue, and queueCount is their number. A new call uses them to check for
+	// waiting calls without locking the realm. While no call waits, that costs one atomic load.
 	ids        registry.Shards[wamp.ID, struct{}]
 	queueCount atomic.Int64
-	// byNumber has every call in stateQueued that was copied, for Realm.Cancel.
+	// byNumber maps a call number to its queued call, for Realm.Cancel. A call is added once it has been copied.
 	byNumber registry.Shards[uint64, *waitState]
-	// holdBegan is Config.CallHeld.
+	// holdBegan is called when the first call of a URI begins to wait for a callee to register; it is
+	// cluster.Config.CallHeld.
 	holdBegan func()
-	// afterStep is called after each step, if a test sets it.
+	// afterStep is called after each step of a waiting.Machine, if a test sets it.
 	afterStep func(*waiting.Machine)
 }
 
 // realmQueues drives the waiting.Machine of one realm, and is its waiting.Router. Calls of procedures without
 // a queue do not take its lock.
 //
-// It has no goroutine. Whoever brings an input runs one step, which is bounded. What is left over
-// continues from the timer. Link readers and control never wait for the lock: see post.
+// realmQueues has no goroutine. The goroutine that supplies an input runs one bounded step, and a timer continues any
+// remaining work. Link readers and package control never wait for the mutex: see post.
 type realmQueues struct {
 	x *Router
 
 	mu      sync.Mutex
 	machine *waiting.Machine
-	via     *backlog.Via // of the goroutine that holds mu
+	via     *backlog.Via // the connection read by the goroutine that holds mu, or nil
 	// armed is the deadline for which the timer is set, or zero.
 	armed time.Time
 
 	inboxMu sync.Mutex
-	// inbox has the inputs that were posted. While it is not empty, a goroutine is on its way to lock.
+	// inbox holds the inputs that post has deferred. While it is not empty, a goroutine is scheduled to lock mu and apply
+	// them.
 	inbox    []func()
 	hasInbox atomic.Bool
 }
@@ -61,7 +63,7 @@ func (x *Router) queuesOf(realm string) *realmQueues {
 	return found.(*realmQueues)
 }
 
-// lock prepares the machine for inputs. Inputs that were posted come first.
+// lock locks mu, sets the machine's time, and applies the inputs that post has deferred.
 func (queues *realmQueues) lock(via *backlog.Via) {
 	queues.mu.Lock()
 	queues.begin(via)
@@ -92,7 +94,7 @@ func (queues *realmQueues) begin(via *backlog.Via) {
 	}
 }
 
-// unlock runs a step, and sets the timer for the next one.
+// unlock runs one step of the machine, sets the timer for the next step, and unlocks mu.
 func (queues *realmQueues) unlock() {
 	queues.machine.Step()
 	queues.arm()
@@ -113,15 +115,15 @@ func (queues *realmQueues) arm() {
 	queues.x.clock.AfterFunc(deadline.Sub(queues.machine.Now()), func() {
 		queues.lock(nil)
 		defer queues.unlock()
-		if queues.armed.Equal(deadline) { // otherwise an earlier deadline has replaced it
+		if queues.armed.Equal(deadline) { // otherwise a timer with an earlier deadline has replaced this one
 			queues.armed = time.Time{}
 			queues.machine.Wake(deadline)
 		}
 	})
 }
 
-// post passes an input to the machine later, in another goroutine. Inputs keep their order. To the machine
-// the delay is like one on the link.
+// post runs input later under mu, on another goroutine. Inputs keep their order, so the machine cannot distinguish the delay
+// from network latency.
 func (queues *realmQueues) post(input func()) {
 	queues.inboxMu.Lock()
 	queues.inbox = append(queues.inbox, input)
@@ -135,7 +137,7 @@ func (queues *realmQueues) post(input func()) {
 	}
 }
 
-// offer passes an input to the machine at once if the lock is free, and posts it otherwise.
+// offer runs input under mu at once if the mutex is free, and otherwise defers it with post.
 func (queues *realmQueues) offer(via *backlog.Via, input func()) {
 	if !queues.tryLock(via) {
 		queues.post(input)
@@ -145,7 +147,7 @@ func (queues *realmQueues) offer(via *backlog.Via, input func()) {
 	queues.unlock()
 }
 
-// othersWait reports whether a new call could overtake one that waits.
+// othersWait reports whether sending the new call r at once could overtake a queued call.
 func (x *Router) othersWait(r *routing) bool {
 	if x.queued.queueCount.Load() == 0 || flaw.Is(flaw.QueueBypass) {
 		return false
@@ -163,8 +165,8 @@ func (x *Router) hasQueue(procedure wamp.ID) bool {
 	return ok
 }
 
-// wait puts a new call into its queue. If there is no memory for it, it returns what to wait for. That is
-// never so for a call with must.
+// wait puts a new call into its queue. If there is no memory for the call, it returns a Waiter instead, which never happens
+// if r.must is set.
 func (x *Router) wait(r routing) Waiter {
 	queues := x.queuesOf(r.realm)
 	queues.lock(r.via)
@@ -178,7 +180,8 @@ func (x *Router) wait(r routing) Waiter {
 	return queues.keep(&r)
 }
 
-// prepare makes a call ready for the machine. It may still refer to its message, so keep must follow.
+// prepare marks r as queued, and returns the waiting.Call to add to the machine. r may still refer to the memory of its
+// message, so keep must be called afterwards.
 func (queues *realmQueues) prepare(r *routing) *waiting.Call {
 	if r.wait == nil {
 		r.wait = queues.newWaitState(r)
@@ -189,7 +192,7 @@ func (queues *realmQueues) prepare(r *routing) *waiting.Call {
 	r.state = stateQueued
 	r.wait.Request = r
 	r.wait.Size = r.size()
-	// These belong to an earlier attempt.
+	// Reset the fields left over from an earlier attempt.
 	r.number = 0
 	r.asks = false
 	r.behind = ""
@@ -198,7 +201,8 @@ func (queues *realmQueues) prepare(r *routing) *waiting.Call {
 	return &r.wait.Call
 }
 
-// keep sends a call that was just added if it can be sent, and copies it otherwise.
+// keep tries to send the call r, which was just queued, and copies its content if it has to wait. If memory is short, it
+// dequeues r and returns a Waiter.
 func (queues *realmQueues) keep(r *routing) Waiter {
 	queues.machine.Step()
 	if r.state != stateQueued {
@@ -215,13 +219,13 @@ func (queues *realmQueues) keep(r *routing) Waiter {
 	r.wait.cancelNumber = queues.x.last.Add(1)
 	queues.x.queued.byNumber.Set(r.wait.cancelNumber, r.wait)
 	r.caller.Sent(r.wait.cancelNumber)
-	if !r.caller.Open() { // it was canceled with an earlier number
+	if !r.caller.Open() { // the call was canceled under its previous number
 		queues.machine.Remove(&r.wait.Call)
 	}
 	return nil
 }
 
-// withWaiting calls f if the call with this number waits.
+// withWaiting calls f, with the realm's queues locked, if the call with this number is queued.
 func (x *Router) withWaiting(number uint64, f func(*waitState)) {
 	s, ok := x.queued.byNumber.Get(number)
 	if !ok {
@@ -243,14 +247,15 @@ func (queues *realmQueues) eachQueue(f func(*waiting.Queue)) {
 	}
 }
 
-// listChanged wakes the calls that a change of a callee list concerns. It is called within a step of
-// the control protocol, so it only schedules the work.
+// listChanged wakes the waiting calls that a change of p's callees affects. It is called within a step of the control
+// protocol, so it only schedules the work.
 func (x *Router) listChanged(p *registry.Procedure) {
 	x.wakeArbiters(p)
 	if x.queued.queueCount.Load() == 0 {
 		return
 	}
-	// A pattern with one active callee can also begin to serve when its instance or its service changes.
+	// Treat a pattern with an elected callee as new after every change, since a change of its instance or service can make
+	// it start serving.
 	created := p.Callees().Created() || p.Key.Match != registry.Exact && p.Callees().Held
 	if !created && !x.hasQueue(p.ID) {
 		return
@@ -333,8 +338,8 @@ func (x *Router) EachQueue(f func(*waiting.Queue)) {
 	}
 }
 
-// calleesChanged wakes the calls that a change of a callee list concerns. For the list of a service these are the
-// calls of all its procedures, which are looked up outside of the control step.
+// calleesChanged wakes the waiting calls that a change of p's callees affects. If p is a service's candidate list, it wakes
+// the calls of all the service's procedures, which it looks up outside of the control step.
 func (x *Router) calleesChanged(p *registry.Procedure) {
 	if !p.Key.IsService() {
 		x.listChanged(p)
@@ -354,7 +359,8 @@ func (x *Router) calleesChanged(p *registry.Procedure) {
 	})
 }
 
-// waitingProcedures returns the sorted ids of the procedures that have a queue or an arbiter here.
+// waitingProcedures returns the sorted ids of the procedures for which calls wait, either in a local queue or for a local
+// callee.
 func (x *Router) waitingProcedures() (ids []wamp.ID) {
 	if x.queued.queueCount.Load() > 0 {
 		x.queued.ids.Each(func(id wamp.ID, _ struct{}) { ids = append(ids, id) })

@@ -11,17 +11,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Package waiting explains bars and recalls. This file has the part outside of its machine: the router that
-// raises a bar, and the way of a recall.
+// After a router has refused a call, it also refuses the calls behind it (a bar), until the caller's router sends a recall.
+// That keeps the calls in order; see package waiting. This file raises bars, and forwards and answers recalls.
 
-// sendLocks are held for reading, one by each call that has found no queue and is being sent.
+// sendLocks is a striped RWMutex. A call on the fast path holds one stripe for reading, from its check for a queue until it
+// is sent.
 type sendLocks [8]struct {
 	sync.RWMutex
-	_ [40]byte // fills a cache line
+	_ [40]byte // pads each mutex to a cache line
 }
 
-// lastSent returns a number that separates the calls that have left from those that will see the
-// current queues.
+// lastSent waits for the calls that are on the fast path, and returns a new call number. Calls with a lower number have been
+// sent, and later calls will see the queues that exist now.
 func (x *Router) lastSent() uint64 {
 	var last uint64
 	for i := range x.sending {
@@ -32,7 +33,8 @@ func (x *Router) lastSent() uint64 {
 	return last
 }
 
-// onRecall forwards a recall to the member that it is for, or answers it.
+// onRecall handles a recall, which a queue sends behind its calls in flight after a refusal. It lets later calls of that
+// queue through again, and forwards the recall to its destination or answers it.
 func (x *Router) onRecall(via *backlog.Via, from *registry.Member, recall wire.Recall) {
 	x.bars.Recall(recall.Origin, uint64(recall.Procedure.ID), recall.Last)
 	to := x.table.Member(recall.To)
@@ -54,18 +56,19 @@ func (x *Router) onRecall(via *backlog.Via, from *registry.Member, recall wire.R
 	}
 }
 
-// onRecalled passes the answer to a recall to the queue.
+// onRecalled tells a queue that its calls in flight on one path have all been delivered or returned.
 func (x *Router) onRecalled(via *backlog.Via, answer wire.Recalled) {
 	key, ok := x.table.KeyOf(answer.Procedure.ID)
 	if !ok {
-		return // an open queue keeps its id in the table, so there is none
+		return // no queue exists, since a queue would keep the id reserved
 	}
 	owns := answer.Reason == 0
 	queues := x.queuesOf(key.Realm)
 	queues.offer(via, func() { queues.machine.Recalled(key, answer.Through, answer.To, answer.Last, owns) })
 }
 
-// raiseBar makes the calls that follow a returned one on its way return, too.
+// raiseBar makes this router refuse the calls that follow the refused call number on the same path, so that they do not
+// overtake it.
 func (x *Router) raiseBar(way waiting.Way, procedure wamp.ID, number uint64, why waiting.Reason) {
 	if x.bars.Raise(way, uint64(procedure), number, why, x.clock.Now()) {
 		x.expireBars()

@@ -56,7 +56,8 @@ func (x *Router) Receive(from *registry.Member, f *wire.Frame) {
 	}
 }
 
-// refuse returns a whole call to the caller's router, so that this one need not store it.
+// refuse sends the call in f back to the caller's router, with its payload and the reason why, so that this router need not
+// store it.
 func (x *Router) refuse(to *registry.Member, f *wire.Frame, why waiting.Reason) {
 	x.reply(to, f.Via, f.Refusal(why))
 }

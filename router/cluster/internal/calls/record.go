@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// This file has the forms in which the caller's router keeps a call: the Call that the dealer passes, the record
-// that lasts until the answer, and the part of the record that a queue sorts by.
+// This file defines how the caller's router represents a call: Call is the dealer's input, callRecord lasts until the
+// answer, and waitState orders the call in a queue.
 
 // Call is a CALL from a client of this router.
 type Call struct {
@@ -26,36 +26,36 @@ type Call struct {
 	Details wamp.Dict
 	Payload wamp.Payload
 	Flags   CallFlags
-	// Must allows copies of the call even if Caller.Memory has no room, because there is a copy
-	// already, or the call cannot wait in its connection.
+	// Must is true if the call may be copied even when the budget Caller.Memory is used up, because a copy already exists or
+	// the call cannot wait in its connection.
 	Must bool
-	// MaxAttempts is that of Settings.
+	// MaxAttempts is a copy of Settings.MaxAttempts.
 	MaxAttempts uint8
-	described   registry.RegistrationFlags // see callRecord
+	described   registry.RegistrationFlags // the flags for which Describe has been called
 	// Timeout is CALL.Options.timeout, or the declared timeout, in milliseconds. 0 means none. It
 	// is sent to callees that handle timeouts themselves.
 	Timeout uint32
-	// Describe is called, if it is not nil, when a callee of the procedure has flags that the
-	// caller's dealer must know. It returns the Details to use instead, or what the call must wait
-	// for before it can be sent. If the call has to wait, it is called again with the flags that new
-	// callees add, possibly from another goroutine.
+	// Describe, if not nil, lets the caller's dealer prepare the call for the callees' registration flags, such as
+	// DiscloseCaller. It returns the Details to send, or a Waiter if the call cannot be sent yet. While the call waits,
+	// Describe is called again for flags that new callees add, possibly from another goroutine.
 	Describe func(c *Call, flags registry.RegistrationFlags) (wamp.Dict, Waiter)
 	// Key is the KeyHash of CALL.Options.rkey, for procedures that select the callee by key. If it
 	// is 0, the caller named no key, and the arguments may contain one.
 	Key uint64
-	// Lost is how often the call was lost with a callee before; for Realm.Retry.
+	// Lost is the number of earlier attempts that were lost with their callee. It is used by Realm.Retry.
 	Lost int
 	// Order preserves the order of the calls of a session. If it is nil, the order does not matter.
 	// Only the goroutine that makes the calls of the session may pass it, except to Realm.Retry.
 	Order *Order
-	// Settings are what is declared for the call, if it is idempotent. They are set when Describe is called, and
-	// must not be modified.
+	// Settings holds the declared settings of an idempotent call. It is set before Describe is called, and must not be
+	// modified.
 	Settings *callsettings.Settings
 
-	wait *memoryWait // nil until it has to wait; each session has a Call, so this is kept small
+	// wait is nil until the call has to wait. It is a pointer to keep Call small, since each session has one.
+	wait *memoryWait
 }
 
-// callState is where a call of a caller here is, and so what holds its record.
+// callState is the stage of a local caller's call. It determines which data structure holds the callRecord.
 //
 //	routed ──► inFlight, delivered ──► answered
 //	  │ ▲          │
@@ -64,50 +64,51 @@ type Call struct {
 type callState uint8
 
 const (
-	// stateRouted is a call for which a callee is being chosen. A routing holds the record.
+	// stateRouted means that a callee is being chosen. The record is in a routing struct.
 	stateRouted callState = iota
-	// stateQueued is a call that waits. The routing is the request of a waiting.Call.
+	// stateQueued means that the call waits in a queue. The record is in the routing struct that is its waiting.Request.
 	stateQueued
-	// stateInFlight is a call that is at another router, or on its way there. An openCall holds the record.
+	// stateInFlight means that the call is at another router, or on its way there. The record is in an openCall.
 	stateInFlight
-	// stateDelivered is a call that a callee here has. Its Delivery holds the record.
+	// stateDelivered means that a local callee has received the call. The record is in the Delivery.
 	stateDelivered
 )
 
-// callRecord is what the caller's router knows about a call from CALL to the answer. It has everything that
-// must survive when the call is returned, apart from the content, which comes back with it. A call that is lost with
-// its callee has had its answer here. If the dealer sends it again, it gets a new record: see Call.CopyForRetry.
+// callRecord is the state that the caller's router keeps for a call, from CALL to the answer. It holds everything needed to
+// route a refused call again, except the content, which comes back with the refusal. When a call is lost with its callee,
+// its record ends. A retry by the dealer gets a new record: see Call.CopyForRetry.
 //
-// It is a value that moves from one holder to the next, so that a call that does not wait costs no
-// allocation. At any time one holder may pass it on: whoever has taken it out of openCalls, out of its queue,
-// or back from its callee. Its size counts for the memory of a waiting call: see waitOverhead.
+// A callRecord is passed by value, so that a call that does not wait costs no allocation. Only one goroutine at a time may
+// pass it on: the goroutine that has removed it from openCalls or from its queue, or has got it back from the callee. Its
+// size is part of waitOverhead.
 type callRecord struct {
 	caller Caller
 	realm  string
 	// name is the URI that was called, in memory that outlives the message. It may be empty for a call of a
 	// pattern, whose frames and deliveries have the URI.
 	name string
-	// order is that of the caller's session. It is nil if the order does not matter.
+	// order keeps the calls of the caller's session in order. It is nil if the order does not matter.
 	order *Order
-	// describe is Call.Describe.
+	// describe prepares the call for the callees' registration flags; it is Call.Describe.
 	describe func(*Call, registry.RegistrationFlags) (wamp.Dict, Waiter)
 	// progress is set once a progressive call was sent to another router.
 	progress *progressiveCall
 	// wait is nil until the call has waited.
 	wait *waitState
-	// key is Call.Key. A wire.Turn has no key, so a call that is returned from there does not bring it back.
+	// key is the hash of the call's routing key, Call.Key. It is kept here because a wire.Turn carries no key, so a refusal
+	// of that frame does not return it.
 	key uint64
 	// lost is how often the call was lost with a callee.
 	lost int32
-	// trafficPosition is registry.Skip.Position. It is drawn once, so a call that is returned keeps its group of
-	// spec.traffic.
+	// trafficPosition determines the call's spec.traffic group; see registry.Skip.Position. It is assigned once, so a
+	// refused call keeps its group.
 	trafficPosition uint16
-	// described are the flags of callees that describe has been called for.
+	// described holds the registration flags for which describe has been called.
 	described registry.RegistrationFlags
 	state     callState
 }
 
-// newRecord returns the record of a new call. It copies from the Call what must outlast Router.Call.
+// newRecord returns the record of a new call, with the fields of c that are needed after Router.Call returns.
 func newRecord(realm string, c *Call) callRecord {
 	return callRecord{
 		caller:    c.Caller,
@@ -129,7 +130,7 @@ func (r *routing) rebuildCall() *Call {
 	}
 }
 
-// CopyForRetry sets the fields of an empty Call that a call needs to be sent again. They refer to the memory of c.
+// CopyForRetry copies the fields needed for a retry into the empty Call to. The copy is shallow.
 //
 // A retry gets a new record from this copy alone, so it must have every field that routes or orders a call.
 func (c *Call) CopyForRetry(to *Call) {
@@ -144,36 +145,38 @@ func (c *Call) CopyForRetry(to *Call) {
 	to.Key = c.Key
 }
 
-// in returns the record for its next holder.
+// withState returns a copy of the record with the given state.
 func (c *callRecord) in(state callState) callRecord {
 	next := *c
 	next.state = state
 	return next
 }
 
-// waitState is the part of a record that only a call that has waited has. The lock of queues guards it.
+// waitState is the additional state of a call that has been queued. queues.mu guards it.
 type waitState struct {
 	waiting.Call
 	queues *realmQueues
 	// cancelNumber is the number for Realm.Cancel while the call waits and is in allQueues.byNumber. Otherwise it is 0.
 	cancelNumber uint64
-	// left is closed when the call leaves its queue. It is nil unless a piece waits for that.
+	// left is closed when the call leaves its queue. It is nil unless a further piece of a progressive call is waiting for
+	// that.
 	left chan struct{}
-	// timeout is what was left of Call.Timeout when the call first waited.
+	// timeout is the remainder of Call.Timeout, in milliseconds, when the call was first queued.
 	timeout uint32
 }
 
 // newWaitState returns the state of a call that waits for the first time.
 //
-// Everything that the machine sorts by is set here and never changes, so a call that comes back gets its old
-// position. The rules that depend on the order are at compare in waiting/call.go.
+// All fields by which the queue sorts are set here and never change, so a refused call regains its old position. The
+// function compare in waiting/call.go documents the rules that depend on this order.
 func (queues *realmQueues) newWaitState(r *routing) *waitState {
 	s := &waitState{queues: queues, timeout: r.timeout}
 	s.Position = cmp.Or(r.number, queues.x.last.Add(1))
 	s.Redelivery = r.lost > 0 || len(r.skip.Tried) > 0 && r.number == 0
 	s.Since = r.dealerCall().InheritedSince()
 	s.AddAbsent(r.holdUsed)
-	// A call that was lost stays behind its caller's marks, but holds up none of the caller's waiting calls.
+	// The retry of a lost call stays ordered behind its session's calls in flight, but must not block the session's queued
+	// calls.
 	if r.order != nil && r.lost == 0 {
 		s.Caller = &r.order.queued
 	}

@@ -17,14 +17,14 @@ type remoteCaller struct {
 	call        uint64
 	progressive bool // further pieces of the call may arrive
 	over        atomic.Bool
-	// stream is set if there may be several answers.
+	// stream orders and throttles the answers. It is nil unless the caller accepts progressive results.
 	stream     *answerStream
-	invocation wamp.ID // see Invocation
+	invocation wamp.ID // the id of the call's INVOCATION, set by the callee
 }
 
 func (c *remoteCaller) key() remoteCall { return remoteCall{c.to, c.call} }
 
-// Invocation returns where the callee keeps the id of the call's INVOCATION.
+// Invocation returns a pointer through which the callee stores and reads the id of the call's INVOCATION.
 func (c *remoteCaller) Invocation() *wamp.ID { return &c.invocation }
 
 func newRemoteCaller(x *Router, to *registry.Member, call uint64, flags CallFlags) *remoteCaller {
@@ -44,7 +44,7 @@ func (c *remoteCaller) Sent(uint64) {}
 // Memory implements Caller. The caller's router counts its own copies.
 func (c *remoteCaller) Memory() *budget.Budget { return c.x.Memory }
 
-// Role implements Caller. Only the caller's router knows it.
+// Role implements Caller. It returns nil, since only the caller's router knows the role.
 func (c *remoteCaller) Role() []byte { return nil }
 
 // Refusal implements Caller. The caller's router checks the permission.
@@ -89,7 +89,7 @@ func (c *remoteCaller) Answer(a *Answer) {
 	}
 }
 
-// forget removes what this router stores about a call that has left its callee.
+// forget frees this router's state for a call that is no longer open at its callee.
 func (c *remoteCaller) forget() {
 	c.x.invocations.remove(c)
 	if c.stream != nil {

@@ -10,10 +10,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
-// unsentReplies has the replies that wait for the links to their member.
+// unsentReplies buffers answers and refusals for routers whose links are down.
 type unsentReplies struct {
 	mu sync.Mutex
-	// byMember has the replies in their order. While a member has an entry, one retry is scheduled or runs.
+	// byMember maps a router to its unsent replies, oldest first. While a router has an entry, exactly one retry is
+	// scheduled or running.
 	byMember map[*registry.Member][]unsentReply
 }
 
@@ -22,9 +23,8 @@ type unsentReply struct {
 	since time.Time
 }
 
-// reply sends a frame that the caller's router waits for. The links to it may be down for a moment
-// although it has not lost the call, if an owner forwarded the call after they broke. Then the
-// frame is sent when they are up again.
+// reply sends an answer or refusal to the caller's router, or buffers it until the links are up again. That router may still
+// expect the reply although the links are down, if an owner forwarded the call after they broke.
 func (x *Router) reply(to *registry.Member, via *backlog.Via, f wire.Frame) {
 	if !peer.Send(to, via, f) {
 		x.replyLater(to, f)
@@ -46,8 +46,8 @@ func (x *Router) replyLater(to *registry.Member, f wire.Frame) {
 	}
 }
 
-// retryReplies sends the replies that wait for a member, and drops those that are too old. It stops at the first
-// one that has to wait on, so an attempt costs the same however many there are.
+// retryReplies sends the buffered replies to a router, and drops the expired ones. It stops at the first reply that must
+// keep waiting, so a failed retry takes constant time.
 func (x *Router) retryReplies(to *registry.Member) {
 	next := x.unsent.first(to)
 	for more := true; more; {

@@ -12,9 +12,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A call comes back to its caller's router in three ways: a router refuses it, a callee declines it or leaves
-// before it got it, or it is lost with its callee and its procedure is idempotent. Each way joins the content
-// with the call's record, and ends in realmQueues.requeue.
+// A call comes back to its caller's router in three ways: a router refuses it, a callee declines it or leaves before
+// receiving it, or an idempotent call is lost with its callee. In each case the call's content is combined with its record
+// again, and passed to realmQueues.requeue.
 
 // requeue puts a call that has come back into its queue. refusal is the zero value unless a router has refused
 // the call. The queues must be locked.
@@ -24,10 +24,11 @@ func (queues *realmQueues) requeue(r *routing, refusal waiting.Refusal) {
 	if x.Returned != nil {
 		x.Returned(r.caller, refusal)
 	}
-	// After a split, an owner that has just met this router may not have every list yet.
+	// Accept the owner's NoCallee only if this router knows no callee either. Just after a split has healed, the owner may
+	// lack some routers' lists.
 	noCallee := refusal.Reason == waiting.NoCallee && x.resolve(r) == nil
-	// The call went to the owner because this router knew no callee. Now there is one, which later calls of the session
-	// may have reached. Unless the call has hold left, it fails instead of arriving out of order.
+	// The call went to the owner because this router knew no callee. Now there is a callee or a new owner, which later calls
+	// of the session may have reached. Unless the call has hold time left, it fails instead of arriving out of order.
 	overtaken := r.asks && refusal.Followed && (x.resolve(r) != nil || x.ownerDiffers(r.procedure, refusal.From))
 	switch {
 	case (noCallee || overtaken) && !x.mayHold(r):
@@ -39,10 +40,10 @@ func (queues *realmQueues) requeue(r *routing, refusal waiting.Refusal) {
 	default:
 		queues.machine.Return(queues.prepare(r), r.called(), refusal)
 	}
-	queues.keep(r) // there is always memory for a call with must
+	queues.keep(r) // cannot fail, since r.must is set
 }
 
-// requeue is realmQueues.requeue for a goroutine that may wait for the lock.
+// requeue locks the realm's queues and puts r back into its queue. It may block on the mutex.
 func (x *Router) requeue(r *routing) {
 	queues := x.queuesOf(r.realm)
 	queues.lock(nil)
@@ -50,7 +51,7 @@ func (x *Router) requeue(r *routing) {
 	queues.requeue(r, waiting.Refusal{})
 }
 
-// onRefused handles a call that a member has returned.
+// onRefused handles a call that another router has refused and sent back.
 func (x *Router) onRefused(via *backlog.Via, from *registry.Member, refused wire.Refused) {
 	c, open := x.open.take(refused.Number)
 	if open {
@@ -83,14 +84,15 @@ func (x *Router) takeRefused(via *backlog.Via, from *registry.Member, refused *w
 		}
 		r.asks = c.asks
 		refusal.Followed = c.followed()
-	case waiting.Unavailable: // it raised no bar
+	case waiting.Unavailable: // the callee declined this call only; later calls are not refused
 		r.skip.Tried = append(r.skip.Tried, refused.Callee)
 		refusal = waiting.Refusal{}
 	case waiting.Busy:
 		refusal.Followed = c.followed()
 	}
 	if c.killed {
-		// The cancellation has missed the call. Its queue will drop it, but has to learn of the refusal.
+		// The cancellation crossed the refusal. Answer the caller, but still requeue: the queue drops the call, and must
+		// learn of the refusal.
 		answerError(c.caller, wamp.ErrCanceled, refusals.CanceledInWait)
 	}
 	queues := x.queuesOf(r.realm)
@@ -100,14 +102,14 @@ func (x *Router) takeRefused(via *backlog.Via, from *registry.Member, refused *w
 		return
 	}
 	r.via = nil
-	r.own() // the frame is valid only during this call
+	r.own() // copy the content, since the frame is valid only until this function returns
 	queues.post(func() { queues.requeue(&r, refusal) })
 }
 
-// Reroute implements cluster.Realm.Reroute, which has the contract.
+// Reroute sends a call that its callee has declined to another callee. See cluster.Realm.Reroute.
 func (x *Router) Reroute(realm string, d *Delivery) { x.takeBack(realm, d, waiting.Unavailable) }
 
-// Return implements cluster.Realm.Return, which has the contract.
+// Return routes a call again whose callee has left before receiving it. See cluster.Realm.Return.
 func (x *Router) Return(realm string, d *Delivery) { x.takeBack(realm, d, waiting.Gone) }
 
 // takeBack returns a delivery to the router of its caller, which may be this one.
@@ -141,7 +143,7 @@ func (x *Router) takeBack(realm string, d *Delivery, why waiting.Reason) {
 		payload:    d.Payload,
 		skip:       registry.Skip{Random: x.Random, Tried: slices.Clone(d.Tried), Key: d.key},
 	}
-	route.caller = d.Caller // the callee may have made the delivery itself
+	route.caller = d.Caller // d has no record if the callee constructed it
 	route.realm = realm
 	if why == waiting.Unavailable {
 		route.skip.Tried = append(route.skip.Tried, d.Stamp)
@@ -149,7 +151,7 @@ func (x *Router) takeBack(realm string, d *Delivery, why waiting.Reason) {
 	x.requeue(route)
 }
 
-// Retry implements cluster.Realm.Retry, which has the contract.
+// Retry queues a new attempt of an idempotent call that was lost. See cluster.Realm.Retry.
 func (x *Router) Retry(realm string, c *Call) {
 	var route routing
 	route.fromCall(x, realm, c)

@@ -17,7 +17,7 @@ func (x *Router) Serving(realm, uri string) *registry.Procedure {
 func (x *Router) resolve(r *routing) *registry.Procedure {
 	p, ok := x.table.Procedures.Get(r.procedure)
 	other := ok && !r.isFor(p)
-	if other || r.pattern && (!ok || !p.Callees().Served()) { // it is gone, or another name has the id
+	if other || r.pattern && (!ok || !p.Callees().Served()) { // another procedure has the id, or the matched pattern no longer serves
 		r.procedure = x.table.IDOf(r.called())
 		r.pattern = false
 		p, ok = x.table.Procedures.Get(r.procedure)
@@ -38,12 +38,12 @@ func (x *Router) resolve(r *routing) *registry.Procedure {
 	return nil
 }
 
-// called returns the name of the procedure with exactly the URI of a call.
+// called returns the key of an exact registration of the called URI.
 func (r *routing) called() registry.ProcedureKey {
 	return registry.ProcedureKey{Realm: r.realm, Match: registry.Exact, URI: r.uri}
 }
 
-// isFor reports whether the procedure that was found under the id of a call is one that the call is meant for.
+// isFor reports whether p, which was found under the id r.procedure, really matches the call's realm and URI.
 func (r *routing) isFor(p *registry.Procedure) bool {
 	switch {
 	case p.Key.Realm != r.realm:

@@ -12,18 +12,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
-// answerStream keeps the answers of one call in order: if one must wait for the links, the later
-// ones wait behind it. It also counts the results that the caller has not received yet, and slows
-// down the callee if there are too many.
+// answerStream sends the progressive results of one call to a caller on another router. It keeps them in order while the
+// links are down. It also counts the bytes that the caller has not received yet, and slows down the callee if there are too
+// many.
 type answerStream struct {
 	mu     sync.Mutex
 	late   bool // an answer could not be sent at once
 	unsent []*wire.Frame
-	// dropped reports that answers were given up. The later ones are too, since the caller must see no gap.
+	// dropped is true once buffered answers have been discarded. All later answers are discarded too, since the caller must
+	// see no gap.
 	dropped bool
 
-	sent, taken uint64        // bytes
-	wake        chan struct{} // closed when the caller has received some; nil if nothing waits
+	sent, taken uint64        // bytes sent, and bytes that the caller has received
+	wake        chan struct{} // closed when the caller's router reports progress; nil if nothing waits
 }
 
 func (s *answerStream) send(c *remoteCaller, via *backlog.Via, f *wire.Frame) {
@@ -66,14 +67,14 @@ const (
 	// answerWindow is how many bytes of progressive results may be on their way to a caller on
 	// another router, or wait for it there. If there are more, the callee must wait.
 	answerWindow = 1 << 20
-	// answerOverhead is the size that a result counts in addition to its payload.
+	// answerOverhead is the number of bytes that a result takes of answerWindow in addition to its payload.
 	answerOverhead = 64
 	// maxTakenPause is the longest pause before the caller's router checks again whether a slow
 	// caller has received its results.
 	maxTakenPause = 50 * time.Millisecond
 )
 
-// count adds a progressive result to what was sent.
+// count adds the size of the progressive result a to s.sent.
 func (s *answerStream) count(c *remoteCaller, a *Answer) {
 	s.mu.Lock()
 	first := s.sent == 0
@@ -84,7 +85,7 @@ func (s *answerStream) count(c *remoteCaller, a *Answer) {
 	}
 }
 
-// room returns nil while less than answerWindow is on its way.
+// room returns nil if fewer than answerWindow bytes are unacknowledged, and otherwise a Waiter.
 func (s *answerStream) room() Waiter {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -129,15 +130,16 @@ func (x *Router) onResultsTaken(from *registry.Member, taken wire.ResultsTaken) 
 	}
 }
 
-// resultWindow is the counterpart of answerStream at the caller's router. It counts the results, and
-// reports what the caller has received.
+// resultWindow is the counterpart of answerStream at the caller's router. It counts the bytes of progressive results, to
+// acknowledge them to the callee's router.
 type resultWindow struct {
 	mu                 sync.Mutex
-	received, reported uint64 // bytes
-	waits              bool   // for the caller
+	received, reported uint64 // bytes received, and bytes acknowledged
+	waits              bool   // an acknowledgement is delayed because the caller is slow
 }
 
-// countTaken counts a progressive result for a caller here.
+// countTaken counts a progressive result for a local caller, and sends an acknowledgement after each quarter of
+// answerWindow.
 func (x *Router) countTaken(from *registry.Member, call uint64, c *openCall, size int) {
 	window := c.window
 	if window == nil {
@@ -159,8 +161,8 @@ func (x *Router) countTaken(from *registry.Member, call uint64, c *openCall, siz
 	}
 }
 
-// reportTaken reports the received bytes to the callee's router when the caller has room, now or
-// later.
+// reportTaken acknowledges the received bytes to the callee's router. While the caller cannot accept more results, it
+// retries with back-off instead.
 func (x *Router) reportTaken(to *registry.Member, call uint64, caller Caller, t *resultWindow, pause time.Duration) {
 	room := caller.Room() == nil
 	t.mu.Lock()

@@ -8,31 +8,34 @@ import (
 
 // All callers of a procedure share its rotation, so RotationMu is not held while a call is converted or written.
 //
-// A turn is recorded before the call is offered to its callee. A callee here decides under the lock whether it takes
-// the call, and Delivery.Accept releases the lock before the INVOCATION is written. So a turn that is refused is taken
-// back before any other call has seen it. The callee's own lock keeps its invocations in the order of their turns.
+// The rotation is advanced before the call is offered to its callee. A local callee decides under RotationMu whether it
+// accepts the call, and Delivery.Accept releases the mutex before the INVOCATION is written. So after a refusal the rotation
+// is moved back before any other call has seen it. The callee's own mutex keeps its invocations in the order of the
+// rotation.
 //
-// A link's reader converts no large payload here. The callee's session does that, after the lock is released.
+// A link's reader does not convert large payloads to the callee's serialization. The callee's session does that, after
+// RotationMu is released.
 //
-// A turn for a callee at another router is neither converted nor encoded for that callee here; see dealAway.
+// A call for a callee at another router is not converted or encoded for that callee by this router; see dealRemote.
 //
-// In two cases the lock is released before the call has a callee: the payload has to be converted for the chosen
-// callee, or the connection of that callee turns out to be closed. Other calls may take turns meanwhile, so the choice
-// begins again. A payload is converted once for each serialization, and a lost callee is skipped, so that ends.
+// In two cases RotationMu is released before the call has a callee: the payload has to be converted for the chosen callee,
+// or that callee's connection turns out to be closed. Other calls may advance the rotation meanwhile, so the choice starts
+// over. The loop ends, because a payload is converted only once per serialization, and a closed callee is skipped.
 
-// rotationState is the part of a routing that only an attempt in a rotation uses.
+// rotationState holds the state of a call that is needed only while a round-robin callee is chosen.
 type rotationState struct {
-	// converted is nil until the payload has been converted.
+	// converted caches the payload in other serializations. It is nil until the first conversion.
 	converted *conversions
-	// holdsRotation reports that this attempt holds the RotationMu of its procedure.
+	// holdsRotation is true while this attempt holds the procedure's RotationMu.
 	holdsRotation bool
-	// interrupted reports that the lock was released during a choice, and that the call has no callee yet.
+	// interrupted is true if RotationMu was released before the call had a callee, so that the choice must start over.
 	interrupted bool
 }
 
-// conversions has the payload of a call by serialization.
+// conversions caches a call's payload in each serialization, indexed by wamp.Format.
 type conversions [wamp.CBOR + 1]struct {
-	// payload is valid if ok. A conversion that was tried and has failed is left to the callee, which answers the call.
+	// payload is valid if ok is true. If the conversion was tried and has failed, the callee's session handles the error and
+	// answers the call.
 	payload   wamp.Payload
 	tried, ok bool
 }
@@ -51,13 +54,14 @@ func (r *routing) unlockRotation(p *registry.Procedure) {
 	}
 }
 
-// leaveRotation ends an attempt. A call that goes on to wait must not keep its conversions, which no budget counts.
+// leaveRotation releases RotationMu if it is held, and drops the converted payloads. A queued call must not keep them, since
+// they are not charged to a budget.
 func (r *routing) leaveRotation(p *registry.Procedure) {
 	r.unlockRotation(p)
 	r.converted = nil
 }
 
-// rotate runs choice with RotationMu held, until it is not interrupted.
+// rotate runs choice with RotationMu held, and repeats it as long as it sets r.interrupted.
 func (r *routing) rotate(p *registry.Procedure, choice func() waiting.Verdict) waiting.Verdict {
 	defer r.leaveRotation(p)
 	for {
@@ -70,8 +74,9 @@ func (r *routing) rotate(p *registry.Procedure, choice func() waiting.Verdict) w
 	}
 }
 
-// takeTurn moves a cursor of the rotation to a callee and calls send, which may release RotationMu. If send refuses,
-// the cursor moves back. If the choice is interrupted, takeTurn returns 0 to end it.
+// takeTurn moves the round-robin cursor to e and calls send, which may release RotationMu. If send refuses the call, the
+// cursor moves back. If the mutex was released without a delivery, takeTurn sets r.interrupted and returns 0, so that the
+// choice starts over.
 func (r *routing) takeTurn(p *registry.Procedure, e *registry.Entry, cursor *uint64, send func() waiting.Reason) waiting.Reason {
 	if r.convertFor(p, e) {
 		r.interrupted = true
@@ -95,13 +100,14 @@ func (r *routing) takeTurn(p *registry.Procedure, e *registry.Entry, cursor *uin
 	return why
 }
 
-// convertFor converts the payload for a callee here that needs that, and reports whether it did. It releases RotationMu first.
+// convertFor converts the payload to the serialization of e if e is local and needs that, and reports whether it did. It
+// releases RotationMu before converting.
 func (r *routing) convertFor(p *registry.Procedure, e *registry.Entry) bool {
 	if e.Handle == nil || r.payload.Size() == 0 {
 		return false
 	}
 	if r.via.TooMuchWork(r.payload.Size()) && r.via.MayBeLinkReader() {
-		return false // the callee's session converts it
+		return false // leave a large payload to the callee's session
 	}
 	format, limit := sessionOf(e).Conversion(r.payload.Format)
 	if format == r.payload.Format {
@@ -133,8 +139,8 @@ func (d *Delivery) Converted(format wamp.Format) (wamp.Payload, bool) {
 	return all[format].payload, all[format].ok
 }
 
-// Accept lets the next call of the procedure take its turn. Callee.Deliver may call it before it writes the INVOCATION,
-// and can then return no error but ErrGone. It does nothing for a copy of the delivery.
+// Accept releases the procedure's RotationMu early, so that the next call can be routed. Callee.Deliver may call it before
+// it writes the INVOCATION, and may then return no error but ErrGone. It does nothing on a copy of the Delivery.
 func (d *Delivery) Accept() {
 	if d.rotationHolder == d {
 		d.rotationHolder = nil

@@ -15,68 +15,68 @@ import (
 const (
 	// RouteWait is how long a call waits while no callee, or no owner of its rotation, can be reached.
 	RouteWait = waiting.RouteWait
-	// RoutePause is the pause before another attempt if there is nothing to wait for.
+	// RoutePause is the polling interval for retries that no event can trigger.
 	RoutePause = 5 * time.Millisecond
 )
 
-// Router routes the calls of one router, in all three roles: for callers here, as an owner, and for callees here.
-// Its exported fields are set before the first call.
+// Router routes the calls of one router, in three roles: for local callers, as the owner of procedures, and for local
+// callees. Its exported fields must be set before the first call.
 type Router struct {
 	self  *registry.Member
 	table *registry.Table
 	clock Clock
-	// last is the last number given to a call, a mark or a recall. A number is used once, and a later call of a
-	// session has a larger one.
+	// last is the last sequence number assigned to a call, or to a frame that orders calls (a mark or a recall). Numbers are
+	// never reused, and a later call of a session has a larger number.
 	last     atomic.Uint64
 	ordering *ordering.Keeper
 
-	// For callers here. A call is in at most one of open and queued; see callState.
+	// State for local callers. A call is in at most one of open and queued; see callState.
 
-	// open has the calls in flight. Whoever removes one must answer it or route it again.
+	// open holds the calls in flight. Code that removes a call must answer it or route it again.
 	open    openCalls
 	queued  allQueues
 	sending sendLocks
-	// questions has the last call of each slot that went to its owner for lack of a callee; see formerowner.go.
+	// ownerLookups holds, for each slot, the last procedure whose call was sent to the owner for lack of a known callee; see
+	// formerowner.go.
 	questions [registry.SlotCount]atomic.Pointer[question]
 
-	// As an owner.
+	// State for the procedures that this router owns.
 
-	// balanced has the procedures with a balancer. It may also have some that were removed.
+	// balanced holds the procedures whose loads are tracked for LeastBusy. It may also contain procedures that were removed.
 	balanced registry.Shards[wamp.ID, *registry.Procedure]
-	// newBalancers counts those that were added since pruneBalanced.
+	// newBalancers counts the additions to balanced since the last pruneBalanced.
 	newBalancers atomic.Int64
 
-	// For callees here.
+	// State for local callees.
 
-	// pending calls f with the callee and the caller of each call that a callee here has not answered. The
-	// dealer has those calls, and this package keeps no list of its own.
+	// pending calls f with the callee and the caller of each call that a local callee has not answered. The dealer tracks
+	// those calls, so this package keeps no list of its own.
 	pending     func(f func(Callee, Caller))
 	invocations invocationIndex
 	audits      audits
 	arbiters    arbiters
 	bars        waiting.Bars
 	unsent      unsentReplies
-	// progressive has the progressive calls from other routers, from their first piece to their answer.
+	// progressive holds the progressive calls from other routers, from their first piece to their final answer.
 	progressive registry.Shards[remoteCall, remoteInvocation]
-	// streams has the calls from other routers, from their first progressive result to their answer.
+	// streams holds the calls from other routers, from their first progressive result to their final answer.
 	streams registry.Shards[remoteCall, *answerStream]
 
-	// Alone reports that there is no network, so no call is ever in flight.
+	// Alone is true if the router runs without a cluster, so no call is ever sent to another router.
 	Alone bool
-	// Random returns a number from 0 to below n.
+	// Random returns a random number in [0, n).
 	Random func(n int) int
-	// Eject ejects a callee here until a time, or ends its ejection if that is zero.
+	// Eject marks a local callee as ejected until the given time. A zero time ends the ejection.
 	Eject func(callee *registry.Record, until time.Time)
 	// Memory is the budget for copies of frames that cannot be sent or handled at once.
 	Memory *budget.Budget
 
-	// Observe is called, if a test sets it, for each turn of a rotation, with the callees that were
-	// skipped. It is called when the owner deals the turn, and when the callee's router delivers
-	// it.
+	// Observe is a test hook, called for each round-robin turn with the stamps of the skipped callees. It is called when the
+	// owner chooses the callee, and when the callee's router delivers the call.
 	Observe func(p *registry.Procedure, t registry.Turn, passed []uint64, delivered bool)
-	// Displaced is called, if a test sets it, for each call that stays in a queue.
+	// OnQueued is a test hook, called for each call that has to wait in a queue.
 	Displaced func(Caller)
-	// Returned is called, if a test sets it, for each call that has come back. See realmQueues.requeue.
+	// Returned is a test hook, called for each refused, declined or lost call that is routed again. See realmQueues.requeue.
 	Returned func(Caller, waiting.Refusal)
 }
 
@@ -100,5 +100,5 @@ func New(self *registry.Member, t *registry.Table, c Clock, pending func(func(Ca
 	return x
 }
 
-// LastNumber returns a number that is at least that of every call so far.
+// LastNumber returns an upper bound of the sequence numbers of all calls so far.
 func (x *Router) LastNumber() uint64 { return x.last.Load() }

@@ -11,10 +11,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// routing is a call with its content while a callee is chosen for it, or while it waits.
+// routing holds a call's state and content while a callee is chosen for it, or while it is queued.
 //
-// Until own has been called, uri, details and payload refer to the message or frame that brought the call, so the
-// routing must not outlive the function that received it.
+// Until the method own has copied them, uri, details and payload point into the message or frame that carried the call.
+// Until then, the struct must not outlive the function that received the call.
 type routing struct {
 	// callRecord is the zero value if the caller is on another router.
 	callRecord
@@ -24,45 +24,45 @@ type routing struct {
 	procedure wamp.ID
 	// uri is the URI that was called. It is empty in a call from another router unless pattern is true.
 	uri string
-	// pattern reports that procedure is a pattern that matches uri.
+	// pattern is true if procedure is a prefix or wildcard registration that matches uri.
 	pattern bool
 	flags   CallFlags
 	timeout uint32
 	details wamp.Dict
 	payload wamp.Payload
-	// skip has the key, and the callees that the call is not offered to. Only Tried and Key outlast an attempt.
+	// skip holds the call's routing key and the callees to skip. Only its fields Tried and Key are kept between attempts.
 	skip registry.Skip
 
-	// The other fields belong to one attempt.
+	// The remaining fields are valid for one attempt to send the call.
 
 	rotationState
 	// original is the argument of Router.Call while that runs, and nil afterwards.
 	original *Call
 	// via is the connection that the current goroutine reads, or nil.
 	via *backlog.Via
-	// role, behind and number are those of the wire.Request that brought the call. Otherwise they are zero, except that
-	// a call that a callee here returns has Delivery.number.
+	// role, behind and number are copied from the wire.Request that carried the call, and are zero without one. If a local
+	// callee hands the call back, number is Delivery.number.
 	role   []byte
 	behind wire.Marks
 	number uint64
-	// holdUsed is how much of its hold the call used while it waited for memory.
+	// holdUsed is how long the procedure had no callee while the call waited for memory. It is deducted from the hold time.
 	holdUsed time.Duration
-	// lacks is the memory to wait for, after waiting.NoMemory.
+	// memoryWaiter blocks until memory is available. It is set when an attempt fails with waiting.NoMemory.
 	lacks Waiter
-	// credited reports that the call uses room that a credit has reserved. At the caller's router, creditFrom is
-	// the callee then, and no other one may get the call.
+	// credited is true if the callee's router has reserved capacity for the call by granting a credit. At the caller's
+	// router, creditFrom is then the only callee that may get the call.
 	credited   bool
 	creditFrom *registry.Entry
-	// reports is wire.Turn.WantsLoad.
+	// wantsLoad is true if the owner has asked for load reports; see wire.Turn.WantsLoad.
 	reports bool
-	// asks reports that the call goes to the owner because this router knows no callee.
+	// calleeUnknown is true if the call is sent to the owner because this router knows no callee.
 	asks bool
 }
 
 // The methods below fill a value instead of returning one, since a copy of these structs on the path of every call
 // takes a measurable part of the time.
 
-// fromCall makes an empty routing that of a new call of a caller here.
+// fromCall initializes the empty r from a local caller's new call.
 func (r *routing) fromCall(x *Router, realm string, c *Call) {
 	r.callRecord = newRecord(realm, c)
 	r.must = c.Must
@@ -78,7 +78,7 @@ func (r *routing) fromCall(x *Router, realm string, c *Call) {
 	r.via = c.Via
 }
 
-// fromRequest makes an empty routing that of a call that has arrived, without a record.
+// fromRequest initializes the empty r from a call that has arrived over a link. It leaves callRecord zero.
 func (r *routing) fromRequest(x *Router, via *backlog.Via, request *wire.Request, key uint64) {
 	r.via = via
 	r.procedure = request.Procedure.ID
@@ -120,8 +120,8 @@ func (r *routing) toRequest(request *wire.Request, p *registry.Procedure) {
 	}
 }
 
-// describeFor lets the caller's dealer react to flags of callees that are new for this call. It returns what the
-// call must wait for before it can be sent.
+// describeFor runs Call.Describe for those registration flags in flags for which it has not run yet. It returns a Waiter if
+// the call cannot be sent yet.
 func (r *routing) describeFor(flags registry.RegistrationFlags, settings *callsettings.Settings) Waiter {
 	missing := flags &^ r.described
 	if missing == 0 || r.describe == nil {
@@ -140,7 +140,7 @@ func (r *routing) describeFor(flags registry.RegistrationFlags, settings *callse
 	r.described |= missing
 	r.details = details
 	r.must = r.must || c.Must
-	// Realm.Call gets the same Call again after a wait for memory.
+	// Store the results in c too, since the same Call is passed to Realm.Call again after a wait for memory.
 	c.described = r.described
 	c.Details = details
 	return nil

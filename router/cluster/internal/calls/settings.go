@@ -5,12 +5,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// Declared returns the lookup for the settings of calls in a realm, which may be nil.
+// Declared returns the declared per-call settings of realm, or nil if it has none.
 func (x *Router) Declared(realm string) *callsettings.Realm {
 	return x.table.CallLimits.Load().Settings(realm)
 }
 
-// Settings returns the settings of a call of the URI that p gets. p is nil for a call without a callee.
+// Settings returns the settings for a call of uri that is routed to p. p is nil for a call without a callee.
 func (x *Router) Settings(realm, uri string, p *registry.Procedure) callsettings.Settings {
 	if p == nil {
 		return x.Declared(realm).Lookup(uri, nil)
@@ -18,8 +18,8 @@ func (x *Router) Settings(realm, uri string, p *registry.Procedure) callsettings
 	return x.Declared(realm).Lookup(uri, &callsettings.Name{Match: p.Key.Match, URI: p.Key.URI})
 }
 
-// describeForCallees lets the caller's dealer react to the flags of a list. It returns what the call must wait for
-// before it can be sent.
+// describeForCallees lets the caller's dealer prepare r for the registration flags of v, for example by disclosing the
+// caller. It returns a Waiter if the call cannot be sent yet.
 func (x *Router) describeForCallees(r *routing, p *registry.Procedure, v *registry.CalleeList) Waiter {
 	flags := v.Flags
 	if flags&registry.Idempotent == 0 {
@@ -33,7 +33,8 @@ func (x *Router) describeForCallees(r *routing, p *registry.Procedure, v *regist
 		}
 	}
 	if settings.MaxAttempts == 1 {
-		r.flags |= LastAttempt // so the callee's router keeps the call when the callee goes silent
+		// No retry will follow, so the callee's router must keep the call even if the callee stops responding.
+		r.flags |= LastAttempt
 	}
 	return r.describeFor(flags, settings)
 }
@@ -41,8 +42,8 @@ func (x *Router) describeForCallees(r *routing, p *registry.Procedure, v *regist
 // sentOnce are the settings of a call that is not idempotent, although other calls of its pattern are.
 var sentOnce = &callsettings.Settings{MaxAttempts: 1}
 
-// patternSettings returns the settings of a call of a pattern that has idempotent calls. Only a URI for which a service
-// overrides something needs a value of its own.
+// patternSettings returns the settings for a call of the pattern p, some of whose calls are idempotent. It allocates only if
+// a service overrides settings for the called URI.
 func (x *Router) patternSettings(r *routing, p *registry.Procedure, v *registry.CalleeList) *callsettings.Settings {
 	settings := x.Settings(r.realm, r.uri, p)
 	switch {
@@ -54,10 +55,10 @@ func (x *Router) patternSettings(r *routing, p *registry.Procedure, v *registry.
 	return new(settings)
 }
 
-// describeForUnknownCallee prepares a call that goes to the owner because this router knows no callee. The owner may
-// know one that asks for the identity of callers, which only this router can add; the dealer of any other callee
-// removes it. The owner looks only for a registration of exactly the URI, so the call has the settings of that one.
-// It returns what the call must wait for before it can be sent.
+// describeForUnknownCallee prepares a call that is sent to the owner because this router knows no callee. The owner may know
+// a callee that asks for the caller's identity, which only this router can add; the dealer of any other callee removes it.
+// The owner looks only for an exact registration, so the settings for an exact match apply. The result is a Waiter if the
+// call cannot be sent yet.
 func (x *Router) describeForUnknownCallee(r *routing) Waiter {
 	flags := registry.DiscloseCaller
 	settings := x.Declared(r.realm).Lookup(r.uri, &callsettings.Name{Match: registry.Exact, URI: r.uri})

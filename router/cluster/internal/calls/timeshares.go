@@ -6,16 +6,17 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 )
 
-// This file reports to package waiting which places are held, for queue.share: Time.
+// This file tells package waiting how long calls occupy places in a callee's concurrency limit, for queue.share: Time.
 
-// ReleaseAtEnd implements waiting.Request. The dealer answers such a call before it reports the free place, and inputs
-// keep their order. So the queue has released the place when the credit for it arrives.
+// ReleaseAtEnd implements waiting.Request: it releases p when the call ends. The dealer answers the call before it reports
+// the callee's free capacity, and the queue's inputs keep their order. So p is released before the credit for that capacity
+// arrives.
 func (r *routing) ReleaseAtEnd(p *waiting.Place) {
 	queues := r.wait.queues
 	r.dealerCall().WhenEnded(func() { queues.post(p.Release) })
 }
 
-// chargeRouters brings the accounts of an arbiter up to date. a.mu must be held.
+// chargeRouters updates a's record of how much of the callee's time each router's calls have used. a.mu must be held.
 func (a *arbiter) chargeRouters(x *Router, callee contract.Callee) {
 	a.ShareTime(func(from *registry.Member) contract.Usage {
 		if from == x.self {
@@ -25,11 +26,12 @@ func (a *arbiter) chargeRouters(x *Router, callee contract.Callee) {
 	}, x.clock.Now())
 }
 
-// isCharged reports whether an arbiter must outlast its tickets, to account for calls that still run. a.mu must be held.
+// isCharged reports whether a still accounts for the time of running calls, so that it must be kept even without credit
+// requests. a.mu must be held.
 func (a *arbiter) isCharged() bool { return a.Charges() || a.chargedCalls > 0 }
 
-// chargeProcedure brings the account of an arbiter's procedure up to date. All procedures of an instance share time while
-// one of those with an arbiter declares it. a.mu and in.mu must be held.
+// chargeProcedure updates the record of how much of the instance's time a's procedure has used. Time is tracked for all
+// procedures of the instance while any procedure with an arbiter declares queue.share: Time. a.mu and in.mu must be held.
 func (in *instance) chargeProcedure(a *arbiter) {
 	in.setSharesTime(a, a.sharesTime)
 	a.chargedCalls = 0
@@ -39,7 +41,8 @@ func (in *instance) chargeProcedure(a *arbiter) {
 	}
 }
 
-// dischargeProcedure ends the charge for an arbiter that leaves the instance. a.mu and in.mu must be held.
+// dischargeProcedure stops tracking the time used by a's procedure, when a is detached from the instance. a.mu and in.mu
+// must be held.
 func (in *instance) dischargeProcedure(a *arbiter) {
 	in.setSharesTime(a, false)
 	a.chargedCalls = 0

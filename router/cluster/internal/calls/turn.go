@@ -25,17 +25,18 @@ func (x *Router) onTurn(f *wire.Frame) {
 	}
 }
 
-// onOwnTurn delivers a call of a caller here that an owner has sent back to a callee here.
+// onOwnTurn delivers a local caller's call for which the procedure's owner, another router, has chosen a local callee.
 func (x *Router) onOwnTurn(f *wire.Frame, turn *wire.Turn) {
 	c, ok := x.open.remove(turn.Number)
-	if !ok { // already answered, because it was canceled or the links to the owner broke
+	if !ok { // the call has ended: it was canceled, or the links to the owner broke
 		x.skipTurn(turn)
 		return
 	}
-	// Until the call is delivered, a later CALL or UNREGISTER could overtake it. So it still counts on its path.
+	// Until the call is delivered, a later CALL or UNREGISTER could overtake it. So package ordering must treat it as in
+	// flight until then.
 	defer c.departure.End()
 
-	// The call is delivered like one of another router: its marks came with the frame, and the link's reader
+	// Deliver the call as if its caller were remote: its ordering constraints came with the frame, and the link's reader
 	// cannot wait for memory.
 	var r routing
 	r.fromRequest(x, f.Via, &turn.Request, 0)
@@ -49,7 +50,8 @@ func (x *Router) onOwnTurn(f *wire.Frame, turn *wire.Turn) {
 	}
 }
 
-// deliverTurn delivers a turn, unless this router has promised a later owner to refuse it.
+// deliverTurn delivers a call to the local callee that the procedure's owner has chosen. It refuses the call if this router
+// has already accepted a later owner.
 func (x *Router) deliverTurn(turn *wire.Turn, r *routing, origin *registry.Member, caller Caller) waiting.Reason {
 	p, ok := turn.Procedure.Find(x.table)
 	if !ok {
@@ -73,7 +75,8 @@ func (x *Router) deliverTurn(turn *wire.Turn, r *routing, origin *registry.Membe
 		rotation.Delivered = t
 	}
 	why := x.deliver(p, t.Stamp, r, origin, caller)
-	// The load is reported here if no end of a call will report it, or the owner is new.
+	// Report the load now if the call was refused, the owner is new, or the callee has no other call whose end would cause a
+	// report.
 	if turn.WantsLoad && (why != 0 || newOwner || x.isIdle(p, t.Stamp)) {
 		r.lockRotation(p)
 		x.reportLoad(p, t.Stamp, nil)

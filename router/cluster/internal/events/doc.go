@@ -1,5 +1,5 @@
-// Package events sends publications to the routers that have subscribers, and passes those of other routers to the
-// broker.
+// Package events sends publications to the routers that have subscribers, and passes the publications of other routers to
+// the local broker.
 //
 // Every router has the subscriptions of the whole cluster. So the publisher's router sends one wire.Event directly
 // to each router with a matching subscriber, and the receiver matches it against its own subscribers. No event is
@@ -19,5 +19,5 @@
 //
 // # Locks
 //
-// The locks of this package are leaves: only the output of a link is locked under them.
+// While a mutex of this package is held, the only other lock that may be taken is that of a link's output.
 package events

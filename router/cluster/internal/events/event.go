@@ -11,15 +11,14 @@ import (
 type Event struct {
 	// Via is where the PUBLISH arrived, or nil. It must not be kept with a copy of the event.
 	Via *backlog.Via
-	// Publisher is the source of an event that is published here, or nil if that cannot be slowed down. It must
-	// not be kept either.
+	// Publisher is the flow-control state of a local publisher, or nil if the publisher cannot be slowed down. It must not
+	// be kept with a copy of the event.
 	Publisher   *fanout.Publisher
 	Topic       string
 	Publication wamp.ID
-	// Stamp is when it was published, in microseconds since 1970, by the clock of the publisher's
-	// router.
+	// Stamp is the time of publication, in microseconds since 1970, by the clock of the publisher's router.
 	Stamp uint64
-	// Details are EVENT.Details, except for what depends on the subscription.
+	// Details holds EVENT.Details, without the entries that depend on the subscription.
 	Details wamp.Dict
 	// Options are the PUBLISH.Options that other routers need: who is eligible or excluded, and
 	// retain. It is the zero Dict if there are none.
@@ -27,8 +26,8 @@ type Event struct {
 	Payload wamp.Payload
 	// Everywhere sends the event to every router, not only to those with subscribers.
 	Everywhere bool
-	// Origin and Previous order the events of a history: the broker of its publisher, and the stamp of that
-	// broker's event before it. They are not sent to other routers.
+	// Origin and Previous order the events in an event history. Origin identifies the publisher's broker, and Previous is
+	// the Stamp of that broker's preceding event. They are not sent to other routers.
 	Origin   uint32
 	Previous uint64
 }

@@ -1,6 +1,6 @@
 package events
 
-// ForgetRealm drops the windows of a realm that has published nothing here for a while.
+// ForgetRealm frees the flow-control state, on all links, of a realm that has published nothing at this router for a while.
 func (r *Router) ForgetRealm(realm string) {
 	for _, m := range r.table.AllMembers() {
 		current := m.Link.Load()

@@ -11,28 +11,29 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// One frame of many megabytes would keep the calls of all realms waiting while it crosses the link. So the payload
-// of a large event goes ahead as wire.Fragment, and the event follows without it. Fragments take room in the window of
-// their realm, so other frames wait behind a few of them at most. A realm sends one such event at a time on a link,
-// and the receiver therefore needs one buffer for each realm. The event enters the order of the realm's
-// events when its own frame is sent.
+// One frame of many megabytes would block the calls of all realms while it crosses the link. So the payload of a large event
+// is sent first, as wire.Fragment frames, and the event follows without it. Fragments count against their realm's
+// flow-control window, so other frames wait behind a few fragments at most. A realm sends one such event at a time on a
+// link, so the receiver needs one buffer per realm. The event's position among the realm's events is that of its final
+// frame.
 
 const (
 	// largePayload is the size above which a payload is sent in fragments.
 	largePayload = 1 << 20
 	fragmentSize = 128 << 10
-	// fragmentWeight multiplies the cost of a fragment, so that a window holds 512 KiB of them.
+	// fragmentWeight multiplies the size that a fragment counts for flow control, so that at most 512 KiB of fragments are
+	// unconfirmed.
 	fragmentWeight = 4
-	// maxPayload is beyond the largest message that a router accepts.
+	// maxPayload caps the buffer for reassembling a payload. It exceeds the largest message that a router accepts.
 	maxPayload = 1 << 30
 )
 
-// fragmentTurns admits one sender of fragments for each realm.
+// fragmentLocks lets only one publisher per realm send fragments on a link at a time.
 type fragmentTurns struct {
-	byRealm sync.Map // string: chan struct{}, which has a token while the turn is taken
+	byRealm sync.Map // maps a realm to a chan struct{} of capacity 1, used as a mutex
 }
 
-// take waits for the turn of a realm. The function that it returns ends the turn.
+// lock blocks until it has acquired the lock of realm, and returns the function that releases it.
 func (t *fragmentTurns) take(realm string) (end func()) {
 	found, _ := t.byRealm.LoadOrStore(realm, make(chan struct{}, 1))
 	turn := found.(chan struct{})
@@ -40,7 +41,8 @@ func (t *fragmentTurns) take(realm string) (end func()) {
 	return func() { <-turn }
 }
 
-// sendFragments sends the payload of an event, and removes it from the event. The realm must have its turn.
+// sendFragments sends the payload of event in fragments, and removes it from event. The realm's lock in l.fragmentLocks must
+// be held.
 func (l *Link) sendFragments(from *fanout.Publisher, via *backlog.Via, event *wire.Event) {
 	payload := event.Payload
 	fragment := wire.Fragment{Realm: event.Realm, Total: uint64(payload.Size())}
@@ -60,9 +62,9 @@ func (l *Link) sendFragments(from *fanout.Publisher, via *backlog.Via, event *wi
 	event.ArgsSize = uint64(len(payload.Args))
 }
 
-// assemblies has the payloads whose event has not arrived, by realm. It belongs to the reader of a link.
+// assemblies holds one buffer per realm, in which a fragmented payload is reassembled. Only the link's reader uses it.
 type assemblies struct {
-	// memory counts the capacity of the buffers. It is set with the first fragment, and may be nil.
+	// memory is the budget that the buffers are charged to. It is set with the first fragment, and may be nil.
 	memory  *budget.Budget
 	byRealm map[string][]byte
 }
@@ -84,7 +86,7 @@ func (a *assemblies) add(fragment *wire.Fragment, memory *budget.Budget) {
 	a.byRealm[fragment.Realm] = buffer
 }
 
-// take removes the payload of an event. It reports false unless the payload is complete.
+// take removes and returns the reassembled payload of event. It reports whether the payload is complete.
 func (a *assemblies) take(event *wire.Event) (wamp.Payload, bool) {
 	buffer := a.byRealm[event.Realm]
 	delete(a.byRealm, event.Realm)

@@ -11,11 +11,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/fanout"
 )
 
-// Link is the state of the events on one link.
+// Link holds the flow control and fragmentation state for the events on one link to another router.
 type Link struct {
 	link   peer.Link
 	outbox fanout.Outbox
-	// See fragments.go.
+	// fragmentLocks and assemblies are used to send and receive large payloads; see fragments.go.
 	turns      fragmentTurns
 	assemblies assemblies
 }
@@ -23,7 +23,7 @@ type Link struct {
 // NewLink returns the state for a new link.
 func NewLink(l peer.Link) *Link { return &Link{link: l} }
 
-// Close releases the publishers that wait for the link, which has broken. Its reader must have ended.
+// Close unblocks the publishers that wait for the broken link, and frees its buffers. The link's reader must have ended.
 func (l *Link) Close() {
 	l.outbox.Close()
 	l.assemblies.drop()
@@ -34,12 +34,14 @@ type Carrier interface {
 	Events() *Link
 }
 
-// ConfirmEvents implements fanout.Confirmer. Positions mean nothing on a later link, so it uses this one.
+// ConfirmEvents implements fanout.Confirmer. Positions are specific to one link, so the confirmation is sent on l even if a
+// newer link exists.
 func (l *Link) ConfirmEvents(realm string, position uint64) {
 	peer.SendOn(l.link, nil, wire.Delivered{Realm: realm, Position: position})
 }
 
-// windowedLink returns the link to a member if it has windows for events.
+// windowedLink returns the event state of the current link to m. It reports false if there is no link, or the link has no
+// flow control for events.
 func windowedLink(m *registry.Member) (*Link, bool) {
 	current := m.Link.Load()
 	if current == nil {
@@ -52,7 +54,8 @@ func windowedLink(m *registry.Member) (*Link, bool) {
 	return carrier.Events(), true
 }
 
-// send sends an event, as a wire.Keep if kept is true. It reports false if there is no link.
+// send sends event to another router, and reports false if there is no link. If kept is true, the event is sent as a
+// wire.Keep, for the receiver to store instead of deliver.
 func send(from *fanout.Publisher, via *backlog.Via, to registry.Receiver, event wire.Event, kept bool) (sent bool) {
 	awaitRoom(via, to.Member)
 	f := frameOf(&event, kept)
@@ -81,7 +84,8 @@ func frameOf(event *wire.Event, kept bool) wire.Frame {
 	return event.Frame()
 }
 
-// AwaitQueued waits until a frame to the members would arrive behind all events of the realm so far.
+// AwaitQueued blocks until all events that realm has published so far are queued on the links to the given routers, so that
+// a later frame cannot overtake them.
 func AwaitQueued(ctx context.Context, realm string, to []*registry.Member) {
 	for _, m := range to {
 		l, ok := windowedLink(m)
@@ -91,7 +95,7 @@ func AwaitQueued(ctx context.Context, realm string, to []*registry.Member) {
 	}
 }
 
-// publishWait is how long a publisher waits for room on the link to another router.
+// publishWait is how long a publisher waits while the link to another router is full.
 const publishWait = 10 * time.Second
 
 // awaitRoom waits while the link to a member is full.
@@ -99,7 +103,7 @@ func awaitRoom(via *backlog.Via, m *registry.Member) {
 	if m.Full() {
 		via.BeforeWait()
 		ctx, cancel := context.WithTimeout(context.Background(), publishWait)
-		_ = (*m.Link.Load()).WaitRoom(ctx) // a link without room for that long is closed anyway
+		_ = (*m.Link.Load()).WaitRoom(ctx) // a link that stays full for that long is closed anyway
 		cancel()
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/fanout"
 )
 
-// Waiter is what a publisher waits for while a subscriber is slow.
+// Waiter lets a publisher block until a slow subscriber has caught up.
 type Waiter interface {
 	WaitRoom(ctx context.Context) error
 }
@@ -23,11 +23,12 @@ type Config struct {
 	Context context.Context
 	Self    *registry.Member
 	Table   *registry.Table
-	// Memory counts the events from other routers that are queued. nil means no limit.
+	// Memory is the budget for queued events from other routers. nil means no limit.
 	Memory *budget.Budget
 	// Go starts a goroutine.
 	Go func(func())
-	// Deliver, Keep and Kept are the methods Event, Keep and Kept of cluster.Host.
+	// Deliver passes an event to the local subscribers, Keep stores an event that another router has retained, and Kept
+	// lists the stored events. They are the methods Event, Keep and Kept of cluster.Host.
 	Deliver func(realm string, e *Event) Waiter
 	Keep    func(realm string, e *Event)
 	Kept    func(realm string, yield func(e *Event) bool)
@@ -98,7 +99,7 @@ func (r *Router) onEvent(from *registry.Member, l *Link, f *wire.Frame) {
 	own := f.Copy()
 	queued := own.Event()
 	size := wire.Size(own)
-	if event.Fragmented { // the payload is a copy already
+	if event.Fragmented { // the reassembled payload needs no further copy
 		queued.Payload = event.Payload
 		size += event.Payload.Size()
 	}
@@ -110,8 +111,8 @@ func (r *Router) onEvent(from *registry.Member, l *Link, f *wire.Frame) {
 	})
 }
 
-// confirmInOrder confirms a frame that has nothing to deliver. A confirmation includes all earlier events, so it
-// waits in the queue behind them.
+// confirmInOrder confirms a frame that has no event to deliver. Confirmations are cumulative, so it is queued behind any
+// earlier events that are still undelivered.
 func (r *Router) confirmInOrder(source fanout.Source, l *Link, header fanout.Header) {
 	switch {
 	case r.inbox.MustQueue(source, header):
@@ -132,10 +133,10 @@ func (r *Router) deliver(from *registry.Member, via *backlog.Via, kind wire.Kind
 	}
 }
 
-// LinkDown removes what a member has reported on links that broke.
+// LinkDown discards m's reports of slow subscribers after the links to m broke.
 func (r *Router) LinkDown(m *registry.Member) { r.slowTopics.forget(m) }
 
-// Publish implements cluster.Realm.Publish, which has the contract.
+// Publish sends e to the other routers that need it, and may block while they are slow. See cluster.Realm.Publish.
 func (r *Router) Publish(realm string, e *Event) {
 	to := r.table.Topics.Audience(realm, e.Topic)
 	if e.Everywhere {
@@ -153,7 +154,7 @@ func (r *Router) Publish(realm string, e *Event) {
 	}
 }
 
-// withAllMembers returns the receivers of an event, and the other routers that have no subscriber.
+// withAllMembers returns subscribed, extended by all other routers that it does not list.
 func (r *Router) withAllMembers(subscribed []registry.Receiver) []registry.Receiver {
 	to := slices.Clip(subscribed)
 	for _, m := range r.table.AllMembers() {
@@ -164,7 +165,7 @@ func (r *Router) withAllMembers(subscribed []registry.Receiver) []registry.Recei
 	return to
 }
 
-// SendKept sends the kept events of a realm to the router that requested them.
+// SendKept sends a realm's stored events, such as retained events, to the router that requested them.
 func (r *Router) SendKept(w control.KeptRequest) {
 	var from fanout.Publisher
 	r.config.Kept(w.Realm, func(e *Event) bool {

@@ -20,7 +20,7 @@ const maxSlowTime = 5 * time.Second
 // slowTopics are the topics with a slow subscriber on another router. Publishers here wait a
 // moment before the next event, as they do for a slow subscriber of their own router.
 type slowTopics struct {
-	count atomic.Int64 // the size of at, so that publishers need no lock if it is empty
+	count atomic.Int64 // len(at), so that publishers need no lock while at is empty
 	mu    sync.Mutex
 	at    map[topicKey]*slowTopic
 }
@@ -28,18 +28,18 @@ type slowTopics struct {
 type topicKey struct{ realm, topic string }
 
 type slowTopic struct {
-	by   map[*registry.Member]slowReport // never empty, and never has noneSlow
-	over chan struct{}                   // closed when the topic is removed
+	by   map[*registry.Member]slowReport // each router's report; never empty, and never contains noneSlow
+	over chan struct{}                   // closed when no router reports a slow subscriber any more
 
 	allowance fanout.Allowance
 }
 
-// slowReport is what a router has reported about its subscribers of a topic.
+// slowReport says whether none, some or all of a router's subscribers of a topic are slow.
 type slowReport uint8
 
 const (
 	noneSlow slowReport = iota
-	someSlow            // and others keep up
+	someSlow            // some subscribers are slow, and others keep up
 	allSlow
 )
 
@@ -98,7 +98,8 @@ func (c *slowTopics) forget(by *registry.Member) {
 	}
 }
 
-// wait waits for the slow subscribers of an event that was sent to these receivers.
+// wait briefly blocks the publisher of e if another router has reported a slow subscriber of topic k. to lists the routers
+// that e was sent to.
 func (c *slowTopics) wait(e *Event, k topicKey, to []registry.Receiver) {
 	t, keptUp := c.find(k, to)
 	if keptUp {
@@ -118,7 +119,8 @@ func (c *slowTopics) wait(e *Event, k topicKey, to []registry.Receiver) {
 	})
 }
 
-// find returns a topic if it has a slow subscriber, and whether a receiver has a subscriber that is not slow.
+// find returns the state of topic k, or nil if it has no slow subscriber. keptUp is true if any router in to has a
+// subscriber that is not slow.
 func (c *slowTopics) find(k topicKey, to []registry.Receiver) (t *slowTopic, keptUp bool) {
 	if c.count.Load() > 0 {
 		c.mu.Lock()
@@ -148,7 +150,7 @@ func (r *Router) reportSlow(from *registry.Member, k topicKey, room Waiter) {
 	others, ok := room.(contract.SlowSubscriber)
 	before := r.reportedTopics.report(reportedTopic{k, from}, reportOf(ok && others.OthersKeepUp()))
 	if before != noneSlow {
-		return // a goroutine waits for the end already
+		return // a goroutine is already waiting to report the recovery
 	}
 	r.config.Go(func() {
 		ctx, cancel := context.WithTimeout(r.config.Context, maxSlowTime)
@@ -158,7 +160,8 @@ func (r *Router) reportSlow(from *registry.Member, k topicKey, room Waiter) {
 	})
 }
 
-// report sends a report if it differs from the last one, which it returns.
+// report sends the state of t's local subscribers to the publisher's router if it has changed, and returns the previous
+// state.
 func (r *reportedTopics) report(t reportedTopic, report slowReport) (before slowReport) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

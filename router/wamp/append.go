@@ -3,9 +3,8 @@ package wamp
 // Append encodes m in f, appends it to dst and returns the extended slice. Raw parts in f are
 // copied unchanged; others are transcoded.
 //
-// A part that f cannot encode (see [ErrUnrepresentable]) is left out. To get that error, call
-// [Payload.In] first and pass its result. Ids and URIs are not checked. A type without a layout
-// appends nothing.
+// A part that f cannot encode (see [ErrUnrepresentable]) is left out. To get that error, call [Payload.In] first and pass
+// its result. Ids and URIs are not checked. For an unknown message type, nothing is appended.
 func Append(dst []byte, f Format, m *Message) []byte {
 	var out []byte
 	switch f {
@@ -77,8 +76,8 @@ func appendByLayout(dst []byte, f Format, m *Message) []byte {
 	return dst
 }
 
-// SizeHint returns about how many bytes Append will write. It is rarely more than 40 bytes too
-// large, and too small only when foreign parts grow by transcoding.
+// SizeHint estimates how many bytes Append will write. The estimate is rarely more than 40 bytes too large. It is too small
+// only if parts in another serialization grow when they are transcoded.
 func SizeHint(m *Message) int {
 	return 48 + len(m.Text) + len(m.URI) + len(m.Dict.Raw) + len(m.Payload.Args) + len(m.Payload.Kwargs)
 }

@@ -30,7 +30,8 @@ const (
 
 const cborBreak = 0xff
 
-// cborHead reads the initial byte and its argument. open means indefinite length.
+// cborHead reads the initial byte and the argument of the CBOR item at b[i]. open is true for an indefinite length. why is
+// the reason for a failure, or "".
 func cborHead(b []byte, i int) (major byte, arg uint64, next int, open bool, why string) {
 	if i >= len(b) {
 		return 0, 0, i, false, whyShort
@@ -131,8 +132,8 @@ func (cborSyntax) kindAt(b []byte, i int) kind {
 	return kindOther
 }
 
-// uint also takes floating point encodings of whole numbers: clients in languages without
-// integers write large ids as doubles.
+// uint also accepts whole numbers in floating point, because clients in languages without integers write large ids as
+// doubles.
 func (cborSyntax) uint(b []byte, i int) (v uint64, next int, why string) {
 	major, arg, next, _, why := cborHead(b, i)
 	switch {
@@ -218,7 +219,7 @@ func cborSkip(b []byte, i, depth int) (int, string) {
 		}
 		return end, ""
 	case cborSimple:
-		if b[i] == 0xf8 && n < 32 { // two bytes for what fits in one is malformed
+		if b[i] == 0xf8 && n < 32 { // a simple value below 32 must be encoded in one byte
 			return i, whyInvalid
 		}
 		return next, ""

@@ -10,7 +10,7 @@ import (
 	"github.com/x448/float16"
 )
 
-// Tags that have a form in the other serializations (RFC 8949, section 3.4, and the IANA registry).
+// The CBOR tags whose values can be converted to the other serializations (RFC 8949, section 3.4, and the IANA registry).
 const (
 	tagDateText   = 0
 	tagSeconds    = 1
@@ -21,7 +21,7 @@ const (
 	tagUUID       = 37
 )
 
-// scalar replaces what is not UTF-8 in text by U+FFFD: JavaScript encoders write halves of characters.
+// scalar implements syntax. It replaces invalid UTF-8 in text by U+FFFD, because JavaScript encoders write lone surrogates.
 func (cborSyntax) scalar(b []byte, i int, it *item) (next int, why string) {
 	major, n, next, open, why := cborHead(b, i)
 	if why != "" {
@@ -77,13 +77,13 @@ func cborSimpleItem(b []byte, i, next int, n uint64, it *item) (int, string) {
 			return i, whyInvalid
 		}
 		it.null()
-	default: // null, undefined, and simple values that have no meaning
+	default: // null, undefined and unassigned simple values
 		it.null()
 	}
 	return next, ""
 }
 
-// negative takes -1-n.
+// negative sets the item to -1-n, the value of a negative integer in CBOR.
 func (it *item) negative(n uint64) {
 	if n <= math.MaxInt64 {
 		it.int(-1 - int64(n))
@@ -133,7 +133,8 @@ func cborTagged(b []byte, i int, tag uint64, it *item) (next int, why string) {
 	return i, ""
 }
 
-// cborFraction takes the two numbers of a decimal or binary fraction: exponent and mantissa.
+// cborFraction reads the exponent and the mantissa of a CBOR decimal fraction or bigfloat into the item. ok is false if they
+// are malformed or too large.
 func cborFraction(b []byte, i int, tag uint64, it *item) (next int, ok bool) {
 	var s cborSyntax
 	next, n, why := s.enter(b, i, kindArray)
@@ -180,7 +181,7 @@ func (s cborSyntax) appendItem(dst []byte, it *item) []byte {
 		return s.appendString(appendCBORHead(dst, cborTag, tagDateText), it.rfc3339())
 	case itemBig:
 		return appendCBORBig(dst, it.big)
-	case itemDecimal: // none comes from another serialization, but for dates beyond RFC 3339
+	case itemDecimal: // other serializations yield decimals only for dates outside RFC 3339
 		f, _ := it.double()
 		return binary.BigEndian.AppendUint64(append(dst, 0xfb), math.Float64bits(f))
 	}

@@ -2,8 +2,8 @@ package wamp
 
 import "github.com/wamp-operator/wamp-operator/router/wamp/internal/scan"
 
-// decodeCompactJSON reads PUBLISH, CALL and YIELD in JSON without white space between their elements, which
-// is most of what a router receives. It reports false for all else, and then leaves m unchanged.
+// decodeCompactJSON is the fast path of Decode for PUBLISH, CALL and YIELD in JSON without white space between their
+// elements, which make up most of a router's input. For any other input it returns false and leaves m unchanged.
 func decodeCompactJSON(b []byte, m *Message) bool {
 	end := len(b) - 1
 	if end < len("[70,1,{}") || b[end] != ']' {
@@ -50,8 +50,8 @@ func decodeCompactJSON(b []byte, m *Message) bool {
 	return true
 }
 
-// compactElement returns the checked list or dictionary behind the comma at b[i], and its end. Without one it
-// returns nil and i.
+// compactElement validates and returns the list or dictionary after the comma at b[i], and the offset of its end. If there
+// is no valid element that begins with the bracket opening, it returns nil and i.
 func compactElement(b []byte, i int, opening byte) (raw []byte, next int) {
 	if i+2 >= len(b) || b[i] != ',' || b[i+1] != opening {
 		return nil, i
@@ -64,7 +64,8 @@ func compactElement(b []byte, i int, opening byte) (raw []byte, next int) {
 	return b[i+1 : next : next], next
 }
 
-// appendCompactJSON writes EVENT, INVOCATION and RESULT whose parts are in JSON already. It returns nil for all else.
+// appendCompactJSON is the fast path of Append for EVENT, INVOCATION and RESULT whose parts are already in JSON. It returns
+// nil for any other message.
 func appendCompactJSON(dst []byte, m *Message) []byte {
 	p := &m.Payload
 	if p.Format != JSON || len(p.Args) == 0 || p.Args[0] != '[' || m.Dict.Raw != nil && m.Dict.Format != JSON {

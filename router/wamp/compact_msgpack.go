@@ -2,14 +2,15 @@ package wamp
 
 import "github.com/tinylib/msgp/msgp"
 
-// The first bytes of an empty list and an empty dictionary. Up to 15 elements are added to them.
+// The MessagePack header bytes of an empty list and an empty dictionary. For up to 15 elements, the count is added to that
+// byte.
 const (
 	mpFixArray = 0x90
 	mpFixMap   = 0x80
 )
 
-// decodeCompactMessagePack reads PUBLISH, CALL and YIELD with no options and a short list of arguments.
-// It reports false for all else, and then leaves m unchanged.
+// decodeCompactMessagePack is the fast path of Decode for PUBLISH, CALL and YIELD with no options and a short list of
+// arguments. For any other input it returns false and leaves m unchanged.
 func decodeCompactMessagePack(b []byte, m *Message) bool {
 	if len(b) < 2 {
 		return false
@@ -40,8 +41,8 @@ func decodeCompactMessagePack(b []byte, m *Message) bool {
 	return true
 }
 
-// appendCompactMessagePack writes EVENT, INVOCATION and RESULT that have only arguments, in MessagePack
-// already. It returns nil for all else.
+// appendCompactMessagePack is the fast path of Append for EVENT, INVOCATION and RESULT that have only positional arguments,
+// already in MessagePack. It returns nil for any other message.
 func appendCompactMessagePack(dst []byte, m *Message) []byte {
 	p := &m.Payload
 	if p.Format != MessagePack || p.Args == nil || p.Kwargs != nil || m.Dict.Raw != nil {

@@ -6,8 +6,8 @@ import (
 	"strconv"
 )
 
-// appendID writes an id in JSON, and the comma behind it. Most ids are random and have 16 digits, for which
-// strconv takes a twentieth of the time of a small event.
+// appendID appends an id in JSON, followed by a comma. Most ids are random and have 16 digits; with strconv, they would take
+// a twentieth of the time for a small event.
 func appendID(dst []byte, id ID) []byte {
 	const half = 100_000_000
 	switch n := uint64(id); {
@@ -21,8 +21,9 @@ func appendID(dst []byte, id ID) []byte {
 	return append(dst, ',')
 }
 
-// eightDigits returns the decimal digits of n < 10^8, one in each byte, the first in the lowest. Each line halves
-// all groups of digits at once. The factors and shifts divide by 100 and by 10.
+// eightDigits returns the decimal digits of n < 10^8, one in each byte, with the most significant digit in the lowest byte.
+// It splits n into groups of four, two and one digits, and handles all groups of a step in parallel. The multiplications and
+// shifts divide by 100 and by 10.
 func eightDigits(n uint64) uint64 {
 	fours := n/10_000 | n%10_000<<32
 	upper := fours * 10486 >> 20 & 0x7f_0000007f

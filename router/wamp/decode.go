@@ -2,21 +2,20 @@ package wamp
 
 import "strconv"
 
-// Decode reads one frame into m, which it overwrites. URI, Text, Dict.Raw and the payload
-// alias the frame: they live as long as the frame's bytes are left alone.
+// Decode parses one frame into m, which it overwrites. URI, Text, Dict.Raw and the payload alias frame, and are valid only
+// while its bytes are unchanged.
 //
-// All of the frame is checked: it is one well-formed list and nothing more, its elements are
-// those of its message type, ids are 1 to [MaxID], options, details and ArgumentsKw have
-// strings as keys, all strings are UTF-8, and nothing is nested deeper than [MaxDepth]. A
-// null in place of options, details, Arguments or ArgumentsKw counts as empty. URIs are not
-// checked: which form is allowed depends on the request ([URILimits.Check]).
+// The whole frame is validated: it is exactly one well-formed list, its elements match its message type, ids are 1 to
+// [MaxID], options, details and ArgumentsKw have strings as keys, all strings are UTF-8, and nothing is nested deeper than
+// [MaxDepth]. A null for options, details, Arguments or ArgumentsKw is treated as empty. URIs are not checked, because the
+// allowed form depends on the request ([URILimits.Check]).
 //
-// Values that encoders write although their serialization has no place for them are mended: NaN and
-// infinite numbers in JSON, which Python writes, strings that are not UTF-8 in MessagePack and CBOR, and
-// keys of ArgumentsKw that are no strings. Options and payload may be in CBOR then.
+// Decode repairs some invalid values that common encoders write: NaN and infinite numbers in JSON, as written by Python,
+// strings that are not UTF-8 in MessagePack and CBOR, and keys of ArgumentsKw that are not strings. Repaired options or
+// payloads of a JSON message are returned in CBOR.
 //
-// The error is a *[DecodeError]; see its field TooDeep for what is in m then. Decode does not panic and does not allocate, unless a string
-// in the head is escaped (JSON) or in chunks (CBOR), or something is mended.
+// The error is a *[DecodeError]. If its field TooDeep is true, m is partly filled. Decode does not panic. It allocates only
+// if a string before the payload is escaped (JSON) or in chunks (CBOR), or if a value is repaired.
 func Decode(f Format, frame []byte, m *Message) error {
 	*m = Message{}
 	if f == JSON && decodeCompactJSON(frame, m) || f == MessagePack && decodeCompactMessagePack(frame, m) {
@@ -33,17 +32,18 @@ func Decode(f Format, frame []byte, m *Message) error {
 	return &DecodeError{Format: f, Type: m.Type, Offset: d.at, Reason: d.reason(), TooDeep: d.deep}
 }
 
-// decoder is where Decode stands in a frame. A method that returns false has set at and why.
+// decoder holds the position of Decode in a frame. A method that fails returns false, and sets at and why to the offset and
+// the reason of the error.
 type decoder struct {
 	syntax
 	format Format
 	b      []byte
 	at     int
-	state  int // of the message's own list
+	state  int // the state of syntax.step for the message's outer list
 	field  field
 	why    string
-	bad    uint64 // the invalid number, if why is about one
-	deep   bool   // see DecodeError.TooDeep
+	bad    uint64 // the invalid message type or id, for the error text
+	deep   bool   // the value for DecodeError.TooDeep
 }
 
 const (
@@ -111,7 +111,7 @@ func (d *decoder) message(m *Message) bool {
 	return d.finish(more)
 }
 
-// payload reads Arguments and ArgumentsKw; the message's list stands on Arguments.
+// payload reads Arguments and ArgumentsKw, and reports whether they are valid. d.at must point to Arguments.
 func (d *decoder) payload(m *Message, more *bool) bool {
 	at, state := d.at, d.state
 	if d.readPayload(m, more) || d.transparentPayload(m, more) || d.mendPayload(m, more, at, state) {
@@ -148,15 +148,15 @@ func (d *decoder) finish(more bool) bool {
 	return true
 }
 
-// more moves to the next element of the message's list.
+// more advances to the next element of the message's list, and reports whether there is one.
 func (d *decoder) more() bool {
 	var more bool
 	d.at, d.state, more, d.why = d.step(d.b, d.at, d.state)
 	return more && d.why == ""
 }
 
-// raw takes the list or dictionary at the current place, nil for a null, and moves to the
-// next element.
+// raw returns the encoded list or dictionary at d.at, or nil for a null, and advances to the next element. more is true if
+// there is a next element.
 func (d *decoder) raw(k kind) (raw []byte, more bool) {
 	start, got := d.at, d.kindAt(d.b, d.at)
 	switch {
@@ -175,7 +175,7 @@ func (d *decoder) raw(k kind) (raw []byte, more bool) {
 	return raw, d.more()
 }
 
-// readField reads the element at the current place into the part of m that d.field names.
+// readField reads the element at d.at into the field of m that d.field names, and reports whether it is valid.
 func (d *decoder) readField(m *Message) bool {
 	var id uint64
 	switch d.field {
@@ -231,11 +231,12 @@ func (d *decoder) readField(m *Message) bool {
 	return true
 }
 
-// noteDeepDetails treats details that are too deep like such arguments, in the messages that bring another peer's options.
+// noteDeepDetails sets d.deep if the details are nested too deeply, as is done for arguments. It does so only for message
+// types whose details can contain another peer's options.
 func (d *decoder) noteDeepDetails(m *Message) {
 	d.deep = d.why == whyDeep && (m.Type == Event || m.Type == Invocation || m.Type == Result || m.Type == Error)
 	if d.deep && m.Type == Error {
-		m.URI = ErrInvalidArgument // its own follows the details
+		m.URI = ErrInvalidArgument // the real URI follows the details, and was not read
 	}
 }
 
@@ -248,7 +249,7 @@ func answeredByError(t MessageType) bool {
 	return false
 }
 
-// jsonStart is where the message's list starts: after white space, in JSON.
+// jsonStart returns the offset of the first value in b. It is 0 except for JSON with leading white space.
 func jsonStart(f Format, b []byte) int {
 	if f == JSON {
 		return jsonSpace(b, 0)

@@ -45,8 +45,7 @@ func (d Dict) Clone() Dict {
 	return d
 }
 
-// Decode returns all entries as Go values (see [Payload.Decode]); never a nil map without an
-// error.
+// Decode returns all entries as Go values (see [Payload.Decode]). The map is not nil unless there is an error.
 func (d Dict) Decode() (map[string]any, error) {
 	if d.Raw == nil {
 		return map[string]any{}, nil
@@ -62,8 +61,7 @@ func (d Dict) Decode() (map[string]any, error) {
 	return m, nil
 }
 
-// In returns the dictionary in f: itself when it is in f already, else transcoded as by
-// [Payload.In].
+// In returns the dictionary in the serialization f. If necessary, it transcodes it as [Payload.In] does.
 func (d Dict) In(f Format) (Dict, error) {
 	if d.Raw == nil || d.Format == f {
 		d.Format = f
@@ -120,21 +118,19 @@ func (d Dict) Get(key string) (v Value, ok bool) {
 	return v, ok
 }
 
-// Bool returns the boolean at key; ok is false when there is none or it is something else.
+// Bool returns the boolean at key. ok is false if the key is missing or its value is not a boolean.
 func (d Dict) Bool(key string) (v, ok bool) {
 	e, _ := d.Get(key)
 	return e.Bool()
 }
 
-// Uint returns the non-negative integer at key; ok is false when there is none or it is
-// something else.
+// Uint returns the non-negative integer at key. ok is false if the key is missing or has any other value.
 func (d Dict) Uint(key string) (v uint64, ok bool) {
 	e, _ := d.Get(key)
 	return e.Uint()
 }
 
-// Str returns the string at key, aliasing Raw; ok is false when there is none or it is
-// something else.
+// Str returns the string at key, which may alias Raw. ok is false if the key is missing or its value is not a string.
 func (d Dict) Str(key string) (v string, ok bool) {
 	e, _ := d.Get(key)
 	return e.Str()

@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// DecodeError is why a frame is not a valid WAMP message. The answer to this protocol violation is
-// ABORT with [ErrProtocolViolation] and the text of Error.
+// DecodeError describes why a frame is not a valid WAMP message. A router answers this protocol violation with ABORT,
+// [ErrProtocolViolation] and the error's text.
 type DecodeError struct {
 	Format Format
 	Type   MessageType // 0 when the type itself could not be read
@@ -26,6 +26,6 @@ func (e *DecodeError) Error() string {
 	return fmt.Sprintf("malformed %s in %s: at byte %d: %s", e.Type, e.Format, e.Offset, e.Reason)
 }
 
-// ErrUnrepresentable is wrapped by every error of In: the value is not well-formed. Values from
-// Decode always are.
+// ErrUnrepresentable is wrapped by every error of [Payload.In] and [Dict.In]. It means that the value is not well-formed,
+// which cannot happen to values from [Decode].
 var ErrUnrepresentable = errors.New("value cannot be represented in the other serialization")

@@ -3,7 +3,7 @@ package wamp
 // Error URIs that a router sends or understands in ERROR and ABORT (WAMP basic and advanced
 // profile, "Predefined URIs"). This is the only list of them.
 const (
-	// Interaction.
+	// Errors of requests and of log-ins.
 	ErrInvalidURI                 = "wamp.error.invalid_uri"
 	ErrNoSuchProcedure            = "wamp.error.no_such_procedure"
 	ErrProcedureAlreadyExists     = "wamp.error.procedure_already_exists"
@@ -40,7 +40,7 @@ const (
 	CloseSystemShutdown = "wamp.close.system_shutdown"
 	CloseGoodbyeAndOut  = "wamp.close.goodbye_and_out"
 	CloseKilled         = "wamp.close.killed"
-	// CloseDrained replaces CloseSystemShutdown for a client that sent authextra.repeats_calls, if each call that
-	// the router has begun is answered. It is an extension of this project.
+	// CloseDrained is sent instead of CloseSystemShutdown to a client that has set authextra.repeats_calls, if the router
+	// has answered every call that it had begun. It is an extension of this project.
 	CloseDrained = "wamp.close.drained"
 )

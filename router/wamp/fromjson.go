@@ -7,8 +7,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp/internal/scan"
 )
 
-// shortForms are the first bytes of the values that MessagePack and CBOR write alike. A text, list or map of
-// fewer than shortSize elements has its size added to that byte.
+// shortForms holds the header bytes, in MessagePack or in CBOR, of the values that both encode in the same way. For a
+// string, list or map with fewer than shortSize elements, the size is added to the header byte.
 type shortForms struct{ text, list, dict, no, yes, null, float byte }
 
 const shortSize = 16
@@ -20,15 +20,15 @@ var shortFormsOf = [...]shortForms{
 
 // container is a list or map that is being written.
 type container struct {
-	start  int // of its head, which has one byte until the container ends
-	items  int // keys count too
+	start  int // output offset of the header, which is one byte until the container ends
+	items  int // elements so far; in a map, both keys and values
 	entry0 int
 	dict   bool
 	keys   keyFilter
 }
 
-// keyFilter is a Bloom filter for the keys of a map. Most maps are then known to repeat no key, without
-// comparing each with all others.
+// keyFilter is a Bloom filter for the keys of a map. For most maps it proves that no key is repeated, without comparing all
+// pairs of keys.
 type keyFilter struct {
 	a, b   uint64
 	repeat bool // a key may occur twice
@@ -40,9 +40,9 @@ func (f *keyFilter) add(hash uint64) {
 	f.a, f.b = f.a|a, f.b|b
 }
 
-// fromCheckedJSON is converter.value for a list or dictionary in JSON that package scan has accepted, and a binary
-// serialization. It needs no checks and no recursion. Uncommon scalars take the general way, which must not fail:
-// so the converter must have no limit.
+// fromCheckedJSON is the fast path that converts a JSON list or dictionary to MessagePack or CBOR. Package scan must have
+// validated the input, so that no checks and no recursion are needed. Uncommon scalars go through converter.value, which
+// must not fail, so the converter must have no size limit.
 func (c *converter) fromCheckedJSON() {
 	var outer [scan.MaxDepth]container
 	var in container
@@ -84,15 +84,16 @@ func (c *converter) fromCheckedJSON() {
 			dst, i = c.checkedNumber(dst, i)
 		}
 		in.items++
-		if i < len(b) && (b[i] == ',' || b[i] == ':') { // saves a jump that is hard to predict
+		if i < len(b) && (b[i] == ',' || b[i] == ':') { // skipping the separator here saves a branch that is hard to predict
 			i++
 		}
 	}
 	c.dst = dst
 }
 
-// shortText returns the size and the first eight bytes of the string whose content b begins with. The size is
-// shortSize unless the string is shorter, is ASCII without escapes, and b has shortSize bytes.
+// shortText returns the length and the first eight bytes of a JSON string. b begins after the opening quote. It returns the
+// length shortSize if the fast path does not apply: the string is too long or not plain ASCII, or b is shorter than
+// shortSize.
 func shortText(b []byte) (size int, word uint64) {
 	if len(b) < shortSize {
 		return shortSize, 0
@@ -142,8 +143,8 @@ func (c *converter) checkedString(dst []byte, i int, key bool) (_ []byte, next i
 	return c.dst, next
 }
 
-// exactDigits is how many digits a double always holds. So does the power of ten that they are divided by, and the
-// quotient is then rounded correctly.
+// exactDigits is the number of decimal digits that a float64 always holds exactly. The power of ten for the decimal point is
+// then exact too, so dividing by it gives a correctly rounded result.
 const exactDigits = 15
 
 func (c *converter) checkedNumber(dst []byte, start int) (_ []byte, next int) {

@@ -12,11 +12,11 @@ import (
 	"strings"
 )
 
-// decodeValue reads one value of at most MaxDepth levels into the kinds of Go values that
-// Payload.Decode names.
+// decodeValue decodes one value, nested at most MaxDepth deep, into the Go types that Payload.Decode lists.
 func decodeValue(f Format, raw []byte) (any, error) { return decodeAtMost(f, raw, math.MaxInt) }
 
-// decodeAtMost is decodeValue for a value with a limited number of elements, at any depth.
+// decodeAtMost is like decodeValue, but fails if the value's lists and maps together have more than the given number of
+// elements.
 func decodeAtMost(f Format, raw []byte, elements int) (any, error) {
 	return readGoValue(f, raw, elements, false)
 }
@@ -44,7 +44,7 @@ func readGoValue(f Format, raw []byte, elements int, exact bool) (any, error) {
 	return v, nil
 }
 
-// goReader makes Go values. What it returns does not alias the input.
+// goReader decodes encoded values into Go values, which do not alias the input.
 type goReader struct {
 	syntax
 	format Format
@@ -104,7 +104,7 @@ func (r *goReader) value(i, depth int) (v any, next int, why string) {
 	return list, i, why
 }
 
-// key reads a key, which is text whatever it was, and moves to its value.
+// key reads a map key, converts it to a string if it has another type, and advances to the key's value.
 func (r *goReader) key(i, depth int) (key string, next int, why string) {
 	if r.kindAt(r.b, i) == kindString {
 		if key, next, why = r.str(r.b, i); why == "" {
@@ -145,10 +145,11 @@ func (it *item) goValue() any {
 	return nil
 }
 
-// encodeValue writes a Go value in f.
+// encodeValue encodes a Go value in the serialization f.
 func encodeValue(f Format, v any) ([]byte, error) { return encodeWithin(f, v, 0) }
 
-// encodeWithin is encodeValue with the limit of a goWriter.
+// encodeWithin is like encodeValue, but returns ErrTooLarge if an embedded Value would make the result exceed limit bytes. 0
+// is no limit.
 func encodeWithin(f Format, v any, limit int) ([]byte, error) {
 	s := f.syntax()
 	if s == nil {
@@ -200,7 +201,7 @@ func (w *goWriter) value(v any, depth int) error {
 	return nil
 }
 
-// encoded adds a value that is encoded already.
+// encoded appends an already encoded value, and transcodes it if necessary.
 func (w *goWriter) encoded(v Value) (err error) {
 	room := cmp.Or(w.limit, math.MaxInt) - len(w.dst)
 	raw := v.Raw
@@ -259,7 +260,8 @@ func (w *goWriter) dict(m map[string]any, depth int) error {
 	return nil
 }
 
-// reflected brings named and sized Go types down to the common kinds.
+// reflected encodes a value of a less common Go type, such as a named type or int32, by converting it to a type that w.value
+// handles.
 func (w *goWriter) reflected(r reflect.Value, depth int) error {
 	if depth > MaxDepth {
 		return errors.New(whyDeep)

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// itemKind is what an item is in the terms that the three serializations share.
+// itemKind is the type of a scalar value, independent of its serialization.
 type itemKind uint8
 
 const (
@@ -23,22 +23,24 @@ const (
 	itemBig     // an integer beyond 64 bits
 	itemDecimal // big * 10^exp
 	itemDate
-	itemNested // a tag that the other serializations lack: its content follows
+	itemNested // a CBOR tag without an equivalent; its content is read next
 )
 
 // item is a value that is neither list nor map, while it is converted from one serialization to
 // another. The rules are in docs/wamp.md, "Values between serializations".
 type item struct {
 	kind itemKind
-	// mended marks text that was not UTF-8.
+	// repaired is true if the input was a string with invalid UTF-8.
 	mended bool
-	n      uint64 // itemBool, itemInt, itemUint
+	n      uint64 // the value of itemBool, itemInt and itemUint
 	f      float64
-	s      string // itemText, itemBytes; the text of a date that had one. It may alias the input.
-	big    *big.Int
-	exp    int64
-	sec    int64 // itemDate, since 1970
-	nsec   uint32
+	// s is the value of itemText and itemBytes, and the original text of a date that arrived as text. It may alias the
+	// input.
+	s    string
+	big  *big.Int
+	exp  int64
+	sec  int64 // the seconds since 1970 of itemDate
+	nsec uint32
 }
 
 func (it *item) null() { *it = item{kind: itemNull} }
@@ -65,7 +67,7 @@ func (it *item) text(s string) { *it = item{kind: itemText, s: s} }
 
 func (it *item) bytes(s string) { *it = item{kind: itemBytes, s: s} }
 
-// integer takes an integer of any size, and keeps v.
+// integer sets the item to an integer of any size. It may retain v.
 func (it *item) integer(v *big.Int) {
 	switch {
 	case v.IsInt64():
@@ -77,7 +79,7 @@ func (it *item) integer(v *big.Int) {
 	}
 }
 
-// bigInt returns an integer of any kind; nil when the item is none.
+// bigInt returns the item's value as a big.Int, or nil if the item is not an integer.
 func (it *item) bigInt() *big.Int {
 	switch it.kind {
 	case itemInt:
@@ -90,13 +92,13 @@ func (it *item) bigInt() *big.Int {
 	return nil
 }
 
-// The years that RFC 3339 can write, in seconds since 1970.
+// The range of times that RFC 3339 can express, the years 0 to 9999, in seconds since 1970.
 const (
 	firstSecond = -62167219200
 	lastSecond  = 253402300799
 )
 
-// date takes a moment. One outside the years 0 to 9999 is a number of seconds.
+// date sets the item to a time since 1970. A time outside the years 0 to 9999 becomes a number of seconds instead.
 func (it *item) date(sec int64, nsec uint32) {
 	switch {
 	case sec >= firstSecond && sec <= lastSecond:
@@ -109,7 +111,7 @@ func (it *item) date(sec int64, nsec uint32) {
 	}
 }
 
-// dateText takes a date in the form of RFC 3339; other text stays text.
+// dateText sets the item to a date if s has the form of RFC 3339, and otherwise to the text s.
 func (it *item) dateText(s string) {
 	t, err := time.Parse(time.RFC3339, s)
 	if err != nil {
@@ -119,8 +121,8 @@ func (it *item) dateText(s string) {
 	*it = item{kind: itemDate, s: s, sec: t.Unix(), nsec: uint32(t.Nanosecond())}
 }
 
-// seconds turns a number of seconds since 1970 into a date. A double counts with the digits that it is
-// written with, so that 1700000000.123 is not a few nanoseconds less.
+// seconds converts the item from a number of seconds since 1970 to a date. A float is taken at its shortest decimal form, so
+// that 1700000000.123 does not lose a few nanoseconds.
 func (it *item) seconds() {
 	switch it.kind {
 	case itemInt:
@@ -152,7 +154,7 @@ func (it *item) rfc3339() string {
 	return time.Unix(it.sec, int64(it.nsec)).UTC().Format(time.RFC3339Nano)
 }
 
-// key returns the text that stands for an item as a key of a map.
+// key converts the item to a string, for use as a map key.
 func (it *item) key() string {
 	switch it.kind {
 	case itemNull:
@@ -181,12 +183,13 @@ func (it *item) key() string {
 	return it.s
 }
 
-// binaryText is binary data in JSON (WAMP basic profile, "Binary conversion of JSON strings").
+// binaryText encodes binary data as JSON requires: a NUL followed by base64 (WAMP basic profile, "Binary conversion of JSON
+// strings").
 func binaryText(s string) string {
 	return "\x00" + base64.StdEncoding.EncodeToString([]byte(s))
 }
 
-// binaryOrText undoes binaryText. Text that only looks like binary data stays what it is.
+// binaryOrText sets the item to binary data if s is a NUL followed by valid base64, and otherwise to the text s.
 func (it *item) binaryOrText(s string) {
 	if strings.HasPrefix(s, "\x00") {
 		if b, err := base64.StdEncoding.DecodeString(s[1:]); err == nil {

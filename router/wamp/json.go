@@ -20,7 +20,7 @@ const (
 	jsonInList = 2
 )
 
-// jsonSpace moves over white space.
+// jsonSpace returns the offset of the first byte from i on that is not white space.
 func jsonSpace(b []byte, i int) int {
 	for i < len(b) && (b[i] == ' ' || b[i] == '\n' || b[i] == '\t' || b[i] == '\r') {
 		i++
@@ -132,7 +132,7 @@ func (jsonSyntax) str(b []byte, i int) (s string, next int, why string) {
 	return s, next, ""
 }
 
-// jsonUnescape is apart from str so that only strings with escapes allocate.
+// jsonUnescape decodes a quoted JSON string. It is a separate function so that only strings with escapes allocate.
 func jsonUnescape(b []byte) (s, why string) {
 	if json.Unmarshal(b, &s) != nil {
 		return "", "a string is not valid"
@@ -145,9 +145,9 @@ const (
 	highs = 0x8080808080808080
 )
 
-// plainBytes is how many of eight bytes of a string, from the first, need no closer look: no
-// quote, no backslash, no control character and nothing beyond ASCII. The top bit of a byte
-// in marks is set for such a byte; a borrow can set it wrongly only above a true one.
+// plainBytes returns how many leading bytes of x, which holds eight bytes of a JSON string, are ASCII other than a quote, a
+// backslash or a control character. marks has the top bit set in each byte that is not plain. A borrow can set a wrong bit
+// only after such a byte.
 func plainBytes(x uint64) int {
 	quote := x ^ '"'*ones
 	slash := x ^ '\\'*ones
@@ -206,7 +206,7 @@ func (s jsonSyntax) skip(b []byte, i, depth int) (int, string) {
 	return s.parse(b, i, depth)
 }
 
-// parse is skip for any input. It is slower than package scan, and names the fault.
+// parse validates and skips any JSON value. It is slower than package scan, but returns the reason for an error.
 func (s jsonSyntax) parse(b []byte, i, depth int) (int, string) {
 	if i >= len(b) {
 		return i, whyShort
@@ -307,7 +307,7 @@ func jsonDigits(b []byte, i int) int {
 	return i
 }
 
-// The brackets that close are written by whoever writes the elements between them.
+// appendArray and appendMap write only the opening bracket. The caller writes the closing bracket.
 func (jsonSyntax) appendArray(dst []byte, _ int) []byte { return append(dst, '[') }
 
 func (jsonSyntax) appendMap(dst []byte, _ int) []byte { return append(dst, '{') }
@@ -327,9 +327,8 @@ func (jsonSyntax) appendString(dst []byte, s string) []byte {
 	return append(dst, '"')
 }
 
-// appendJSONEscaped writes a string that may need escapes. Bytes that are no UTF-8 become
-// U+FFFD: what the router writes is always valid. Each escape is the shortest one, so that a copy
-// of a client's options still fits into a frame between routers.
+// appendJSONEscaped writes a string that may need escapes. Invalid UTF-8 becomes U+FFFD, so the output is always valid. It
+// uses the shortest escapes, so that a copy of a client's options still fits into a frame between routers.
 func appendJSONEscaped(dst []byte, s string) []byte {
 	const hex = "0123456789abcdef"
 	dst = append(dst, '"')

@@ -7,7 +7,7 @@ import (
 	"strconv"
 )
 
-// scalar takes the numbers of Python besides those of JSON: NaN, Infinity and -Infinity.
+// scalar implements syntax. It also accepts NaN, Infinity and -Infinity, which Python writes although JSON forbids them.
 func (s jsonSyntax) scalar(b []byte, i int, it *item) (next int, why string) {
 	if i >= len(b) {
 		return i, whyShort
@@ -36,12 +36,12 @@ func (s jsonSyntax) scalar(b []byte, i int, it *item) (next int, why string) {
 	return next, why
 }
 
-// pythonNumber reads a number that only Python writes into JSON; n is its length, 0 when b does not begin
-// with one.
+// pythonNumber reads NaN, Infinity or -Infinity, which Python writes into JSON. n is the length of the word, or 0 if b
+// begins with none of them.
 func pythonNumber(b []byte) (f float64, n int) {
 	switch {
 	case bytes.HasPrefix(b, []byte("NaN")):
-		return math.Float64frombits(0x7ff8 << 48), 3 // as other encoders write it
+		return math.Float64frombits(0x7ff8 << 48), 3 // the bit pattern that other encoders use for NaN
 	case bytes.HasPrefix(b, []byte("Infinity")):
 		return math.Inf(1), 8
 	case bytes.HasPrefix(b, []byte("-Infinity")):

@@ -1,17 +1,17 @@
 package wamp
 
-// field names one positional element of a message, and so the place in Message it goes to.
+// field identifies one positional element of a WAMP message, and the field of Message that stores it.
 type field uint8
 
 const (
 	fieldOf field = iota + 1
 	fieldRequest
-	fieldOptionalRequest // 0 is allowed: the router revokes without having been asked
+	fieldOptionalRequest // may be 0, when the router revokes a registration or subscription
 	fieldID
 	fieldPublication
 	fieldText
 	fieldURI
-	fieldRealm // null: the client names none
+	fieldRealm // may be null, when the client names no realm
 	fieldDict
 )
 
@@ -28,8 +28,8 @@ type layout struct {
 	dict    bool // one dictionary may follow
 }
 
-// layouts follows the message definitions of the WAMP basic profile; one entry a type, nil
-// fields for numbers that are no message.
+// layouts maps each message type to its layout, as defined in the WAMP basic profile. Numbers that are not message types
+// have nil fields.
 var layouts = [...]layout{
 	Hello:        {fields: []field{fieldRealm, fieldDict}},
 	Welcome:      {fields: []field{fieldID, fieldDict}},
@@ -57,7 +57,7 @@ var layouts = [...]layout{
 	Yield:        {fields: []field{fieldRequest, fieldDict}, payload: true},
 }
 
-// layoutOf returns the layout of a message type, or nil when the number is no message.
+// layoutOf returns the layout of the message type t, or nil if t is not a message type.
 func layoutOf(t uint64) *layout {
 	if t < uint64(len(layouts)) && layouts[t].fields != nil {
 		return &layouts[t]

@@ -51,7 +51,7 @@ func (d Dict) InWithin(f Format, limit int) (Dict, error) {
 	return Dict{Format: f, Raw: raw}, nil
 }
 
-// stride is how many bytes a conversion writes between two checkpoints.
+// stride is how many bytes a conversion writes between two calls of converter.checkpoint.
 const stride = 64 << 10
 
 // checkpoint reports whether the result is within its limit. In a long conversion it also yields the processor, and
@@ -79,10 +79,10 @@ func (c *converter) reserve(n int) {
 	}
 }
 
-// longText is the length from which on a string is measured before it is written.
+// longText is the smallest length at which a string is checked against the size limit before it is written.
 const longText = 1 << 10
 
-// exceeds reports whether a string would take the result beyond its limit. Only JSON has escapes.
+// exceeds reports whether writing text would make the output exceed c.limit. It allows for escapes if the output is JSON.
 func (c *converter) exceeds(text string) bool {
 	if len(text) < longText {
 		return false
@@ -101,15 +101,15 @@ func (c *converter) exceeds(text string) bool {
 	return size > c.limit
 }
 
-// manyEntries is the number of entries of a map at which repeated keys are removed before its end, so that they
-// take no memory. That is done again whenever the number has doubled.
+// manyEntries is the size of a map at which the converter removes duplicate keys without waiting for the map's end, so that
+// they use no memory. It does so again whenever the size has doubled.
 const manyEntries = 1 << 12
 
-// markRepeated sets keyEnd to 0 in the entries whose key comes again, and returns how many these are. It uses a
-// table of indexes, since a Go map of millions of short keys takes many times the size of the message.
+// markRepeated sets keyEnd to 0 in each entry whose key occurs again later, and returns the number of such entries. It uses
+// a hash table of indexes, since a Go map of millions of short keys needs many times the size of the message.
 func (c *converter) markRepeated(all []entry) (repeated int) {
 	seed := maphash.MakeSeed()
-	table := make([]uint32, 1<<bits.Len(uint(len(all)+len(all)/4))) // the index of an entry plus one
+	table := make([]uint32, 1<<bits.Len(uint(len(all)+len(all)/4))) // each element is an index into all plus one, or 0 if free
 	mask := uint64(len(table) - 1)
 	for i, e := range all {
 		key := c.keyOf(e)

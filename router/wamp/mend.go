@@ -1,9 +1,10 @@
 package wamp
 
-// Some encoders write values that their serialization does not allow. Decode does not end the
-// session because of them: it corrects the part of the message in which its checks fail.
+// Some encoders write values that their serialization does not allow. Decode does not refuse such a message, which would end
+// the session, but repairs the part that fails validation.
 
-// mendable reports whether the error is one of these values.
+// repairable reports whether the current error can be repaired: NaN or Infinity in JSON, and invalid UTF-8 or a non-string
+// key in the binary serializations.
 func (d *decoder) mendable() bool {
 	if d.format != JSON {
 		return d.why == whyUTF8 || d.why == whyKey
@@ -15,7 +16,8 @@ func (d *decoder) mendable() bool {
 	return n > 0
 }
 
-// mendFormat returns the serialization of the corrected part: JSON has no encoding for such values.
+// repairFormat returns the serialization of a repaired part of the message. JSON becomes CBOR, because JSON cannot encode
+// NaN or Infinity.
 func (d *decoder) mendFormat() Format {
 	if d.format == JSON {
 		return CBOR
@@ -23,8 +25,8 @@ func (d *decoder) mendFormat() Format {
 	return d.format
 }
 
-// mendPayload reads Arguments and ArgumentsKw again after readPayload failed. at and state are
-// where they begin.
+// repairPayload tries to repair Arguments and ArgumentsKw after readPayload has failed, and reports whether it succeeded. at
+// and state are the decoder's values at the start of Arguments.
 func (d *decoder) mendPayload(m *Message, more *bool, at, state int) bool {
 	if !d.mendable() {
 		return false
@@ -45,7 +47,7 @@ func (d *decoder) mendPayload(m *Message, more *bool, at, state int) bool {
 	return true
 }
 
-// mendPart is raw for a corrected part.
+// repairPart is like decoder.raw, but returns a repaired copy of the list or dictionary.
 func (d *decoder) mendPart(k kind) (raw []byte, more bool) {
 	switch d.kindAt(d.b, d.at) {
 	case kindNull:
@@ -61,7 +63,7 @@ func (d *decoder) mendPart(k kind) (raw []byte, more bool) {
 	return raw, d.more()
 }
 
-// mend writes a corrected copy of the current value and moves behind it.
+// repair returns a repaired copy of the value at d.at, and advances past that value.
 func (d *decoder) mend() []byte {
 	defer transcodings.Take(len(d.b) - d.at)()
 	c := newConverter(d.mendFormat(), d.format, d.b[d.at:])
@@ -70,8 +72,8 @@ func (d *decoder) mend() []byte {
 	return c.dst
 }
 
-// mendDict reads options or details that begin at start again, after skipMap failed. Their keys
-// must be strings, since the router reads them.
+// repairDict tries to repair the options or details at the offset start after skipMap has failed, and reports whether it
+// succeeded. Their keys must be strings, since the router reads them.
 func (d *decoder) mendDict(m *Message, start int) bool {
 	if d.why == whyKey || !d.mendable() || d.kindAt(d.b, start) != kindMap {
 		return false

@@ -93,6 +93,10 @@ type Dict struct {
 // Payload is ArgumentsList and ArgumentsKwDict in their encoded form.
 type Payload struct {
 	Format Format
-	Args   []byte // one well-formed array in Format; nil is absent. For bytes in its place see transparent.go
-	Kwargs []byte // one well-formed map in Format; nil is absent; needs Args (Append writes [] for nil Args)
+	// Args is one well-formed array in Format, or nil if it is absent. With payload transparency it is a string or binary
+	// value instead; see transparent.go.
+	Args []byte
+	// Kwargs is one well-formed map in Format, or nil if it is absent. If Kwargs is set and Args is nil, Append writes an
+	// empty list for Args.
+	Kwargs []byte
 }

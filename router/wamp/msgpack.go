@@ -41,7 +41,7 @@ func mpLength(b []byte, i, width int) (n, next int, why string) {
 	case 2:
 		n = int(binary.BigEndian.Uint16(b[i:]))
 	default:
-		// An int may have 32 bits. Callers refuse len(b) like any greater length.
+		// Cap the length at len(b), because an int may have only 32 bits. Callers refuse len(b) like any greater length.
 		n = int(min(uint(binary.BigEndian.Uint32(b[i:])), uint(len(b))))
 	}
 	return n, i + width, ""
@@ -114,8 +114,8 @@ func (msgpackSyntax) kindAt(b []byte, i int) kind {
 	return kindOther
 }
 
-// uint also takes signed and floating point encodings of whole numbers: clients in languages
-// without integers write large ids as doubles.
+// uint also accepts signed and floating point encodings of whole numbers, because clients in languages without integers
+// write large ids as doubles.
 func (msgpackSyntax) uint(b []byte, i int) (v uint64, next int, why string) {
 	if i >= len(b) {
 		return 0, i, whyShort
@@ -161,7 +161,8 @@ func (msgpackSyntax) uint(b []byte, i int) (v uint64, next int, why string) {
 	return uint64(signed), next, ""
 }
 
-// wholeNumber returns f as an integer when it is one that a double holds exactly.
+// wholeNumber returns f as an integer and the offset next, if f is a whole number from 0 to MaxID. Otherwise it returns the
+// offset at and whyNotInt.
 func wholeNumber(f float64, at, next int) (uint64, int, string) {
 	if f >= 0 && f <= float64(MaxID) && f == math.Trunc(f) {
 		return uint64(f), next, ""
@@ -177,7 +178,7 @@ func (msgpackSyntax) str(b []byte, i int) (s string, next int, why string) {
 	return alias(b[start:next]), next, ""
 }
 
-// mpString finds the bytes of a string and checks that they are UTF-8.
+// mpString returns the start and end offsets of the content of the MessagePack string at b[i], and checks that it is UTF-8.
 func mpString(b []byte, i int) (start, next int, why string) {
 	if start, next, why = mpRaw(b, i); why == "" && !utf8.Valid(b[start:next]) {
 		return start, start, whyUTF8
@@ -185,7 +186,7 @@ func mpString(b []byte, i int) (start, next int, why string) {
 	return start, next, why
 }
 
-// mpRaw finds the bytes of a string.
+// mpRaw is like mpString, but does not check for UTF-8.
 func mpRaw(b []byte, i int) (start, next int, why string) {
 	if i >= len(b) {
 		return i, i, whyShort
@@ -289,13 +290,12 @@ func (msgpackSyntax) appendString(dst []byte, s string) []byte { return msgp.App
 
 func (msgpackSyntax) appendBool(dst []byte, v bool) []byte { return msgp.AppendBool(dst, v) }
 
-// alias returns the bytes as a string without a copy. The string lives as long as the frame
-// it came from is left alone.
+// alias returns b as a string without copying. The string is valid only while b is unchanged.
 func alias(b []byte) string {
 	return unsafe.String(unsafe.SliceData(b), len(b))
 }
 
-// unalias returns the bytes of a string without a copy; they are only to be read.
+// unalias returns the bytes of s without copying. They must not be modified.
 func unalias(s string) []byte {
 	return unsafe.Slice(unsafe.StringData(s), len(s))
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/tinylib/msgp/msgp"
 )
 
-// scalar takes a string that is not UTF-8 as binary data: older encoders have one type for both.
+// scalar implements syntax. It treats a string that is not UTF-8 as binary data, because older encoders use one type for
+// both.
 func (msgpackSyntax) scalar(b []byte, i int, it *item) (next int, why string) {
 	if i >= len(b) {
 		return i, whyShort
@@ -84,11 +85,12 @@ func mpNumber(b []byte, i int, it *item) (next int, why string) {
 	return next, ""
 }
 
-// mpTimestamp is the extension type of dates; msgpackr writes an invalid date as one octet of it.
+// mpTimestamp is the MessagePack extension type of dates. The library msgpackr writes an invalid date as this type with one
+// octet of data.
 const mpTimestamp = 0xff
 
-// extension takes an extension: its type and its data. One that is no date and not undefined (see
-// [Value.IsNull]) is binary data.
+// extension sets the item from a MessagePack extension, given as its type byte followed by its data. An extension other than
+// a date or undefined (see [Value.IsNull]) becomes binary data.
 func (it *item) extension(b []byte) {
 	kind, data := b[0], b[1:]
 	switch {
@@ -139,7 +141,7 @@ func (s msgpackSyntax) appendItem(dst []byte, it *item) []byte {
 	return msgp.AppendNil(dst)
 }
 
-// appendTimestamp writes a date in the shortest of its three forms.
+// appendTimestamp appends a date in the shortest of MessagePack's three timestamp formats that can hold it.
 func appendTimestamp(dst []byte, sec int64, nsec uint32) []byte {
 	switch {
 	case sec>>34 != 0:

@@ -8,18 +8,18 @@ import (
 )
 
 const (
-	// mostDigits is how long a number is written in decimal: Python reads no longer one, and the time that
-	// it takes to write one grows faster than its length. Longer ones are hexadecimal.
+	// maxDigits is the length of the longest number that is written in decimal. Longer numbers are written in hexadecimal,
+	// because Python refuses them in decimal, and the conversion takes more than linear time.
 	mostDigits = 4300
 	mostBits   = mostDigits * 3322 / 1000
-	// mostExponent keeps sums of exponents and lengths within an int64.
+	// maxExponent limits decimal exponents, so that sums of exponents and lengths fit into an int64.
 	mostExponent = 1e18
-	// rangeDigits is the exponent that every double has room for. Some readers of JSON fail at a larger number.
+	// rangeDigits is the largest decimal exponent of a float64. Some JSON parsers fail at larger numbers.
 	rangeDigits = 308
 )
 
-// digits writes a number exactly, as Python writes integers and decimals; all but hexadecimal ones are
-// numbers in JSON.
+// digits formats a big integer or decimal exactly, as Python does. The result is a valid JSON number, unless it is so long
+// that it is hexadecimal.
 func (it *item) digits() string {
 	if it.big.BitLen() > mostBits {
 		digits := new(big.Int).Abs(it.big).Text(16)
@@ -36,7 +36,7 @@ func (it *item) digits() string {
 	if rest, negative := strings.CutPrefix(digits, "-"); negative {
 		sign, digits = "-", rest
 	}
-	point := int64(len(digits)) + it.exp // where it stands in the digits
+	point := int64(len(digits)) + it.exp // the position of the decimal point in digits
 	switch {
 	case it.exp > 0 || point <= -6:
 		s := sign + digits[:1]
@@ -56,7 +56,7 @@ func (it *item) digits() string {
 	return sign + digits[:point] + "." + digits[point:]
 }
 
-// jsonNumber reports whether readers of JSON take the number as one.
+// jsonNumber reports whether a big integer or decimal is small enough for JSON parsers to accept it as a number.
 func (it *item) jsonNumber() bool {
 	bits := int64(it.big.BitLen())
 	return bits <= mostBits && bits*301/1000+it.exp < rangeDigits-1
@@ -86,8 +86,8 @@ func significant(number string) string {
 	return strings.Trim(strings.Replace(strings.TrimPrefix(mantissa, "-"), ".", "", 1), "0")
 }
 
-// binaryFraction takes m * 2^e: a double, or a number of about as many digits as m has. It returns false when
-// there would be many more: a few octets must not become thousands.
+// binaryFraction sets the item to m * 2^e, as a float64 or as a decimal with about as many digits as m. It returns false if
+// the result would need many more digits, so that a few bytes of input cannot become thousands.
 func (it *item) binaryFraction(m *big.Int, e int64) bool {
 	if m.BitLen() <= 53 && e > -1100 && e < 1100 {
 		f := math.Ldexp(float64(m.Int64()), int(e))
@@ -108,10 +108,11 @@ func (it *item) binaryFraction(m *big.Int, e int64) bool {
 	return true
 }
 
-// number takes a number of JSON. With a point or an exponent it is a double, as every reader has it.
+// number sets the item to the JSON number s. A number with a point or an exponent becomes a float64, as in other JSON
+// parsers.
 func (it *item) number(s string) {
 	if strings.ContainsAny(s, ".eE") || s == "-0" {
-		f, _ := parseDouble(s) // infinite when it is out of range
+		f, _ := parseDouble(s) // f is infinite if s is out of range
 		it.float(f)
 		return
 	}
@@ -130,7 +131,7 @@ func (it *item) number(s string) {
 func appendFloat(dst []byte, f float64) []byte {
 	if size := math.Abs(f); size != 0 && (size < 1e-6 || size >= 1e21) {
 		dst = strconv.AppendFloat(dst, f, 'e', -1, 64)
-		if n := len(dst); n >= 4 && dst[n-4] == 'e' && dst[n-3] == '-' && dst[n-2] == '0' { // e-09
+		if n := len(dst); n >= 4 && dst[n-4] == 'e' && dst[n-3] == '-' && dst[n-2] == '0' { // shorten e-09 to e-9
 			dst[n-2] = dst[n-1]
 			dst = dst[:n-1]
 		}

@@ -2,8 +2,8 @@ package wamp
 
 import "fmt"
 
-// ParseValue returns the one value that b consists of. It aliases b. The error is a sentence without a full
-// stop that says where b is not well-formed.
+// ParseValue checks that b is exactly one well-formed value in f, and returns it. The result aliases b. The error says where
+// b is malformed, as a sentence without a full stop.
 func ParseValue(f Format, b []byte) (Value, error) {
 	s := f.syntax()
 	if s == nil {

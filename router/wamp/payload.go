@@ -12,8 +12,9 @@ func NewPayload(f Format, args []any, kwargs map[string]any) (Payload, error) {
 	return NewPayloadWithin(f, args, kwargs, 0)
 }
 
-// NewPayloadWithin is [NewPayload] for arguments that contain a large [Value], or many. It stops with an error that
-// wraps [ErrTooLarge] when these take args or kwargs beyond limit bytes. A limit of 0 is none.
+// NewPayloadWithin is like [NewPayload], with a size limit for arguments that contain encoded values of type [Value]. If
+// such a value would make args or kwargs exceed limit bytes, it returns an error that wraps [ErrTooLarge]. A limit of 0
+// means no limit.
 func NewPayloadWithin(f Format, args []any, kwargs map[string]any, limit int) (Payload, error) {
 	p := Payload{Format: f}
 	var err error
@@ -83,12 +84,12 @@ func (p Payload) Clone() Payload {
 	return p
 }
 
-// In returns the payload in f: itself when it is in f already, else transcoded by the rules of docs/wamp.md,
-// "Values between serializations". Every value has a form; the error, which wraps [ErrUnrepresentable], is for
-// bytes that are not well-formed.
+// In returns the payload in the serialization f. If necessary, it transcodes it by the rules of docs/wamp.md, "Values
+// between serializations". Every well-formed value can be transcoded. For malformed bytes, the error wraps
+// [ErrUnrepresentable].
 func (p Payload) In(f Format) (Payload, error) { return p.InWithin(f, math.MaxInt) }
 
-// rawIn is In for Append: what cannot be said in f is absent.
+// rawIn returns the encoded arguments in the serialization f. It returns nil for both if transcoding fails.
 func (p Payload) rawIn(f Format) (args, kwargs []byte) {
 	if p.Format != f && !p.Empty() {
 		p, _ = p.In(f)
@@ -96,9 +97,8 @@ func (p Payload) rawIn(f Format) (args, kwargs []byte) {
 	return p.Args, p.Kwargs
 }
 
-// Decode returns the arguments as Go values: nil, bool, int64, uint64 (beyond int64),
-// float64 (numbers beyond them, too), string (dates, too), []byte, []any and map[string]any. Absent parts
-// are nil.
+// Decode returns the arguments as Go values: nil, bool, int64, uint64 (for integers above int64), float64 (also for integers
+// beyond 64 bits), string (also for dates), []byte, []any and map[string]any. args or kwargs is nil if that part is absent.
 func (p Payload) Decode() (args []any, kwargs map[string]any, err error) {
 	if p.Args != nil {
 		v, err := decodeValue(p.Format, p.Args)

@@ -18,8 +18,8 @@ const (
 	unitExponent = 1074
 )
 
-// scaleFactor is 10^-scale in multiples of the smallest double: the 128 bits high and low, divided by 2^shift. It is
-// rounded down.
+// scaleFactor is 10^-scale in units of the smallest float64, rounded down. Its value is the 128-bit number high:low divided
+// by 2^shift.
 type scaleFactor struct {
 	high, low uint64
 	shift     int
@@ -38,7 +38,7 @@ var scaleFactors = sync.OnceValue(func() []scaleFactor {
 	return factors
 })
 
-// parseDouble is strconv.ParseFloat for a valid number of JSON.
+// parseDouble is like strconv.ParseFloat for a valid JSON number, but faster for subnormal numbers.
 func parseDouble(number string) (float64, error) {
 	if f, ok := parseSubnormal(number); ok {
 		return f, nil
@@ -74,17 +74,17 @@ func parseSubnormal(number string) (float64, bool) {
 	return math.Float64frombits(sign | multiple), ok && multiple < 1<<53
 }
 
-// times returns the product with digits, rounded to an integer. It reports false if the product is too large, or if the
-// bits that the factor lacks could change it.
+// times returns f * digits, rounded to an integer. It returns false if the product is too large, or if the rounding error of
+// f could change the result.
 func (f scaleFactor) times(digits uint64) (uint64, bool) {
 	zeros := bits.LeadingZeros64(digits)
 	high, middle := bits.Mul64(digits<<zeros, f.high)
 	overlap, _ := bits.Mul64(digits<<zeros, f.low)
 	middle, carry := bits.Add64(middle, overlap, 0)
-	fractionBits := f.shift + zeros - 128 // of high
+	fractionBits := f.shift + zeros - 128 // the number of fractional bits in high
 	if fractionBits < 2 || middle == math.MaxUint64 {
 		return 0, false
 	}
 	halves := (high + carry) >> (fractionBits - 1)
-	return (halves + 1) / 2, true // a tie would need hundreds of digits
+	return (halves + 1) / 2, true // round half up; an exact tie would need hundreds of digits
 }

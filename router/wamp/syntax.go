@@ -5,14 +5,15 @@ package wamp
 // message can make the router use.
 const MaxDepth = 128
 
-// minScanSize is the size of MessagePack and CBOR from which package scan is faster than the parser.
+// minScanSize is the input size, in bytes, at which package scan becomes faster than the full parser for MessagePack and
+// CBOR.
 const minScanSize = 32
 
-// kind is what sort of value starts at a place.
+// kind is the type of an encoded value, as shown by its first byte.
 type kind uint8
 
 const (
-	kindNone kind = iota // the input ends here, or no value starts so
+	kindNone kind = iota // the end of the input, or a byte that begins no value
 	kindNull
 	kindBool
 	kindNumber
@@ -29,8 +30,8 @@ var kindNames = [...]string{
 	kindMap: "a dictionary", kindOther: "an extension value",
 }
 
-// What is wrong with a value. Constants, so that finding a fault allocates nothing and
-// hostile input costs no more than good input.
+// The reasons why a value is invalid. They are constants so that detecting an error allocates nothing, and hostile input
+// costs no more than valid input.
 const (
 	whyShort    = "the message ends in the middle of a value"
 	whyDeep     = "lists and dictionaries are nested more than 128 deep"
@@ -44,21 +45,19 @@ const (
 	whyTooLarge = "the integer is too large"
 )
 
-// syntax is what the router knows itself about a serialization: enough to read and write
-// the head of a message, to step over everything else, and to write values of one
-// serialization in another (transcode.go).
+// syntax is the parser and writer of one serialization. It can read and write the fields that precede a message's payload,
+// skip any value, and convert values between serializations (transcode.go).
 //
-// Functions that read take the input and an offset and return the offset after what they
-// read and "", or the offset of the fault and one of the sentences above.
+// The reading methods take the input b and an offset i. On success they return the offset after the consumed bytes and an
+// empty why. On failure they return the offset of the error and a reason, such as whyShort.
 type syntax interface {
-	// enter steps into the array or map (as said by k) that starts at i. The state it
-	// returns belongs to step.
+	// enter reads the header of the array or map at offset i; k says which is expected. Pass the returned state to step.
 	enter(b []byte, i int, k kind) (next, state int, why string)
 	// step moves to the next element (for a map: to the next key), or past the end.
 	step(b []byte, i, state int) (next, newState int, more bool, why string)
 	// toValue moves from the end of a key to its value.
 	toValue(b []byte, i int) (next int, why string)
-	// end moves over what may follow the last value: white space in JSON.
+	// end skips the white space that JSON allows after the last value, and returns the new offset.
 	end(b []byte, i int) int
 
 	kindAt(b []byte, i int) kind
@@ -67,8 +66,8 @@ type syntax interface {
 	str(b []byte, i int) (s string, next int, why string)
 	// skip steps over one value that has at most depth levels, checking all of it.
 	skip(b []byte, i, depth int) (next int, why string)
-	// scalar reads a value that is neither list nor map. It also reads what Decode takes only
-	// after mending it.
+	// scalar reads a value that is neither list nor map into the item. It also accepts the invalid values that Decode
+	// repairs.
 	scalar(b []byte, i int, it *item) (next int, why string)
 
 	appendArray(dst []byte, n int) []byte
@@ -81,7 +80,7 @@ type syntax interface {
 
 var syntaxes = [...]syntax{JSON: jsonSyntax{}, MessagePack: msgpackSyntax{}, CBOR: cborSyntax{}}
 
-// syntax returns nil for a number that is no format.
+// syntax returns the parser and writer for f, or nil if f is not a valid Format.
 func (f Format) syntax() syntax {
 	if int(f) < len(syntaxes) {
 		return syntaxes[f]
@@ -89,10 +88,10 @@ func (f Format) syntax() syntax {
 	return nil
 }
 
-// skipMap steps over a map whose own keys are strings, as WAMP asks of options, details and
-// ArgumentsKw. Maps inside it are the application's and are only checked to be well-formed.
+// skipMap validates and skips a map whose keys must be strings, as WAMP requires for options, details and ArgumentsKw.
+// Nested maps belong to the application, and may have any keys.
 func skipMap(s syntax, b []byte, i, depth int) (int, string) {
-	if _, json := s.(jsonSyntax); json && i < len(b) && b[i] == '{' { // JSON has no other keys
+	if _, json := s.(jsonSyntax); json && i < len(b) && b[i] == '{' { // keys in JSON are always strings
 		return s.skip(b, i, depth)
 	}
 	i, state, why := s.enter(b, i, kindMap)

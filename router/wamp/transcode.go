@@ -9,10 +9,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp/internal/scan"
 )
 
-// transcodings are those of large values that run now.
+// transcodings limits how many large values are transcoded at once.
 var transcodings semaphore.Turns
 
-// transcode writes the value raw, which is in from, in to.
+// transcode converts the encoded value raw from one serialization to another.
 func transcode(to, from Format, raw []byte) ([]byte, error) {
 	return transcodeWithin(to, from, raw, math.MaxInt)
 }
@@ -47,22 +47,22 @@ func transcodeWithin(to, from Format, raw []byte, limit int) ([]byte, error) {
 
 const whyMore = "something follows the value"
 
-// converter writes values of one serialization in another, in one pass over the bytes. It takes more than
-// the checks of Decode let through: see mend.go.
+// converter transcodes a value from one serialization to another, in one pass over the bytes. It also accepts some values
+// that fail Decode's validation, and so can repair them; see repair.go.
 type converter struct {
 	in, out      syntax
 	from, to     Format
 	b, dst       []byte
-	limit        int     // of len(dst)
-	checkAt      int     // the len(dst) beyond which checkpoint is due
-	entries      []entry // of the maps that are being written, the innermost last
+	limit        int     // the maximum of len(dst)
+	checkAt      int     // checkpoint is called when len(dst) exceeds this
+	entries      []entry // the entries of all unfinished maps, the innermost map last
 	it           item
-	scratch      [9]byte // for the head of a list or map
+	scratch      [9]byte // buffer for the header of a list or map
 	firstEntries [8]entry
-	inKey        bool // a list or map that is a key is being written
+	inKey        bool // true while converting a map key that is itself a list or map
 }
 
-// entry is where an entry of a map stands in dst.
+// entry holds the offsets, in the converter's output, of the start of a map entry and of the end of its key.
 type entry struct{ start, keyEnd uint32 }
 
 func newConverter(to, from Format, b []byte) *converter {
@@ -164,9 +164,9 @@ func (c *converter) dict(i, depth int) (next int, why string) {
 	return i, why
 }
 
-// key writes a key of a map that has depth levels, as text: JSON has no others, and many clients read no
-// others in MessagePack and CBOR. Within one serialization keys stay as they are, but for those of the
-// outermost map.
+// key converts a map key to a string, because JSON has no other keys, and many clients accept no others in MessagePack and
+// CBOR. If input and output have the same serialization, only the keys of the outermost map are converted. depth is the
+// nesting that is still allowed.
 func (c *converter) key(i, depth int) (next int, why string) {
 	switch {
 	case c.from == JSON:
@@ -203,8 +203,8 @@ func (c *converter) textKey(i, depth int) (next int, why string) {
 	return next, why
 }
 
-// compositeKey writes a list or map that is a key as the text that it is in JSON. One inside such a key is
-// binary data, since each level would double what the level below has to escape.
+// compositeKey converts a map key that is itself a list or map to a string that contains its JSON. A composite key nested in
+// such a key is encoded as binary data instead, because each level of JSON would double the escapes.
 func (c *converter) compositeKey(i, depth int) (next int, why string) {
 	k := converter{in: c.in, out: JSON.syntax(), from: c.from, to: JSON, b: c.b, limit: c.limit - len(c.dst), inKey: true}
 	if c.inKey {
@@ -221,8 +221,8 @@ func (c *converter) compositeKey(i, depth int) (next int, why string) {
 	return next, ""
 }
 
-// begin writes the head of a list or map. It is good when as many elements follow as the state of the
-// input's says; JSON does not say.
+// begin writes a provisional header for a list or map, which end corrects if necessary. It takes the number of elements from
+// state, if the input declares that number. It returns the output offsets of the header and of the first element.
 func (c *converter) begin(k kind, state int) (start, body int) {
 	if c.from == JSON || state < 0 {
 		state = 0
@@ -239,7 +239,7 @@ func (c *converter) head(dst []byte, k kind, n int) []byte {
 	return c.out.appendArray(dst, n)
 }
 
-// end completes a list or map of n elements whose head is at start and whose elements begin at body.
+// end completes a list or map of n elements. start and body are the output offsets of its header and of its first element.
 func (c *converter) end(k kind, start, body, n int) {
 	if c.to == JSON {
 		c.dst = append(c.dst, "]}"[k-kindArray])
@@ -257,11 +257,11 @@ func (c *converter) end(k kind, start, body, n int) {
 	copy(c.dst[start:], head)
 }
 
-// fewEntries are compared with one another, more are looked up.
+// fewEntries is the size of a map up to which duplicate keys are found by comparing all pairs. Larger maps use a hash table.
 const fewEntries = 16
 
-// dropRepeated removes entries of the map that ends dst whose key comes again, and returns how many. The
-// last one counts, as it does for those who read JSON. first is the map's first entry.
+// dropRepeated removes duplicate keys from the map at the end of the output, and returns how many entries it removed. The
+// last occurrence wins, as in JSON parsers. first is the index of the map's first entry in c.entries.
 func (c *converter) dropRepeated(first int) (dropped int) {
 	all := c.entries[first:]
 	if len(all) <= fewEntries {
@@ -286,7 +286,7 @@ func (c *converter) dropRepeated(first int) (dropped int) {
 
 func (c *converter) keyOf(e entry) []byte { return c.dst[e.start:e.keyEnd] }
 
-// compact closes the gaps of the entries whose keyEnd is 0, in dst and in all.
+// compact removes the entries whose keyEnd is 0, both from the output and from the slice all.
 func (c *converter) compact(all []entry) {
 	comma := 0
 	if c.to == JSON {

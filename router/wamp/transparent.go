@@ -1,19 +1,20 @@
 package wamp
 
-// Payload transparency is what payload passthru mode was before it was in the WAMP text, and what
-// Autobahn|Python and Crossbar.io speak: the options say enc_algo, enc_key and enc_serializer, and in place of
-// Arguments and ArgumentsKw there is one value, the bytes that the peers understand. In JSON they are a
-// string.
+// Payload transparency is the predecessor of WAMP's payload passthru mode, and is used by Autobahn|Python and Crossbar.io.
+// The options contain enc_algo, enc_key and enc_serializer. Instead of Arguments and ArgumentsKw, the message has a single
+// binary value that only the clients can interpret. In JSON that value is a string.
 
-// transparent is the option or detail that such a message has.
+// transparent is the option or detail that marks a message whose payload is one opaque value.
 const transparent = "enc_algo"
 
-// transparentPayload reads such a payload, after the decoder found that there is no list at the current place.
+// transparentPayload reads the opaque payload of a message with enc_algo, and reports whether it succeeded. It is called
+// after the decoder has failed to find the list of Arguments.
 func (d *decoder) transparentPayload(m *Message, more *bool) bool {
 	if k := d.kindAt(d.b, d.at); d.why != whyNotList || k != kindString && k != kindBinary {
 		return false
 	}
-	// In JSON, a leading NUL marks binary data. A receiver with another serialization would get no name.
+	// Refuse an enc_algo with a leading NUL, which marks binary data in JSON. A receiver with another serialization would
+	// not get it as a string.
 	if algorithm, _ := m.Dict.Str(transparent); algorithm == "" || algorithm[0] == 0 {
 		return false
 	}

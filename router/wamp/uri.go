@@ -44,15 +44,14 @@ func ParseMatch(s string) (Match, error) {
 // URILimits bounds the URIs of clients. A field that is 0 is no limit.
 type URILimits struct {
 	Length     int // in bytes; limits.uriLength in the configuration
-	Components int // between dots; limits.uriComponents in the configuration
+	Components int // number of dot-separated parts; limits.uriComponents in the configuration
 }
 
-// Check returns what is wrong with a URI, as a sentence for the client, or nil. With [Exact] the URI names
-// one thing: components that are not empty, joined by dots (WAMP basic profile, "URIs"). By the loose
-// rule of that text a component has no white space, no dot and no #; characters that cannot be seen are
-// refused too, since two URIs would look the same. A prefix may end in a dot, or be empty: then it matches
-// everything. A wildcard pattern may have empty components, which match any one component (WAMP advanced
-// profile, "Pattern-based Registrations"). That wamp. belongs to the router is for the caller to check.
+// Check returns an error, worded for the client, if uri is invalid or exceeds the limits. With [Exact], a URI consists of
+// non-empty components joined by dots (WAMP basic profile, "URIs"). As in the specification's loose rule, a component has no
+// white space, dot or #. Invisible characters are refused too, since two different URIs would look the same. A prefix may
+// end in a dot, or be empty to match everything. A wildcard pattern may have empty components, which match any one component
+// (WAMP advanced profile, "Pattern-based Registrations"). The caller must check for the reserved prefix "wamp.".
 func (l URILimits) Check(uri string, match Match) error {
 	switch {
 	case uri == "" && match == Prefix:
@@ -92,7 +91,7 @@ func (l URILimits) Check(uri string, match Match) error {
 	return nil
 }
 
-// Fits is Check for the limits alone, where any text is taken as a URI.
+// Fits returns an error if uri exceeds the limits. Unlike Check, it does not validate the syntax.
 func (l URILimits) Fits(uri string) error {
 	if l.Length > 0 && len(uri) > l.Length {
 		return l.tooLong(uri)
@@ -113,7 +112,7 @@ func (l URILimits) tooMany(uri string, components int) error {
 	return uriError(uri, fmt.Sprintf("has %d components, and this router allows %d (limits.uriComponents)", components, l.Components))
 }
 
-// plainURIByte holds the bytes that any component may have: ASCII that can be seen, but for the dot and #.
+// plainURIByte marks the bytes that are always valid in a URI component: visible ASCII except for the dot and #.
 var plainURIByte = func() (ok [256]bool) {
 	for c := byte('!'); c <= '~'; c++ {
 		ok[c] = c != '.' && c != '#'
@@ -121,7 +120,8 @@ var plainURIByte = func() (ok [256]bool) {
 	return ok
 }()
 
-// forbidden returns why no URI has the character, or "". The size is that of utf8.DecodeRuneInString.
+// forbidden returns the reason why r is not allowed in a URI, or "". size is the width that utf8.DecodeRuneInString returned
+// for r.
 func forbidden(r rune, size int) string {
 	switch {
 	case r == '#':
@@ -140,7 +140,7 @@ func uriError(uri, why string) error {
 	return fmt.Errorf("the URI %q %s", shorten(uri), why)
 }
 
-// shorten bounds what of a peer's input an error repeats.
+// shorten truncates a peer's input for quoting in an error message.
 func shorten(s string) string {
 	const most = 40
 	if len(s) <= most {

@@ -16,7 +16,7 @@ func (v Value) kind() kind {
 	return v.Format.syntax().kindAt(v.Raw, 0)
 }
 
-// Kind names what the value is, for messages to people: "a string", "a list"…
+// Kind describes the value's type for error messages, such as "a string" or "a list".
 func (v Value) Kind() string { return kindNames[v.kind()] }
 
 // IsNull reports whether the value is null (nil, undefined). In MessagePack some JavaScript libraries
@@ -25,7 +25,7 @@ func (v Value) IsNull() bool {
 	return v.kind() == kindNull || v.Format == MessagePack && string(v.Raw) == "\xd4\x00\x00"
 }
 
-// Bool returns a boolean.
+// Bool returns the value as a bool. ok is false if it is not a boolean.
 func (v Value) Bool() (b, ok bool) {
 	if v.kind() != kindBool {
 		return false, false
@@ -42,7 +42,7 @@ func (v Value) Bool() (b, ok bool) {
 	return b, true
 }
 
-// Uint returns an integer that is not negative.
+// Uint returns the value as a uint64. ok is false if it is not a non-negative integer.
 func (v Value) Uint() (u uint64, ok bool) {
 	if v.kind() != kindNumber {
 		return 0, false
@@ -51,7 +51,7 @@ func (v Value) Uint() (u uint64, ok bool) {
 	return u, why == ""
 }
 
-// Int returns an integer that fits.
+// Int returns the value as an int64. ok is false if it is not an integer in that range.
 func (v Value) Int() (i int64, ok bool) {
 	if v.kind() != kindNumber {
 		return 0, false
@@ -64,7 +64,8 @@ func (v Value) Int() (i int64, ok bool) {
 	return i, ok
 }
 
-// Str returns a string. It aliases Raw, unless the string is escaped or in chunks.
+// Str returns the value as a string. ok is false if it is not a string. The result aliases Raw, unless the string is escaped
+// or in chunks.
 func (v Value) Str() (s string, ok bool) {
 	if v.kind() != kindString {
 		return "", false
@@ -73,7 +74,7 @@ func (v Value) Str() (s string, ok bool) {
 	return s, why == ""
 }
 
-// Dict returns a dictionary whose keys are strings.
+// Dict returns the value as a Dict. ok is false if it is not a dictionary with string keys.
 func (v Value) Dict() (d Dict, ok bool) {
 	if v.kind() != kindMap {
 		return Dict{}, false
@@ -84,9 +85,9 @@ func (v Value) Dict() (d Dict, ok bool) {
 	return Dict(v), true
 }
 
-// Elements walks over the elements of a list, one after the other; ok is false when the value is something
-// else. A list may have as many elements as a message has bytes: keep of them only what is needed. The walk
-// ends at the first byte that is not well-formed; what Decode returned has none.
+// Elements returns an iterator over the elements of a list. ok is false if the value is not a list. A list may have as many
+// elements as a message has bytes, so callers should not collect them all. The iteration ends at the first malformed byte,
+// which values from Decode never have.
 func (v Value) Elements() (elements iter.Seq[Value], ok bool) {
 	w, ok := v.Walk()
 	if !ok {
@@ -101,14 +102,14 @@ func (v Value) Elements() (elements iter.Seq[Value], ok bool) {
 	}, true
 }
 
-// Walk is a walk over the elements of a list that allocates nothing: see [Value.Elements].
+// Walk is an iterator over the elements of a list, like [Value.Elements], that allocates nothing.
 type Walk struct {
 	list        Value
 	next, state int
 	over        bool
 }
 
-// Walk begins a walk over the elements of a list; ok is false when the value is something else.
+// Walk returns an iterator over the elements of a list. ok is false if the value is not a list.
 func (v Value) Walk() (w Walk, ok bool) {
 	if v.kind() != kindArray {
 		return Walk{}, false
@@ -140,10 +141,11 @@ func (w *Walk) Next() (v Value, ok bool) {
 // Any returns the value as a Go value (see [Payload.Decode]).
 func (v Value) Any() (any, error) { return decodeValue(v.Format, v.Raw) }
 
-// AnyAtMost is Any for a value with a limited number of elements, at any depth. Each can take some hundred bytes.
+// AnyAtMost is like Any, but fails if the value's lists and maps together have more than the given number of elements. This
+// bounds memory, since each element can need some hundred bytes.
 func (v Value) AnyAtMost(elements int) (any, error) { return decodeAtMost(v.Format, v.Raw, elements) }
 
-// Scalar reports whether the value is there, and neither null nor a list or dictionary.
+// Scalar reports whether the value is present, and is not null, a list or a dictionary.
 func (v Value) Scalar() bool {
 	switch v.kind() {
 	case kindNone, kindNull, kindArray, kindMap:

@@ -15,12 +15,12 @@ const (
 	dict            // size pairs follow
 )
 
-// head describes a first byte.
+// head describes the meaning of a value's first byte in MessagePack or CBOR.
 type head struct {
 	class class
 	size  uint8
 	width uint8 // bytes of a big-endian size that follows, if any
-	_     uint8 // makes indexing a shift
+	_     uint8 // pads head to 4 bytes, so that indexing a table is a shift
 }
 
 var msgpackHeads = func() (t [256]head) {
@@ -51,7 +51,8 @@ var msgpackHeads = func() (t [256]head) {
 	return t
 }()
 
-// cborHeads leaves out tags, indefinite lengths, lengths of 64 bits and simple values of two bytes.
+// cborHeads maps the first byte of a CBOR value to its meaning. Tags, indefinite lengths, 64-bit lengths and two-byte simple
+// values are left unhandled.
 var cborHeads = func() (t [256]head) {
 	sized := [8]class{2: opaque, 3: text, 4: list, 5: dict}
 	for c := range t {
@@ -71,10 +72,10 @@ var cborHeads = func() (t [256]head) {
 	return t
 }()
 
-// MessagePack checks the value that begins at b[at].
+// MessagePack validates the value that begins at b[at], and returns the offset after it, or Unsure.
 func MessagePack(b []byte, at int) int { return withHeads(&msgpackHeads, b, uint(at)) }
 
-// CBOR checks the value that begins at b[at].
+// CBOR validates the value that begins at b[at], and returns the offset after it, or Unsure.
 func CBOR(b []byte, at int) int { return withHeads(&cborHeads, b, uint(at)) }
 
 func withHeads(heads *[256]head, b []byte, i uint) int {

@@ -17,10 +17,10 @@ import (
 
 var hasVectors = cpu.X86.HasAVX2 && cpu.X86.HasPCLMULQDQ && cpu.X86.HasBMI1 && cpu.X86.HasBMI2
 
-// minVectorSize is the input size from which vector instructions pay.
+// minVectorSize is the input size, in bytes, at which vector instructions become faster than PortableJSON.
 const minVectorSize = 160
 
-// JSON checks the list or dictionary that begins at b[at].
+// JSON validates the list or dictionary that begins at b[at], and returns the offset after it, or Unsure.
 func JSON(b []byte, at int) int {
 	if hasVectors && len(b)-at >= minVectorSize && b[at+1]|0x20 != '}' { // not [] or {}
 		return jsonByBlocks(b, at)
@@ -28,26 +28,26 @@ func JSON(b []byte, at int) int {
 	return PortableJSON(b, at)
 }
 
-// block describes 64 bytes. Bit i of each field stands for byte i.
+// block holds bit masks that classify 64 bytes of JSON. Bit i of each field describes byte i.
 //
 //nolint:unused // assembly uses the fields
 type block struct {
 	quote, comma, colon, bracket, opening, digit, nonZero, dot, space, backslash uint64
 
-	control   uint64 // not allowed in a string
-	quoted    uint64 // from each odd quote up to the byte before the next one
+	control   uint64 // bytes that are not allowed in a string
+	quoted    uint64 // bytes from each odd-numbered quote up to, but excluding, the next quote
 	atomStart uint64
-	unchecked uint64 // where restOfAtom has to continue
+	unchecked uint64 // bytes from which restOfAtom must validate a number or literal
 }
 
-// grammar is the state between two blocks.
+// grammar is the parser state that checkBlocks carries from one 64-byte block to the next.
 //
 //nolint:unused // assembly uses the fields
 type grammar struct {
-	open     uint64 // see PortableJSON
-	inString uint64 // all ones or 0
+	open     uint64 // a stack with one bit for each open container, as in PortableJSON
+	inString uint64 // all ones inside a string, and otherwise 0
 
-	atom, dict, comma, colon, opening, key, keyEnd, whole, fraction bool // carries
+	atom, dict, comma, colon, opening, key, keyEnd, whole, fraction bool // carry bits from the previous block
 }
 
 // classify fills n > 0 blocks from 64*n bytes. It reports whether there are backslashes, control
@@ -56,8 +56,8 @@ type grammar struct {
 //go:noescape
 func classify(dst *block, src *byte, n int) (unusual bool)
 
-// checkBlocks checks n > 0 blocks, and sets their atomStart and unchecked. It returns the offset behind
-// the value, Unsure, or 0 if the value goes on.
+// checkBlocks validates n > 0 blocks, and sets their fields atomStart and unchecked. It returns the offset after the value,
+// Unsure, or 0 if the value continues after these blocks.
 //
 //go:noescape
 func checkBlocks(state *grammar, blocks *block, src *byte, n int) (end int)
@@ -109,8 +109,8 @@ func jsonByBlocks(b []byte, at int) int {
 
 var blanks = [64]byte(bytes.Repeat([]byte{' '}, 64))
 
-// unescape removes escaped quotes from the block that b begins with, and adds malformed escapes to its control
-// characters. escaped is 1 if the first byte is escaped. The result is that of the next block.
+// unescape removes escaped quotes from the block's masks, and marks malformed escapes in m.control. b begins with the
+// block's bytes. escaped is 1 if the first byte follows a backslash. The result is the value of escaped for the next block.
 func (m *block) unescape(b []byte, escaped uint64) (next uint64) {
 	for rest := m.backslash &^ escaped; rest != 0; {
 		bit := rest & -rest
@@ -127,7 +127,8 @@ func (m *block) unescape(b []byte, escaped uint64) (next uint64) {
 	return next
 }
 
-// restOfAtom reports whether an atom is well-formed from b[i] on: from its start, or else from behind digits.
+// restOfAtom reports whether a number or literal is well-formed from b[i] on. If start is true, i is its first byte;
+// otherwise i follows a number's digits.
 func restOfAtom(b []byte, i uint, start bool) bool {
 	n := uint(len(b))
 	switch {

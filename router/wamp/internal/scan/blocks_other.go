@@ -2,5 +2,5 @@
 
 package scan
 
-// JSON checks the list or dictionary that begins at b[at].
+// JSON validates the list or dictionary that begins at b[at], and returns the offset after it, or Unsure.
 func JSON(b []byte, at int) int { return PortableJSON(b, at) }

@@ -1,8 +1,8 @@
 // Package scan checks quickly that a value in JSON, MessagePack or CBOR is well-formed.
 //
-// Each function returns the offset behind the value, or [Unsure]. It never accepts a malformed value,
-// but it may give up on a rare or deeply nested one. Package wamp then reads the value again with its
-// complete parser, which also names the fault.
+// Each function returns the offset after the value, or [Unsure]. It never accepts a malformed value, but it may give up on a
+// rare or deeply nested one. Package wamp then reads the value again with its full parser, which also reports the reason for
+// an error.
 package scan
 
 // Unsure is the result for a value that is malformed, or that this package does not handle.

@@ -140,7 +140,7 @@ values:
 	XORQ DX, AX
 	ORQ AX, WRONG
 
-	// Skip [1-9][0-9]*(\.[0-9]+)? of each atom. What remains is left to the caller, but for a second dot.
+	// Skip [1-9][0-9]*(\.[0-9]+)? of each number or literal. Refuse a second dot; the caller validates the rest.
 	MOVQ block_digit(M), R11
 	MOVQ block_nonZero(M), AX
 	ANDQ BX, AX

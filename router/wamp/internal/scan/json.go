@@ -14,13 +14,13 @@ var plain = func() (t [256]bool) {
 	return t
 }()
 
-// PortableJSON is JSON without vector instructions.
+// PortableJSON is the implementation of the function [JSON] without vector instructions.
 //
 // It is a state machine with a label for each state. So each state has branches of its own, which the
 // processor predicts well for records that repeat their shape.
 func PortableJSON(b []byte, at int) int {
 	i, n := uint(at), uint(len(b))
-	open := uint64(1) // below the highest bit, one for each open container: 1 for a dictionary
+	open := uint64(1) // a bit stack of open containers below a sentinel bit: 1 is a dictionary, 0 a list
 	var c byte
 
 value:
@@ -147,7 +147,8 @@ func restOfNumber(b []byte, i uint) uint {
 
 func word(b []byte, i uint) uint64 { return binary.LittleEndian.Uint64(b[i : i+8]) }
 
-// special sets the top bit of the first byte of x that is not plain, and perhaps of later ones.
+// special returns a mask with the top bit set in the first byte of x that is a quote, a backslash, a control character or
+// not ASCII. Bits of later bytes may be wrong.
 func special(x uint64) uint64 {
 	return ((x ^ 2*ones - '!'*ones) | (x ^ '\\'*ones - ones) | x) & highs // the first term maps a quote to 0x20
 }

@@ -14,28 +14,31 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
 )
 
-// pendingConn is a connection from its acceptance to the end of its handshake, or to its end when
-// it serves HTTP requests.
+// pendingConn holds the state of an accepted connection until its handshake ends. If the connection serves plain HTTP
+// requests, it does so until the connection closes.
 type pendingConn struct {
-	nc       net.Conn  // as accepted
-	tls      *tls.Conn // nil in the clear
-	remote   net.Addr  // the client's address, as reported by a trusted proxy
-	early    []byte    // octets that were read while looking for a PROXY header
-	from     netip.Prefix
-	local    bool        // a Unix socket
-	asked    atomic.Bool // a request has arrived; from then on, net/http ends its own reads by a timeout
-	served   atomic.Bool // served an HTTP request, so its end is not a refusal
+	nc     net.Conn  // the raw connection from Accept
+	tls    *tls.Conn // nil without TLS
+	remote net.Addr  // the client's address, as reported by a trusted proxy
+	early  []byte    // octets that were read while looking for a PROXY header
+	from   netip.Prefix
+	local  bool // true for a Unix socket
+	// gotRequest is true once an HTTP request has arrived. Later read timeouts come from net/http itself, and do not
+	// indicate a slow handshake.
+	asked    atomic.Bool
+	served   atomic.Bool // an HTTP request was served, so closing is not counted as a refusal
 	timedOut atomic.Bool // the handshake took too long
-	foreign  atomic.Bool // its origin was refused
+	foreign  atomic.Bool // the request's Origin header was refused
 
-	// trusted is set if the connection comes from Config.TrustedProxies. Such a connection counts for no address
-	// between requests. Only the goroutine that serves its requests uses remote, from and proxy.
+	// trusted is true if the connection comes from Config.TrustedProxies. Between requests, such a connection is not counted
+	// toward MaxPerAddress. Only the goroutine that serves its requests uses remote, from and proxy.
 	trusted bool
 	// proxy is the address of the trusted proxy while remote is taken from X-Forwarded-For, and otherwise nil.
 	proxy net.Addr
 }
 
-// takeNetwork returns the network that the connection counts for. The caller has to uncount it.
+// takeNetwork returns and clears the network under which the connection is counted for MaxPerAddress. The caller becomes
+// responsible for calling uncountAddress.
 func (a *pendingConn) takeNetwork() netip.Prefix {
 	network := a.from
 	a.from = netip.Prefix{}
@@ -45,14 +48,15 @@ func (a *pendingConn) takeNetwork() netip.Prefix {
 // perAddressSetting is the name of Config.MaxPerAddress in a router's configuration.
 const perAddressSetting = "limits.connectionsPerAddress"
 
-// maxRefusals is how many connections above a limit get an answer at the same time. Others are
-// closed without one, so that refusals stay cheap.
+// maxRefusals is how many connections above a limit may be sent a refusal concurrently. Further connections are just closed,
+// so that refusals stay cheap.
 const maxRefusals = 64
 
-// refusalTimeout bounds the time of one refusal.
+// refusalTimeout limits the time spent on sending a refusal to a connection above a limit.
 const refusalTimeout = time.Second
 
-// overLimit is why a connection or a long-poll session exceeds a limit.
+// overLimit is the error for a connection or long-poll session that exceeds a connection limit. Its text is sent to the
+// client.
 type overLimit string
 
 const (
@@ -98,7 +102,7 @@ func (s *Server) admit(nc net.Conn) {
 	}()
 }
 
-// countConn counts a connection, unless there are too many.
+// countConn increments the number of open connections. It returns an error instead if that would exceed MaxConnections.
 func (s *Server) countConn() error {
 	if n := s.Stats.Open.Add(1); s.cfg.MaxConnections > 0 && n > int64(s.cfg.MaxConnections) {
 		s.Stats.Open.Add(-1)
@@ -107,8 +111,8 @@ func (s *Server) countConn() error {
 	return nil
 }
 
-// readProxyAddress reads the PROXY header, if the connection comes from a trusted proxy and has
-// one.
+// readProxyAddress sets a.remote from the PROXY protocol header, if the connection comes from Config.Proxies and begins with
+// such a header.
 func (s *Server) readProxyAddress(a *pendingConn) error {
 	if a.local || !s.cfg.proxied(a.remote) {
 		return nil
@@ -121,7 +125,8 @@ func (s *Server) readProxyAddress(a *pendingConn) error {
 	return err
 }
 
-// countAddress counts the connection for its address, unless there are too many.
+// countAddress increments the number of connections from the client's address. It returns an error instead if that would
+// exceed MaxPerAddress.
 func (s *Server) countAddress(a *pendingConn) error {
 	network := NetworkOf(a.remote)
 	if s.cfg.MaxPerAddress <= 0 || a.local || !network.IsValid() {
@@ -156,14 +161,14 @@ func (s *Server) uncountAddress(from netip.Prefix) {
 	}
 }
 
-// endHandshake removes the connection from those that Shutdown may close at once.
+// endHandshake removes the connection from s.handshaking, so that Shutdown no longer closes it abruptly.
 func (s *Server) endHandshake(a *pendingConn) {
 	s.mu.Lock()
 	delete(s.handshaking, a.nc)
 	s.mu.Unlock()
 }
 
-// refused calls Refused for the client of a request.
+// refused reports a refused HTTP request to the callback s.Refused, if that is set.
 func (s *Server) refused(request context.Context, why string) {
 	if a, ok := request.Value(pendingConnKey{}).(*pendingConn); ok && s.Refused != nil {
 		s.Refused(a.remote, why)
@@ -189,7 +194,8 @@ func (s *Server) refuse(a *pendingConn, err error) {
 	s.handlers.Done()
 }
 
-// refuseWithReason refuses a connection above the limit. Called with mu held.
+// refuseWithReason closes a connection that exceeds a limit. If resources allow, it first sends err to the client. Called
+// with mu held.
 func (s *Server) refuseWithReason(a *pendingConn, err error) {
 	s.Stats.Refused.Add(1)
 	if s.refusing.Add(1) > maxRefusals || s.freeDescriptors(a.nc) < reservedDescriptors/2 {

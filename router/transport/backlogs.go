@@ -9,13 +9,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 )
 
-// Messages that wait for slow peers are also taken from the router's memory, Config.Memory, in
-// pieces of at least 128 KiB, so that small messages cost nothing. When the memory is used up,
-// senders are slowed down earlier, a peer is dropped when more than SoftLimit would wait for it,
-// and all backlogs together may take a quarter more. Beyond that the largest backlogs are dropped,
-// so that there is always room for small ones.
+// A backlog is the output that is queued for a slow peer. It is charged to the router's budget, Config.Memory, in pieces of
+// at least 128 KiB, so that small messages cost nothing. When the budget is used up, senders are slowed down earlier, a peer
+// is dropped when its backlog would exceed SoftLimit, and all backlogs together may take a quarter more. Beyond that, the
+// peers with the largest backlogs are dropped, so that there is always room for small backlogs.
 
-// backlogFree is how many bytes may always wait for a peer.
+// backlogFree is how many bytes may be queued for a peer even when the memory budget is used up.
 const backlogFree = 32 << 10
 
 // usedUp reports whether there is no memory for another piece of an outbound buffer.
@@ -24,8 +23,8 @@ func usedUp(memory *budget.Budget) bool {
 	return limit > 0 && memory.Used()+writeChunk > limit
 }
 
-// reserve makes room for n bytes at the end of the outbound buffer, and takes the memory for it.
-// Called with mu held.
+// reserve makes room for n bytes at the end of the outbound buffer, and charges any growth to the memory budget. Called with
+// out.mu held.
 func (p *conn) reserve(n int) {
 	p.out.buf.Room(n)
 	grown := p.out.buf.Grown
@@ -44,7 +43,7 @@ func (p *conn) reserve(n int) {
 	}
 }
 
-// giveBacklog returns memory that reserve took to the budget.
+// giveBacklog releases cost bytes that reserve has charged to the memory budget.
 func (p *conn) giveBacklog(cost int) {
 	if cost > 0 {
 		p.watcher.backlogs.Add(int64(-cost))
@@ -52,14 +51,14 @@ func (p *conn) giveBacklog(cost int) {
 	}
 }
 
-// releasePiece releases a piece that was written or is dropped.
+// releasePiece frees a chunk of the outbound buffer after it was written or dropped.
 func (p *conn) releasePiece(piece *backlog.Piece) {
 	p.giveBacklog(piece.Cost())
 	piece.Return()
 }
 
-// mayQueue reports whether n more bytes may wait for the peer, in addition to the queued ones.
-// Called with mu held.
+// mayQueue reports whether n more bytes may be queued for the peer, which already has queued bytes waiting. Called with
+// out.mu held.
 func (p *conn) mayQueue(queued, n int64) bool {
 	crowded := p.out.overBudget
 	p.out.overBudget = false
@@ -76,7 +75,7 @@ func (p *conn) mayQueue(queued, n int64) bool {
 		default: // already signaled
 		}
 	}
-	// A large message still goes to a peer that has taken nearly all before it.
+	// A large message is still accepted for a peer that has read nearly all earlier output.
 	if queued+n <= int64(p.cfg.SoftLimit) || queued <= backlogFree && (w.excess() <= 0 || w.memory.Used() <= limit+limit/4) {
 		return true
 	}
@@ -84,15 +83,15 @@ func (p *conn) mayQueue(queued, n int64) bool {
 	return false
 }
 
-// dropOverflow drops a peer for which too many bytes would wait.
+// dropOverflow disconnects a peer whose outbound queue would exceed its limit, and returns ErrOverflow.
 func (p *conn) dropOverflow() error {
 	p.stats.Overflows.Add(1)
 	p.fail(ErrOverflow)
 	return ErrOverflow
 }
 
-// excess returns by how many bytes the backlogs together exceed their limit while the memory is
-// used up.
+// excess returns by how many bytes the outbound queues of all connections exceed a quarter of the memory budget. It returns
+// 0 unless the budget is used up.
 func (w *watcher) excess() int64 {
 	if !usedUp(w.memory) {
 		return 0
@@ -100,12 +99,12 @@ func (w *watcher) excess() int64 {
 	return w.backlogs.Load() - w.memory.Limit()/4
 }
 
-// shedAfter is how long a peer must have read nothing before shed drops it. Peers that read have
-// read some of their backlog by then.
+// shedAfter is how long a peer must have read nothing before shed may disconnect it. A peer that is reading makes some
+// progress within this time.
 const shedAfter = 50 * time.Millisecond
 
-// shed drops the peers with the largest backlogs, of those that read nothing, until the backlogs
-// together are within their limit.
+// shed disconnects peers that read nothing, starting with the largest outbound queue, until all queues together are within
+// their limit.
 func (w *watcher) shed(stop chan struct{}) {
 	began := monotonic()
 	w.clock.Store(began)
@@ -124,7 +123,7 @@ func (w *watcher) shed(stop chan struct{}) {
 	for p := range w.conns {
 		since := p.takeSince.Load()
 		switch queued := p.out.queued.Load(); {
-		case p.failure.Load() != nil: // it is ending, and releases its backlog
+		case p.failure.Load() != nil: // already closing, which will free its queue
 			excess -= queued
 		case queued > backlogFree && since != 0 && since < began:
 			slow = append(slow, p)

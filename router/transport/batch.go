@@ -19,15 +19,15 @@ const (
 
 const (
 	separator = 0x1e // ASCII RS
-	// Some versions of Autobahn|Python write 0x18, because an old version of the specification
-	// gives the octet as octal 30. Neither octet can occur in JSON, so both are accepted, and a
-	// client that uses this one gets it in return.
+	// oldSeparator is written by some versions of Autobahn|Python, because an old version of the specification gives the
+	// separator as octal 30. Neither separator can occur in JSON, so both are accepted. A client that uses oldSeparator also
+	// receives it.
 	oldSeparator = 0x18
 	// searchWindow is how many bytes are searched for both separators at a time.
 	searchWindow = 1 << 10
 
-	batchPrefix = 4        // octets of a length
-	batchSize   = 32 << 10 // size in bytes from which on a batch takes no further message
+	batchPrefix = 4        // size of a message's length prefix in bytes
+	batchSize   = 32 << 10 // a batch above this size in bytes accepts no further message
 )
 
 // batchingOf returns the kind of batching of a serialization.

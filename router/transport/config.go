@@ -14,21 +14,19 @@ type Config struct {
 	// For a batch of messages and for a compressed message, once it is decompressed, the
 	// limit holds as a whole.
 	MaxMessage int
-	// HandshakeSize is MaxMessage until Conn.Joined is called. Default, and at most: MaxMessage.
-	// Servers only.
+	// HandshakeSize is the largest message accepted until Conn.Joined is called. It defaults to MaxMessage, and cannot
+	// exceed it. Servers only.
 	HandshakeSize int
-	// SoftLimit is how many outbound bytes may wait before the connection counts as full.
-	// Default 1 MiB.
+	// SoftLimit is how many outbound bytes may be queued before Conn.Full returns true. Default 1 MiB.
 	SoftLimit int
 	// HardLimit is how many outbound bytes may wait before the connection is dropped.
 	// Default 64 MiB; never below SoftLimit.
 	HardLimit int
-	// HandshakeTimeout is for TLS and the transport's handshake together, from the first
-	// byte to the last. Default 10 s.
+	// HandshakeTimeout limits the total time of the TLS handshake and the transport's handshake. Default 10 s.
 	HandshakeTimeout time.Duration
-	// WriteTimeout is how long a peer may read nothing before it is dropped. Its host or a proxy hides
-	// what it reads, so it also gets this time for each 80 KiB that these have accepted, up to 8 MiB.
-	// Default 10 s. It is checked at least once a second.
+	// WriteTimeout is how long a peer may read nothing before it is dropped. Buffers in the peer's host or in a proxy hide
+	// its progress, so the peer gets another WriteTimeout for each 80 KiB that they have accepted, up to 8 MiB. Default 10
+	// s. It is checked at least once a second.
 	WriteTimeout time.Duration
 	// CloseTimeout is how long Close continues to write queued messages. Default 5 s.
 	CloseTimeout time.Duration
@@ -40,9 +38,8 @@ type Config struct {
 	// A long-poll session counts as one, and so does each of its HTTP connections. Further
 	// connections are refused with a reason. 0 is no limit.
 	MaxConnections int
-	// MaxPerAddress is the same limit for the connections of one IPv4 address, or of one IPv6
-	// network of 64 bits, which is what providers assign to a customer. Unix sockets do not count.
-	// 0 is no limit.
+	// MaxPerAddress limits the connections from one IPv4 address, or from one IPv6 /64 network, which providers assign to a
+	// single customer. They are counted as for MaxConnections, except that Unix sockets are exempt. 0 is no limit.
 	MaxPerAddress int
 	// MessageRate is the sustained number of messages a second that a peer may send, and
 	// MessageBurst how many it may send at once. A connection that exceeds them is read more
@@ -50,9 +47,9 @@ type Config struct {
 	// messages. Rate 0 is no limit; burst defaults to the messages of one second.
 	MessageRate, MessageBurst int
 
-	// Origins are the web origins whose pages may connect, see [CheckOrigins]. Requests without an
-	// Origin header do not come from web pages and are always accepted. Without any, pages of the
-	// host in the request itself may connect, on any port.
+	// Origins are the web origins whose pages may connect; see [CheckOrigins]. Requests without an Origin header do not come
+	// from web pages and are always accepted. If Origins is empty, pages on the host named in the request's Host header may
+	// connect, from any port.
 	Origins []string
 	// LocalPages also allows pages of this machine, on any port, and pages from files. It is for
 	// development: a sandboxed frame of another site looks like a page from a file.
@@ -64,9 +61,8 @@ type Config struct {
 	// Proxies are the networks of trusted proxies. Connections from them may begin with a PROXY
 	// protocol header, which holds the client's address. Servers only.
 	Proxies []netip.Prefix
-	// TrustedProxies are the networks of the HTTP proxies whose header X-Forwarded-For names the client of
-	// a request. For MaxPerAddress, their connections count for the client that they serve at the moment.
-	// Servers only.
+	// TrustedProxies are the networks of the HTTP proxies whose X-Forwarded-For header names the client of a request. For
+	// MaxPerAddress, a proxy's connection is attributed to the client that it currently serves. Servers only.
 	TrustedProxies []netip.Prefix
 	// Memory is the budget for large messages that have arrived in part, and for messages that wait
 	// for slow peers. Nil is no limit. Servers only.
@@ -74,7 +70,8 @@ type Config struct {
 	// EventLoop reads TCP connections in an event loop, see [Suspender]. Servers on Linux only.
 	EventLoop bool
 
-	early, usual sizeLimit // limits for received messages, see setSizes
+	// handshakeLimit and sessionLimit limit the size of received messages before and after Conn.Joined. See setSizes.
+	early, usual sizeLimit
 }
 
 // Compression configures permessage-deflate (RFC 7692). It takes much CPU for each message, and
@@ -83,7 +80,7 @@ type Compression struct {
 	// Level is that of compress/flate, from 1 (fast) to 9 (small). Default 1, or 6 with
 	// ContextTakeover, because level 1 does not use earlier small messages.
 	Level int
-	// MinSize is the size in bytes from which on messages are compressed. Default 256.
+	// MinSize is the smallest size, in bytes, at which messages are compressed. Default 256.
 	MinSize int
 	// ContextTakeover lets each message refer to earlier ones, in both directions. That compresses
 	// small similar messages far better, and takes up to 1.3 MiB for each connection on which

@@ -16,14 +16,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Conn is one connection. All methods except ReadMessage may be called from any goroutine.
+// Conn is a connection that carries WAMP messages over any transport. All methods except ReadMessage may be called from any
+// goroutine.
 type Conn interface {
-	// Flush writes the messages that a Via with Soon left to the reading goroutine, while that is still busy.
+	// Flush writes messages that were left to the reading goroutine (see Via.Soon), without waiting for that goroutine.
 	backlog.Flusher
 
 	// Format is the serialization that the handshake agreed on.
 	Format() wamp.Format
-	// Info returns the other properties of the connection, as a new value each time.
+	// Info returns the connection's transport, addresses, TLS state and HTTP headers, as a new value each time.
 	Info() *Info
 
 	// ReadMessage returns the next message. Its bytes are valid until the next call. Only one
@@ -41,12 +42,11 @@ type Conn interface {
 	// Joined raises the limit for received messages from Config.HandshakeSize to MaxMessage. The
 	// goroutine that calls ReadMessage calls it before the peer learns that its session is open.
 	Joined()
-	// Left lowers the limit again, when the session is over and another may begin on the
-	// connection.
+	// Left lowers the limit for received messages to Config.HandshakeSize again. It is called when the session has ended and
+	// another may begin on the connection.
 	Left()
-	// Via returns where the messages of ReadMessage arrive, for the goroutine that calls
-	// ReadMessage. That goroutine must call BeforeWait before it waits for anything except
-	// ReadMessage, and when it ends.
+	// Via returns the backlog.Via that batches the writes of the goroutine that calls ReadMessage. That goroutine must call
+	// Via.BeforeWait before it waits for anything except ReadMessage, and when it ends.
 	Via() *backlog.Via
 
 	// Send encodes m into the outbound buffer. It does not block. Nothing is sent when it returns
@@ -54,8 +54,8 @@ type Conn interface {
 	// message exceeds the peer's maximum size; or an error that wraps wamp.ErrUnrepresentable when
 	// m cannot be encoded in the peer's serialization. m may be reused at once.
 	Send(m *wamp.Message) error
-	// SendVia is Send for a message that results from one received through via: m is written when
-	// via is flushed, or earlier.
+	// SendVia is like Send, but may postpone the write until via is flushed. It is for a reading goroutine that sends m in
+	// response to a received message.
 	SendVia(via *backlog.Via, m *wamp.Message) error
 	// SendEncoded is Send for a message that is already encoded in Format(), so that a message to
 	// many peers is encoded once. The bytes are copied.
@@ -80,8 +80,8 @@ type Conn interface {
 	// at once; Done reports the end. The close code for WebSocket peers depends on the last error
 	// of ReadMessage, and is otherwise CloseNormal.
 	Close()
-	// CloseWith is Close with a WebSocket close code and a reason, of which 123 bytes are sent.
-	// Peers on other transports get the message of OnEnd.
+	// CloseWith is like Close, with a WebSocket close code and a reason, of which at most 123 bytes are sent. Peers on other
+	// transports get the message of OnEnd.
 	CloseWith(code CloseCode, reason string)
 	// Abort closes the connection at once and drops queued messages.
 	Abort()
@@ -89,12 +89,11 @@ type Conn interface {
 	Done() <-chan struct{}
 }
 
-// conn implements Conn for all transports. Its reading side (inbound.go) belongs to the goroutine
-// that calls ReadMessage, and its writing side (outbound.go) is guarded by mu. Its watcher only
-// reads the atomics.
+// conn implements Conn for all transports. Its reading side (inbound.go) belongs to the goroutine that calls ReadMessage,
+// and its writing side (outbound.go) is guarded by out.mu. The watcher's periodic checks use the atomic fields.
 type conn struct {
-	// Each sent message reads the fields up to out. They stand together, because an event for thousands of
-	// subscribers finds none of them in the processor's cache.
+	// Sending a message reads the fields from here to out. They are adjacent to save cache misses: for an event with
+	// thousands of subscribers, none of the connections is in the CPU cache.
 	kind    Kind
 	format  wamp.Format
 	closing atomic.Bool // set once, with out.mu held
@@ -108,62 +107,63 @@ type conn struct {
 	sock    stream   // reads from nc and writes to it
 	loop    *looped  // nil outside of an event loop
 	header  keptHeader
-	request atomic.Pointer[http.Header] // see Info.Request
+	request atomic.Pointer[http.Header] // all headers of the opening HTTP request; see Info.Request
 	remote  net.Addr                    // the client's address
-	proxy   net.Addr                    // see Info.Proxy
-	from    netip.Prefix                // the network that it counts for, when connections of an address are limited
-	state   *tls.ConnectionState        // where nc is not the TLS connection itself
+	proxy   net.Addr                    // the trusted proxy's address, or nil; see Info.Proxy
+	from    netip.Prefix                // the network under which MaxPerAddress counts the connection
+	state   *tls.ConnectionState        // the TLS state if nc is not a *tls.Conn, as with long-poll
 	stats   *Stats
 	watcher *watcher
 
 	in  inbound
-	via backlog.Via // of the goroutine that reads
+	via backlog.Via // belongs to the reading goroutine
 
-	signs outputSigns // see progress.go
+	signs outputSigns // evidence of how far the peer has read; see progress.go
 
-	readLimit atomic.Pointer[sizeLimit] // of what is read; stored by the goroutine that reads
+	readLimit atomic.Pointer[sizeLimit] // the size limit of received messages; set by the reading goroutine
 	done      chan struct{}
 
 	failure   atomic.Pointer[error] // why this side dropped the connection, if it did
 	last      atomic.Pointer[func(error) *wamp.Message]
-	readSince atomic.Int64 // watcher time at which a blocking read began, 0 when none
-	takeSince atomic.Int64 // watcher time of the last progress of a write, 0 when none
-	closeBy   atomic.Int64 // watcher time at which closing ends, 0 when open
+	readSince atomic.Int64 // watcher.now() at the start of the current wait for input, or 0
+	takeSince atomic.Int64 // watcher.now() at the start of the current blocking write, or 0
+	closeBy   atomic.Int64 // the deadline for closing, on the watcher's clock; 0 while open
 	pinged    atomic.Int32 // pings since the last byte arrived
-	woken     atomic.Bool  // ReadMessage is to return ErrWoken
-	handling  atomic.Bool  // the reading goroutine is handling messages, and writes before it waits: see deferWrite
-	deferred  atomic.Bool  // there may be messages for it to write
+	woken     atomic.Bool  // true if ReadMessage must return ErrWoken
+	// handling is true while the reading goroutine handles messages. It will then write deferred output before it waits; see
+	// deferWrite.
+	handling atomic.Bool
+	deferred atomic.Bool // true if output may have been left to the reading goroutine
 
-	// See memory.go; stored by the goroutine that reads.
-	inputMemory atomic.Int64                       // bytes taken for received messages
-	progressAt  atomic.Int64                       // watcher time of the last progress of the current large message, 0 when there is none
-	memoryWait  atomic.Pointer[context.CancelFunc] // ends the wait for memory; nil when there is none
+	// These fields track the memory of received messages (memory.go). The reading goroutine sets them.
+	inputMemory atomic.Int64                       // bytes of input buffers charged to the budget
+	progressAt  atomic.Int64                       // watcher.now() when the incoming large message last made progress, or 0
+	memoryWait  atomic.Pointer[context.CancelFunc] // cancels the reader's wait for memory; nil unless it waits
 	largeBuffer atomic.Bool                        // the read buffer is larger than a quiet connection needs
 
-	// See liveness.go.
-	noPings atomic.Bool // the peer may fail at a ping
+	noPings atomic.Bool // true if the peer must not be pinged, because its library may fail
 
 	heartbeat heartbeat
 }
 
-// outbound is the writing side.
+// outbound holds a connection's queued output and the state of its writer goroutine.
 type outbound struct {
 	mu         sync.Mutex
-	buf        backlog.Buffer // frames that wait
-	messages   int            // in buf
+	buf        backlog.Buffer // frames that wait to be written
+	messages   int            // number of messages in buf
 	writer     writerState
 	promised   bool          // a reading goroutine will flush the connection
 	brief      bool          // the writer was started for a ping, and ends when that is written
-	overBudget bool          // a large piece was begun although the router's memory is used up
-	idleSweeps uint8         // checks of the watcher that found the writer asleep
-	wake       chan struct{} // of the current writer
-	room       chan struct{} // closed when there is room again; nil when nothing waits
+	overBudget bool          // buf has grown although the memory budget is used up
+	idleSweeps uint8         // consecutive periodic checks that found the writer asleep
+	wake       chan struct{} // wakes the current writer goroutine
+	room       chan struct{} // closed when the queue has room again; nil without waiters
 	queued     atomic.Int64  // bytes in buf and those being written
-	code       CloseCode     // close code that follows from the last error of reading
+	code       CloseCode     // the close code for the last error of ReadMessage
 	reason     string
 }
 
-// connParams is the result of a handshake.
+// connParams holds the results of a handshake, from which newConn builds a connection.
 type connParams struct {
 	nc      net.Conn
 	kind    Kind
@@ -172,10 +172,10 @@ type connParams struct {
 	packing *packing
 	early   []byte      // octets that were read beyond the handshake
 	header  keptHeader  // the part of the request's headers that is kept
-	request http.Header // all headers
+	request http.Header // all headers of the HTTP request
 	remote  net.Addr
 	proxy   net.Addr
-	state   *tls.ConnectionState // where nc is not the TLS connection itself
+	state   *tls.ConnectionState // the TLS state if nc is not a *tls.Conn, as with long-poll
 	dialed  bool                 // this side is the client
 	loop    *looped
 }
@@ -231,15 +231,15 @@ func (p *conn) Info() *Info {
 	return i
 }
 
-// fail ends the connection because of err. Queued messages are dropped, except for the frame that
-// is being written. The peer gets the reason if it reads that soon.
+// fail ends the connection because of err. Queued messages are dropped, except for the frame that is being written. The peer
+// is sent the reason, and has a short time to read it.
 func (p *conn) fail(err error) {
 	if !p.failure.CompareAndSwap(nil, &err) {
 		return
 	}
 	last := p.lastMessage(err)
 	p.out.mu.Lock()
-	if p.closing.Load() { // and does not finish
+	if p.closing.Load() { // a graceful close has begun, and cannot finish
 		p.out.mu.Unlock()
 		p.Abort()
 		return
@@ -254,7 +254,7 @@ func (p *conn) fail(err error) {
 	_ = p.nc.SetReadDeadline(time.Unix(1, 0)) // wakes the reading goroutine
 	code, reason := closeCode(err)
 	within := reasonTimeout
-	if usedUp(p.cfg.Memory) { // and the frame that is being written holds some
+	if usedUp(p.cfg.Memory) { // hurry, because the partly written frame holds memory
 		within = linger
 	}
 	p.close(code, reason, last, within)
@@ -263,7 +263,8 @@ func (p *conn) fail(err error) {
 // OnEnd implements Conn.
 func (p *conn) OnEnd(last func(why error) *wamp.Message) { p.last.Store(&last) }
 
-// lastMessage returns the message of OnEnd, for a peer that gets no close frame.
+// lastMessage calls the function set by OnEnd, and returns its message. It returns nil for a WebSocket peer, which gets a
+// close frame instead.
 func (p *conn) lastMessage(why error) *wamp.Message {
 	if last := p.last.Load(); last != nil && p.kind != WebSocket {
 		return (*last)(why)
@@ -271,7 +272,8 @@ func (p *conn) lastMessage(why error) *wamp.Message {
 	return nil
 }
 
-// failed returns why this side dropped or closed the connection, or otherwise.
+// failed returns the reason why this side has dropped or closed the connection. If it has done neither, failed returns
+// fallback.
 func (p *conn) failed(otherwise error) error {
 	if err := p.failure.Load(); err != nil {
 		return *err

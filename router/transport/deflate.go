@@ -13,8 +13,9 @@ import (
 
 const (
 	deflateWindow = 32 << 10
-	deflateTail   = "\x00\x00\xff\xff" // what a flush ends in, left out on the wire
-	// deflateEnd replaces the tail and ends the stream for the reader.
+	deflateTail   = "\x00\x00\xff\xff" // the last bytes of a flush, which are omitted on the wire
+	// deflateEnd is appended to each received message. It restores deflateTail, and adds an empty final block so that the
+	// flate reader returns io.EOF.
 	deflateEnd = deflateTail + "\x01\x00\x00\xff\xff"
 )
 
@@ -22,15 +23,15 @@ const (
 // keeps no memory between messages: compressors and decompressors come from pools.
 type deflater struct {
 	cfg      *Compression
-	keepOut  bool        // sent messages refer to earlier ones
-	keepIn   bool        // received messages may
-	keeper   *compressor // the connection's own, when keepOut
-	window   []byte      // the end of the received data, when keepIn
-	inflated []byte      // the message at hand
+	keepOut  bool        // context takeover: sent messages may refer to earlier ones
+	keepIn   bool        // context takeover: received messages may refer to earlier ones
+	keeper   *compressor // the connection's own compressor, if keepOut is true
+	window   []byte      // the last 32 KiB of decompressed input, if keepIn is true
+	inflated []byte      // the last decompressed message
 }
 
-// negotiate accepts an offer of a client, if it can be met. It is called for each offer in the
-// order of the client's preference, and accepts only one.
+// negotiate answers a client's permessage-deflate offer. If it accepts the offer, it sets *accepted. It is called for each
+// offer in the order of the client's preference, and accepts only the first that it supports.
 func (c *Compression) negotiate(offer httphead.Option, accepted **deflater) httphead.Option {
 	var none httphead.Option
 	var want wsflate.Parameters
@@ -38,7 +39,7 @@ func (c *Compression) negotiate(offer httphead.Option, accepted **deflater) http
 		return none
 	}
 	if want.ServerMaxWindowBits.Defined() && want.ServerMaxWindowBits.Bytes() < deflateWindow {
-		return none // compress/flate has one size of window
+		return none // compress/flate supports only a window of 32 KiB
 	}
 	answer := wsflate.Parameters{
 		ServerNoContextTakeover: want.ServerNoContextTakeover || !c.ContextTakeover,
@@ -49,12 +50,12 @@ func (c *Compression) negotiate(offer httphead.Option, accepted **deflater) http
 	return answer.Option()
 }
 
-// offer returns the parameters that a client requests.
+// offer returns the permessage-deflate parameters that this side requests as a client.
 func (c *Compression) offer() httphead.Option {
 	return wsflate.Parameters{ServerNoContextTakeover: !c.ContextTakeover, ClientNoContextTakeover: !c.ContextTakeover}.Option()
 }
 
-// agreed reads the server's answer to offer. It returns nil when the server does not compress.
+// agreed returns the deflater for the parameters in the server's handshake response, or nil if the server does not compress.
 func (c *Compression) agreed(answer []httphead.Option) (*deflater, error) {
 	for _, option := range answer {
 		var p wsflate.Parameters
@@ -75,7 +76,7 @@ func (c *Compression) agreed(answer []httphead.Option) (*deflater, error) {
 	return nil, nil
 }
 
-// compressor is a flate.Writer and where it writes to.
+// compressor is a flate.Writer together with its output buffer.
 type compressor struct {
 	w   *flate.Writer
 	out []byte
@@ -160,8 +161,8 @@ var decompressors = sync.Pool{New: func() any {
 	return d
 }}
 
-// decompress returns the message, valid until the next call. It returns an error when the message
-// is invalid or exceeds most, without allocating more than that. Exchange is called before the
+// decompress returns the decompressed message, which is valid until the next call. It returns an error if the message is
+// invalid or exceeds limit, and stops allocating at that limit. It calls charge with the old and the new size before its
 // buffer grows.
 func (d *deflater) decompress(message []byte, most *sizeLimit, exchange func(old, size int) error) ([]byte, error) {
 	in := decompressors.Get().(*decompressor)
@@ -198,7 +199,7 @@ func (d *deflater) decompress(message []byte, most *sizeLimit, exchange func(old
 	return out, nil
 }
 
-// remember keeps the data that later messages may refer to.
+// remember appends a decompressed message to the sliding window, if later messages may refer to it.
 func (d *deflater) remember(message []byte) {
 	if !d.keepIn {
 		return

@@ -11,9 +11,11 @@ import (
 // descriptor. So a server that is near the limit of open files counts the free descriptors for each new connection.
 
 const (
-	// reservedDescriptors is how many descriptors clients leave free. Refusals may take half of them.
+	// reservedDescriptors is how many file descriptors must stay free for a new client to be accepted. Connections that are
+	// being refused may use half of them.
 	reservedDescriptors = 8
-	// otherDescriptors is a generous estimate of what a router has open beside the connections of clients.
+	// otherDescriptors is a generous estimate of the file descriptors that a router needs besides those of its clients'
+	// connections.
 	otherDescriptors = 256
 )
 
@@ -22,7 +24,7 @@ func (s *Server) nearDescriptorLimit() bool {
 	return s.Stats.Open.Load()+otherDescriptors >= int64(s.descriptorLimit)
 }
 
-// freeDescriptors returns how many of the reserved descriptors are free beside a new connection.
+// freeDescriptors returns how many file descriptors are still free after accepting nc, up to reservedDescriptors.
 func (s *Server) freeDescriptors(nc net.Conn) int {
 	if !s.nearDescriptorLimit() {
 		return reservedDescriptors

@@ -10,12 +10,12 @@
 //
 // # Writing
 //
-// Each connection has one outbound buffer and, while there is something to write and shortly after, one
-// goroutine that writes. [Conn.Send] encodes the message into the buffer under a short lock and wakes the
-// writer. The writer yields the processor once, and then writes all queued messages at once. Send never
-// blocks. Back-pressure is measured in bytes: above a soft limit [Conn.Full] is true, and the sender
-// stops reading its own source until [Conn.WaitRoom] returns. At a hard limit the connection is closed. A
-// peer that reads nothing for WriteTimeout is dropped; progress.go tells it from one that reads slowly.
+// Each connection has one outbound buffer. It also has a writer goroutine while there is something to write, and shortly
+// after. [Conn.Send] encodes the message into the buffer under a short lock and wakes the writer. The writer yields the
+// processor once, and then writes all queued messages at once. Send never blocks. Back-pressure is measured in bytes: above
+// a soft limit [Conn.Full] is true, and the sender stops reading its own source until [Conn.WaitRoom] returns. At a hard
+// limit the connection is closed. A peer that reads nothing for WriteTimeout is dropped; progress.go distinguishes it from a
+// slow reader.
 //
 // # Reading
 //

@@ -10,7 +10,7 @@ import (
 var (
 	// ErrClosed: the connection was closed on this side.
 	ErrClosed = errors.New("the connection is closed")
-	// ErrOverflow: more than HardLimit bytes would wait for a peer that does not take them.
+	// ErrOverflow: the peer reads so slowly that more than HardLimit bytes would be queued for it.
 	ErrOverflow = errors.New("the peer reads too slowly: the outbound limit is reached")
 	// ErrTooLarge: the message exceeds the maximum size that the peer announced.
 	ErrTooLarge = errors.New("the message is larger than the peer accepts")
@@ -56,16 +56,17 @@ func (e *CloseError) Error() string {
 	return fmt.Sprintf("the peer closed the connection: code %d %q", e.Code, e.Reason)
 }
 
-// ProtocolError is how the peer violated the protocol of the transport.
+// ProtocolError describes a peer's violation of the transport's protocol.
 type ProtocolError struct {
-	Code   CloseCode // what to close a WebSocket with
+	Code   CloseCode // the code for the WebSocket close frame
 	Reason string    // a sentence without a full stop
-	// Oversized has the beginning of a message that is above the limit, or is nil. It does not wrap the
-	// ProtocolError, because programs may assert the type of the error that ends a connection.
+	// Oversized holds the first bytes of the message if that exceeded the size limit, and is otherwise nil. It is a field
+	// and not a wrapper of the ProtocolError, because programs may assert the type of the error that ends a connection.
 	Oversized *sizelimit.Error
 }
 
-// noteHead adds the beginning of an oversized message to a ProtocolError, unless that has one.
+// noteHead stores head, the first bytes of an oversized message, in err. It does nothing unless err is a ProtocolError whose
+// Oversized is nil.
 func noteHead(err error, head []byte) {
 	broken, ok := errors.AsType[*ProtocolError](err)
 	if ok && broken.Oversized == nil {

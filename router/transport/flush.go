@@ -15,7 +15,7 @@ func (p *conn) Flush(now bool) {
 		p.wakeAndUnlock(nil, 0)
 		return
 	}
-	p.out.writer = writerBusy // for the time that it takes
+	p.out.writer = writerBusy // this goroutine acts as the writer until the state is restored
 	var few [2]backlog.Piece
 	rest := p.writeSome(p.takeAndUnlock(few[:0]))
 	p.out.mu.Lock()
@@ -47,8 +47,8 @@ func (p *conn) writeSome(pieces []backlog.Piece) []backlog.Piece {
 	return nil
 }
 
-// maxDeferred is how many bytes may be left to the reading goroutine. More are written by the
-// writer.
+// maxDeferred is how many queued bytes may be left for the reading goroutine to write. With more, the writer goroutine is
+// woken.
 const maxDeferred = 16 << 10
 
 // deferWrite leaves queued messages to the reading goroutine, which writes them before it waits for

@@ -52,8 +52,8 @@ func parseForwarded(entry string) netip.AddrPort {
 	return netip.AddrPortFrom(address.Addr().Unmap().WithZone(""), address.Port())
 }
 
-// beginForwarded makes a trusted proxy's connection belong to the client of a request, until endForwarded. It returns
-// an error if that client has too many connections.
+// beginForwarded attributes a trusted proxy's connection to the client named in X-Forwarded-For, until endForwarded. It
+// returns an error if that client has too many connections.
 func (s *Server) beginForwarded(a *pendingConn, header http.Header) error {
 	if client := s.cfg.forwardedClient(header); client != nil {
 		a.proxy = a.remote
@@ -72,7 +72,8 @@ func (s *Server) endForwarded(a *pendingConn) {
 	}
 }
 
-// warnOfSharedAddress logs a hint if a request that exceeds a limit for addresses has an X-Forwarded-For that was not used.
+// warnOfSharedAddress logs a hint about trustedProxies if a request has exceeded a per-address limit and its X-Forwarded-For
+// header was ignored.
 func (s *Server) warnOfSharedAddress(a *pendingConn, header http.Header, limit string) {
 	if a.proxy != nil || a.local || len(header.Values(forwardedFor)) == 0 {
 		return
@@ -85,8 +86,8 @@ func (s *Server) warnOfSharedAddress(a *pendingConn, header http.Header, limit s
 	s.proxyWarnings.Warn(s.Log, message, "peer", a.remote.Network()+":"+a.remote.String(), "limit", limit)
 }
 
-// WarnOfSharedAddress logs a hint at trustedProxies if the request has an X-Forwarded-For that was not used. Call it
-// when a limit for addresses refuses the request, with the name of that limit.
+// WarnOfSharedAddress logs a hint about trustedProxies if the request's X-Forwarded-For header was ignored. Call it when a
+// per-address limit refuses the request, with the name of that limit.
 func (r *Request) WarnOfSharedAddress(limit string) {
 	r.server.warnOfSharedAddress(r.from, r.Header, limit)
 }

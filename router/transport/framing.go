@@ -1,6 +1,6 @@
 package transport
 
-// frameKind is the kind of a frame, in either transport.
+// frameKind is the type of a WebSocket or RawSocket frame.
 type frameKind uint8
 
 const (
@@ -9,7 +9,7 @@ const (
 	framePing
 	framePong
 	frameClose
-	frameDeflated // only to send: a data frame whose message is compressed
+	frameDeflated // a compressed data frame; used only for sending
 )
 
 // frame is a parsed frame header.
@@ -20,14 +20,14 @@ type frame struct {
 	// deflated: the message is compressed (permessage-deflate).
 	deflated bool
 	mask     [4]byte
-	header   int // bytes
+	header   int // size of the header in bytes
 	length   int // bytes of payload
 }
 
-// framing is the difference between the transports after the handshake.
+// framing parses and writes the frame headers of one transport.
 type framing interface {
-	// parse reads the header at the start of b into f. It returns ok as false when b is too short.
-	// A length above most and anything that the transport forbids are a *ProtocolError.
+	// parse reads the frame header at the start of b into f. ok is false if b is too short. It returns a *ProtocolError if
+	// the frame exceeds the size limit or violates the transport's protocol.
 	parse(b []byte, most *sizeLimit, f *frame) (ok bool, err error)
 	// headerSize returns the size of the header of a frame with n bytes of payload.
 	headerSize(n int) int

@@ -8,10 +8,10 @@ import (
 
 // heartbeat decides when a client gets a pong that it did not ask for (RFC 6455, section 5.5.3).
 //
-// A client that pings takes a missing pong for a dead router. But its ping can wait behind its own messages:
-// on a slow line, or while the router does not read the connection because of a limit. The router cannot see
-// such a ping. So a client that has pinged before gets a pong at each check of the watcher at which a ping
-// may be waiting. Clients that never ping get none.
+// A client that pings concludes from a missing pong that the router is dead. But its ping can wait behind its own messages:
+// on a slow network, or while a limit keeps the router from reading the connection. The router cannot see such a ping. So a
+// client that has pinged before gets a pong at each periodic check at which a ping may be waiting. Clients that never ping
+// get no such pongs.
 type heartbeat struct {
 	wanted atomic.Bool // the client has sent a ping
 	input  atomic.Bool // bytes have arrived since the last ping or pong, and since the last check
@@ -32,9 +32,10 @@ func (h *heartbeat) noteControl(kind frameKind, more bool) {
 	h.input.Store(more)
 }
 
-// heartbeatDue reports whether the client gets a pong at this check. Queued output makes one unnecessary.
+// heartbeatDue reports whether the client should get an unsolicited pong at this periodic check. Queued output makes the
+// pong unnecessary.
 func (p *conn) heartbeatDue() bool {
-	if !p.heartbeat.wanted.Load() || p.in.writes { // writes is constant, and true on the side that dialed
+	if !p.heartbeat.wanted.Load() || p.in.writes { // in.dialed never changes, so any goroutine may read it
 		return false
 	}
 	input := p.heartbeat.input.Swap(false)

@@ -51,7 +51,7 @@ type httpConn struct {
 	net.Conn
 	pending *pendingConn
 	early   []byte // octets that were already read, and that Read has not returned yet
-	word    []byte // the beginning, until it is known to be a method
+	word    []byte // the first bytes, until they are known to be an HTTP method
 	known   bool
 }
 
@@ -76,7 +76,7 @@ func (c *httpConn) Read(b []byte) (n int, err error) {
 	return n, err
 }
 
-// plausible reports whether the connection may still become an HTTP request.
+// mayBeHTTP adds b to the bytes read so far, and reports whether they can still be the start of an HTTP request.
 func (c *httpConn) plausible(b []byte) bool {
 	c.word = append(c.word, b[:min(len(b), 16)]...)
 	for _, m := range methods {
@@ -143,8 +143,7 @@ func (s *Server) startHTTP() {
 		s.http.IdleTimeout = requestsIdle
 	}
 	if s.cfg.LongPoll != nil {
-		// Longer than the idle timeout of a session, so that no request uses a connection
-		// that is just being closed.
+		// Exceed the idle timeout of a long-poll session, so that no request uses a connection that is just being closed.
 		s.http.IdleTimeout = max(s.http.IdleTimeout, s.cfg.LongPoll.IdleTimeout+s.cfg.HandshakeTimeout)
 	}
 	s.http.SetKeepAlivesEnabled(s.cfg.LongPoll != nil || s.Requests != nil)
@@ -263,8 +262,7 @@ func (s *Server) upgrade(w http.ResponseWriter, r *http.Request) {
 	s.serve(a, l)
 }
 
-// chooseSubprotocol returns the first supported subprotocol of the client, or a complaint for the
-// client.
+// chooseSubprotocol returns the first supported subprotocol that the client offers, or else an error message for the client.
 func chooseSubprotocol(offered []string) (f wamp.Format, k batching, complaint string) {
 	for _, list := range offered {
 		for name := range strings.SplitSeq(list, ",") {
@@ -280,13 +278,13 @@ func chooseSubprotocol(offered []string) (f wamp.Format, k batching, complaint s
 	return 0, 0, fmt.Sprintf("The WebSocket subprotocols %q are not supported. %s", strings.Join(offered, ", "), want)
 }
 
-// InstanceHeader is where Info.Request has the parameter instance of the URL.
+// InstanceHeader is the header in Info.Request to which the URL's query parameter "instance" is copied.
 const InstanceHeader = "Wamp-Instance"
 
-// GoodbyeHeader is where Info.Request has the parameter goodbye of the URL.
+// GoodbyeHeader is the header in Info.Request to which the URL's query parameter "goodbye" is copied.
 const GoodbyeHeader = "Wamp-Goodbye"
 
-// wholeHeader returns all headers of a request, including Host, which net/http removes.
+// wholeHeader returns r.Header after adding Host, which net/http removes, and any InstanceHeader and GoodbyeHeader.
 func wholeHeader(r *http.Request) http.Header {
 	r.Header.Set("Host", r.Host)
 	copyParameter(r, "instance=", InstanceHeader)
@@ -294,7 +292,8 @@ func wholeHeader(r *http.Request) http.Header {
 	return r.Header
 }
 
-// copyParameter sets a header to the value of the URL's first parameter with a prefix, if there is one.
+// copyParameter sets header to the value of the first query parameter that begins with prefix, such as "instance=", if there
+// is any.
 func copyParameter(r *http.Request, prefix, header string) {
 	for parameter := range strings.SplitSeq(r.URL.RawQuery, "&") { // URL.Query would drop a malformed value
 		if value, ok := strings.CutPrefix(parameter, prefix); ok {
@@ -307,7 +306,7 @@ func copyParameter(r *http.Request, prefix, header string) {
 	}
 }
 
-// keptHeader is a list of names and values, which takes a tenth of the memory of a map.
+// keptHeader stores HTTP headers as pairs of name and value, which needs a tenth of the memory of an http.Header.
 type keptHeader [][2]string
 
 func (k keptHeader) expand() http.Header {

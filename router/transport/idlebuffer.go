@@ -2,20 +2,20 @@ package transport
 
 import "sync"
 
-// A quiet connection in an event loop has no read buffer. It gives up that of the handshake at once, and
-// a later one when the watcher reclaims it.
+// An idle connection in an event loop has no read buffer. It frees the buffer of its handshake at once, and any later buffer
+// when the watcher finds the connection idle.
 
-// bufferUse is what the read buffer has held.
+// bufferUse records whether the read buffer has held a message, which determines whether it is kept, freed or pooled.
 type bufferUse uint8
 
 const (
-	bufferActive bufferUse = iota // a recent message
-	bufferStale                   // no recent message
-	bufferUnused                  // no message at all; it is from idleBuffers
+	bufferActive bufferUse = iota // the buffer has held a message recently
+	bufferStale                   // the buffer has held a message, but not recently
+	bufferUnused                  // the buffer is from idleBuffers, and has never held a message
 )
 
-// idleBuffers keeps pings and pongs from making garbage. A buffer that has held a message is not
-// returned, so a reference that outlives its message never shows the bytes of another client.
+// idleBuffers pools the read buffers of idle connections, so that pings and pongs allocate nothing. A buffer that has held a
+// message is not put back, so a reference that outlives its message never shows the bytes of another client.
 var idleBuffers = sync.Pool{New: func() any { return new([readIdle]byte) }}
 
 // borrowBuffer takes a small read buffer from the pool if the connection has none.
@@ -25,7 +25,8 @@ func (in *inbound) borrowBuffer() {
 	}
 }
 
-// releaseBuffer is called when reading is suspended for lack of input.
+// releaseBuffer frees the read buffer if it is empty and has held no recent message. It is called when reading is suspended
+// for lack of input.
 func (p *conn) releaseBuffer() {
 	in := &p.in
 	if in.r != in.w {

@@ -17,33 +17,34 @@ import (
 const (
 	readIdle = 512      // size of the read buffer of a quiet connection
 	readBusy = 32 << 10 // size up to which full reads grow the buffer; messages may be larger
-	readKeep = 16 << 20 // largest buffer that is kept for the next message after a large one, until others need the memory
+	readKeep = 16 << 20 // largest buffer that is kept after a large message, unless memory is short
 	quiet    = 5 * time.Second
 
-	smallReads = 64 // number of reads in a row that used a quarter of the buffer, after which it is halved
+	smallReads = 64 // the buffer is halved after this many reads in a row used less than a quarter of it
 )
 
-// inbound is the reading side. buf[r:w] has arrived and is not parsed yet.
+// inbound is the state of a connection's reading goroutine. buf[r:w] holds the bytes that have arrived and are not parsed
+// yet.
 type inbound struct {
 	buf      []byte
 	r, w     int
 	use      bufferUse
-	want     int          // the size that suits recent traffic
-	small    int          // reads in a row that needed much less
+	want     int          // the buffer size that suits recent traffic
+	small    int          // consecutive reads that used less than want/4
 	frame    frame        // the header of the last frame
-	parts    []byte       // of a fragmented message
-	open     bool         // a fragmented message has begun,
-	deflated bool         // and it is compressed
-	messages int          // since the last read, not yet in the stats
+	parts    []byte       // the fragments of the current message so far
+	open     bool         // true while a fragmented message is incomplete
+	deflated bool         // true if the fragmented message is compressed
+	messages int          // messages read but not yet added to Stats
 	err      error        // the first error, which is returned from then on
 	limiter  *rateLimiter // nil without a message rate limit
-	frames   int          // work since the last read or the start of the step, see framesAtOnce
+	frames   int          // frames handled since the last read or loop step; see framesAtOnce
 	begun    bool         // the last ReadMessage was interrupted, and the next one continues it
-	free     int          // size up to which a buffer is not counted, see memory.go
-	gained   int          // bytes of a counted message since its progress was last recorded
-	writes   bool         // messages from other goroutines may be left to the reading goroutine
-	began    int64        // watcher time at which the wait for the peer began, 0 when it is over
-	ponged   int64        // when the pongs so far would all be sent at their average rate; see mayPong
+	free     int          // buffers up to this size are not charged to the memory budget
+	gained   int          // bytes received since conn.progressAt was last updated
+	writes   bool         // true for a client, whose reading goroutine may also write; see deferWrite
+	began    int64        // watcher.now() at the start of the current wait for input, or 0
+	ponged   int64        // when the token bucket for pongs is full again; see mayPong
 }
 
 func (in *inbound) start(early []byte) {
@@ -91,15 +92,15 @@ func (p *conn) endReading() {
 	p.out.mu.Unlock()
 }
 
-// An idle connection keeps the stack frames of the functions from here to the system call. They are
-// small, so that the stack shrinks to 4 KiB. Therefore errors are created elsewhere.
+// An idle connection keeps the stack frames of all functions from readMessage to the system call. These frames must be small
+// for the stack to shrink to 4 KiB, so the errors are created outside those functions.
 var (
 	errMessageInside    = protocolError(CloseProtocolError, "a WebSocket message begins inside another")
 	errNothingContinued = protocolError(CloseProtocolError, "a WebSocket message is continued that never began")
 )
 
-// beginMessage is called once between two messages. batched is whether the next one has arrived with
-// the last.
+// beginMessage runs once before each message is read. It applies the rate limit, and releases the memory of the previous
+// message. batched is true if both messages are in the same batch.
 func (p *conn) beginMessage(batched bool) {
 	p.in.begun = true
 	if p.in.frame.length >= flushAfter && !batched && p.loop != nil {
@@ -174,7 +175,7 @@ func (p *conn) readMessage() ([]byte, error) {
 // noteControl records a ping or a pong.
 func (p *conn) noteControl(kind frameKind) {
 	p.heartbeat.noteControl(kind, p.in.w > p.in.r)
-	if !p.in.open { // fill takes any input in a large buffer for a part of a message, which could stall
+	if !p.in.open { // fill took this frame for the start of a large message, which would then seem stalled
 		p.progressAt.Store(0)
 	}
 }
@@ -197,7 +198,7 @@ func (p *conn) keepPart(payload []byte) error {
 	return nil
 }
 
-// unpackWhole returns the first WAMP message of a complete message of the transport.
+// unpackWhole decompresses and splits a complete transport message as needed, and returns its first WAMP message.
 func (p *conn) unpackWhole(b []byte, deflated bool) ([]byte, error) {
 	if p.packing == nil {
 		return b, nil
@@ -241,11 +242,11 @@ func (p *conn) readFrame() ([]byte, error) {
 // milliseconds. It also bounds a step in an event loop.
 const framesAtOnce = 64
 
-// bytesOfFrame is how many bytes of payload count as a further frame.
+// bytesOfFrame weights frames by size for framesAtOnce: every bytesOfFrame bytes of payload add one frame to the count.
 const bytesOfFrame = 4 << 10
 
-// countFrame is called before each frame, and each message of a batch. It returns ErrSuspended when
-// other connections of the event loop are next.
+// countFrame counts a frame, or a message of a batch, before it is handled. After framesAtOnce it yields the processor. In
+// an event loop it returns ErrSuspended instead, so that other connections are served.
 func (p *conn) countFrame(length int) error {
 	if p.in.frames >= framesAtOnce {
 		if p.maySuspend() {
@@ -263,10 +264,11 @@ func (p *conn) countFrame(length int) error {
 	return nil
 }
 
-// fill reads once. total is the size of the frame that begins at r, 0 when it is not known yet.
+// fill reads once from the connection into the read buffer. total is the size of the frame that begins at in.r, or 0 if that
+// is not known yet.
 func (p *conn) fill(total int) error {
 	in := &p.in
-	if p.loop == nil && (!in.writes || !p.sock.Direct()) { // otherwise Step or the socket does this
+	if p.loop == nil && (!in.writes || !p.sock.Direct()) { // otherwise loopReader.Step or Socket.BeforeWait does this
 		in.frames = 0
 		p.writeDeferred()
 	}
@@ -295,7 +297,7 @@ func (p *conn) fill(total int) error {
 	}
 	p.readSince.Store(in.began)
 	n, err := p.read(in.buf[in.w:], total)
-	if errors.Is(err, ErrSuspended) { // the wait for the peer goes on
+	if errors.Is(err, ErrSuspended) { // keep readSince, since the wait for the peer continues
 		p.releaseBuffer()
 		return err
 	}
@@ -341,9 +343,9 @@ func (p *conn) readFailed(err error) error {
 	return fmt.Errorf("reading from the peer: %w", err)
 }
 
-// sizeFor returns the buffer size for the rest of a frame of total bytes, 0 when that is not known,
-// and keeps the size for the next frame. The buffer at most doubles with the data that has arrived,
-// whatever length a header announces: only sent bytes allocate memory.
+// sizeFor returns the size of the read buffer for receiving a frame of total bytes, and remembers it for the next frame.
+// total is 0 if it is unknown. The buffer grows to at most twice the bytes that have arrived, so a peer cannot allocate
+// memory just by announcing a length.
 func (in *inbound) sizeFor(total int) int {
 	have, size := in.w-in.r, in.want
 	switch {
@@ -351,7 +353,7 @@ func (in *inbound) sizeFor(total int) int {
 		return size
 	case have < len(in.buf) && len(in.buf) <= 2*total:
 		size = max(size, len(in.buf))
-	case have < len(in.buf): // the buffer was for a much larger one
+	case have < len(in.buf): // the buffer was sized for a much larger frame
 		size = max(size, total)
 	default:
 		size = max(size, min(total, 2*have))
@@ -360,7 +362,7 @@ func (in *inbound) sizeFor(total int) int {
 	return size
 }
 
-// resize moves the data into a buffer of another size.
+// resize moves the unparsed input into a new read buffer of the given size, and adjusts the memory budget.
 func (p *conn) resize(size int) error {
 	in := &p.in
 	if size > in.free || len(in.buf) > in.free {
@@ -386,8 +388,8 @@ func (in *inbound) compact(total int) {
 	}
 }
 
-// adapt adjusts the wanted size to the traffic. A read that filled the buffer increases it, many
-// small reads decrease it, and after a long wait it starts again at the minimum.
+// adapt adjusts in.want, the target size of the read buffer, after a read. A read that filled the buffer increases it, many
+// small reads decrease it, and a long wait resets it to the minimum.
 func (in *inbound) adapt(waited time.Duration) {
 	switch {
 	case waited >= quiet:

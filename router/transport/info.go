@@ -19,8 +19,7 @@ const (
 
 // Info describes a connection. It does not change while the connection is open, except for Request.
 type Info struct {
-	// Protocol is the client's transport. A Unix socket carries the same protocols; Peer shows that
-	// it is one.
+	// Protocol is the client's transport. A Unix socket carries the same protocols as TCP, and can be recognized by Peer.
 	Protocol Kind
 	// Subprotocol is the serialization in WAMP's terms, like "wamp.2.json" or
 	// "wamp.2.cbor.batched", for all transports.
@@ -40,8 +39,8 @@ type Info struct {
 	// Header has the headers Origin, Cookie, User-Agent and X-Forwarded-For of the HTTP request
 	// with which the connection began, if any. It must not be changed.
 	Header http.Header
-	// Request has all headers of that request, including Host, until the session has joined; then
-	// it is nil. It must not be changed.
+	// Request holds all headers of the HTTP request that opened the connection, including Host. It is nil once the session
+	// has joined. It must not be changed.
 	Request http.Header
 }
 
@@ -50,7 +49,7 @@ var ErrNoBinding = errors.New("the connection has no such channel binding")
 
 var errManyConnections = errors.New("a long-poll session uses many connections")
 
-// exporterLabel is that of RFC 9266, section 4.2.
+// exporterLabel is the label for the channel binding tls-exporter (RFC 9266, section 4.2).
 const exporterLabel = "EXPORTER-Channel-Binding"
 
 // TLSExporter returns the channel binding tls-exporter: 32 bytes that only the two ends of this TLS

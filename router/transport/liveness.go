@@ -9,15 +9,15 @@ import (
 )
 
 const (
-	// The TCP keep-alive that package net gives to accepted connections.
+	// The TCP keep-alive settings that package net applies to accepted connections.
 	defaultProbeInterval = 15 * time.Second
 	defaultProbes        = 9
-	// maxProbes is the largest count that Linux accepts. The kernel must not give up first: it would not
-	// repeat its reset, so a client whose line comes back would never reconnect.
+	// maxProbes is the largest count of TCP keep-alive probes that Linux accepts. The kernel must not give up before the
+	// router does: it would not repeat its reset, so a client whose network recovers would never reconnect.
 	maxProbes = 127
 )
 
-// silence is an ErrSilent with another text.
+// silenceError is an error with its own text that matches ErrSilent in errors.Is.
 type silence string
 
 func (s silence) Error() string      { return string(s) }
@@ -26,7 +26,7 @@ func (silence) Is(target error) bool { return target == ErrSilent }
 // livenessConn implements liveness.Conn.
 type livenessConn struct{ p *conn }
 
-// Liveness is for liveness.Of.
+// Liveness implements liveness.Source.
 func (p *conn) Liveness() liveness.Conn { return livenessConn{p} }
 
 func (c livenessConn) Watch() *liveness.Watch { return c.p.watch.Load() }
@@ -68,7 +68,8 @@ func (c livenessConn) Drop(why string) {
 	}
 }
 
-// probeInterval returns the interval of TCP keep-alive, which replaces pings where there are none.
+// probeInterval returns the interval of TCP keep-alive probes. For a peer that cannot be pinged, the probes replace pings,
+// and so are at least as frequent.
 func (p *conn) probeInterval() time.Duration {
 	if p.noPings.Load() && p.cfg.KeepAlive > 0 {
 		return min(p.cfg.KeepAlive, defaultProbeInterval)
@@ -76,8 +77,9 @@ func (p *conn) probeInterval() time.Duration {
 	return defaultProbeInterval
 }
 
-// checkHost drops a peer that is not pinged when its host has been silent for as long as two unanswered
-// pings take. With data in flight the kernel would try for a quarter of an hour.
+// checkHost drops the peer if its host has acknowledged nothing for three times KeepAlive, the time that two unanswered
+// pings take. It is for peers that pings cannot test. With data in flight, the kernel would keep trying for a quarter of an
+// hour.
 func (p *conn) checkHost() {
 	c := livenessConn{p}
 	if s, ok := c.TCPState(); ok && s.SinceAck >= 3*p.cfg.KeepAlive && max(s.Probes, s.Timeouts) >= 2 {

@@ -20,10 +20,10 @@ import (
 // PATH/open opens a session, PATH/ID/send and PATH/ID/receive carry its messages, and PATH/ID/close
 // ends it.
 //
-// The specification has "202 (no content)" for send and close, which are two different statuses.
-// The answer is 204, as from Crossbar.io: AutobahnJS accepts nothing else as success.
+// For send and close, the specification prescribes "202 (no content)", which mixes two statuses. The router answers 204,
+// like Crossbar.io, because AutobahnJS accepts nothing else as success.
 
-// maxOpenBody bounds the body of a request to open.
+// maxOpenBody limits the body of the request that opens a long-poll session, in bytes.
 const maxOpenBody = 4 << 10
 
 var mimeTypes = map[wamp.Format]string{
@@ -102,7 +102,7 @@ func (s *Server) openPoll(w http.ResponseWriter, r *http.Request) {
 		request.Protocols, example), http.StatusBadRequest)
 }
 
-// startPoll opens a session and answers with its id.
+// startPoll opens a long-poll session, and responds with its id.
 func (s *Server) startPoll(w http.ResponseWriter, r *http.Request, f wamp.Format, k batching) {
 	asked := r.Context().Value(pendingConnKey{}).(*pendingConn)
 	asked.served.Store(true)
@@ -146,8 +146,8 @@ func (s *Server) tooMany(w http.ResponseWriter, why error) {
 func (s *Server) newPoll(asked *pendingConn, r *http.Request, f wamp.Format, k batching) (*poll, *conn) {
 	near, far := net.Pipe()
 	cfg := *s.cfg
-	// Long-poll has no pings: polls show that the client is alive, and a client that does not
-	// poll takes nothing.
+	// Long-poll needs no pings, because polls show that the client is alive. A client reads nothing between polls, so
+	// WriteTimeout must exceed the idle timeout.
 	cfg.KeepAlive, cfg.WriteTimeout = -1, s.cfg.LongPoll.IdleTimeout+time.Second
 	p := &poll{id: rand.Text(), batch: k, far: far, timeout: s.cfg.LongPoll.IdleTimeout, fetched: make(chan struct{}, 1)}
 	l := connParams{
@@ -163,7 +163,7 @@ func (s *Server) newPoll(asked *pendingConn, r *http.Request, f wamp.Format, k b
 	return p, p.conn
 }
 
-// servePoll runs the handler of a session.
+// servePoll runs Server.Handler for a long-poll session, and removes the session afterwards.
 func (s *Server) servePoll(a *pendingConn, p *poll, l *conn) {
 	s.Stats.Accepted.Add(1)
 	l.from = a.from
@@ -219,7 +219,7 @@ func (s *Server) pollReceive(w http.ResponseWriter, r *http.Request, p *poll) {
 	// net/http can detect that the client has disconnected.
 	_ = control.SetReadDeadline(time.Now().Add(s.cfg.HandshakeTimeout))
 	_, err := io.Copy(io.Discard, r.Body)
-	if err == nil { // otherwise net/http waits for the rest of the body
+	if err == nil { // after an error, keep the deadline, or net/http would wait for the rest of the body
 		_ = control.SetReadDeadline(time.Time{})
 		err = p.receive(r.Context(), s.cfg.LongPoll.PollTimeout, func(b []byte) error {
 			_ = control.SetWriteDeadline(time.Now().Add(s.cfg.WriteTimeout + time.Duration(s.cfg.timeToRead(int64(len(b))))))

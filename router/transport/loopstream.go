@@ -10,30 +10,30 @@ import (
 
 // stream carries the bytes of a connection: a *socket.Socket or a *loopStream.
 type stream interface {
-	// Read and Write wait.
+	// Read and Write may block.
 	Read(b []byte) (int, error)
 	Write(b []byte) (int, error)
 	// TryWrite writes as much as possible without waiting, and returns how much that was.
 	TryWrite(b []byte) int
-	// Direct reports whether TryWrite can write.
+	// Direct reports whether the stream supports non-blocking writes. Otherwise TryWrite always returns 0.
 	Direct() bool
 }
 
 // maxRecord is the largest payload of a TLS record.
 const maxRecord = 16 << 10
 
-// loopStream is the stream of a connection in an event loop. It is a net.Conn whose methods wait.
+// loopStream adapts a non-blocking connection of an event loop to a net.Conn whose Read and Write block.
 type loopStream struct {
-	net.Conn // raw, or TLS above it; does not wait
+	net.Conn // raw, or a tls.Conn on top of raw; never blocks
 	raw      *eventloop.Conn
 }
 
 func (s *loopStream) Direct() bool { return true }
 
-// tryRead returns eventloop.ErrWouldBlock instead of waiting.
+// tryRead reads without blocking. It returns eventloop.ErrWouldBlock if there is no input.
 func (s *loopStream) tryRead(b []byte) (int, error) {
 	n, err := s.Conn.Read(b)
-	if n > 0 { // TLS returns an error that lasts again
+	if n > 0 { // tls.Conn returns a permanent error again at the next read
 		return n, nil
 	}
 	return 0, err
@@ -48,8 +48,8 @@ func (s *loopStream) Read(b []byte) (int, error) {
 	}
 }
 
-// TryWrite implements stream. A TLS record cannot be taken back, so a part of the last one may be
-// left to the loop.
+// TryWrite implements stream. An encrypted TLS record cannot be withdrawn, so the event loop may be left to write the rest
+// of the last record.
 func (s *loopStream) TryWrite(b []byte) (written int) {
 	if _, encrypted := s.Conn.(*tls.Conn); !encrypted {
 		return s.raw.TryWrite(b)
@@ -75,7 +75,7 @@ func (s *loopStream) Write(b []byte) (written int, err error) {
 		if s.raw.Pending() {
 			continue
 		}
-		// The socket is full or broken. A pending byte ends the wait when there is room again.
+		// The socket is full or broken. Make one byte pending, so that AwaitWritten returns when there is room again.
 		if _, err := s.Conn.Write(b[written : written+1]); err != nil {
 			return written, err
 		}

@@ -7,19 +7,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 )
 
-// Buffers for received messages grow with the data that has arrived. A buffer that is larger than
-// usual messages need is taken from the router's memory, Config.Memory. While that is used up the
-// connection is not read, which is back-pressure to its sender. Small messages have a reserve.
+// Buffers for received messages grow with the data that has arrived. A buffer that is larger than usual messages need is
+// charged to the router's budget, Config.Memory. While the budget is used up, the connection is not read, which is
+// back-pressure to its sender. Small messages have a reserve.
 //
-// These buffers together may take half of that memory. Handling a large message takes several times its size for a
-// moment, for conversions and copies that are not counted, and the container must have room for that.
+// All read buffers together may use half of the budget. Handling a large message briefly needs several times its size, for
+// conversions and copies that are not charged, and the container must have room for that.
 
 const (
-	freeEarly = 4 << 10  // size up to which a buffer is not counted before the session is open
-	freeUsual = readBusy // and after that
+	freeEarly = 4 << 10  // largest read buffer that is not charged before the session is open
+	freeUsual = readBusy // largest read buffer that is not charged in an open session
 )
 
-// setMemory gives the watcher the router's memory, which may be nil.
+// setMemory sets the router's memory budget, which may be nil, and creates its child budget for received messages.
 func (w *watcher) setMemory(memory *budget.Budget) {
 	w.memory = memory
 	if memory != nil {
@@ -28,7 +28,7 @@ func (w *watcher) setMemory(memory *budget.Budget) {
 	}
 }
 
-// resizeInputs follows the limit of the router's memory, which can change.
+// resizeInputs sets the budget for received messages to half of the router's memory limit, which can change.
 func (w *watcher) resizeInputs() {
 	if w.inputs != nil {
 		w.inputs.SetLimit(w.memory.Limit() / 2)
@@ -38,7 +38,7 @@ func (w *watcher) resizeInputs() {
 // memoryAwaited reports whether a connection, or another part of the router, waits for memory.
 func (w *watcher) memoryAwaited() bool { return w.inputs.Waiting() || w.memory.Waiting() }
 
-// cost returns how many bytes a buffer of this size counts.
+// cost returns how many bytes a read buffer of the given size is charged to the memory budget.
 func (in *inbound) cost(size int) int {
 	if size <= in.free {
 		return 0
@@ -46,8 +46,8 @@ func (in *inbound) cost(size int) int {
 	return size
 }
 
-// chargeBuffer takes the difference between an old and a new buffer size from the budget, or
-// returns it. It blocks while there is no memory, and its error ends the connection.
+// chargeBuffer adjusts the memory budget for a buffer whose size changes from old to size. It blocks while there is no
+// memory, and its error ends the connection.
 func (p *conn) chargeBuffer(old, size int) error {
 	if size > maxLoopMessage {
 		p.via.BeforeWait()
@@ -65,7 +65,8 @@ func (p *conn) chargeBuffer(old, size int) error {
 	return nil
 }
 
-// takeMemory takes n bytes. While there is no memory the connection is not read.
+// takeMemory reserves n bytes in the budget for received messages. It blocks while there is no memory, so the connection is
+// not read meanwhile.
 func (p *conn) takeMemory(n int) error {
 	memory, waited := p.watcher.inputs, false
 	for {
@@ -108,8 +109,8 @@ func (p *conn) awaitMemory(room *budget.Room) error {
 	return nil
 }
 
-// progress records n more bytes of a counted message. A slow trickle is not progress: an eighth of
-// the message's memory must arrive within the time that dropStalled allows.
+// progress records the arrival of n more bytes of a large message. A slow trickle is not progress: an eighth of the
+// message's memory must arrive within the time that dropStalled allows.
 func (p *conn) progress(n int) {
 	if p.in.gained += n; p.progressAt.Load() == 0 || p.in.gained >= int(p.inputMemory.Load()/8) {
 		p.in.gained = 0
@@ -117,8 +118,8 @@ func (p *conn) progress(n int) {
 	}
 }
 
-// releaseMessage returns the memory of the last message, except for the buffer that may hold the
-// next one.
+// releaseMessage frees the large buffers of the previous message, except for the read buffer, which may already hold the
+// next message.
 func (p *conn) releaseMessage() {
 	in := &p.in
 	p.watcher.unfavor(p)
@@ -138,7 +139,7 @@ func (p *conn) releaseMessage() {
 	}
 }
 
-// dropInput returns all memory for received messages. Nothing is read afterwards.
+// dropInput frees all buffers for received messages. Nothing is read afterwards.
 func (p *conn) dropInput() {
 	p.in.buf, p.in.parts, p.in.r, p.in.w = nil, nil, 0, 0
 	if p.packing != nil {
@@ -150,8 +151,8 @@ func (p *conn) dropInput() {
 	p.giveInput()
 }
 
-// giveInput returns the counted memory to the budget. It does not access buffers, so any goroutine
-// may call it at the end.
+// giveInput releases the connection's reservation for received messages in the memory budget. It does not access the
+// buffers, so any goroutine may call it when the connection ends.
 func (p *conn) giveInput() {
 	p.progressAt.Store(0)
 	p.watcher.inputs.Give(int(p.inputMemory.Swap(0)))
@@ -171,8 +172,8 @@ func (p *conn) Left() {
 	p.SetRatePolicy(nil)
 }
 
-// bound sets the size limit for received messages, and the size up to which a buffer is not
-// counted.
+// setInputLimits sets the size limit for received messages. free is the size up to which a read buffer is not charged to the
+// memory budget.
 func (p *conn) bound(most *sizeLimit, free int) {
 	p.readLimit.Store(most)
 	in := &p.in
@@ -188,11 +189,11 @@ func (p *conn) bound(most *sizeLimit, free int) {
 	}
 }
 
-// Large messages that each hold a part of the memory could wait for each other forever. So one of
-// them is favored: it gets the memory that it needs, even beyond the limit, until it has been
-// handled. Then the one with the most memory is favored.
+// Connections whose large messages each hold a part of the memory could wait for each other forever. So one connection is
+// favored: it gets the memory that it needs, even beyond the limit, until its message has been handled. Then the waiting
+// connection that holds the most memory is favored.
 
-// unfavor ends the turn of a connection, if it is favored.
+// unfavor ends p's permission to exceed the memory budget, if p has it, and passes the permission to a waiting connection.
 func (w *watcher) unfavor(p *conn) {
 	if w.favored.Load() == p && w.favored.CompareAndSwap(p, nil) && w.memoryAwaited() {
 		w.mu.Lock()
@@ -201,7 +202,8 @@ func (w *watcher) unfavor(p *conn) {
 	}
 }
 
-// favor begins the next turn. Called with mu held.
+// favor permits the waiting connection that holds the most memory to exceed the budget, unless a connection already has that
+// permission. Called with mu held.
 func (w *watcher) favor() {
 	if w.favored.Load() != nil {
 		return
@@ -219,8 +221,8 @@ func (w *watcher) favor() {
 	}
 }
 
-// dropStalled drops connections whose large message has stalled for as long as a handshake may
-// take, when others wait for memory. Called with mu held.
+// dropStalled drops the connections whose incoming large message has made no progress for HandshakeTimeout, but only while
+// others wait for memory. Called with mu held.
 func (w *watcher) dropStalled(now int64) {
 	if !w.memoryAwaited() {
 		return
@@ -231,7 +233,7 @@ func (w *watcher) dropStalled(now int64) {
 			p.dropForMemory()
 		}
 	}
-	// The connection may have ended when its turn began: then it has no memory and does not wait.
+	// The favored connection may have ended just as it was chosen. It then neither holds memory nor waits for any.
 	if p := w.favored.Load(); p != nil && p.inputMemory.Load() == 0 && p.memoryWait.Load() == nil {
 		w.favored.CompareAndSwap(p, nil)
 	}
@@ -244,8 +246,8 @@ func (p *conn) dropForMemory() {
 	p.fail(ErrNoMemory)
 }
 
-// idle reports whether a peer that has been silent for this long no longer needs its buffer: after
-// some seconds, or earlier when the buffer is counted.
+// idle reports whether the read buffer should be freed after the peer has been silent for since nanoseconds. A buffer that
+// is charged to the memory budget is freed sooner.
 func (p *conn) idle(since int64) bool {
 	return since >= int64(quiet) || p.inputMemory.Load() > 0 && (since >= int64(quiet/5) || p.watcher.memoryAwaited())
 }
@@ -262,7 +264,8 @@ func (p *conn) reclaim() {
 	}
 }
 
-// reclaimed continues reading after reclaim.
+// reclaimed runs on the reading goroutine after reclaim or Wake has interrupted its read. It clears the read deadline, and
+// lets the read buffer shrink.
 func (p *conn) reclaimed() {
 	p.out.mu.Lock()
 	defer p.out.mu.Unlock()

@@ -17,7 +17,7 @@ import (
 // By default, Crossbar.io accepts every origin, and nexus only the request's own host and port.
 // This router accepts the own host on any port, so that a page from the same machine works.
 
-// allows reports whether an allowed origin, which may stand for all names below one, is or covers o.
+// allows reports whether the entry allowed, which may have a wildcard for subdomains, matches the origin o.
 func allows(allowed string, o weborigin.Origin) bool {
 	a, below, ok := weborigin.ParseAllowed(allowed)
 	switch {
@@ -42,10 +42,9 @@ func localPage(text string) bool {
 	return o.Host == "localhost" || strings.HasSuffix(o.Host, ".localhost") || err == nil && ip.IsLoopback()
 }
 
-// CheckOrigins returns an error when a list of allowed origins is invalid. An origin is written as
-// browsers send it, scheme://host or scheme://host:port. A host that begins with "*." stands for
-// every name below it; "null" and "file://" are the origins of pages from files; "*" alone allows
-// every page.
+// CheckOrigins returns an error if a list of allowed origins is invalid. An origin is written as browsers send it,
+// scheme://host or scheme://host:port. A host that begins with "*." matches all subdomains; "null" and "file://" are the
+// origins of pages from files; "*" alone allows every page.
 func CheckOrigins(origins []string) error {
 	for _, o := range origins {
 		if !weborigin.IsValidAllowed(o) {
@@ -70,7 +69,7 @@ func (c *Config) originAllowed(r *http.Request) bool {
 	switch text {
 	case weborigin.Null:
 		return slices.Contains(c.Origins, weborigin.Null)
-	case weborigin.File: // only pages from files send it, and "null" allows these
+	case weborigin.File: // only local files send file://, and the entry "null" allows them too
 		return slices.Contains(c.Origins, weborigin.File) || slices.Contains(c.Origins, weborigin.Null)
 	}
 	o, ok := weborigin.Parse(text)
@@ -83,7 +82,7 @@ func (c *Config) originAllowed(r *http.Request) bool {
 	return slices.ContainsFunc(c.Origins, func(allowed string) bool { return allows(allowed, o) })
 }
 
-// ListsOrigin reports whether allowed origins name that of a web site. "*" names none.
+// ListsOrigin reports whether an entry of origins matches the web origin text. It ignores the entry "*".
 func ListsOrigin(origins []string, text string) bool {
 	o, ok := weborigin.Parse(text)
 	return ok && slices.ContainsFunc(origins, func(allowed string) bool { return allows(allowed, o) })
@@ -95,12 +94,12 @@ func isHostOf(o weborigin.Origin, r *http.Request) bool {
 	return ok && own.Host == o.Host
 }
 
-// refuseOrigin answers a request whose page may not connect.
+// refuseOrigin responds with status 403 to a request whose Origin is not allowed.
 func (s *Server) refuseOrigin(w http.ResponseWriter, r *http.Request) {
 	http.Error(w, s.originRefusal(r), http.StatusForbidden)
 }
 
-// originRefusal counts a request whose page may not connect, and returns the reason.
+// originRefusal counts and reports a request whose Origin is not allowed, and returns the explanation for the client.
 func (s *Server) originRefusal(r *http.Request) string {
 	s.Stats.RefusedOrigin.Add(1)
 	if from, ok := r.Context().Value(pendingConnKey{}).(*pendingConn); ok {

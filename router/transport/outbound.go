@@ -34,7 +34,7 @@ func (p *conn) SendVia(via *backlog.Via, m *wamp.Message) error {
 	return p.finish(via, frameData, start, head, err)
 }
 
-// sendForeign transcodes the message before the lock is taken.
+// sendForeign sends a message that has parts in another serialization. It transcodes them before out.mu is locked.
 func (p *conn) sendForeign(via *backlog.Via, m *wamp.Message) error {
 	own := *m
 	var err error
@@ -118,8 +118,8 @@ func (p *conn) fitHeader(start, head, n int) int {
 	return h
 }
 
-// wakeAndUnlock counts n more bytes in buf, makes sure that they are written, by via where there is
-// one, and releases mu.
+// wakeAndUnlock adds n to the queued bytes, arranges for the queue to be written, and releases out.mu. If via is not nil, it
+// leaves the write to via's next flush; otherwise it wakes or starts the writer goroutine.
 func (p *conn) wakeAndUnlock(via *backlog.Via, n int) {
 	p.out.queued.Add(int64(n))
 	p.watch.Load().Wake()
@@ -185,18 +185,19 @@ func (p *conn) pong(payload []byte) {
 	p.sendControl(via, framePong, payload)
 }
 
-// These limit the pongs for a connection that is full.
+// These constants limit the rate of pongs while a connection's outbound queue is full.
 const (
-	// pongEvery is the average interval between two of them.
+	// pongEvery is the average interval between two pongs to a full connection.
 	pongEvery = 100 * time.Millisecond
-	// pongBurst is how many may be sent at once. Pings arrive together after the network or the router has stalled.
+	// pongBurst is how many pongs may be sent to a full connection at once. Pings arrive together after the network or the
+	// router has stalled.
 	pongBurst = 64
-	// largestPong is the limit of their payload, which is that of WebSocket.
+	// largestPong is the largest payload of a pong to a full connection. It is WebSocket's limit for control frames.
 	largestPong = 125
 )
 
-// mayPong reports whether a ping is answered although the connection is full. That of a callee for which
-// calls wait is full most of the time. A flood of pings must not fill it further.
+// mayPong reports whether a ping may be answered although the outbound queue is full. Some must be, because a callee with
+// waiting calls has a full queue most of the time. But a flood of pings must not grow the queue further.
 func (in *inbound) mayPong(size int) bool {
 	now := monotonic()
 	paidUntil := now + int64(pongEvery)
@@ -216,8 +217,8 @@ func (p *conn) Full() bool {
 	return queued > int64(p.cfg.SoftLimit) || queued > backlogFree && usedUp(p.cfg.Memory)
 }
 
-// FarBehind is Full for senders that are slowed down only as a last resort. While the router has
-// memory to spare, they may use a quarter of what HardLimit leaves beside one message.
+// FarBehind is like Full with a higher threshold, for senders that are slowed down only as a last resort. The threshold is
+// (HardLimit-MaxMessage)/4 while at least half of the router's memory is free.
 func (p *conn) FarBehind() bool {
 	if !p.Full() {
 		return false
@@ -283,8 +284,8 @@ func (p *conn) CloseWith(code CloseCode, reason string) {
 	p.close(code, reason, last, p.cfg.CloseTimeout)
 }
 
-// close queues the end of the connection, after a last message if there is one, and gives the peer
-// the time within to read it. Called with mu held, which it releases.
+// close begins a graceful close. It queues a WebSocket close frame, or else the message last if that is not nil. within is
+// the time that the peer has to read the remaining output. Called with out.mu held, which it releases.
 func (p *conn) close(code CloseCode, reason string, last *wamp.Message, within time.Duration) {
 	if p.closing.Load() {
 		p.out.mu.Unlock()
@@ -320,8 +321,8 @@ func (p *conn) queueLast(m *wamp.Message) int {
 	return head + n
 }
 
-// startClosing stops further messages, and wakes goroutines that wait for the peer or for memory.
-// Called with mu held.
+// startClosing makes further sends fail, and wakes the goroutines that wait for room in the queue or for memory. Called with
+// out.mu held.
 func (p *conn) startClosing() {
 	p.closing.Store(true)
 	p.out.release()

@@ -7,19 +7,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// packing is the processing of messages between serialization and frame: batching and compression.
-// A connection without either has none.
+// packing holds a connection's state for batching and compression. It is nil if the connection uses neither.
 type packing struct {
 	batch   batching
 	deflate *deflater // nil without compression
 
-	// Inbound, of the reading goroutine.
-	rest []byte // of the current batch
+	// The state for input, which belongs to the reading goroutine.
+	rest []byte // the unread messages of the current batch
 
-	// Outbound, guarded by the connection's outbound lock.
+	// The state for output, guarded by conn.out.mu.
 	sep         byte
 	open        bool // the buffer ends in a batch that accepts further messages
-	start, head int  // where it begins, and the space for its header
+	start, head int  // the open batch's offset in the buffer, and the bytes reserved for its header
 	// mu is held while a message is compressed and queued, since each may refer to the one before.
 	// It is locked before the outbound lock.
 	mu sync.Mutex
@@ -32,7 +31,8 @@ func newPacking(k batching, d *deflater) *packing {
 	return &packing{batch: k, deflate: d, sep: separator}
 }
 
-// unpack returns the message, or the first of several, in a complete message of the transport.
+// unpack decompresses a complete transport message if deflated is true. It returns the WAMP message in it, or the first
+// message of its batch.
 func (p *conn) unpack(b []byte, deflated bool) ([]byte, error) {
 	k := p.packing
 	if deflated {
@@ -67,8 +67,7 @@ func (p *conn) nextOfBatch(b []byte) (message []byte, err error) {
 	return message, nil
 }
 
-// sendPacked implements Send for connections with a packing. encoded is the message when it is
-// already encoded.
+// sendPacked sends a message on a connection with batching or compression. It sends m, or the bytes in encoded if m is nil.
 func (p *conn) sendPacked(via *backlog.Via, m *wamp.Message, encoded []byte) error {
 	if p.packing.deflate != nil {
 		return p.sendDeflated(via, m, encoded)
@@ -111,7 +110,7 @@ func (p *conn) addToBatch(n int) (start int) {
 	p.reserve(n + len(zeros))
 	if !k.open {
 		k.open, k.start = true, len(o.buf.Last)
-		// Most batches need a length of two octets; sealBatch moves those that do not.
+		// Reserve a frame header with a 16-bit length, which most batches need. Otherwise sealBatch moves the payload.
 		k.head = p.framing.headerSize(max(n+batchPrefix, wsMaxControl+1))
 		o.buf.Last = append(o.buf.Last, zeros[:k.head]...)
 	}
@@ -148,7 +147,7 @@ func returnScratch(box *[]byte, b []byte) {
 	scratch.Put(box)
 }
 
-// sendDeflated compresses and sends a message, as a batch of one where batches were agreed on.
+// sendDeflated compresses and sends a message. If the connection uses batching, the message forms a batch of its own.
 func (p *conn) sendDeflated(via *backlog.Via, m *wamp.Message, encoded []byte) error {
 	k := p.packing
 	plain, packed := scratch.Get().(*[]byte), scratch.Get().(*[]byte)
@@ -161,7 +160,7 @@ func (p *conn) sendDeflated(via *backlog.Via, m *wamp.Message, encoded []byte) e
 	} else {
 		b = append(b, encoded...)
 	}
-	if len(b) >= soloSize && via.InLoop() { // compression takes a millisecond
+	if len(b) >= soloSize && via.InLoop() { // compressing this much would block the event loop for a millisecond
 		via.BeforeWait()
 	}
 	k.mu.Lock()

@@ -18,7 +18,7 @@ import (
 type poll struct {
 	id      string
 	batch   batching
-	far     net.Conn // the HTTP side of a net.Pipe; the connection has the other
+	far     net.Conn // the HTTP handlers' end of a net.Pipe; conn has the other end
 	conn    *conn
 	idle    *time.Timer
 	timeout time.Duration
@@ -26,18 +26,18 @@ type poll struct {
 	sending sync.Mutex // held by the request that sends
 
 	mu       sync.Mutex
-	current  *polling      // the last request for messages, while it waits
-	reading  sync.Mutex    // held by the request that receives; guards taken
-	taken    []byte        // data that was read from far and not answered: frames, the last perhaps incomplete
-	reserved int           // memory that taken counts for, with reading
-	idleEnds bool          // the session is over: the timer is not started again
-	fetched  chan struct{} // with room for one: taken is empty
+	current  *polling      // the latest receive request, while it waits
+	reading  sync.Mutex    // held by the request that receives; guards unsent
+	taken    []byte        // frames read from httpEnd but not yet sent in a response; the last may be incomplete
+	reserved int           // bytes charged to the memory budget for unsent; guarded by reading
+	idleEnds bool          // true once the session has ended, so the idle timer stays stopped
+	fetched  chan struct{} // signals that unsent is empty; has capacity 1
 }
 
-// polling is a request that waits for messages.
+// polling is a long-poll request that waits for messages. done is closed when a newer request replaces it.
 type polling struct{ done chan struct{} }
 
-// pollEnd is the connection's end of the pipe.
+// pollEnd is the session's end of a long-poll pipe. It reports the local address of the HTTP connection.
 type pollEnd struct {
 	net.Conn
 	local net.Addr
@@ -45,7 +45,7 @@ type pollEnd struct {
 
 func (e *pollEnd) LocalAddr() net.Addr { return e.local }
 
-// startIdle starts the time after which a session without requests ends.
+// startIdle restarts the session's idle timer, unless a request is waiting or the session has ended.
 func (p *poll) startIdle() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -54,13 +54,13 @@ func (p *poll) startIdle() {
 	}
 }
 
-// expire ends a session without requests for messages.
+// expire ends a session whose client has not polled within the idle timeout.
 func (p *poll) expire() {
 	p.conn.stats.Silences.Add(1)
 	p.conn.fail(ErrSilent)
 }
 
-// end is called when the session is over.
+// end stops the idle timer and closes the pipe. It is called when the session is over.
 func (p *poll) end() {
 	p.mu.Lock()
 	p.idleEnds = true
@@ -69,8 +69,7 @@ func (p *poll) end() {
 	_ = p.far.Close()
 }
 
-// awaitFetched waits after the end of the session until its last messages have been requested, for
-// as long as a session may be idle.
+// awaitFetched waits until the client has fetched the last messages of an ended session, but at most for the idle timeout.
 func (p *poll) awaitFetched(stop <-chan struct{}) {
 	timer := time.NewTimer(p.timeout)
 	defer timer.Stop()
@@ -97,7 +96,7 @@ func (p *poll) send(messages [][]byte) error {
 	defer p.sending.Unlock()
 	for _, m := range messages {
 		head := binary.BigEndian.AppendUint32(nil, uint32(len(m)))
-		if len(m) <= readBusy { // a larger one is not copied
+		if len(m) <= readBusy { // copy a small message behind its header, to save a write
 			head, m = append(head, m...), nil
 		}
 		_, err := p.far.Write(head)
@@ -111,7 +110,8 @@ func (p *poll) send(messages [][]byte) error {
 	return nil
 }
 
-// refuse ends the session because of a message that is too long, by sending only its header.
+// refuse ends the session because of an oversized message. It writes only the length to the pipe, which makes the session's
+// reader fail at its size limit.
 func (p *poll) refuse(size int) {
 	p.sending.Lock()
 	defer p.sending.Unlock()
@@ -178,7 +178,8 @@ func (p *poll) receive(ctx context.Context, wait time.Duration, answer func([]by
 	return p.answer(whole, answer)
 }
 
-// answer passes the frames in taken[:whole] on in the format of the protocol.
+// answer builds a response body from the complete frames in unsent[:whole], and passes it to the callback answer. Without
+// batching it uses only the first frame.
 func (p *poll) answer(whole int, answer func([]byte) error) error {
 	frames := p.taken[:whole]
 	var body []byte
@@ -186,7 +187,7 @@ func (p *poll) answer(whole int, answer func([]byte) error) error {
 	case unbatched:
 		_, n := frameAt(frames)
 		body, whole = frames[batchPrefix:n], n
-	case batchLengths: // which is what the frames are
+	case batchLengths: // the pipe's frames already have this format
 		body = frames
 	case batchLines:
 		for rest := frames; len(rest) > 0; {
@@ -210,8 +211,8 @@ func (p *poll) answer(whole int, answer func([]byte) error) error {
 	return err
 }
 
-// grow enlarges the buffer of taken. Its content was counted in the session's own queue before, so
-// this does not wait for memory. Called with reading held.
+// grow enlarges the buffer p.unsent. It does not wait for memory, because the same bytes were already charged while they
+// were in the connection's outbound queue. Called with reading held.
 func (p *poll) grow(size int) {
 	grown := make([]byte, len(p.taken), size)
 	copy(grown, p.taken)
@@ -222,7 +223,7 @@ func (p *poll) grow(size int) {
 	}
 }
 
-// drop releases the buffer. Called with reading held.
+// drop frees the buffer p.unsent. Called with reading held.
 func (p *poll) drop() {
 	p.conn.cfg.Memory.Give(p.reserved)
 	p.taken, p.reserved = nil, 0
@@ -238,7 +239,7 @@ func frameAt(b []byte) (ok bool, n int) {
 	return n <= len(b), n
 }
 
-// whole returns how many bytes of taken are complete frames.
+// completeBytes returns how many bytes at the start of p.unsent are complete frames.
 func (p *poll) whole() (n int) {
 	for {
 		ok, size := frameAt(p.taken[n:])
@@ -249,9 +250,9 @@ func (p *poll) whole() (n int) {
 	}
 }
 
-// pollFraming is the framing in the pipe: four octets of length, and the message.
+// pollFraming is the framing in the pipe of a long-poll session: four octets of length, followed by the message.
 type pollFraming struct {
-	batch batching // of requests and answers; the pipe has no batches
+	batch batching // the batching of HTTP bodies; the pipe itself has no batches
 }
 
 func (*pollFraming) parse(b []byte, most *sizeLimit, f *frame) (bool, error) {

@@ -9,77 +9,79 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
 )
 
-// A router cannot see a client read. It sees the client's host, or a proxy, accept bytes, and those hold
-// megabytes: they accept a burst, and then nothing for minutes while the client reads steadily. A ping waits
-// behind all of it. So a peer earns time for the bytes that it has accepted, as long as the slowest reader
-// would need for them. It counts as stalled or silent only after that.
+// A router cannot see a client read. It only sees the client's host, or a proxy, accept bytes, and their buffers hold
+// megabytes: they accept a burst, and then nothing for minutes while the client reads steadily. A ping waits behind all
+// these bytes. So a peer's deadline is extended by the time that the slowest tolerated reader would need for the accepted
+// bytes. Only after that is the peer treated as stalled or silent.
 //
-// Two rules keep the earned time short for a peer that hangs. A peer with much output gets a marked ping once
-// in KeepAlive, whose pong proves that all before it was read. And a callee with unread invocations, for which
-// callers wait, keeps little of its time whenever it sends something.
+// Two rules keep this extension short for a peer that hangs. A peer with much output gets a marked ping (see markedPing)
+// once per KeepAlive, whose pong proves that all earlier output was read. And the extension of a callee with unread
+// invocations is cut short whenever the callee sends something, because callers are waiting.
 
 const (
-	// slowestRead is how many bytes the slowest reader takes in one WriteTimeout: 8 KiB/s by default.
+	// slowestRead is how many bytes the slowest tolerated peer reads in one WriteTimeout: 8 KiB/s by default.
 	slowestRead = 80 << 10
-	// maxUnread is how many accepted bytes are assumed to be unread at most.
+	// maxUnread is the most unread bytes that are assumed to be buffered in a peer's host and proxies.
 	maxUnread = 8 << 20
-	// calleeUnread is how many of them a callee is assumed not to have read when it has sent something.
+	// calleeUnread is the most unread bytes that are assumed to be buffered for a callee that has just sent something.
 	calleeUnread = 2 * slowestRead
 
-	// markedPing is the payload of a ping that measures progress.
+	// markedPing is the payload of a ping whose pong shows that the peer has read all output up to that ping.
 	markedPing = "read"
 )
 
-// timeToRead returns how long the slowest reader takes for bytes that are on their way to it.
+// timeToRead returns how many nanoseconds the slowest tolerated peer needs to read bytes, which is capped at maxUnread.
 func (c *Config) timeToRead(bytes int64) int64 {
 	return int64(float64(min(bytes, maxUnread)) / slowestRead * float64(c.WriteTimeout))
 }
 
-// readDeadline returns when the slowest reader has read further bytes, if it has read the earlier ones by
-// the deadline before.
+// readDeadline extends the deadline before by the time that the slowest tolerated peer needs to read bytes. The result is at
+// most the time for maxUnread after now.
 func (c *Config) readDeadline(before, now, bytes int64) int64 {
 	return min(max(before, now)+c.timeToRead(bytes), now+c.timeToRead(maxUnread))
 }
 
-// outputSigns are what the goroutines of a connection record for its watcher.
+// readEvidence holds the observations from which the watcher estimates how far the peer has read. The connection's
+// goroutines record them.
 type outputSigns struct {
-	written  atomic.Uint32 // bytes that the socket has taken; it wraps around
-	sampled  uint32        // written at the last check; belongs to the watcher
+	written  atomic.Uint32 // total bytes that the socket has accepted; wraps around
+	sampled  uint32        // the value of written at the last check; belongs to the watcher
 	invoked  atomic.Bool   // an INVOCATION was queued that may be unread
-	answered atomic.Bool   // the pong for a marked ping has arrived
+	answered atomic.Bool   // the pong for a markedPing has arrived
 	progress *progress     // nil while the peer has little to read; belongs to the watcher
 
 	// roundTrips is the number of calls of BeginRoundTrip whose pong has not arrived.
 	roundTrips atomic.Int32
 }
 
-// progress estimates how far a peer has read. Times are those of the watcher.
+// progress estimates how far a peer has read. Its times are on the clock of watcher.now.
 type progress struct {
 	acked      uint64 // socket.TCPState.Acked at the last check
 	acceptedAt int64  // when the peer last accepted bytes
-	readBy     int64  // when the slowest reader has read all accepted bytes
+	readBy     int64  // when the slowest tolerated peer would have read all accepted bytes
 
-	// calleeBy is readBy for the bytes since the peer's last input. readSince is that of the connection at
-	// the last check; it changes with input.
+	// calleeBy is like readBy, but covers only calleeUnread and the bytes accepted since the peer's last input. readSince is
+	// conn.readSince at the last check; a change reveals new input.
 	calleeBy  int64
 	readSince int64
 
-	// pingedAt is when the last marked ping was queued, or when the estimate began.
+	// pingedAt is when the last markedPing was queued, or else when the estimate began.
 	pingedAt int64
 	pingOpen bool
-	// ahead is how many bytes the peer has to accept before the open ping. It is negative for those behind it.
+	// ahead is how many bytes the peer must still accept before the unanswered markedPing. It becomes negative as the peer
+	// accepts bytes behind that ping.
 	ahead int64
-	// pingBy is when the slowest reader gets to the open ping. Without one it is readBy.
+	// pingBy is when the slowest tolerated peer would reach the unanswered markedPing. Without such a ping it equals readBy.
 	pingBy int64
 }
 
-// countWritten counts bytes that the socket has taken.
+// countWritten records that the socket has accepted n bytes.
 func (p *conn) countWritten(n int) {
 	p.stats.BytesOut.Add(uint64(n))
 	p.signs.written.Add(uint32(n))
 }
 
-// trackProgress updates the estimate. It is called at each check of the watcher.
+// trackProgress updates the estimate of how far the peer has read. The watcher calls it at each periodic check.
 func (p *conn) trackProgress(now int64) {
 	s := &p.signs
 	total := s.written.Load()
@@ -139,9 +141,10 @@ func (g *progress) accept(cfg *Config, now, bytes int64) {
 	g.ahead -= bytes
 }
 
-// confirm handles the pong for the open ping. Only the bytes behind that ping can be unread.
+// confirm shortens the deadlines after the peer has answered a markedPing. Only the bytes behind that ping can still be
+// unread.
 func (g *progress) confirm(cfg *Config, now int64) {
-	behind := max(0, -g.ahead) + writeChunk // ahead was too large by the part of a blocked write
+	behind := max(0, -g.ahead) + writeChunk // ahead may have included the accepted part of a blocked write
 	g.readBy = min(g.readBy, now+cfg.timeToRead(behind))
 	g.pingBy = g.readBy
 	g.pingOpen = false
@@ -172,7 +175,8 @@ func (p *conn) limitForCallee(deadline int64) int64 {
 	return deadline
 }
 
-// markedPingDue reports whether the peer is to get a marked ping now, and then records it as sent.
+// markedPingDue reports whether the peer should now get a ping that measures how far it has read. If so, it records the ping
+// as sent.
 func (p *conn) markedPingDue(now int64) bool {
 	g := p.signs.progress
 	if g == nil || g.pingOpen || p.cfg.KeepAlive <= 0 || p.noPings.Load() || now-g.pingedAt < int64(p.cfg.KeepAlive) {
@@ -185,7 +189,6 @@ func (p *conn) markedPingDue(now int64) bool {
 	return true
 }
 
-// sendMarkedPing queues a marked ping.
 func (p *conn) sendMarkedPing() { p.sendPing(markedPing) }
 
 // sendPing queues a ping with a payload.
@@ -198,7 +201,7 @@ func (p *conn) sendPing(payload string) {
 	p.sendControl(nil, framePing, []byte(payload))
 }
 
-// notePong records the payload of a pong.
+// notePong records the answer to a markedPing or a roundTripPing, which it recognizes by the pong's payload.
 func (p *conn) notePong(payload []byte) {
 	switch string(payload) {
 	case markedPing:
@@ -208,8 +211,8 @@ func (p *conn) notePong(payload []byte) {
 	}
 }
 
-// Drains waits for room, at most for a time. It reports whether there is room, or the peer has taken as
-// many bytes meanwhile as make room in a queue that is just full.
+// Drains waits up to the given time for room in the outbound queue. It reports whether there is room, or the peer has
+// meanwhile read SoftLimit/2 bytes, which would make room in a queue that is just full.
 func (p *conn) Drains(ctx context.Context, within time.Duration) bool {
 	before := p.signs.written.Load()
 	ctx, cancel := context.WithTimeout(ctx, within)

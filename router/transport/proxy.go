@@ -14,14 +14,14 @@ import (
 // The PROXY protocol, versions 1 and 2: a load balancer sends a header with the client's address at
 // the start of a connection (https://www.haproxy.org/download/3.0/doc/proxy-protocol.txt).
 //
-// go-proxyproto 0.15 refuses headers that released routers accept: a line of version 1 that arrives
-// in two reads or mixes address families, and version 2 with an unspecified family.
+// The header is parsed here because go-proxyproto 0.15 refuses headers that released routers accept: a line of version 1
+// that arrives in two reads or mixes address families, and version 2 with an unspecified family.
 
 const (
-	proxySignature = "\r\n\r\n\x00\r\nQUIT\n" // of version 2
+	proxySignature = "\r\n\r\n\x00\r\nQUIT\n" // begins a header of version 2
 	proxyV1        = "PROXY "
-	proxyV1Max     = 107     // maximum length of a line of version 1, with its end
-	proxyV2Max     = 4 << 10 // maximum length after the fixed part: addresses, and what some balancers add
+	proxyV1Max     = 107     // maximum length of a line of version 1, including CRLF
+	proxyV2Max     = 4 << 10 // maximum length after the fixed part of version 2: addresses and extensions
 
 	proxyV2Local = 0x20
 	proxyV2Proxy = 0x21
@@ -31,7 +31,7 @@ const (
 
 var errProxy = errors.New("the PROXY protocol header is broken")
 
-// proxied reports whether addr belongs to a trusted proxy.
+// proxied reports whether addr is in c.Proxies, and so may send a PROXY protocol header.
 func (c *Config) proxied(addr net.Addr) bool {
 	if len(c.Proxies) == 0 {
 		return false
@@ -45,7 +45,7 @@ func (c *Config) proxied(addr net.Addr) bool {
 	return false
 }
 
-// addressOf returns the IP address of a TCP address. It is not valid for other kinds.
+// addressOf returns the IP address of a TCP address, and the zero Addr for any other kind.
 func addressOf(addr net.Addr) netip.Addr {
 	if tcp, ok := addr.(*net.TCPAddr); ok {
 		return tcp.AddrPort().Addr().Unmap().WithZone("")
@@ -53,8 +53,8 @@ func addressOf(addr net.Addr) netip.Addr {
 	return netip.Addr{}
 }
 
-// NetworkOf returns what limits count as one address: an address of IPv4, and a /64 of IPv6. It is not valid
-// for an address that is not of TCP.
+// NetworkOf returns the network that per-address limits treat as one client: a single IPv4 address, or an IPv6 /64. The
+// result is not valid if addr is not a TCP address.
 func NetworkOf(addr net.Addr) netip.Prefix {
 	ip := addressOf(addr)
 	if ip.Is6() {
@@ -85,7 +85,7 @@ func readProxyHeader(r io.Reader) (client net.Addr, early []byte, err error) {
 	n := 1
 	switch b[0] {
 	case proxySignature[0]:
-	case proxyV1[0]: // also POST, PUT and PATCH, and every request is longer than proxyV1
+	case proxyV1[0]: // or POST, PUT or PATCH; reading on is safe, since every request is longer than proxyV1
 		n = len(proxyV1)
 		if err := fill(1, n); err != nil {
 			return nil, nil, err
@@ -160,7 +160,7 @@ func readProxyV2(r io.Reader) (net.Addr, error) {
 	if _, err := io.ReadFull(r, body); err != nil {
 		return nil, fmt.Errorf("reading the PROXY protocol header: %w", err)
 	}
-	length := 0 // of an address; source and destination follow one another, then the two ports
+	length := 0 // bytes of one address; the body has source, destination, and then the two ports
 	switch {
 	case command == proxyV2Local:
 		return nil, nil

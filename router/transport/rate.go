@@ -14,7 +14,7 @@ type rateLimiter struct {
 	rate, burst int
 	tokens      int
 	filled      time.Time
-	paused      bool // the last take found no token
+	paused      bool // true if the last call of take found no token
 
 	policy contract.RatePolicy // nil while no session is open
 	exempt bool
@@ -24,7 +24,7 @@ type rateLimiter struct {
 // rateWarningEvery is the shortest time between two warnings about one connection.
 const rateWarningEvery = time.Minute
 
-// minPause is the shortest pause: a shorter sleep costs more than it saves.
+// minPause is the shortest time for which the rate limit pauses a connection. A shorter sleep costs more than it saves.
 const minPause = 5 * time.Millisecond
 
 func newRateLimiter(cfg *Config) *rateLimiter {
@@ -42,14 +42,14 @@ func (p *rateLimiter) take(now func() time.Time) (wait time.Duration) {
 	}
 	t := now()
 	second := float64(time.Second)
-	// In floating point: a connection that was quiet for days would overflow otherwise.
+	// Compute in floating point, because integers would overflow after a connection was idle for days.
 	earned := float64(t.Sub(p.filled)) * float64(p.rate) / second
 	if earned < 1 {
 		p.paused = true
 		return max(time.Duration((1-earned)*second/float64(p.rate)), minPause)
 	}
 	most := float64(p.burst)
-	if p.paused { // a pause can earn more than a small bucket holds, above all if its timer is late
+	if p.paused { // a pause can earn more tokens than a small bucket holds, especially if its timer is late
 		most = max(most, 1+2*minPause.Seconds()*float64(p.rate))
 	}
 	whole, fraction := math.Modf(min(earned, most))
@@ -60,7 +60,7 @@ func (p *rateLimiter) take(now func() time.Time) (wait time.Duration) {
 	return 0
 }
 
-// warn reports a pause to the session, unless it has just warned of one.
+// warn notifies the session's RatePolicy of a pause, unless the policy has warned within rateWarningEvery.
 func (p *rateLimiter) warn() {
 	if p.policy != nil && time.Since(p.warned) >= rateWarningEvery && p.policy.WarnOfRate() {
 		p.warned = time.Now()

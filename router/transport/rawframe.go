@@ -7,8 +7,8 @@ import (
 // rawFraming is the RawSocket framing: one octet of type, three of length (WAMP advanced
 // profile, "RawSocket Transport").
 type rawFraming struct {
-	max     int // bytes that this side announced
-	peerMax int // bytes that the peer announced
+	max     int // the maximum message size that this side announced
+	peerMax int // the maximum message size that the peer announced
 }
 
 const (
@@ -19,7 +19,7 @@ const (
 	rawRegular = 0
 	rawPing    = 1
 	rawPong    = 2
-	rawExtra   = 8 // a bit of the first octet: the 25th of the length, for 16 MiB exactly
+	rawExtra   = 8 // the 25th bit of the length, in the first octet; set only for exactly 16 MiB
 )
 
 func (r *rawFraming) parse(b []byte, most *sizeLimit, f *frame) (ok bool, err error) {

@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 )
 
-// requestBody is the body of a request, with the memory that it has taken from the router's budget.
+// requestBody is the body of an HTTP request, with its reservation in the router's memory budget.
 type requestBody struct {
 	bytes    []byte
 	memory   *budget.Budget
@@ -56,7 +56,7 @@ type BodyError struct {
 	Status int
 	Reason string // a sentence for the client
 
-	size int // of a body that is too long
+	size int // the size of the body, if it is too long
 }
 
 func (e *BodyError) Error() string { return e.Reason }
@@ -78,7 +78,8 @@ func (s *Server) body(w http.ResponseWriter, r *http.Request, most *sizeLimit) (
 	return b, 0
 }
 
-// readBody is body for a request whose body may be empty. It sets only headers of the answer.
+// readBody reads the body of a request, which may be empty. On failure it sets response headers, but leaves writing the
+// response to the caller.
 func (s *Server) readBody(w http.ResponseWriter, r *http.Request, most *sizeLimit) (*requestBody, *BodyError) {
 	deadline := time.Now().Add(s.cfg.HandshakeTimeout)
 	ctx, cancel := context.WithDeadline(r.Context(), deadline)
@@ -87,11 +88,11 @@ func (s *Server) readBody(w http.ResponseWriter, r *http.Request, most *sizeLimi
 	_ = control.SetReadDeadline(deadline)
 	b := &requestBody{memory: s.cfg.Memory}
 	var err error
-	if r.ContentLength <= int64(most.bytes) { // or not known
+	if r.ContentLength <= int64(most.bytes) { // also true for an unknown length (-1)
 		err = b.read(ctx, r.Body, most.bytes)
 	}
 	tooLong := r.ContentLength > int64(most.bytes) || len(b.bytes) > most.bytes
-	if err == nil && !tooLong { // otherwise net/http waits for the rest of the body
+	if err == nil && !tooLong { // otherwise keep the deadline, or net/http would wait for the rest of the body
 		_ = control.SetReadDeadline(time.Time{})
 	}
 	_ = control.SetWriteDeadline(time.Now().Add(s.cfg.WriteTimeout)) // the request's own deadline may be over

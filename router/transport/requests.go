@@ -6,22 +6,22 @@ import (
 	"time"
 )
 
-// requestsIdle is how long a connection may be without a request after the last one. Proxies reuse
-// idle connections for up to a minute, and a request on one that is being closed fails.
+// requestsIdle is the keep-alive timeout of HTTP connections. It is long because proxies reuse idle connections for up to a
+// minute, and a request fails if its connection is just being closed.
 const requestsIdle = 90 * time.Second
 
-// HTTP is the Kind of Info for requests that belong to no transport of WAMP.
+// HTTP is the Kind of a plain HTTP request, which is neither a WebSocket upgrade nor part of a long-poll session.
 const HTTP Kind = "http"
 
-// RequestHandler answers an HTTP request that belongs to no transport of WAMP.
+// RequestHandler answers a plain HTTP request, which is neither a WebSocket upgrade nor part of a long-poll session.
 type RequestHandler func(w http.ResponseWriter, r *Request)
 
-// Request is such a request.
+// Request is a plain HTTP request for a RequestHandler, with access to its connection and to the server's limits.
 type Request struct {
 	*http.Request
 	server *Server
 	from   *pendingConn
-	readBy int64 // see ExtendAnswer
+	readBy int64 // when a slow client should have read the response so far; see ExtendAnswer
 }
 
 func (s *Server) serveRequest(w http.ResponseWriter, r *http.Request, handle RequestHandler) {
@@ -41,8 +41,8 @@ func (r *Request) Info() *Info {
 	return i
 }
 
-// AllowOrigin sets the headers with which a browser lets the page that sent the request read the
-// answer. For a page that may not connect it returns the reason instead.
+// AllowOrigin sets the CORS headers of the response and returns "". If the request's Origin is not allowed, it returns the
+// reason instead.
 func (r *Request) AllowOrigin(w http.ResponseWriter) (refusal string) {
 	if !r.server.cfg.originAllowed(r.Request) {
 		return r.server.originRefusal(r.Request)
@@ -61,8 +61,8 @@ func allowOrigin(h http.Header, r *http.Request) {
 	}
 }
 
-// ReadBody reads the body, up to the limit for messages, and lifts the time limit for the answer.
-// The body is valid until release is called.
+// ReadBody reads the request's body, up to Config.MaxMessage, and clears the write deadline of the response. The body is
+// valid until release is called.
 func (r *Request) ReadBody(w http.ResponseWriter) (body []byte, release func(), failed *BodyError) {
 	b, failed := r.server.readBody(w, r.Request, &r.server.cfg.usual)
 	if failed != nil {
@@ -72,20 +72,20 @@ func (r *Request) ReadBody(w http.ResponseWriter) (body []byte, release func(), 
 	return b.bytes, b.release, nil
 }
 
-// LimitAnswer sets the time within which the client must read what is written next.
+// LimitAnswer sets the write deadline of the response to Config.WriteTimeout from now.
 func (r *Request) LimitAnswer(w http.ResponseWriter) {
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(r.server.cfg.WriteTimeout))
 }
 
-// ExtendAnswer is LimitAnswer before a write of n bytes. It adds the time that a slow client needs for those and
-// for the earlier ones, which may still be in the buffers of the network.
+// ExtendAnswer sets the write deadline before a write of n bytes. It allows WriteTimeout, plus the time that a slow client
+// needs for these bytes and for earlier ones that may still be in network buffers.
 func (r *Request) ExtendAnswer(w http.ResponseWriter, n int) {
 	now := monotonic()
 	r.readBy = r.server.cfg.readDeadline(r.readBy, now, int64(n))
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(time.Duration(r.readBy-now) + r.server.cfg.WriteTimeout))
 }
 
-// handshakeCheck is how often AwaitHandshakes looks.
+// handshakeCheck is the polling interval of AwaitHandshakes.
 const handshakeCheck = 5 * time.Millisecond
 
 // AwaitHandshakes waits until no connection is in its handshake or has yet to send its first HTTP

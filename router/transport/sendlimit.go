@@ -8,12 +8,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// SendLimit returns the size of the largest message that is converted to another serialization for the peer.
+// SendLimit returns the largest size, in bytes, that a message may have after it is converted to the peer's serialization.
 func (p *conn) SendLimit() int {
 	return min(p.framing.maxPayload(), p.cfg.HardLimit, p.cfg.Memory.ConversionLimit())
 }
 
-// asTooLarge makes the error of a conversion that has reached its limit an ErrTooLarge.
+// asTooLarge wraps a conversion's wamp.ErrTooLarge in this package's ErrTooLarge. It returns other errors unchanged.
 func asTooLarge(err error) error {
 	if errors.Is(err, wamp.ErrTooLarge) {
 		return fmt.Errorf("%w: %w", ErrTooLarge, err)

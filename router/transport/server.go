@@ -30,35 +30,35 @@ type Server struct {
 	// TLS is nil for unencrypted connections. GetCertificate or GetConfigForClient can change
 	// certificates while serving.
 	TLS *tls.Config
-	// Log logs faults below the messages, at debug level when any client can cause them. Default
+	// Log receives errors of the transport layer. Errors that any client can cause are logged at debug level. Default
 	// slog.Default().
 	Log *slog.Logger
 	// Refused, when not nil, is called for clients that are refused before they have a connection.
 	// It is not called for clients that only close the connection, as probes do.
 	Refused func(remote net.Addr, why string)
-	// Requests, when not nil, returns the handler of a path in its escaped form, or nil. It is for HTTP
-	// requests that belong to no transport of WAMP.
+	// Requests, if not nil, returns the handler for a plain HTTP request with the given escaped path, or nil if there is
+	// none. It is not called for WebSocket upgrades or long-poll requests.
 	Requests func(path string) RequestHandler
-	// Stats has the totals. It may be read at any time.
+	// Stats holds the counters of all connections. It may be read at any time.
 	Stats Stats
 
 	start       sync.Once
 	cfg         *Config
 	tls         *tls.Config
 	watcher     *watcher
-	loop        *eventloop.Loop // nil without one
+	loop        *eventloop.Loop // nil if each connection has its own goroutine
 	http        *http.Server
 	httpConns   *connQueue
-	handlers    sync.WaitGroup // connections, from Accept to the end of their handler
+	handlers    sync.WaitGroup // counts connections from Accept to the end of their handler
 	mu          sync.Mutex
 	closed      bool
 	listeners   map[net.Listener]struct{}
 	handshaking map[net.Conn]*pendingConn // connections in their handshake, or that serve HTTP requests
-	addresses   map[netip.Prefix]int      // number of connections of each network, when they are limited
-	polls       map[string]*poll          // long-poll sessions by their ids
+	addresses   map[netip.Prefix]int      // maps each network to its number of connections, if MaxPerAddress is set
+	polls       map[string]*poll          // maps ids to long-poll sessions
 	refusing    atomic.Int64              // connections that are being refused
 
-	descriptorLimit int // of the process
+	descriptorLimit int // the process's limit of open files
 	proxyWarnings   loglimit.Limit
 }
 
@@ -123,13 +123,13 @@ func (s *Server) isClosed() bool {
 	return s.closed
 }
 
-// secure performs the TLS handshake on connections with TLS, unless it is done.
+// secure performs the TLS handshake. It does nothing if the connection needs no TLS or has already completed the handshake.
 func (s *Server) secure(a *pendingConn) error {
 	if s.tls == nil || a.local || a.tls != nil {
 		return nil
 	}
 	nc := a.nc
-	if len(a.early) > 0 || s.loop != nil { // adopt replaces the connection below TLS
+	if len(a.early) > 0 || s.loop != nil { // the wrapper also lets adopt replace the connection below TLS
 		nc, a.early = &prefixedConn{Conn: nc, early: a.early}, nil
 	}
 	tc := tls.Server(nc, s.tls)
@@ -146,8 +146,8 @@ func (s *Server) secure(a *pendingConn) error {
 	return nil
 }
 
-// handshake performs the TLS handshake and detects the transport. It runs in its own goroutine. The
-// session gets another one, whose stack has not grown yet.
+// handshake performs the TLS handshake and detects the transport. It runs in its own goroutine. The session then gets a new
+// goroutine, whose stack has not grown yet.
 func (s *Server) handshake(a *pendingConn) error {
 	if err := a.nc.SetDeadline(time.Now().Add(s.cfg.HandshakeTimeout)); err != nil {
 		return err
@@ -177,7 +177,7 @@ func (s *Server) handshake(a *pendingConn) error {
 	}
 	if a.trusted { // RawSocket has no header that could name a client
 		if err := s.countAddress(a); err != nil {
-			a.early = first // for sendRefusal
+			a.early = first // sendRefusal needs the first octet again
 			return err
 		}
 	}
@@ -199,13 +199,14 @@ func (s *Server) serve(a *pendingConn, l connParams) {
 	p := newConn(l, s.cfg, &s.Stats, s.watcher)
 	p.from = a.takeNetwork()
 	s.endHandshake(a)
-	if s.isClosed() { // Shutdown may have missed it
+	if s.isClosed() { // Shutdown may have missed this connection
 		p.Abort()
 	}
 	go s.run(p)
 }
 
-// run has its own goroutine, so that the memory of the handshake is free while the session runs.
+// run calls s.Handler, and then closes the connection or passes it to the event loop. It runs in a new goroutine, so that
+// the memory of the handshake is freed while the session runs.
 func (s *Server) run(p *conn) {
 	s.Handler(p)
 	if l := p.loop; l != nil && l.next != eventloop.Never {

@@ -12,9 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/sizelimit"
 )
 
-// sizeLimit is the maximum size of a received message, with the option that sets it. A connection
-// has two limits: a small one until its session is open, so that clients without authentication
-// cannot fill the memory, and then that of all messages.
+// sizeLimit is the maximum size of a received message, with the name of the option that sets it. A connection has a small
+// limit until its session is open, so that unauthenticated clients cannot fill the memory. After that, MaxMessage applies.
 type sizeLimit struct {
 	bytes int
 	name  string
@@ -25,8 +24,8 @@ func (l *sizeLimit) exceeded(n uint64) error {
 	return protocolError(CloseTooBig, "a message of %d bytes is above the limit of %d (%s)", n, l.bytes, l.name)
 }
 
-// noteOversized adds the beginning of the message to the error about its size, so that the dealer can find the call
-// that the message answers. The first message of a batch need not be the large one.
+// noteOversized adds the first bytes of an oversized message to the read error, so that the dealer can find the call that
+// the message answers. It adds none for a batch, whose first message need not be the large one.
 func (p *conn) noteOversized() {
 	in := &p.in
 	broken, ownError := errors.AsType[*ProtocolError](in.err)
@@ -46,7 +45,7 @@ func (p *conn) noteOversized() {
 	noteHead(in.err, head)
 }
 
-// beginningOfFrame returns what has arrived of the payload of the next frame, unmasked.
+// beginningOfFrame returns the part of the next frame's payload that has arrived, unmasked.
 func (p *conn) beginningOfFrame() (payload []byte, deflated bool) {
 	arrived := p.in.buf[p.in.r:p.in.w]
 	var f frame
@@ -61,7 +60,7 @@ func (p *conn) beginningOfFrame() (payload []byte, deflated bool) {
 	return payload, f.deflated
 }
 
-// setSizes fills in the two limits.
+// setSizes computes handshakeLimit and sessionLimit from HandshakeSize and MaxMessage.
 func (c *Config) setSizes() {
 	c.usual = sizeLimit{c.MaxMessage, "limits.messageSize"}
 	c.early = c.usual

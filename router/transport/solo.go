@@ -6,15 +6,17 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/eventloop"
 )
 
-// A connection asks to be solo (see eventloop.Conn.BeginSolo) after a streak of messages that are all large, or
-// that all arrived alone. The streak has to lie between two checks of the watcher.
+// A connection tries to leave the event loop for Go's poller (see eventloop.Conn.BeginSolo) after singleStreak consecutive
+// reads of one message each, or after largeStreak consecutive large messages. Each periodic check of the watcher restarts
+// the count.
 const (
 	singleStreak = 64
 	largeStreak  = 4
-	soloSize     = 32 << 10 // bytes of a large message
+	soloSize     = 32 << 10 // the smallest size of a large message in bytes
 )
 
-// soloReader is one read of a solo connection. It is reused, so that a read allocates nothing.
+// soloReader holds the buffer and the result of a read while a connection waits in Go's poller instead of the event loop. It
+// is reused, so that a read allocates nothing.
 type soloReader struct {
 	buf  []byte
 	n    int
@@ -22,7 +24,8 @@ type soloReader struct {
 	call func(uintptr) bool
 }
 
-// chooseReader is called before each read, with the number of messages since the last one.
+// chooseReader decides whether the next read uses the event loop or Go's poller. messages is the number of messages since
+// the previous read.
 func (l *looped) chooseReader(messages int) {
 	if messages == 0 {
 		return
@@ -45,7 +48,7 @@ func (l *looped) chooseReader(messages int) {
 
 func (l *looped) beginSolo() {
 	l.streak = 0
-	if l.server.nearDescriptorLimit() || !l.stream.raw.BeginSolo(l.large) { // it takes a second descriptor
+	if l.server.nearDescriptorLimit() || !l.stream.raw.BeginSolo(l.large) { // BeginSolo needs a second file descriptor
 		return
 	}
 	r := &soloReader{}
@@ -56,10 +59,11 @@ func (l *looped) beginSolo() {
 	l.solo = r
 }
 
-// readSolo waits for input. It returns none, and no error, when the connection is back in the loop.
+// readSolo reads into b, and waits for input in Go's poller. It returns 0 and no error if the connection has returned to the
+// event loop.
 func (l *looped) readSolo(b []byte) (int, error) {
 	l.via.BeforeWait()
-	l.largeBuffer.Store(true) // so the watcher ends the wait of a quiet connection
+	l.largeBuffer.Store(true) // makes the watcher interrupt this read once the connection is idle
 	r := l.solo
 	r.buf, l.in.frames = b, 0
 	if !l.stream.raw.ReadSolo(r.call) {

@@ -2,28 +2,28 @@ package transport
 
 import "sync/atomic"
 
-// Stats has the totals of a server's connections since it started. Fields may be read at any time.
-// Bytes include frame headers; with TLS they are those before encryption.
+// Stats holds the counters of a server's connections since it started. Fields may be read at any time. Byte counts include
+// frame headers, and are taken before TLS encryption.
 type Stats struct {
-	Open        atomic.Int64  // connections now, those in their handshake included
+	Open        atomic.Int64  // currently open connections, including those in their handshake
 	Accepted    atomic.Uint64 // connections that completed a handshake
-	Refused     atomic.Uint64 // connections that did not complete one, for any reason
-	Overflows   atomic.Uint64 // dropped at HardLimit
-	Stalls      atomic.Uint64 // dropped after WriteTimeout
-	Silences    atomic.Uint64 // dropped by keepalive, or long-poll sessions without requests
-	Oversizes   atomic.Uint64 // dropped for a message above MaxMessage
+	Refused     atomic.Uint64 // connections that did not complete a handshake, for any reason
+	Overflows   atomic.Uint64 // connections dropped at HardLimit
+	Stalls      atomic.Uint64 // connections dropped after WriteTimeout
+	Silences    atomic.Uint64 // connections dropped by keepalive, and idle long-poll sessions
+	Oversizes   atomic.Uint64 // connections dropped for a message above MaxMessage
 	MessagesIn  atomic.Uint64
 	MessagesOut atomic.Uint64
 	BytesIn     atomic.Uint64
 	BytesOut    atomic.Uint64
 
-	// Of those in Refused, the ones that a limit refused:
-	RefusedFull    atomic.Uint64 // MaxConnections
-	RefusedAddress atomic.Uint64 // MaxPerAddress
-	RefusedOrigin  atomic.Uint64 // Origins
-	RefusedSlow    atomic.Uint64 // HandshakeTimeout
+	// The following counters divide Refused by the setting that caused the refusal.
+	RefusedFull    atomic.Uint64 // refused because of MaxConnections or the limit of open files
+	RefusedAddress atomic.Uint64 // refused because of MaxPerAddress
+	RefusedOrigin  atomic.Uint64 // refused because of Origins
+	RefusedSlow    atomic.Uint64 // refused because of HandshakeTimeout
 
-	// RefusedOther counts the handshakes that failed for none of these reasons.
+	// RefusedOther counts the failed handshakes that no more specific Refused counter covers.
 	RefusedOther atomic.Uint64
 
 	// Pauses counts how often a connection was not read for a while because it exceeded
@@ -33,9 +33,9 @@ type Stats struct {
 	// LoopStalls counts how often the event loop made no progress for 10 ms while it had work.
 	LoopStalls atomic.Uint64
 
-	// MemoryWaits counts how often a connection was not read for a while because Memory was used
-	// up. MemoryRefused counts what ended because of it: connections whose large message stalled or
-	// that read too little of their backlog, and long-poll requests.
+	// MemoryWaits counts how often reading a connection was paused because Config.Memory was used up. MemoryRefused counts
+	// the connections and HTTP requests that failed for that reason: a large message stalled, the peer read its output too
+	// slowly, or a request's body did not fit.
 	MemoryWaits, MemoryRefused atomic.Uint64
-	Starved                    atomic.Uint64 // part of MemoryRefused: messages that stalled
+	Starved                    atomic.Uint64 // the part of MemoryRefused in which a large message stalled
 }

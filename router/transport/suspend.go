@@ -8,30 +8,30 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/eventloop"
 )
 
-// ErrSuspended is returned by ReadOrSuspend in place of a wait.
+// ErrSuspended is returned by ReadOrSuspend instead of blocking. The event loop resumes the reader later.
 var ErrSuspended = errors.New("reading is suspended")
 
 // Suspender is a connection that may be read without a goroutine of its own. The connections of a
 // Server implement it.
 type Suspender interface {
-	// ReadOrSuspend is ReadMessage, except that a connection in an event loop returns ErrSuspended when
-	// it has no input, or when other connections are next. The caller must then return from
-	// Server.Handler or from resume, and the connection stays open. resume is called later in place of
-	// Server.Handler. It must call Via().BeforeWait before it waits.
+	// ReadOrSuspend is like ReadMessage, except that a connection in an event loop returns ErrSuspended when it has no
+	// input, or must yield to other connections. The caller must then return from Server.Handler or from resume, and the
+	// connection stays open. The loop later calls resume instead of Server.Handler. resume must call Via().BeforeWait before
+	// it blocks.
 	ReadOrSuspend(resume func()) ([]byte, error)
 }
 
 const (
-	// flushAfter is the size of a message whose results a loop writes at once, while they are in the
-	// processor's cache.
+	// flushAfter is the smallest size of a received message after which the event loop writes the resulting output at once,
+	// while that is still in the CPU cache.
 	flushAfter = 16 << 10
 	// maxLoopMessage is the size above which a message is read and handled outside of the loop.
 	maxLoopMessage = 128 << 10
-	// maxRead bounds one system call, during which the goroutine cannot be preempted.
+	// maxRead limits the bytes of one read system call, during which the goroutine cannot be preempted.
 	maxRead = 256 << 10
 )
 
-// looped is the part of a connection in an event loop. It implements eventloop.Reader.
+// loopReader holds the additional state of a connection that an event loop reads. It implements eventloop.Reader.
 type looped struct {
 	*conn
 	server *Server
@@ -40,13 +40,13 @@ type looped struct {
 	// These fields belong to the reading goroutine.
 	resume   func()
 	suspends bool           // ReadOrSuspend is running
-	next     eventloop.Next // Never unless reading is suspended
+	next     eventloop.Next // when to resume; eventloop.Never unless reading is suspended
 
-	// See solo.go.
-	large       bool // the messages of the streak
+	// These fields decide when the connection leaves the loop for Go's poller; see solo.go.
+	large       bool // true if streak counts large messages
 	streak      uint8
-	streakSince int64       // watcher time
-	solo        *soloReader // nil unless the connection is solo
+	streakSince int64       // watcher.now() when the streak began
+	solo        *soloReader // non-nil while the connection waits in Go's poller
 }
 
 // ReadOrSuspend implements Suspender.
@@ -67,7 +67,8 @@ func (p *conn) ReadOrSuspend(resume func()) ([]byte, error) {
 // maySuspend reports whether the current read may return ErrSuspended.
 func (p *conn) maySuspend() bool { return p.loop != nil && p.loop.suspends }
 
-// read reads once, for a frame of total bytes. It flushes before it waits.
+// read reads once into b. total is the size of the expected frame, or 0. Before it blocks, it flushes the output that this
+// goroutine has queued.
 func (p *conn) read(b []byte, total int) (int, error) {
 	b = b[:min(len(b), maxRead)]
 	if p.loop != nil && p.loop.solo != nil {
@@ -117,7 +118,7 @@ func (s *Server) adopt(c *connParams) {
 	c.loop = &looped{server: s, stream: loopStream{Conn: c.nc, raw: raw}}
 }
 
-// startLoop starts the event loop, where it is configured and the system has one.
+// startLoop starts the event loop, if it is enabled and the operating system supports it.
 func (s *Server) startLoop() {
 	if !s.cfg.EventLoop || !eventloop.Supported {
 		return

@@ -16,8 +16,8 @@ func ListenUnix(path string, mode os.FileMode) (net.Listener, error) {
 	if err := stale(path); err != nil {
 		return nil, err
 	}
-	// The socket gets its mode under a temporary name before it is moved to its path: no one
-	// can connect in between who should not.
+	// Create the socket under a temporary name, and set its mode before renaming it, so that no unauthorized client can
+	// connect in between.
 	own := path + "." + strconv.Itoa(os.Getpid())
 	_ = os.Remove(own)
 	ln, err := net.ListenUnix("unix", &net.UnixAddr{Name: own, Net: "unix"})
@@ -43,7 +43,7 @@ func ListenUnix(path string, mode os.FileMode) (net.Listener, error) {
 	return &unixListener{UnixListener: ln, path: path, file: file}, nil
 }
 
-// stale returns an error when the file at path must not be replaced.
+// checkReplaceable returns nil if path does not exist or is a socket on which no process listens, and otherwise an error.
 func stale(path string) error {
 	file, err := os.Lstat(path)
 	switch {
@@ -71,10 +71,10 @@ type unixListener struct {
 	file os.FileInfo
 }
 
-// Addr returns where clients connect.
+// Addr returns the socket's final path, and not the temporary name that it was bound to.
 func (l *unixListener) Addr() net.Addr { return &net.UnixAddr{Name: l.path, Net: "unix"} }
 
-// Accept returns a connection with the address at which it was accepted.
+// Accept returns the next connection, whose LocalAddr is the socket's final path.
 func (l *unixListener) Accept() (net.Conn, error) {
 	nc, err := l.AcceptUnix()
 	if err != nil {

@@ -18,10 +18,10 @@ type watcher struct {
 	interval time.Duration
 	clock    atomic.Int64 // coarse monotonic nanoseconds
 	memory   *budget.Budget
-	inputs   *budget.Budget       // the part of memory for received messages, see memory.go
-	backlogs atomic.Int64         // bytes taken for messages that wait to be written, see backlogs.go
-	shedding chan struct{}        // with room for one: the backlogs are too large
-	favored  atomic.Pointer[conn] // gets memory even when there is none left, see memory.go
+	inputs   *budget.Budget       // the child budget of memory for received messages; see memory.go
+	backlogs atomic.Int64         // bytes charged for the outbound queues; see backlogs.go
+	shedding chan struct{}        // signals that the outbound queues are too large; has capacity 1
+	favored  atomic.Pointer[conn] // the one connection that may exceed the memory budget; see memory.go
 
 	mu    sync.Mutex
 	conns map[*conn]struct{}
@@ -36,7 +36,7 @@ func newWatcher(interval time.Duration) *watcher {
 	return &watcher{interval: interval, shedding: make(chan struct{}, 1), conns: map[*conn]struct{}{}}
 }
 
-// now returns the time of the last check, never 0.
+// now returns the time of the last periodic check, in monotonic nanoseconds. It is never 0.
 func (w *watcher) now() int64 { return w.clock.Load() }
 
 func (w *watcher) add(p *conn) {
@@ -127,8 +127,8 @@ func (p *conn) check(now int64) bool {
 	if p.markedPingDue(now) {
 		go p.sendMarkedPing() // the watcher must not wait for the connection's lock
 	}
-	// The silence of the peer only counts while this side reads: a reader that is blocked by
-	// back-pressure has not checked for data.
+	// The peer's silence is measured only while this side reads: a reader that is blocked by back-pressure has not checked
+	// for data.
 	since := p.readSince.Load()
 	if since != 0 && p.largeBuffer.Load() && p.idle(now-since) {
 		p.reclaim()

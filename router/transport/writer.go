@@ -11,26 +11,28 @@ import (
 )
 
 const (
-	writeChunk    = 128 << 10       // bytes whose writing counts as progress
+	writeChunk    = 128 << 10       // the size of one blocking write; completing it is progress
 	linger        = time.Second     // how long a closed connection waits for the peer to close
 	reasonTimeout = 3 * time.Second // how long a dropped peer may take to read the reason
 )
 
-// writerState is the state of the writing goroutine. A connection that has sent nothing for a while
-// has none, which saves its stack.
+// writerState is the state of a connection's writer goroutine. The goroutine exits when the connection has sent nothing for
+// a while, which frees its stack.
 type writerState uint8
 
 const (
 	writerAbsent writerState = iota
-	writerAsleep             // waits for wake
-	writerBusy               // will check the buffer again, has ended with the connection, or a reader is writing
+	writerAsleep             // the writer waits on outbound.wake
+	// writerBusy means that no wake-up is needed: the writer will check the buffer again or has exited with the connection,
+	// or a reading goroutine is writing.
+	writerBusy
 )
 
-// maxIdleSweeps is how many checks of the watcher must find a writer asleep before it ends.
+// maxIdleSweeps is how many periodic checks must find a writer goroutine asleep before it is stopped.
 const maxIdleSweeps = 2
 
-// write is the connection's writer. It ends when it has been asleep for a while, or with the
-// connection.
+// write is the connection's writer goroutine. It returns when it has been idle for a while, or when the connection has
+// ended.
 func (p *conn) write() {
 	var few [2]backlog.Piece
 	pieces, err := few[:0], error(nil)
@@ -46,7 +48,7 @@ func (p *conn) write() {
 		for i := range pieces {
 			switch b := pieces[i].Bytes(); {
 			case err != nil:
-			case i > 0 && p.failure.Load() != failed: // a last message is in the buffer: see fail
+			case i > 0 && p.failure.Load() != failed: // skip the rest, because fail has queued a final message
 				p.out.queued.Add(int64(-len(b)))
 			default:
 				err = p.writeAll(b)
@@ -60,8 +62,8 @@ func (p *conn) write() {
 	close(p.done)
 }
 
-// nextPieces waits for frames and returns all that are queued. It returns none when the writer is
-// to end, and ended when the connection is closing and everything is written.
+// nextPieces waits for output, and returns all queued frames. It returns no frames if the writer must exit. ended is true if
+// the connection is closing and everything is written.
 func (p *conn) nextPieces(dst []backlog.Piece) (pieces []backlog.Piece, ended bool) {
 	p.out.mu.Lock()
 	for p.out.buf.Len() == 0 {
@@ -141,9 +143,9 @@ func (p *conn) writeAll(b []byte) error {
 	return nil
 }
 
-// end closes the connection after the last write. When everything was written, it closes its half
-// and reads what the peer still sends, for at most a second: closing with unread input resets the
-// connection, and the reset can overtake the last message.
+// end closes the connection after the last write. If everything was written, it first closes the sending half and discards
+// input for at most a second. Closing with unread input would reset the connection, and the reset can overtake the last
+// message.
 func (p *conn) end(err error) {
 	if err != nil {
 		err = fmt.Errorf("writing to the peer: %w", err)
@@ -168,8 +170,8 @@ const (
 	drainPause = 20 * time.Millisecond
 )
 
-// drain reads what a peer still sends, until it closes its end or the time is over. A peer that
-// continues with a large message is read slowly, so that many of them do not load the router.
+// drain discards input until the peer closes the connection, for at most linger. A peer that is still sending a large
+// message is read slowly, so that many such peers do not load the router.
 func drain(nc net.Conn) {
 	if nc.SetReadDeadline(time.Now().Add(linger)) != nil {
 		return

@@ -14,8 +14,8 @@ import (
 // wsFraming is the WebSocket framing (RFC 6455, section 5).
 type wsFraming struct {
 	client bool // this side masks its frames, and the peer must not
-	opcode byte // of data frames: text or binary
-	// deflate: permessage-deflate was agreed on.
+	opcode byte // the opcode of data frames: text or binary
+	// deflate is true if permessage-deflate was negotiated.
 	deflate bool
 }
 
@@ -200,7 +200,7 @@ func parseClose(b []byte) error {
 		return protocolError(CloseProtocolError, "a WebSocket close frame has the code %d", code)
 	}
 	if !utf8.Valid(b[2:]) {
-		// It is no ProtocolError, which the session would answer with ABORT although the peer has closed.
+		// Do not return a ProtocolError, which the session would answer with ABORT although the peer has closed.
 		return &CloseError{Code: CloseInvalidData, Reason: "the reason in the close frame is not UTF-8"}
 	}
 	return &CloseError{Code: code, Reason: string(b[2:])}

@@ -10,8 +10,8 @@ const (
 	Register
 	Publish
 	Subscribe
-	// Disclose is to disclose oneself on a URI (CALL and PUBLISH with disclose_me), and to get the
-	// identity of callers there (REGISTER with disclose_caller).
+	// Disclose lets a client disclose its own identity on a URI (CALL and PUBLISH with disclose_me), and receive the
+	// identity of that URI's callers (REGISTER with disclose_caller).
 	Disclose
 	// NameCaller and NamePublisher disclose callers and publishers even when the client does not
 	// request it.

@@ -13,8 +13,8 @@ import (
 const (
 	maxCRAIterations = 10_000_000
 	maxCRAKeyLength  = 1024
-	// maxPlainIterations is the limit for secrets that the router must derive itself. Beyond it the
-	// answer must be the derived key.
+	// maxPlainIterations limits the iterations when an authenticator returns a password, from which the router must derive
+	// the key. With more iterations, the authenticator must return the derived key.
 	maxPlainIterations = 100_000
 )
 
@@ -38,7 +38,7 @@ func (k *craKey) derivation(answer map[string]any) (err error) {
 	return nil
 }
 
-// number returns an integer from 1 to most in an answer, or otherwise when it is absent.
+// intField returns answer[field], which must be an integer from 1 to limit. It returns fallback if the field is absent.
 func number(answer map[string]any, field string, otherwise, most int64) (int64, error) {
 	n := int64(0)
 	switch v := answer[field].(type) {

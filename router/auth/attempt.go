@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/transport"
 )
 
-// Attempt is the HELLO of a client that is to be authenticated.
+// Attempt holds the inputs of one log-in: the details of the client's HELLO, its connection, and callbacks into the router.
 type Attempt struct {
 	// Methods are the client's methods (HELLO.Details.authmethods) in the order of its preference.
 	// None means anonymous.
@@ -41,16 +41,16 @@ type Attempt struct {
 	Caller Caller
 	// AuthenticatorWait is how long the client waits for an authenticator that is not registered.
 	AuthenticatorWait time.Duration
-	// AwaitTurn waits until an authenticator may get a further call. It returns the context for that call, and a
-	// function to call at its end. Its error is a *Refusal, or wraps ErrUnreachable. It may be nil.
+	// AwaitTurn waits for a permit to call an authenticator, whose concurrent calls are limited. It returns the context for
+	// the call, and a function that releases the permit. Its error is a *Refusal, or wraps ErrUnreachable. It may be nil.
 	AwaitTurn func(ctx context.Context, realm, procedure string) (_ context.Context, end func(answered bool), _ error)
 	// OtherRealm returns the rules of the realm that an authenticator selects for the client, or
 	// nil.
 	OtherRealm func(realm string) *Realm
 
-	// ignoresCookies is set for requests that name their credentials themselves.
+	// ignoresCookies is true for an HTTP request with explicit credentials, which is never authenticated by its cookies.
 	ignoresCookies bool
-	// byCookie is set while a session cookie is the ticket.
+	// byCookie is true if the value of a session cookie is used as the client's ticket.
 	byCookie bool
 }
 
@@ -67,7 +67,8 @@ func (r *Realm) Admit(ctx context.Context, a *Attempt) (Identity, error) {
 	if r.leavesToTenants(methods[:min(len(methods), maxMethods)], a) {
 		return r.tenants.Admit(ctx, a)
 	}
-	plain := r.decoy(a.name(), "") // also for known names, to take the same time
+	// Build the decoy for known names too, so that timing does not reveal which names exist.
+	plain := r.decoy(a.name(), "")
 	open, missing := "", ""
 	for _, method := range methods[:min(len(methods), maxMethods)] {
 		switch method {
@@ -128,7 +129,7 @@ func (r *Realm) Admit(ctx context.Context, a *Attempt) (Identity, error) {
 // maxMethods is how many of a client's methods are considered.
 const maxMethods = 16
 
-// prove verifies that the client is the principal.
+// prove challenges the client by method to prove that it is the principal p, and returns the resulting identity.
 func (r *Realm) prove(method string, a *Attempt, p *principal) (Identity, error) {
 	id := p.identity(method)
 	var ok bool
@@ -166,7 +167,7 @@ func (a *Attempt) name() string {
 // publicKey returns the public key in HELLO in lower-case hex, or "" when it is invalid.
 func (a *Attempt) publicKey() string { return parsePublicKey(a.Extra["pubkey"]) }
 
-// missingDetail returns which part of HELLO a method requires and the client did not send.
+// missingDetail returns an error message if HELLO lacks a detail that method requires, and otherwise "".
 func (a *Attempt) missingDetail(method string) string {
 	switch {
 	case named(method) && a.AuthID == "":

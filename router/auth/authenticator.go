@@ -38,35 +38,37 @@ var ErrUnreachable = errors.New("the procedure could not be called")
 // runtimeError is the error of Autobahn when a procedure raises an exception.
 const runtimeError = "wamp.error.runtime_error"
 
-// answerTime is how long an authenticator may take.
+// authenticatorTimeout limits one call of an authenticator.
 const answerTime = 5 * time.Second
 
 // authenticator is a procedure that authenticates clients.
 type authenticator struct {
 	realm, procedure string
-	// method is its key in Realm.authenticators. A log-in by cookie has the method ticket, whatever the key.
+	// method is the authenticator's key in Realm.authenticators. A log-in by cookie always has the method "ticket", even if
+	// this key differs.
 	method string
-	// cookie is the name of its session cookie, or empty.
+	// cookie is the name of the session cookie that the authenticator verifies, or "".
 	cookie string
-	// attributeFields has the field of the answer for each attribute.
+	// attributeFields maps each client attribute to the field of the authenticator's answer that holds its value.
 	attributeFields map[string]string
-	// cra is the declared derivation of keys. Decoys use the same parameters.
+	// cra holds the declared parameters of the WAMP-CRA key derivation. Challenges for unknown names use the same
+	// parameters.
 	cra    craKey
 	warn   func(message string)
 	warned atomic.Bool
-	// plain is set when the last answer was a password with a salt, so that decoys take the same
-	// time.
+	// plain is true if the authenticator last returned a password and a salt, so that the router had to derive the key. It
+	// then derives a key for unknown names too, so that timing does not reveal them.
 	plain atomic.Bool
 	// waiting is how many clients wait for the authenticator to be registered.
 	waiting atomic.Int64
 }
 
-// same reports whether two realms declare the same procedure.
+// same reports whether both authenticators call the same procedure in the same realm.
 func (by *authenticator) same(other *authenticator) bool {
 	return other != nil && by.realm == other.realm && by.procedure == other.procedure
 }
 
-// selects reports whether an authenticator is declared, and takes attributes from exactly these fields.
+// hasAttributeFields reports whether the authenticator is not nil and reads attributes from exactly the given fields.
 func (by *authenticator) selects(fields map[string]string) bool {
 	return by != nil && maps.Equal(by.attributeFields, fields)
 }
@@ -75,7 +77,7 @@ func (by *authenticator) String() string {
 	return fmt.Sprintf("authenticator %s in realm %s", by.procedure, by.realm)
 }
 
-// decoySalt has the format of the decoys' salts: 16 bytes in base64.
+// decoySalt is the template for the fake salts that unknown names are challenged with: 16 bytes in base64.
 var decoySalt = base64.StdEncoding.EncodeToString(make([]byte, 16))
 
 func newAuthenticator(declared *v1alpha1.Authenticator, realm, method string, warn func(string)) *authenticator {
@@ -89,8 +91,8 @@ func newAuthenticator(declared *v1alpha1.Authenticator, realm, method string, wa
 	return by
 }
 
-// checkDerivation warns once when a key is not derived as declared. Challenges for known names then
-// differ from those for unknown names.
+// checkDerivation warns once if the WAMP-CRA parameters that the authenticator returned differ from the declared ones.
+// Challenges for known and unknown names then differ, which reveals which names exist.
 func (by *authenticator) checkDerivation(told *craKey) {
 	same := told.salt == "" && by.cra.salt == "" ||
 		len(told.salt) == len(by.cra.salt) && told.iterations == by.cra.iterations && told.keyLength == by.cra.keyLength
@@ -107,20 +109,21 @@ func (by *authenticator) checkDerivation(told *craKey) {
 		by, answered, write))
 }
 
-// verdict is the answer of an authenticator.
+// verdict is the parsed answer of an authenticator that has not refused the client.
 type verdict struct {
-	realm  string // when it is not the one that the client requested
+	realm  string // empty unless it differs from the requested realm
 	role   *Role
 	authID string
 	extra  map[string]any
-	// attributes are taken from attributeFields, which are those of the realm that the client joins.
+	// attributes holds the values of the answer's fields that attributeFields names. The realm that the client joins
+	// declares attributeFields.
 	attributes      *attributes.Set
 	attributeFields map[string]string
 	storedCredentials
 }
 
-// ask calls the authenticator for a client. The error is for the client; it is Denied when the
-// authenticator refused.
+// ask calls the authenticator for a client, and parses the answer. The error is a *Refusal to send to the client. Its field
+// Denied is true if the authenticator refused.
 func (r *Realm) ask(ctx context.Context, by *authenticator, method string, a *Attempt, ticket *string) (*verdict, error) {
 	if a.Caller == nil {
 		return nil, failed(ErrUnreachable, "the authenticator is not reachable")
@@ -171,8 +174,8 @@ func textOrNull(text string) any {
 	return text
 }
 
-// refusedBy returns the refusal for the client with the authenticator's error. Runtime errors of
-// the procedure are not forwarded, since they may contain internal details.
+// refusedBy converts an authenticator's ERROR to the refusal that the client receives. Runtime errors are not forwarded,
+// since they may contain internal details.
 func refusedBy(no *ProcedureError) error {
 	if no.URI == "" || no.URI == runtimeError {
 		return denied()
@@ -185,13 +188,13 @@ func refusedBy(no *ProcedureError) error {
 }
 
 const (
-	// retryEvery is how often a client checks whether an authenticator is registered.
-	// retryPerClient is added for each other waiting client, which bounds the load of many.
+	// retryEvery is how often a waiting log-in retries an authenticator that is not registered. retryPerClient is added for
+	// each waiting log-in, which bounds the total rate of retries.
 	retryEvery     = 50 * time.Millisecond
 	retryPerClient = 100 * time.Microsecond
 )
 
-// callInTurn is call after Attempt.AwaitTurn.
+// callWithPermit waits for a permit from Attempt.AwaitTurn, and then calls the authenticator.
 func (by *authenticator) callInTurn(ctx context.Context, a *Attempt, args []any) (answer []any, kwargs map[string]any, err error) {
 	end := func(bool) {}
 	if a.AwaitTurn != nil {
@@ -207,8 +210,8 @@ func (by *authenticator) callInTurn(ctx context.Context, a *Attempt, args []any)
 	return answer, kwargs, err
 }
 
-// call calls the procedure. While it is not registered, as when it reconnects after a restart, the
-// client waits for it: for AuthenticatorWait, and at most half of the time that is left.
+// call calls the authenticator's procedure. It retries while the procedure is not registered, as when its callee restarts.
+// The retries last for a.AuthenticatorWait, and for at most half of the time until the deadline of ctx.
 func (by *authenticator) call(ctx context.Context, a *Attempt, args []any) (answer []any, kwargs map[string]any, err error) {
 	patience := a.AuthenticatorWait
 	if end, ok := ctx.Deadline(); ok {
@@ -245,8 +248,8 @@ func (by *authenticator) awaitRetry(ctx context.Context, until time.Time) bool {
 	}
 }
 
-// verdict reads an answer: the name of a role, or a dictionary. The error is a *Refusal when the
-// client gets the reason.
+// verdict parses an authenticator's answer, which is the name of a role or a dictionary. The error is a *Refusal if the
+// client may learn the reason.
 func (r *Realm) verdict(by *authenticator, method string, a *Attempt, args []any, kwargs map[string]any) (*verdict, error) {
 	answer := map[string]any{}
 	maps.Copy(answer, kwargs)
@@ -296,8 +299,8 @@ func (r *Realm) verdict(by *authenticator, method string, a *Attempt, args []any
 	return v, checkExtra(v.extra)
 }
 
-// joinedRealm returns the realm that the client joins: the one in the answer, or else its own. An
-// authenticator can only select realms that declare it.
+// joinedRealm returns the realm that the authenticator's answer names, or r if it names none. An authenticator can select
+// only realms that declare this authenticator.
 func (r *Realm) joinedRealm(by *authenticator, a *Attempt, answered any) (*Realm, error) {
 	name, ok := answered.(string)
 	switch {
@@ -351,9 +354,9 @@ func (r *Realm) admitUnnamed(ctx context.Context, a *Attempt, by *authenticator)
 	return id, nil
 }
 
-// admitDynamic authenticates a client without a principal by an authenticator. A client that the
-// authenticator refuses is challenged and then denied, like one with wrong credentials. If the
-// authenticator returns the client another name, the client learns it after authentication.
+// admitDynamic asks an authenticator about a client that is not a declared principal. A client that the authenticator
+// refuses is challenged and then denied, like a client with wrong credentials. If the authenticator assigns another authid,
+// the client learns it only after authentication.
 func (r *Realm) admitDynamic(ctx context.Context, method string, a *Attempt) (Identity, error) {
 	by := r.authenticators[method]
 	if method == Ticket {

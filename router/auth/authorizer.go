@@ -9,10 +9,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Authorizer is a procedure that decides where no permission of a role matches.
+// Authorizer names a procedure that allows or denies the requests that no permission of a role matches.
 type Authorizer struct{ Realm, Procedure string }
 
-// clearSuffix makes the topic whose events clear cached answers from the procedure.
+// clearSuffix is appended to an authorizer's procedure to name the topic whose events clear its cached answers.
 const clearSuffix = ".clear"
 
 // ClearTopic returns the topic whose events clear the cached answers of the authorizer.
@@ -40,8 +40,8 @@ func (r *Realm) Authorizers(yield func(Authorizer) bool) {
 // HasAuthorizer reports whether the role has an authorizer. A nil Role has none.
 func (r *Role) HasAuthorizer() bool { return r != nil && r.authorizer != nil }
 
-// Asks returns the authorizer that decides on the URIs of a pattern, or nil if permissions do.
-// Permissions for some of the URIs decide on the whole pattern.
+// Asks returns the authorizer to ask about a URI or pattern. It returns nil if the role has no authorizer, or if a
+// permission matches any URI of the pattern. Permissions then decide on the whole pattern.
 func (r *Role) Asks(match wamp.Match, uri string) *Authorizer {
 	if r == nil || r.authorizer == nil || r.decides(match, uri) {
 		return nil
@@ -49,8 +49,8 @@ func (r *Role) Asks(match wamp.Match, uri string) *Authorizer {
 	return r.authorizer
 }
 
-// AsksAboutRest returns the authorizer of the role, unless one permission matches all URIs of the
-// pattern. Unlike Asks it does so also where permissions match some of them.
+// AsksAboutRest returns the role's authorizer, or nil if a single permission matches all URIs of the pattern. Unlike Asks,
+// it returns the authorizer even if permissions match some of the URIs.
 func (r *Role) AsksAboutRest(match wamp.Match, uri string) *Authorizer {
 	if r == nil || r.authorizer == nil {
 		return nil
@@ -74,13 +74,15 @@ func (r *Role) AsksAboutRest(match wamp.Match, uri string) *Authorizer {
 	return r.authorizer
 }
 
-// Keeps reports whether the role keeps what it was allowed to do earlier: a permission still allows it,
-// or an authorizer decided on it then. A nil Role keeps nothing.
+// Keeps reports whether an action that was allowed earlier, such as a registration, stays valid under this role. It does if
+// a permission allows it, or if the decision is left to an authorizer, which is not asked again. Keeps returns false for a
+// nil Role.
 func (r *Role) Keeps(action Action, match wamp.Match, uri string) bool {
 	return r.Asks(match, uri) != nil || r.AllowsPattern(action, match, uri)
 }
 
-// decides reports whether a permission matches the URI, or one that the pattern matches.
+// anyPermissionMatches reports whether a permission of the role matches uri or, if uri is a pattern, any URI of that
+// pattern.
 func (r *Role) decides(match wamp.Match, uri string) bool {
 	if _, exact := r.exact[uri]; exact && match == wamp.Exact {
 		return true

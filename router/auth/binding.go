@@ -2,9 +2,8 @@ package auth
 
 import "errors"
 
-// binding returns the channel binding that the client requests in HELLO.Details.authextra, and its
-// data. The name is empty when it requests none. A client that requests one is not admitted without
-// it, because the connection may be intercepted.
+// binding returns the name and the data of the TLS channel binding that the client requests in HELLO.Details.authextra. The
+// name is empty if the client requests none. An unavailable binding is an error, because the connection may be intercepted.
 func (a *Attempt) binding() (name string, data []byte, err error) {
 	switch asked := a.Extra["channel_binding"].(type) {
 	case nil:

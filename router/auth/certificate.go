@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// certificates are the certificates of a principal.
+// certificates describes the TLS client certificates with which a principal may log in.
 type certificates struct {
 	fingerprints map[string]bool // SHA-256 in lower-case hex
 	subjects     []string
@@ -26,15 +26,14 @@ func compileCertificates(c *v1alpha1.CertificateCredential) *certificates {
 	return out
 }
 
-// clientCertificate is the certificate that a client presented. The TLS handshake has proved that
-// the client has its key. Its other fields are trustworthy only when it was verified by an
-// authority.
+// clientCertificate is the certificate that a client presented. The TLS handshake has proved that the client has the private
+// key. The subject and the names can be trusted only if the certificate was verified against a CA.
 type clientCertificate struct {
 	from, to    time.Time
 	verified    bool
 	fingerprint string
 	subject     string
-	names       []string // alternative names
+	names       []string // subject alternative names
 }
 
 // certificateOf returns the client's certificate, or nil when it presented none.
@@ -70,8 +69,9 @@ func (c *certificates) matches(s *clientCertificate) bool {
 		slices.ContainsFunc(s.names, func(name string) bool { return slices.Contains(c.names, name) })
 }
 
-// admitCertificate returns the principal of the client's certificate: the one that the client
-// names, or else the first match. Crossbar.io ignores the name, so its clients may send any.
+// admitCertificate authenticates a client by its TLS certificate, and reports whether a principal matched. It uses the
+// principal that the client names, or the first match if it names none. Crossbar.io ignores the name, so in its dialect a
+// wrong name also selects the first match.
 func (r *Realm) admitCertificate(a *Attempt) (Identity, bool) {
 	if a.Connection == nil {
 		return Identity{}, false
@@ -94,8 +94,8 @@ func (r *Realm) admitCertificate(a *Attempt) (Identity, bool) {
 	return id, true
 }
 
-// deniedCertificate returns the refusal of a client's certificate. It has the subject as a principal must list it, because
-// other programs order and name the attributes differently.
+// deniedCertificate returns the refusal of a client's certificate. The message shows the subject in the form that a
+// principal must list, because other programs order and name a subject's attributes differently.
 func (a *Attempt) deniedCertificate() error {
 	if a.Connection == nil {
 		return denied()

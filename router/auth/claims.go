@@ -14,7 +14,7 @@ import (
 // maxToken is the size of the largest token that is read, in bytes.
 const maxToken = 16 << 10
 
-// proof is what a verified token states.
+// verifiedToken holds the claims of a JSON Web Token that has passed verification.
 type proof struct {
 	subject string
 	expires time.Time
@@ -30,7 +30,7 @@ func readClaims(token string) (claims map[string]any, ok bool) {
 	return claims, claims != nil
 }
 
-// headerField returns a text in a token's header, or "".
+// headerField returns a string field of a token's header, or "".
 func headerField(token, name string) string {
 	header, _, _ := strings.Cut(token, ".")
 	text, _ := decodeSegment(header)[name].(string)
@@ -68,7 +68,7 @@ func claimAt(claims map[string]any, path string) any {
 	return nil
 }
 
-// claimTexts returns the values of a claim that is a text or a list.
+// claimTexts returns the values of a claim that is a string or a list of strings.
 func claimTexts(claim any) (all []string) {
 	switch claim := claim.(type) {
 	case string:
@@ -83,7 +83,7 @@ func claimTexts(claim any) (all []string) {
 	return all
 }
 
-// issuerOf returns the claim iss. Google writes its own with or without the scheme.
+// issuerOf returns the claim iss. It normalizes Google's issuer, which tokens name with or without "https://".
 func issuerOf(claims map[string]any) string {
 	name, _ := claims["iss"].(string)
 	if name == "accounts.google.com" {
@@ -111,8 +111,8 @@ func (i *issuer) attributesOf(p *proof) (*attributes.Set, error) {
 	return attributes.Select(i.attributeClaims, func(path string) any { return claimAt(p.claims, path) })
 }
 
-// unverifiedBy returns the claim that marks the authid as not verified, or "". That of email is
-// email_verified, also below a prefix or for phone_number. Entra ID has xms_edov instead.
+// unverifiedBy returns the name of the claim that marks the authid as not verified, or "". That name is the name of the
+// authid's claim plus "_verified", as in email_verified or phone_number_verified. For email, Entra ID uses xms_edov instead.
 func (i *issuer) unverifiedBy(p *proof) string {
 	marks := []string{i.authIDClaim + "_verified"}
 	if i.authIDClaim == "email" {
@@ -128,8 +128,8 @@ func (i *issuer) unverifiedBy(p *proof) string {
 	return ""
 }
 
-// roleOf returns the client's role in a realm, or nil. Of several in the token it is the wanted one, or else
-// the first that the realm declares: issuers list them in no fixed order.
+// roleOf returns the role that a token grants in r, or else the issuer's default role, or nil. If the token lists several
+// roles, it prefers wanted, and then follows the realm's order of declaration, because issuers list roles in no fixed order.
 func (i *issuer) roleOf(r *Realm, p *proof, wanted string) *Role {
 	names := i.roleNames(p)
 	for _, name := range append([]string{wanted}, r.tokens.roles...) {
@@ -145,7 +145,7 @@ func (i *issuer) roleNames(p *proof) []string {
 		return nil
 	}
 	claim := claimAt(p.claims, i.roleClaim)
-	// Other claims are not split: the group "former admin" is not the role admin.
+	// Only OAuth scopes are split at spaces: the group "former admin" must not grant the role admin.
 	if scopes, ok := claim.(string); ok && (i.roleClaim == "scope" || i.roleClaim == "scp") {
 		return strings.Fields(scopes)
 	}

@@ -16,8 +16,8 @@ import (
 // cookieMethods are the methods whose authenticators can admit a client by a cookie.
 var cookieMethods = [...]string{Ticket, Anonymous}
 
-// sessionCookie returns the authenticator whose cookie counts for a client, and the cookie's value. It returns nil if
-// there is none.
+// sessionCookie returns the authenticator whose session cookie the client has sent, and the cookie's value. It returns nil
+// if there is no such cookie, or if the request comes from an untrusted page.
 func (r *Realm) sessionCookie(a *Attempt) (*authenticator, string) {
 	for _, method := range cookieMethods {
 		by := r.authenticators[method]
@@ -31,10 +31,10 @@ func (r *Realm) sessionCookie(a *Attempt) (*authenticator, string) {
 	return nil, ""
 }
 
-// admitByCookie asks an authenticator who has a session cookie.
+// admitByCookie authenticates a client by passing the value of its session cookie to an authenticator.
 func (r *Realm) admitByCookie(ctx context.Context, claimed *Attempt, by *authenticator, value string) (Identity, error) {
 	a := *claimed
-	a.AuthID = "" // an authenticator may answer with the name that it was given
+	a.AuthID = "" // the claimed name is unverified, and an authenticator may echo it
 	a.byCookie = true
 	if a.OnCookie != nil {
 		a.OnCookie(value)
@@ -61,7 +61,8 @@ func (r *Realm) admitByCookie(ctx context.Context, claimed *Attempt, by *authent
 	return id, nil
 }
 
-// headers returns those of the client's HTTP request, or nil. A later session of a connection has only some of them.
+// headers returns the headers of the client's HTTP request, or nil. After a connection's first session, only some headers
+// are still available.
 func (a *Attempt) headers() http.Header {
 	switch {
 	case a.Connection == nil:
@@ -72,7 +73,8 @@ func (a *Attempt) headers() http.Header {
 	return a.Connection.Request
 }
 
-// cookie returns the value of a cookie, or "". Of several it returns the last one, as http_cookies does.
+// cookie returns the value of the named cookie, or "". If the name occurs several times, the last value wins, as in the
+// http_cookies that authenticators receive.
 func (a *Attempt) cookie(name string) string {
 	if name == "" {
 		return ""
@@ -94,11 +96,13 @@ func (a *Attempt) trustsSessionCookies() bool {
 	if origin := request.Get("Origin"); origin != "" {
 		return a.trustsPage(request) || transport.ListsOrigin(a.Origins, origin)
 	}
-	// Links, images and scripts send no Origin. A later session of a connection no longer knows Sec-Fetch-Site.
+	// Requests for links, images and scripts have no Origin, so check Sec-Fetch-Site. That header is available only during a
+	// connection's first session.
 	return a.Connection != nil && a.Connection.Request != nil && request.Get("Sec-Fetch-Site") != "cross-site"
 }
 
-// transportFor returns the description of the connection for an authenticator, without its cookie unless that counts.
+// transportFor returns the transport details to pass to an authenticator. It removes the authenticator's session cookie if
+// the request comes from an untrusted page.
 func (a *Attempt) transportFor(by *authenticator) map[string]any {
 	about := a.Transport()
 	if by.cookie == "" || a.trustsSessionCookies() {
@@ -135,8 +139,8 @@ func withoutCookie(request http.Header, name string) string {
 	return strings.ToValidUTF8(strings.Join(others, "; "), "?")
 }
 
-// evadesCookieRules reports whether an authenticator, as one realm declares it, may have relied on a cookie that would not
-// have counted in the realm that it has selected.
+// evadesCookieRules reports whether an authenticator may have relied on a cookie that its selected realm would not accept.
+// asked is the authenticator's declaration in the requested realm, and selected its declaration in the selected realm.
 func (a *Attempt) evadesCookieRules(asked, selected *authenticator) bool {
 	return asked.cookie != selected.cookie && (a.byCookie || a.cookie(selected.cookie) != "" && !a.trustsSessionCookies())
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// craKey is the key with which a client signs. A salted key is the base64 text of the derived key:
-// that text is the key of the signature.
+// craKey is the secret with which a client signs a WAMP-CRA challenge. With a salt, the HMAC key is the base64 text of the
+// derived key, and not its raw bytes.
 type craKey struct {
 	secret                []byte
 	salt                  string // empty: not salted
@@ -20,7 +20,7 @@ type craKey struct {
 	plain bool
 }
 
-// signer returns the key of the signature.
+// hmacKey returns the key that signs challenges. It derives the key from the password if necessary.
 func (k *craKey) signer() []byte {
 	if !k.plain || k.salt == "" {
 		return k.secret
@@ -50,11 +50,12 @@ type craChallenge struct {
 	Session      uint64 `json:"session"`
 }
 
-// challenger is the provider in every challenge. The client learns the real one after
+// challengeProvider is the authprovider in every WAMP-CRA challenge. The client learns the real provider only after
 // authentication.
 const challenger = "wamp-router"
 
-// proveCRA follows the WAMP advanced profile, "Challenge Response Authentication".
+// proveCRA challenges the client, and reports whether it has p's secret. See the WAMP advanced profile, "Challenge Response
+// Authentication".
 func proveCRA(a *Attempt, p *principal) (bool, error) {
 	challenge, err := json.Marshal(craChallenge{
 		AuthID: p.authID, AuthRole: p.role.Name, AuthMethod: WampCRA, AuthProvider: challenger,

@@ -6,13 +6,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// leavesNameOpen reports whether a client without an authid may get one from the authenticator, as in
-// Crossbar.io. Its ticket is then often a token that has the name.
+// mayOmitAuthID reports whether the client has sent no authid and the authenticator may assign one, as in Crossbar.io. The
+// client's ticket is then often a token that contains the name.
 func (r *Realm) leavesNameOpen(method string, a *Attempt) bool {
 	return r.crossbar && a.AuthID == "" && (method == Ticket || method == WampCRA) && r.authenticators[method] != nil
 }
 
-// admitNameless is admitDynamic for a client that leavesNameOpen.
+// admitWithoutAuthID asks the authenticator about a client that has sent no authid. It refuses the client unless the
+// authenticator assigns an authid.
 func (r *Realm) admitNameless(ctx context.Context, method string, a *Attempt) (Identity, error) {
 	id, err := r.admitDynamic(ctx, method, a)
 	if err == nil && id.AuthID == orElse(a.name(), a.Guest) {
@@ -21,8 +22,8 @@ func (r *Realm) admitNameless(ctx context.Context, method string, a *Attempt) (I
 	return id, err
 }
 
-// askedName returns the argument authid of an authenticator. Those for Crossbar.io often answer with it, so an
-// anonymous client must not choose it.
+// authIDArgument returns the authid to pass to an authenticator. Authenticators written for Crossbar.io often echo it, so in
+// that dialect an anonymous client gets the generated name instead of the claimed one.
 func (r *Realm) askedName(method string, a *Attempt) any {
 	switch {
 	case !r.crossbar:

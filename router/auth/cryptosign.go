@@ -37,14 +37,14 @@ func proveCryptosign(a *Attempt, p *principal) (string, error) {
 	}
 	for _, name := range candidates {
 		key, err := hex.DecodeString(name)
-		if err == nil && signs(key, message, answer) && p.keys[name] { // other keys take the same time
+		if err == nil && signs(key, message, answer) && p.keys[name] { // verify first, so that unknown keys take the same time
 			return name, nil
 		}
 	}
 	return "", nil
 }
 
-// decoyPublicKey is a valid key, the base point of Ed25519.
+// decoyPublicKey is used to verify a signature if there is no real key to try. It is a valid key, the base point of Ed25519.
 var decoyPublicKey = "58" + strings.Repeat("66", keySize-1)
 
 // parsePublicKey returns a public key in lower-case hex, or "" when it is invalid.
@@ -75,8 +75,8 @@ func signs(key ed25519.PublicKey, message []byte, answer string) bool {
 	return ed25519.Verify(key, message, signature)
 }
 
-// channelID returns 32 bytes for the data of a channel binding. tls-unique usually has 12 bytes,
-// which implementations hash.
+// channelID converts the data of a channel binding to the 32 bytes that cryptosign needs. tls-unique usually has 12 bytes,
+// so implementations hash it.
 func channelID(binding string, data []byte) []byte {
 	if binding == "tls-unique" {
 		digest := sha256.Sum256(data)

@@ -19,10 +19,11 @@ func mac(key []byte, message string) []byte {
 	return h.Sum(nil)
 }
 
-// processKey is the secret for decoys in realms without secrets.
+// processKey is the secret from which decoys (fake principals for unknown names) are derived in a realm that has no other
+// secret.
 var processKey = randomSecret()
 
-// decoyKey returns the secret from which decoys are derived.
+// decoyKey returns the secret from which the realm's decoys (fake principals for unknown names) are derived.
 func (r *Realm) decoyKey(given []byte, secrets *secrets) []byte {
 	switch {
 	case len(given) > 0:
@@ -34,9 +35,9 @@ func (r *Realm) decoyKey(given []byte, secrets *secrets) []byte {
 	return mac(given, "decoys of realm "+r.name)
 }
 
-// decoy returns a fake principal for an unknown name, the same for each attempt. It has the methods
-// and parameters of some principal of the realm, its own salt, and random secrets. If method is
-// given, that principal has the method, when any has.
+// decoy returns a fake principal for an unknown name, the same for each attempt. It copies the methods and parameters of a
+// real principal, and has its own salt and pseudo-random secrets. If method is not empty, it copies a principal that
+// supports method, if there is any.
 func (r *Realm) decoy(name, method string) *principal {
 	like := r.template(name, method)
 	d := &principal{authID: name, decoy: true, role: like.role}
@@ -59,7 +60,7 @@ func (r *Realm) decoy(name, method string) *principal {
 	return d
 }
 
-// decoyCRA returns a fake key with the same parameters as another.
+// decoyCRA returns a fake WAMP-CRA key for an unknown name. The argument like supplies the parameters of the key derivation.
 func (r *Realm) decoyCRA(name string, like *craKey) *craKey {
 	return &craKey{
 		secret: r.decoySecret("wampcra", name), salt: fakeSalt(like.salt, r.decoySecret("wampcra salt", name)),
@@ -67,11 +68,11 @@ func (r *Realm) decoyCRA(name string, like *craKey) *craKey {
 	}
 }
 
-// decoySecret returns a secret for a name, the same for each attempt.
+// decoySecret derives a fake secret from a label and an unknown name. The result is the same for each attempt.
 func (r *Realm) decoySecret(what, name string) []byte { return mac(r.key, what+"\x00"+name) }
 
-// template returns the principal that a decoy imitates. When none has the method, because an
-// authenticator provides it, it is a plain one.
+// template returns the real principal that the fake principal for name imitates. If no principal supports method, because
+// only an authenticator provides it, template returns a principal with default parameters.
 func (r *Realm) template(name, method string) *principal {
 	able := r.order
 	if method != "" {
@@ -88,7 +89,7 @@ func (r *Realm) template(name, method string) *principal {
 	return able[r.number("like\x00"+name)%uint64(len(able))]
 }
 
-// anyRole returns a role of the realm for a decoy.
+// anyRole picks a role of the realm for the fake principal of an unknown name, the same for each attempt.
 func (r *Realm) anyRole(name string) *Role {
 	names := slices.Sorted(maps.Keys(r.roles))
 	if len(names) == 0 {
@@ -97,7 +98,7 @@ func (r *Realm) anyRole(name string) *Role {
 	return r.roles[names[r.number("role\x00"+name)%uint64(len(names))]]
 }
 
-// number returns a pseudo-random number for a text.
+// keyedHash returns a pseudo-random number that depends only on text and the realm's secret key.
 func (r *Realm) number(text string) uint64 { return binary.BigEndian.Uint64(mac(r.key, text)) }
 
 // fakeSalt returns random bytes in the encoding and length of another salt.

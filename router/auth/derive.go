@@ -13,7 +13,7 @@ func DeriveCRA(secret string, salt v1alpha1.CRASalt) (string, error) {
 	return password.CRA(secret, salt.Salt, int(salt.Iterations), int(salt.KeyLength))
 }
 
-// KDF are the parameters of a salted SCRAM password. Memory is in KiB, for Argon2.
+// KDF holds the parameters of the key derivation for a SCRAM password. Memory is in KiB, and is used by Argon2.
 type KDF struct {
 	Name       v1alpha1.KDF
 	Salt       []byte
@@ -26,8 +26,7 @@ func (k KDF) SaltedPassword(secret string) ([]byte, error) {
 	return password.Salted(secret, string(k.Name), k.Salt, k.Iterations, k.Memory)
 }
 
-// ScramKeys are the keys of RFC 5802, section 3. A client has all of them, and a router the last
-// two.
+// ScramKeys are the keys of RFC 5802, section 3. A client has all three, and a router only Stored and Server.
 type ScramKeys struct{ Client, Stored, Server []byte }
 
 // DeriveSCRAM derives the keys of a SCRAM credential.

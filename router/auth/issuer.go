@@ -21,22 +21,22 @@ import (
 // issuer verifies the tokens of one issuer for one audience.
 type issuer struct {
 	name, audience string
-	// only refuses tokens that have further audiences.
+	// singleAudience is true if tokens with additional audiences are refused.
 	only                           bool
 	authIDClaim, roleClaim, cookie string
 	audienceClaim, role            string
 	authIDPrefix                   string
-	// attributeClaims has the claim of each attribute.
+	// attributeClaims maps each client attribute to the claim that holds its value.
 	attributeClaims map[string]string
 	verifier        *oidc.IDTokenVerifier
-	// missing is why there are no keys; nil when there are.
+	// keysErr is the reason why the issuer's public keys could not be loaded, or nil.
 	missing error
 	keyIDs  []string
 	// unknownKey is when a token last named a key that is not in keyIDs, in seconds since 1970.
 	unknownKey atomic.Int64
 }
 
-// algorithms are the signatures that are accepted: all with a public key.
+// algorithms lists the accepted signature algorithms of tokens. All of them are asymmetric.
 var algorithms = []string{
 	string(jose.RS256), string(jose.RS384), string(jose.RS512), string(jose.PS256), string(jose.PS384), string(jose.PS512),
 	string(jose.ES256), string(jose.ES384), string(jose.ES512), string(jose.EdDSA),
@@ -58,7 +58,7 @@ func (r *Realm) newIssuer(t *v1alpha1.TokenIssuer, secrets *secrets) *issuer {
 	return i
 }
 
-// accountMethod names the method in problems.
+// accountMethod is the value of Problem.Method for a log-in with a ServiceAccount token.
 const accountMethod = "the token of a ServiceAccount"
 
 // newAccountIssuer returns the issuer of the tokens of ServiceAccounts. Its name, its keys and the
@@ -77,7 +77,8 @@ func (r *Realm) newAccountIssuer(authID string, secrets *secrets) *issuer {
 	return i
 }
 
-// use sets the keys of the issuer, a JSON Web Key Set. Keys that cannot be used are left out.
+// setKeys loads the issuer's public keys from a JSON Web Key Set, and skips unusable keys. err is the error, if any, from
+// reading the set.
 func (i *issuer) use(set []byte, err error) {
 	var keys struct {
 		Keys []json.RawMessage `json:"keys"`
@@ -105,7 +106,7 @@ func (i *issuer) use(set []byte, err error) {
 	})
 }
 
-// lacksKeys returns the refusal of a token while the keys are missing.
+// missingKeysRefusal returns the temporary refusal for tokens that arrive while the issuer's public keys are missing.
 func (i *issuer) lacksKeys() error {
 	return &Refusal{URI: wamp.ErrAuthenticationFailed, Message: "the router has no keys of the token's issuer", Temporary: true,
 		Cause: fmt.Errorf("issuer %s: %w", orElse(i.name, "of ServiceAccounts"), i.missing)}
@@ -117,7 +118,8 @@ func (i *issuer) verify(ctx context.Context, token string) (*proof, error) {
 		i.unknownKey.Store(time.Now().Unix())
 		return nil, i.lacksKeys()
 	}
-	// These refusals come first, since no new key would change them.
+	// Check audience and expiry before the signature. An unknown key makes the client retry, which would not help with these
+	// errors.
 	claims, _ := readClaims(token)
 	switch got := i.audiencesOf(claims); {
 	case !slices.Contains(got, i.audience):
@@ -147,8 +149,8 @@ func (i *issuer) verify(ctx context.Context, token string) (*proof, error) {
 	return nil, refusedToken("the signature of the token is not by a key of its issuer, or the token is not valid yet or has no expiry")
 }
 
-// UnknownTokenKeys yields each issuer of which a token came whose key the realm does not have, and the time
-// of the last such token in seconds since 1970.
+// UnknownTokenKeys yields each issuer for which a client has presented a token signed with an unknown key, and the Unix time
+// of the last such token in seconds.
 func (r *Realm) UnknownTokenKeys(yield func(issuer string, at int64) bool) {
 	for _, i := range r.tokens.all() {
 		if at := i.unknownKey.Load(); at != 0 && !yield(i.name, at) {

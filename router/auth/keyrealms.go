@@ -4,7 +4,8 @@ import (
 	"slices"
 )
 
-// keyOwners returns the realms that the static cryptosign key of a client may select, as in Crossbar.io.
+// keyOwners returns the realms in r.keyRealms that declare the client's cryptosign public key. As in Crossbar.io, the key
+// selects the realm of a client that names none.
 func (r *Realm) keyOwners(a *Attempt) []*Realm {
 	return slices.DeleteFunc(slices.Clone(r.keyRealms), func(in *Realm) bool {
 		p := in.find(Cryptosign, a)
@@ -12,7 +13,8 @@ func (r *Realm) keyOwners(a *Attempt) []*Realm {
 	})
 }
 
-// admitByKey admits a client without a realm to the only one that has its key.
+// admitByKey admits a client that names no realm to the realm that declares its public key. It refuses the client unless
+// exactly one realm declares the key.
 func (r *Realm) admitByKey(a *Attempt) (Identity, error) {
 	owners := r.keyOwners(a)
 	if first := r.keyRealms[0]; len(owners) != 1 {

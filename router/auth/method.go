@@ -1,6 +1,6 @@
 package auth
 
-// Methods of authentication, as they stand in HELLO.Details.authmethods.
+// Authentication methods, as named in HELLO.Details.authmethods.
 const (
 	Anonymous   = "anonymous"
 	Ticket      = "ticket"
@@ -12,10 +12,10 @@ const (
 	oldSCRAM = "scram"
 )
 
-// Providers of authentication, as they stand in WELCOME.Details.authprovider.
+// Authentication providers, as named in WELCOME.Details.authprovider.
 const (
-	static  = "static"  // a WampRealm
-	dynamic = "dynamic" // an authenticator
+	static  = "static"  // declared in a WampRealm
+	dynamic = "dynamic" // decided by an authenticator
 )
 
 // named reports whether a method requires the client's name.

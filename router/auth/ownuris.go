@@ -17,14 +17,15 @@ func (id Identity) ProvenAuthID() string {
 	return ""
 }
 
-// vouchesForName reports whether an authenticator has checked the authid that results from its answer.
+// vouchesForName reports whether the authenticator has verified the session's authid, so that the client could not choose it
+// freely.
 func (v *verdict) vouchesForName(a *Attempt, method string) bool {
 	switch {
-	case method == Anonymous: // an authenticator often answers with the name that it was given
+	case method == Anonymous: // an authenticator often just echoes the authid that it was passed
 		return v.authID != "" && v.authID != a.AuthID && v.authID != a.Guest
 	case v.authID != "":
 		return true
-	case method == Cryptosign: // an authenticator that returns no key has checked only the key, which is then the name
+	case method == Cryptosign: // an authenticator that returns no key has checked only the key, and not a claimed authid
 		return a.AuthID == "" || v.keys != nil
 	}
 	return a.AuthID != ""
@@ -101,8 +102,9 @@ func (r *Role) expand(authID, value string) *Role {
 	return &role
 }
 
-// addUpToName adds a prefix permission that ends with a placeholder. As a prefix it would also match longer names, so it
-// is added for the URI itself and for the URIs below it, with the actions that the prefix would give there.
+// addPlaceholderPrefix adds a prefix permission whose URI ended with a placeholder, such as {authid}. As a plain prefix,
+// "user.al" would also match "user.alice". So it adds one permission for uri itself and one for the prefix uri+".", each
+// with the actions that the plain prefix would allow there.
 func (r *Role) addUpToName(uri string, allow Action) {
 	asText := *r
 	asText.addPrefix(uri, allow)
@@ -111,7 +113,7 @@ func (r *Role) addUpToName(uri string, allow Action) {
 	r.addPrefix(uri+".", below)
 }
 
-// addPrefix adds a permission to a copy of the list, which other roles may share.
+// addPrefix adds a prefix permission. It copies r.prefix first, because other roles may share that slice.
 func (r *Role) addPrefix(uri string, allow Action) {
 	added := prefix{uri, allow}
 	at, found := slices.BinarySearchFunc(r.prefix, added, comparePrefixes)
@@ -123,7 +125,7 @@ func (r *Role) addPrefix(uri string, allow Action) {
 	r.prefix = slices.Concat(r.prefix[:at], []prefix{added}, r.prefix[at:])
 }
 
-// addWildcard is like addPrefix.
+// addWildcard adds a wildcard permission. It copies r.wildcard first, because other roles may share that slice.
 func (r *Role) addWildcard(uri string, allow Action) {
 	added := newWildcard(uri, allow)
 	at, found := slices.BinarySearchFunc(r.wildcard, added, compareWildcards)

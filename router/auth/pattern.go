@@ -8,11 +8,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// AllowsPattern reports whether the role may perform action on every URI that the pattern matches,
-// since the callee of a pattern gets the calls of all of them. The most specific permissions of
-// each URI apply. So permissions that are narrower than the pattern must allow the action, as well
-// as one that covers it. URIs that begin with wamp. are ignored, because they cannot be registered.
-// A nil Role allows nothing.
+// AllowsPattern reports whether the role may perform action on every URI that the pattern matches, since the callee of a
+// pattern receives the calls of all these URIs. The most specific permissions of each URI apply. So the action must be
+// allowed by a permission that covers the whole pattern, and by all narrower permissions. URIs that begin with wamp. are
+// ignored, because they cannot be registered. A nil Role allows nothing.
 func (r *Role) AllowsPattern(action Action, match wamp.Match, uri string) bool {
 	if match == wamp.Exact {
 		return r.Allows(action, uri)
@@ -38,18 +37,19 @@ func (r *Role) AllowsPattern(action Action, match wamp.Match, uri string) bool {
 	return prefixes != refused && wildcards != refused && (prefixes == allowed || wildcards == allowed)
 }
 
-// patternDecision is what the permissions of one kind allow for all URIs that a pattern matches.
+// patternDecision is the result of checking all URIs of a pattern against either the prefix or the wildcard permissions of a
+// role.
 type patternDecision uint8
 
 const (
-	// undecided: they allow the action where they match, but do not match all URIs.
+	// undecided means that no permission refuses the action, but none covers all URIs of the pattern.
 	undecided patternDecision = iota
 	allowed
-	refused // for at least some
+	refused // for at least one URI of the pattern
 )
 
-// decide returns the decision of a permission that matches some or all of the URIs, after more
-// specific permissions were considered.
+// decide returns the decision of one permission on a pattern, after all more specific permissions have left it undecided.
+// overlaps is true if the permission matches some URIs of the pattern, and covers if it matches all.
 func decide(overlaps, covers, allows bool) patternDecision {
 	switch {
 	case (covers || overlaps) && !allows:
@@ -97,8 +97,7 @@ func (r *Role) wildcardsOn(action Action, match wamp.Match, uri string) patternD
 	return undecided
 }
 
-// meet reports whether a URI without an exact permission exists that begins with the prefix and
-// matches the wildcard pattern.
+// overlap reports whether some URI begins with prefix, matches wildcard, and has no exact permission.
 func (r *Role) meet(prefix, wildcard string) bool {
 	if !v1alpha1.PrefixMeetsWildcard(prefix, wildcard) {
 		return false
@@ -113,8 +112,8 @@ func (r *Role) meet(prefix, wildcard string) bool {
 	return !decided
 }
 
-// wildcardsMeet reports whether a URI can match both patterns, and whether all that match b match
-// a.
+// wildcardsOverlap reports whether some URI matches both wildcard patterns, and whether pattern a matches every URI of
+// pattern b.
 func wildcardsMeet(a, b []string) (meet, covers bool) {
 	if len(a) != len(b) {
 		return false, false

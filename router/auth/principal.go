@@ -8,13 +8,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/attributes"
 )
 
-// principal is a principal of a realm, or a decoy.
+// principal holds the role and the credentials of a declared user, or of a decoy, which is a fake user for an unknown name.
 type principal struct {
 	authID     string
 	role       *Role
 	attributes *attributes.Set
-	decoy      bool // never admitted, whatever it proves
-	// The credentials; nil where there is none.
+	decoy      bool // true for a fake principal, which is never admitted
+	// The credentials for each method. A field is nil if the principal cannot use that method.
 	ticket      *ticketKey
 	cra         *craKey
 	scram       *scramKeys
@@ -51,8 +51,8 @@ func (p *principal) can(method string) bool {
 	return false
 }
 
-// add compiles one principal. A credential without its secret gets a random one: to clients it
-// looks like any other.
+// add compiles a principal and adds it to the realm. A credential whose secret cannot be read gets a random secret, so that
+// clients cannot distinguish it from a working credential.
 func (r *Realm) add(declared *v1alpha1.Principal, secrets *secrets) {
 	p := &principal{authID: declared.AuthID, role: r.roles[declared.Role]}
 	if declared.Attributes != nil {

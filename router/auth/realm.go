@@ -19,36 +19,38 @@ type Realm struct {
 	roles      map[string]*Role
 	anonymous  *Role // nil when anonymous clients are not admitted
 	principals map[string]*principal
-	// order is the principals in the order of their declaration, for decoys. byKey are those with a
-	// public key.
+	// order lists the principals in the order of their declaration; decoys pick their template from it. byKey maps
+	// cryptosign public keys to principals.
 	order []*principal
 	byKey map[string]*principal
-	// ofTenant is set for a realm outside the namespace of its WampCluster.
+	// ofTenant is true if the WampRealm is in another namespace than its WampCluster.
 	ofTenant bool
-	// authenticators by method.
+	// authenticators maps each authentication method to its authenticator.
 	authenticators map[string]*authenticator
-	// keyRealms and tenants are set by WithoutRealm; see admitByKey and leavesToTenants.
+	// keyRealms and tenants serve clients that name no realm, and are set only by WithoutRealm. keyRealms lists the realms
+	// that a cryptosign key can select (see admitByKey). tenants holds the rules of the realms outside the WampCluster's
+	// namespace (see leavesToTenants).
 	keyRealms []*Realm
 	tenants   *Realm
-	// warn is Options.Warn.
+	// warn logs a warning about an unsafe configuration. It may be nil. See Options.Warn.
 	warn   func(message string)
-	warned *sync.Map // authids
-	// offered are the methods that some client can use.
+	warned *sync.Map // the authids that warn was already called for
+	// offered is the set of authentication methods that at least one client can use.
 	offered map[string]bool
 	tokens  tokens
-	// attributeNames are the attributes that any log-in declares.
+	// attributeNames is the set of client attributes that the realm declares for any method of log-in.
 	attributeNames map[string]bool
-	// key is the secret of the decoys.
+	// key is the secret from which fake principals for unknown names are derived.
 	key      []byte
 	problems []Problem
 }
 
-// Problem is why a principal cannot use a method.
+// Problem describes why a principal cannot log in by a declared method, or why an issuer's tokens cannot be verified.
 type Problem struct {
 	Realm   string
 	AuthID  string
 	Method  string
-	Issuer  string // whose tokens cannot be verified, if that is the problem
+	Issuer  string // set if this issuer's tokens cannot be verified
 	Message string // the problem and its solution
 }
 
@@ -61,11 +63,11 @@ func (p Problem) String() string {
 
 // Options are the inputs of CompileWith besides the WampRealm.
 type Options struct {
-	// Secret returns the data of a Secret. Nil means that there are none.
+	// Secret returns the data of a Secret, and whether the Secret exists. If the field is nil, there are no Secrets.
 	Secret func(namespace, name string) (map[string][]byte, bool)
-	// Key is the secret from which decoys are derived. It should not change when the router
-	// restarts, and should be the same on every replica. When it is empty it is derived from the
-	// secrets of the realm, and so changes with them. Without any it is random for each process.
+	// Key is the secret from which decoys (fake principals for unknown names) are derived. It should not change when the
+	// router restarts, and should be the same on every replica. If Key is empty, it is derived from the realm's secrets, and
+	// so changes with them. If the realm has no secrets either, it is random for each process.
 	Key []byte
 	// Warn is called once for each authenticator whose answers reveal which names exist, and for each
 	// principal that signs a webhook with its WAMP-CRA secret. It may be nil.
@@ -121,7 +123,8 @@ func (r *Realm) OwnIDs() bool { return r != nil && r.ownIDs }
 // HTTP reports whether the realm can be used by HTTP requests. It is false for a nil Realm.
 func (r *Realm) HTTP() bool { return r != nil && r.http }
 
-// DeclaresAttribute reports whether any log-in of the realm declares an attribute. It is false for a nil Realm.
+// DeclaresAttribute reports whether the realm declares the named client attribute for any method of log-in. It returns false
+// for a nil Realm.
 func (r *Realm) DeclaresAttribute(name string) bool { return r != nil && r.attributeNames[name] }
 
 // Problems returns the principals that cannot authenticate as declared. It is empty for a nil
@@ -142,7 +145,7 @@ func (r *Realm) Role(name string) *Role {
 	return r.roles[name]
 }
 
-// Identity is the identity of a session.
+// Identity is the result of a log-in: who the client is, how it was authenticated, and its role.
 type Identity struct {
 	// Realm is the realm that the client joins, when an authenticator selected another one;
 	// otherwise empty.
@@ -158,26 +161,29 @@ type Identity struct {
 	PodNamespace string
 	// Expires is when the client's token expires. It is zero without a token.
 	Expires time.Time
-	// Attributes are the verified facts that the realm has selected. It is nil without any.
+	// Attributes are the facts about the client that were verified at log-in, such as its tenant. It is nil if there are
+	// none.
 	Attributes *attributes.Set
-	// basis is nil if all its fields are zero. It is a pointer because every session has an Identity.
+	// basis records how the log-in was verified. It is nil if all its fields are zero. It is a pointer to save memory,
+	// because every session has an Identity.
 	basis *basis
 }
 
-// basis is what a log-in has relied on. It does not change once the client is admitted.
+// loginBasis records how a log-in was verified, so that the session can be checked against changed rules. It does not change
+// once the client is admitted.
 type basis struct {
 	// issuer has verified the client's token. It is nil without a token.
 	issuer *issuer
-	// vouched reports that an authenticator has checked AuthID.
+	// vouched is true if an authenticator has verified Identity.AuthID.
 	vouched bool
 	// holds reports whether the client's key or certificate still belongs to the principal.
 	holds func(p *principal) bool
-	// again reports whether a realm accepts the client's token or signature, or takes the same attributes from the
-	// authenticator's answer. It is nil without any of these.
+	// recheck reports whether the realm r still accepts the client's token or signature, or reads the same attributes from
+	// the authenticator's answer. It is nil if the log-in used none of these.
 	again func(r *Realm) bool
 }
 
-// reliedOn returns the basis of the log-in.
+// basisOrZero returns *id.basis, or the zero value if id.basis is nil.
 func (id *Identity) reliedOn() basis {
 	if id.basis == nil {
 		return basis{}
@@ -185,12 +191,11 @@ func (id *Identity) reliedOn() basis {
 	return *id.basis
 }
 
-// ExtraIsPublic reports whether other clients may read Extra. That of SCRAM is only for the client
-// itself.
+// ExtraIsPublic reports whether other clients may read id.Extra. After a SCRAM log-in, Extra is only for the client itself.
 func (id Identity) ExtraIsPublic() bool { return id.Method != SCRAM && id.Method != oldSCRAM }
 
-// Echoes reports whether WELCOME returns the authextra of HELLO, as Crossbar.io does: its clients
-// describe themselves there.
+// Echoes reports whether WELCOME repeats the authextra of HELLO. Crossbar.io does so, and its clients use authextra to
+// describe themselves.
 func (r *Realm) Echoes(id Identity) bool {
 	return r.Crossbar() && id.Provider == static && (id.Method == Anonymous || id.Method == Ticket)
 }

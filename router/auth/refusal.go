@@ -6,18 +6,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Refusal is why a client is not admitted. URI and Message are for the client.
+// Refusal is the error of a failed log-in. URI and Message are sent to the client.
 type Refusal struct {
 	URI     string
 	Message string
-	// Args and Kwargs are those of the ERROR with which an authenticator refused.
+	// Args and Kwargs are the arguments of the ERROR with which an authenticator refused the client.
 	Args   []any
 	Kwargs map[string]any
-	// Relayed is set when URI is that of an authenticator's ERROR.
+	// Relayed is true if URI comes from an authenticator's ERROR.
 	Relayed bool
-	// Denied is set when the client or an authenticator is the reason, and not the router.
+	// Denied is true if the credentials are wrong or an authenticator has refused them, as opposed to a failure of the
+	// router.
 	Denied bool
-	// Logged is set when the message helps administrators and has no secret.
+	// Logged is true if Message should be logged, because it helps administrators and contains no secret.
 	Logged bool
 	// Temporary is set when the client may be admitted at its next attempt.
 	Temporary bool
@@ -42,8 +43,8 @@ func failed(cause error, format string, args ...any) error {
 	return &Refusal{URI: wamp.ErrAuthenticationFailed, Message: fmt.Sprintf(format, args...), Cause: cause}
 }
 
-// unmatched returns the refusal when the realm supports none of the client's methods. missing is
-// what the client did not send for a supported method.
+// unmatched returns the refusal for a client that offers no usable method. If HELLO only lacked a detail of a supported
+// method, missing is the message that says so.
 func unmatched(methods []string, missing string) error {
 	switch {
 	case missing != "":
@@ -56,7 +57,7 @@ func unmatched(methods []string, missing string) error {
 		Message: fmt.Sprintf("the realm does not support authentication by %s", shorten(methods))}
 }
 
-// shorten returns the start of a client's list of methods.
+// shorten formats a client's list of methods for an error message. It truncates long lists and long names.
 func shorten(methods []string) string {
 	const most = 5
 	text := ""

@@ -2,8 +2,8 @@ package auth
 
 import "context"
 
-// Renew returns the identity that a session with a token has by a fresh one. The token must prove the same identity, so
-// only the expiry can differ. The error is a *Refusal.
+// Renew verifies a fresh token for a session that has logged in with a token, and returns the renewed identity. The token
+// must prove the same identity as current, so only the expiry can differ. The error is a *Refusal.
 func (r *Realm) Renew(ctx context.Context, current Identity, token string) (Identity, error) {
 	by := r.tokens.of(token)
 	before := current.reliedOn().issuer

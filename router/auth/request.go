@@ -6,21 +6,21 @@ import (
 	"crypto/subtle"
 )
 
-// Requests that prove who they come from by themselves, without a challenge.
+// This file authenticates HTTP requests, which carry their credentials and cannot be challenged.
 
-// AdmitAnonymous is Admit for a request without credentials. It is quick where anonymous clients are
-// admitted.
+// AdmitAnonymous is like Admit, for an HTTP request without credentials. It has a fast path for realms that admit anonymous
+// clients.
 func (r *Realm) AdmitAnonymous(ctx context.Context, a *Attempt) (Identity, error) {
 	byCookie, _ := r.sessionCookie(a)
-	if r.anonymous != nil && byCookie == nil && len(a.Methods) == 1 && !r.tokens.any() { // which may be in a cookie
+	if r.anonymous != nil && byCookie == nil && len(a.Methods) == 1 && !r.tokens.any() { // a token may be in a cookie
 		return Identity{AuthID: a.Guest, Method: Anonymous, Provider: static, Role: r.anonymous}, nil
 	}
 	return r.Admit(ctx, a)
 }
 
-// AdmitTicket authenticates a request with a ticket. When it names no principal, the ticket
-// identifies it, if it is no token of an issuer; an authenticator then gets an empty authid. Cookies do
-// not count: browsers add them to every request.
+// AdmitTicket authenticates an HTTP request by a ticket. If the request has no authid, the ticket alone identifies the
+// client: as an issuer's token, as a principal's ticket, or through an authenticator, which gets an empty authid. Cookies
+// are ignored, because browsers add them to every request.
 func (r *Realm) AdmitTicket(ctx context.Context, a *Attempt, ticket string) (Identity, error) {
 	a.Methods, a.ignoresCookies = []string{Ticket}, true
 	a.Challenge = func(string, map[string]any) (string, map[string]any, error) { return ticket, nil, nil }
@@ -32,7 +32,7 @@ func (r *Realm) AdmitTicket(ctx context.Context, a *Attempt, ticket string) (Ide
 	}
 	digest := sha256.Sum256([]byte(ticket))
 	var owner *principal
-	for _, p := range r.order { // all of them, so that the time does not depend on the ticket
+	for _, p := range r.order { // no early exit, so that the time does not depend on the ticket
 		if p.ticket != nil && subtle.ConstantTimeCompare(digest[:], p.ticket.digest[:]) == 1 && owner == nil {
 			owner = p
 		}
@@ -52,8 +52,8 @@ func (r *Realm) AdmitTicket(ctx context.Context, a *Attempt, ticket string) (Ide
 	return Identity{}, denied()
 }
 
-// AdmitProof authenticates a request that was signed with the secret of a principal with WAMP-CRA. Proves reports
-// whether a secret is the right one. It is called for unknown names too.
+// AdmitProof authenticates a request that was signed with a principal's WAMP-CRA secret. proves reports whether the
+// signature was made with the given secret. It is called for unknown names too.
 func (r *Realm) AdmitProof(authID string, proves func(secret []byte) bool) (Identity, error) {
 	return r.AdmitSigned(SignedRequest{AuthID: authID, Proves: proves})
 }

@@ -13,26 +13,29 @@ import (
 
 // Role is a compiled set of permissions. It does not change.
 //
-// An exact permission decides alone. Otherwise the longest matching prefix decides, and the
-// wildcard pattern with the longest literal head (its components before the first empty one), then
-// the one with more literal components. When both match, only what both allow is allowed. So a
-// narrow permission can restrict a wide one. Permissions with the same pattern are combined.
+// An exact permission decides alone. Otherwise the longest matching prefix and the most specific matching wildcard pattern
+// decide. The most specific pattern has the most components before its first empty one; more literal components break a tie.
+// If both a prefix and a wildcard pattern match, both must allow the action. So a narrow permission can restrict a wide one.
+// Permissions with the same pattern are combined.
 type Role struct {
 	Name     string
 	trust    *int32
 	exact    map[string]Action
 	prefix   []prefix   // longest first
 	wildcard []wildcard // most specific first
-	// wildcardFirst lets the wildcard pattern decide alone, as in Crossbar.io.
+	// wildcardFirst is true if a matching wildcard permission overrides prefix permissions, as in Crossbar.io.
 	wildcardFirst bool
 
-	authorizer *Authorizer // asked where no permission matches; nil without one
+	authorizer *Authorizer // asked if no permission matches; may be nil
 
-	own []v1alpha1.Permission // those with placeholders, which grant only in the result of ForClient
-	// unfilled is nil unless permissions use an attribute whose value is not filled in.
+	// templated lists the permissions with placeholders, such as {authid}. They grant nothing until ForClient expands them.
+	own []v1alpha1.Permission
+	// unfilled handles the permissions with {attribute:NAME} while that placeholder has no value. It is nil if there are no
+	// such permissions.
 	unfilled *unfilled
 
-	registrable *Role // see withRegistrable; nil when it is the same
+	// registrable is this role without its permissions on wamp.* URIs, or nil if it has none. See withRegistrable.
+	registrable *Role
 }
 
 type prefix struct {
@@ -42,9 +45,9 @@ type prefix struct {
 
 type wildcard struct {
 	uri        string
-	components []string // "" stands for any
+	components []string // "" matches any component
 	head       int      // literal components before the first ""
-	literal    int      // literal components in all
+	literal    int      // total number of literal components
 	allow      Action
 }
 
@@ -101,7 +104,7 @@ func newWildcard(uri string, allow Action) wildcard {
 	return w
 }
 
-// setWildcardFirst sets which permission decides. It is called before the role is used.
+// setWildcardFirst sets whether wildcard permissions override prefix permissions. It must be called before the role is used.
 func (r *Role) setWildcardFirst(first bool) {
 	r.wildcardFirst = first
 	if r.registrable != nil {
@@ -132,7 +135,8 @@ func (r *Role) Actions(uri string) Action {
 	return allow
 }
 
-// granted is Actions without the permissions that are unfilled.
+// granted returns the actions that the role allows on uri. Unlike Actions, it ignores permissions whose attribute
+// placeholder has no value.
 func (r *Role) granted(uri string) Action {
 	if allow, ok := r.exact[uri]; ok {
 		return allow
@@ -149,7 +153,7 @@ func (r *Role) granted(uri string) Action {
 	return allow
 }
 
-// byPrefix returns what the longest prefix of uri allows.
+// byPrefix returns the actions of the longest prefix permission that matches uri.
 func (r *Role) byPrefix(uri string) (allow Action, found bool) {
 	for i := range r.prefix {
 		if strings.HasPrefix(uri, r.prefix[i].uri) {
@@ -159,9 +163,9 @@ func (r *Role) byPrefix(uri string) (allow Action, found bool) {
 	return 0, false
 }
 
-// withRegistrable adds the role without permissions on wamp. URIs, for patterns that callees
-// register. The router answers calls of wamp. procedures itself. So a permission that restricts
-// them must not prevent a callee from registering a pattern for everything.
+// withRegistrable sets r.registrable to the role without its permissions on wamp.* URIs, and returns r. Pattern
+// registrations are checked against that role. The router answers wamp.* calls itself, so a permission that restricts them
+// must not prevent a callee from registering a catch-all pattern.
 func (r *Role) withRegistrable(from *v1alpha1.Role) *Role {
 	rest := slices.DeleteFunc(slices.Clone(from.Permissions), func(p v1alpha1.Permission) bool {
 		return strings.HasPrefix(p.URI, "wamp.") || p.URI == "wamp" && p.Match != v1alpha1.PatternPrefix

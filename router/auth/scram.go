@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// scramKeys is what is stored of a SCRAM password (RFC 5802, section 3).
+// scramKeys holds the keys and parameters that a server stores in place of a SCRAM password (RFC 5802, section 3).
 type scramKeys struct {
 	kdf                v1alpha1.KDF
 	salt               string // base64
@@ -55,7 +55,7 @@ func proveSCRAM(a *Attempt, p *principal) (ok bool, extra map[string]any, err er
 	}
 	message := scramMessage(method, a.AuthID, a.nonce(), both, keys, append([]byte(bindingFlag(binding)+",,"), data...))
 	ok, verifier := keys.check(message, proof)
-	if method == oldSCRAM { // it has no channel binding and does not repeat the nonce
+	if method == oldSCRAM { // this variant has no channel binding and does not repeat the nonce
 		return ok, map[string]any{"scram_server_signature": verifier}, nil
 	}
 	return ok && answersBinding(answer, both, binding, data), map[string]any{"verifier": verifier}, nil
@@ -90,7 +90,8 @@ func (k *scramKeys) check(message, proof string) (ok bool, verifier string) {
 	return ok, base64.StdEncoding.EncodeToString(mac(k.server, message))
 }
 
-// answersBinding reports whether AUTHENTICATE.Extra repeats the agreed values. They are not secret.
+// answersBinding reports whether AUTHENTICATE.Extra repeats the nonce and the channel binding. These values are not secret,
+// so the comparison need not take constant time.
 func answersBinding(answer map[string]any, nonce, binding string, data []byte) bool {
 	gotNonce, _ := answer["nonce"].(string)
 	gotBinding, _ := answer["channel_binding"].(string)
@@ -105,5 +106,5 @@ func bindingFlag(binding string) string {
 	return "p=" + binding
 }
 
-// escapeName is that of RFC 5802, section 5.1.
+// escapeName escapes a user name as in RFC 5802, section 5.1.
 var escapeName = strings.NewReplacer("=", "=3D", ",", "=2C").Replace

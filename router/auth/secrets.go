@@ -16,13 +16,12 @@ import (
 type secrets struct {
 	namespace string
 	get       func(namespace, name string) (map[string][]byte, bool)
-	seen      hash.Hash // of all values that were read
-	read      int       // how many values
+	seen      hash.Hash // hash of all secret values that were read
+	read      int       // number of secret values that were read
 }
 
-// value returns the content of a key without surrounding white space, such as the line feed of an
-// editor. With an error it returns a random value. Errors name the Secret and key, and never
-// contain a value.
+// value returns the value that ref points to, without surrounding white space such as a final line feed. On an error it also
+// returns a random value. Errors name the Secret and key, and never contain a value.
 func (s *secrets) value(ref v1alpha1.SecretKeyReference) ([]byte, error) {
 	if s.get == nil {
 		return randomSecret(), fmt.Errorf("there is no Secret %s", s.place(ref))
@@ -45,8 +44,8 @@ func (s *secrets) value(ref v1alpha1.SecretKeyReference) ([]byte, error) {
 	return content, nil
 }
 
-// plain returns the content of a key that is no secret, such as public keys. It has no part in the
-// decoys, which must not change with it.
+// publicValue returns a value of a Secret that is not confidential, such as public keys. It leaves the value out of s.seen,
+// so that the fake principals derived from that hash do not change with it.
 func (s *secrets) plain(ref v1alpha1.SecretKeyReference) ([]byte, error) {
 	if s.get != nil {
 		if data, ok := s.get(s.namespace, ref.Name); ok && len(data[ref.Key]) > 0 {
@@ -59,7 +58,7 @@ func (s *secrets) plain(ref v1alpha1.SecretKeyReference) ([]byte, error) {
 	return nil, fmt.Errorf("there is no Secret %s with the key %s", s.place(ref), ref.Key)
 }
 
-// key returns a value of 32 bytes.
+// key returns the 32-byte key that ref points to, decoded from base64 or hex.
 func (s *secrets) key(ref v1alpha1.SecretKeyReference) ([]byte, error) {
 	text, err := s.value(ref)
 	if err != nil {
@@ -95,7 +94,6 @@ func parseKey(text string) ([]byte, error) {
 // keySize is the size of SHA-256 hashes and Ed25519 public keys in bytes.
 const keySize = 32
 
-// randomSecret returns a random secret.
 func randomSecret() []byte {
 	secret := make([]byte, keySize)
 	_, _ = rand.Read(secret)

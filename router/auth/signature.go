@@ -11,24 +11,24 @@ import (
 type SignedRequest struct {
 	AuthID string
 	Scheme v1alpha1.SignatureScheme
-	// Action and URI are what the request asks for.
+	// Action and URI are the requested action and its procedure or topic.
 	Action Action
 	URI    string
-	// Ambiguous is set when the signed text could have been signed for another purpose. A secret that
-	// has several purposes is not valid for it.
+	// Ambiguous is true if the signed text could have been signed for another purpose. The principal's general WAMP-CRA
+	// secret is then not accepted.
 	Ambiguous bool
-	// Proves reports whether the request was signed with a secret. It is called for unknown names too.
+	// Proves reports whether the request was signed with the given secret. It is called for unknown names too.
 	Proves func(secret []byte) bool
 }
 
-// webhook reports whether the signature leaves out the target.
+// webhook reports whether the request uses a webhook scheme, whose signature does not cover the target URI.
 func (q *SignedRequest) webhook() bool { return q.Scheme != "" && q.Scheme != v1alpha1.SchemeCrossbar }
 
-// signingKey is a secret for one kind of request.
+// signingKey is a secret that may sign HTTP requests of one scheme, action and URI.
 type signingKey struct {
 	scheme v1alpha1.SignatureScheme
 	action Action
-	uri    string // empty for all
+	uri    string // empty allows all URIs
 	secret []byte
 }
 
@@ -45,7 +45,7 @@ func (p *principal) secretsFor(q *SignedRequest) (secrets [][]byte) {
 	if p == nil {
 		return nil
 	}
-	// No sender of webhooks means a meta procedure, but a captured webhook could be sent to one.
+	// A genuine webhook never targets a meta procedure, but an attacker could replay a captured webhook there.
 	diverted := q.webhook() && strings.HasPrefix(q.URI, "wamp.")
 	if p.signing == nil && p.cra != nil && !q.Ambiguous && !diverted {
 		return [][]byte{p.cra.signer()}
@@ -63,7 +63,7 @@ func (r *Realm) AdmitSigned(q SignedRequest) (Identity, error) {
 	p := r.principals[q.AuthID]
 	secrets := p.secretsFor(&q)
 	if len(secrets) == 0 {
-		q.Proves(r.decoySecret(WampCRA, q.AuthID)) // to take the same time
+		q.Proves(r.decoySecret(WampCRA, q.AuthID)) // so that unknown names take the same time
 	}
 	if !slices.ContainsFunc(secrets, q.Proves) {
 		return Identity{}, denied()
@@ -73,7 +73,7 @@ func (r *Realm) AdmitSigned(q SignedRequest) (Identity, error) {
 			r.warn("principal " + p.authID + " signs webhooks with its wampcra secret, so a captured one is valid for every URI of its role: move the secret to http.signatures")
 		}
 	}
-	q.Proves, q.URI = nil, strings.Clone(q.URI) // they refer to the body
+	q.Proves, q.URI = nil, strings.Clone(q.URI) // do not keep the request's body alive
 	id := p.identity(WampCRA)
 	id.basis = &basis{}
 	id.basis.again = func(r *Realm) bool {

@@ -15,16 +15,16 @@ type storedCredentials struct {
 	keys   map[string]bool // nil without public keys
 }
 
-// credentialFields are the fields of an answer that a client can prove, by method.
+// credentialFields maps each method to the fields of an authenticator's answer that hold credentials for that method.
 var credentialFields = map[string][]string{
 	Ticket:     {"ticket", "secret"},
 	WampCRA:    {"secret"},
 	Cryptosign: {"pubkey", "authorized_keys"},
 }
 
-// readCredentials reads the credentials of an answer. It returns an error when the answer has such
-// fields and the method can prove none of them. Null counts as such a field: it is what a database
-// returns for an account without that credential.
+// readCredentials reads the credentials in an authenticator's answer. It returns an error if the answer has credential
+// fields, but the client can prove none of them by method. That includes a null field of this method, which a database
+// returns for an account without the credential.
 func readCredentials(answer map[string]any, method string) (c storedCredentials, err error) {
 	switch method {
 	case Cryptosign:
@@ -35,7 +35,7 @@ func readCredentials(answer map[string]any, method string) (c storedCredentials,
 		}
 	case WampCRA:
 		c.cra, err = readSecret(answer)
-		return c, err // the caller requires it
+		return c, err // admitDynamic refuses an answer without a secret
 	}
 	if err != nil || c.ticket != "" || c.cra != nil || c.keys != nil {
 		return c, err
@@ -58,7 +58,8 @@ func readSecret(answer map[string]any) (*craKey, error) {
 	return key, key.derivation(answer)
 }
 
-// readKeys returns the keys in pubkey or else in authorized_keys, or nil without both.
+// readKeys returns the public keys in the answer's field pubkey, or else in authorized_keys. It returns nil if both are
+// absent.
 func readKeys(answer map[string]any) (map[string]bool, error) {
 	listed, isList := answer["authorized_keys"].([]any)
 	if key := answer["pubkey"]; key != nil {
@@ -87,7 +88,8 @@ func textField(answer map[string]any, field string) (string, error) {
 	return text, nil
 }
 
-// acceptsTicket reports whether a ticket is the stored one, or there is none.
+// acceptsTicket reports whether ticket matches the ticket or secret that the authenticator returned. It also returns true if
+// the authenticator returned neither.
 func (c *storedCredentials) acceptsTicket(ticket string) bool {
 	stored, given := []byte(c.ticket), []byte(ticket)
 	if c.cra != nil {

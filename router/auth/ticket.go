@@ -8,7 +8,8 @@ import (
 // ticketKey is a hashed ticket, so that comparisons take the same time for tickets of any length.
 type ticketKey struct{ digest [keySize]byte }
 
-// proveTicket follows the WAMP advanced profile, "Ticket-based Authentication".
+// proveTicket challenges the client, and reports whether it sends p's ticket. See the WAMP advanced profile, "Ticket-based
+// Authentication".
 func proveTicket(a *Attempt, p *principal) (bool, error) {
 	ticket, _, err := a.Challenge(Ticket, map[string]any{})
 	if err != nil {

@@ -18,15 +18,15 @@ const issued = "token"
 // tokens are the issuers whose tokens a realm accepts.
 type tokens struct {
 	issuers []*issuer
-	// accounts verifies the tokens of ServiceAccounts. It is nil unless a principal has one.
+	// accounts verifies the tokens of ServiceAccounts. It is nil unless a principal declares a ServiceAccount.
 	accounts *issuer
-	// bySubject are the principals with a ServiceAccount, by the claim sub.
+	// bySubject maps the claim sub of a ServiceAccount's tokens to its principal.
 	bySubject map[string]*principal
 	// roles are the names of the realm's roles in the order of their declaration.
 	roles []string
 }
 
-// accountPrefix begins the claim sub of all ServiceAccounts.
+// accountPrefix is the prefix of the claim sub in all ServiceAccount tokens.
 const accountPrefix = "system:serviceaccount:"
 
 // subjectOf returns the claim sub of a ServiceAccount's tokens.
@@ -73,15 +73,15 @@ func (t *tokens) all() []*issuer {
 	return append(slices.Clip(t.issuers), t.accounts)
 }
 
-// of returns the issuer that decides on a token: the first one whose audience it has, else the first one
-// with its name. It returns nil if the text is no token, or one of another issuer.
+// issuerFor returns the declared issuer that should verify token: the first whose name and audience match, or else the first
+// whose name matches. It returns nil if token is not a JWT or its issuer is not declared.
 func (t *tokens) of(token string) *issuer {
 	claimed, ok := readClaims(token)
 	if !ok {
 		return nil
 	}
 	name := issuerOf(claimed)
-	if name == "" { // the issuer of ServiceAccounts has no name either, until its keys arrive
+	if name == "" { // must not match the issuer of ServiceAccounts, which has no name until its keys arrive
 		return nil
 	}
 	var found *issuer
@@ -99,7 +99,7 @@ func (t *tokens) of(token string) *issuer {
 	return found
 }
 
-// admitToken returns the identity of a client with a token of the issuer.
+// admitToken verifies a token with the given issuer, and returns the client's identity.
 func (r *Realm) admitToken(ctx context.Context, a *Attempt, by *issuer, token string) (Identity, error) {
 	proof, err := by.verify(ctx, token)
 	if err != nil {
@@ -148,14 +148,14 @@ func (r *Realm) admitToken(ctx context.Context, a *Attempt, by *issuer, token st
 	return id, nil
 }
 
-// refusedToken returns the refusal of a client whose token is not accepted. The reason reveals nothing that the
-// client does not have.
+// refusedToken returns the refusal for a token that is not accepted. The message is sent to the client, so it must reveal
+// nothing secret.
 func refusedToken(format string, args ...any) error {
 	return &Refusal{URI: wamp.ErrAuthenticationDenied, Message: fmt.Sprintf(format, args...), Denied: true, Logged: true}
 }
 
-// admitPresented admits a client by the token that came with its HTTP request, in the header
-// Authorization or in a cookie. It returns false if there is none of a declared issuer.
+// admitPresented authenticates a client by a token in its HTTP request, in the Authorization header or in a cookie.
+// presented is false if the request has no token of a declared issuer.
 func (r *Realm) admitPresented(ctx context.Context, a *Attempt) (id Identity, presented bool, err error) {
 	if !r.tokens.any() || a.Connection == nil || a.Connection.Request == nil {
 		return Identity{}, false, nil
@@ -180,9 +180,9 @@ func (r *Realm) admitPresented(ctx context.Context, a *Attempt) (id Identity, pr
 	return Identity{}, false, nil
 }
 
-// trustsPage reports whether cookies of the request may authenticate it. Browsers send them with the
-// requests of any page. So where every origin is allowed, only pages of the router's own host count.
-// The origin null is that of files, and of frames that any page can make.
+// trustsPage reports whether the request's cookies may authenticate it. Browsers send cookies with the requests of any web
+// page. So if every origin is allowed, only pages on the router's own host are trusted. The origin "null" is never trusted:
+// local files have it, and so do frames that any page can create.
 func (a *Attempt) trustsPage(request http.Header) bool {
 	origin := request.Get("Origin")
 	if origin == "" || !a.AnyOrigin && origin != "null" {
@@ -193,8 +193,8 @@ func (a *Attempt) trustsPage(request http.Header) bool {
 	return err == nil && own != nil && own.Hostname() != "" && strings.EqualFold(page.Hostname(), own.Hostname())
 }
 
-// admitTicket asks for the client's ticket where that may be a token. It returns false if the client
-// has to prove itself in another way.
+// admitTicket challenges the client for its ticket and verifies it, provided that the ticket could be an issuer's token.
+// handled is false if no challenge was sent, so that the caller must authenticate the client in another way.
 func (r *Realm) admitTicket(ctx context.Context, a *Attempt) (id Identity, over bool, err error) {
 	if known := r.principals[a.AuthID]; !r.tokens.any() || known != nil && known.ticket == nil && known.subject == "" {
 		return Identity{}, false, nil
@@ -207,7 +207,7 @@ func (r *Realm) admitTicket(ctx context.Context, a *Attempt) (id Identity, over 
 		id, err := r.admitToken(ctx, a, by, ticket)
 		return id, true, err
 	}
-	// The ticket is another secret: it is checked as if the realm had no tokens.
+	// The ticket is not a token of a declared issuer. Check it as if the realm accepted no tokens.
 	again := *a
 	again.Challenge = func(string, map[string]any) (string, map[string]any, error) { return ticket, answer, nil }
 	known := r.principals[a.AuthID]
@@ -233,14 +233,15 @@ func (r *Realm) admitTicket(ctx context.Context, a *Attempt) (id Identity, over 
 	return Identity{}, true, denied()
 }
 
-// foreignToken returns the refusal for a token whose issuer the realm does not declare, or nil for another
-// secret.
+// foreignToken returns the refusal for a token whose issuer the realm does not declare. It returns nil if ticket is not a
+// JWT.
 func (r *Realm) foreignToken(ticket string) error {
 	claims, ok := readClaims(ticket)
 	if !ok {
 		return nil
 	}
-	// The name of the issuer of ServiceAccounts arrives with its keys.
+	// A ServiceAccount token also ends up here while its issuer's keys are missing, because the issuer's name arrives with
+	// the keys.
 	subject, _ := claims["sub"].(string)
 	if accounts := r.tokens.accounts; accounts != nil && accounts.missing != nil && strings.HasPrefix(subject, accountPrefix) {
 		return accounts.lacksKeys()

@@ -8,23 +8,24 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// unfilled stands for the permissions with {attribute:NAME} in the role of a client without a usable value.
+// unfilled evaluates a role's permissions with {attribute:NAME} for a client that has no usable value for the attribute.
 //
-// They grant nothing. But if they were left out, a wider permission or the authorizer would decide in their place, and
-// the client could do more than one with a value. So it may do only what it could do with every value.
+// Such permissions grant nothing. But if they were ignored, a wider permission or the authorizer would decide instead, and
+// the client could do more than a client with a value. So an action is allowed only if it would be allowed with every value.
 type unfilled struct {
-	// declared is the role with all its placeholders.
+	// declared is the role before its placeholders are expanded.
 	declared  *Role
 	attribute string
-	// places are the indexes of the components at which any permission has the attribute. There is at least one.
+	// positions lists the indexes of the URI components at which any permission has the attribute's placeholder. It is never
+	// empty.
 	places []int
-	// heads has the text before the first placeholder or empty component of each such permission.
+	// heads lists, for each permission that uses the attribute, its URI up to the first placeholder or empty component.
 	heads []string
-	// authID is the client's plain authid, or empty.
+	// authID is the client's authid if that is one plain URI component, and otherwise "".
 	authID string
 }
 
-// newUnfilled returns nil for a role that uses no attribute.
+// newUnfilled indexes the attribute placeholders in a role's permissions. It returns nil if there are none.
 func newUnfilled(declared *Role) *unfilled {
 	u := &unfilled{declared: declared}
 	for _, p := range declared.own {
@@ -44,7 +45,8 @@ func newUnfilled(declared *Role) *unfilled {
 	return u
 }
 
-// UnfilledAttribute returns the name of the attribute whose value the role's permissions lack, or "". r may be nil.
+// UnfilledAttribute returns the NAME of an {attribute:NAME} placeholder in the role's permissions that has not been replaced
+// by a value, or "". r may be nil.
 func (r *Role) UnfilledAttribute() string {
 	if r == nil || r.unfilled == nil {
 		return ""
@@ -52,8 +54,8 @@ func (r *Role) UnfilledAttribute() string {
 	return r.unfilled.attribute
 }
 
-// AttributeValues returns values of UnfilledAttribute with which permissions can match a URI or a part of a pattern.
-// Where a pattern leaves a component open, one value stands for all. r may be nil.
+// AttributeValues returns the values of UnfilledAttribute with which a permission could match uri, or some URIs of a
+// pattern. If the pattern allows any value in a component, one sample value represents them all. r may be nil.
 func (r *Role) AttributeValues(match wamp.Match, uri string) []string {
 	if r == nil {
 		return nil
@@ -72,7 +74,7 @@ func (u *unfilled) values(match wamp.Match, uri string) (values []string) {
 		}
 	}
 	switch match {
-	case wamp.Prefix: // its last component can go on
+	case wamp.Prefix: // the last component of a prefix may be incomplete
 		values = append(values, components[len(components)-1]+ownuris.StandIn)
 	case wamp.Wildcard:
 		values = append(values, ownuris.StandIn)
@@ -80,12 +82,14 @@ func (u *unfilled) values(match wamp.Match, uri string) (values []string) {
 	return values
 }
 
-// forSomeValue reports whether holds is true for the role with some value that matters for a pattern. u may be nil.
+// forSomeValue expands the role with each attribute value that could affect the URI or pattern, and reports whether holds is
+// true for any of the results. u may be nil.
 func (u *unfilled) forSomeValue(match wamp.Match, uri string, holds func(filled *Role) bool) bool {
 	return slices.ContainsFunc(u.values(match, uri), func(value string) bool { return holds(u.declared.expand(u.authID, value)) })
 }
 
-// restrict returns those of the actions that every value allows on a URI. The client is disclosed if any value says so.
+// restrict returns the actions in allow that the role permits on uri with every value of the attribute. It adds NameCaller
+// or NamePublisher if any value requires that disclosure.
 func (u *unfilled) restrict(allow Action, uri string) Action {
 	either := allow
 	for _, value := range u.values(wamp.Exact, uri) {

@@ -2,15 +2,14 @@ package auth
 
 import "slices"
 
-// WithoutRealm returns the rules for clients that name no realm: an authenticator selects it. For
-// each method that is the authenticator which all realms with one have in common. The method is not
-// available when they differ. It returns nil when there is none. The order of realms must be the
-// same on every replica.
+// WithoutRealm returns the rules for clients that name no realm, and whose realm an authenticator selects. A method is
+// available only if all realms that have an authenticator for it declare the same procedure. WithoutRealm returns nil if no
+// method is available. The order of realms must be the same on every replica.
 //
-// Without any authenticator for cryptosign, a static key can select a realm with the dialect Crossbar.
+// If no realm has an authenticator for cryptosign, a principal's public key can select a realm with the dialect Crossbar.
 //
-// Realms outside the namespace of the WampCluster count only for a client that offers nothing which a realm in
-// that namespace can check. Otherwise any tenant could lock it out, or get its ticket.
+// Realms outside the WampCluster's namespace are considered only if no realm inside it can check any of the client's
+// methods. Otherwise any tenant could lock the client out, or receive its ticket.
 func WithoutRealm(realms []*Realm) *Realm {
 	var own, others []*Realm
 	for _, r := range realms {
@@ -21,7 +20,7 @@ func WithoutRealm(realms []*Realm) *Realm {
 		}
 	}
 	lobby, tenants := newLobby(own), newLobby(others)
-	if len(lobby.keyRealms) > 0 { // public keys are no secret
+	if len(lobby.keyRealms) > 0 { // public keys are not secret, so a tenant could declare another realm's key
 		tenants.keyRealms = nil
 	}
 	for method := range lobby.authenticators {
@@ -37,8 +36,8 @@ func WithoutRealm(realms []*Realm) *Realm {
 	return lobby
 }
 
-// newLobby returns the rules for clients that leave the choice among some realms to the router. A method on
-// which these disagree has a nil authenticator.
+// mergeRealms returns the rules for clients that name no realm and may join any of realms. A method for which the realms
+// declare different authenticators maps to a nil authenticator.
 func newLobby(realms []*Realm) *Realm {
 	lobby := &Realm{authenticators: map[string]*authenticator{}, offered: map[string]bool{}}
 	for _, r := range realms {
@@ -58,12 +57,13 @@ func newLobby(realms []*Realm) *Realm {
 	if _, dynamic := lobby.authenticators[Cryptosign]; !dynamic {
 		lobby.keyRealms = slices.DeleteFunc(slices.Clone(realms), func(r *Realm) bool { return !r.crossbar || len(r.byKey) == 0 })
 	}
-	lobby.crossbar = lobby.crossbar || len(lobby.authenticators) == 0 // only keys are left, which need the dialect
+	// Without authenticators only public keys can select a realm, which requires the Crossbar dialect.
+	lobby.crossbar = lobby.crossbar || len(lobby.authenticators) == 0
 	return lobby
 }
 
-// leavesToTenants reports whether a client without a realm has a method for the realms of tenants, and none for
-// those in the namespace of the WampCluster.
+// leavesToTenants reports whether a client that names no realm is to be checked by r.tenants, the realms outside the
+// WampCluster's namespace. That is the case if only those realms support any of its methods.
 func (r *Realm) leavesToTenants(methods []string, a *Attempt) bool {
 	if r.tenants == nil {
 		return false

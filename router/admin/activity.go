@@ -16,7 +16,8 @@ func (s *Server) activity(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// registrationsIn returns the registrations that a query names. Otherwise it answers with the error.
+// registrationsIn parses the ids in the query parameter "registrations". If they are invalid, it responds with status 400
+// and returns false.
 func registrationsIn(w http.ResponseWriter, r *http.Request) (ids []uint64, ok bool) {
 	text := r.URL.Query().Get("registrations")
 	if text == "" {

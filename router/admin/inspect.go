@@ -10,7 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/httpserve"
 )
 
-// guarded serves only requests with the token.
+// guarded wraps serve in a check of the bearer token. If the web page is served without a token, it checks the Host header
+// instead.
 func (s *Server) guarded(serve http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if s.cfg.Page != nil && s.cfg.Token == nil && !httpserve.HostAllowed(r.Host) {
@@ -36,8 +37,8 @@ func (s *Server) callees(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// figures serves GET /v1/figures (see v1alpha1.RouterFigures). With registrations=ID,ID,… it has these procedures, as
-// many as GET /v1/activity takes, without their load. callees=true adds the figures of their callees.
+// figures serves GET /v1/figures (see v1alpha1.RouterFigures). The query registrations=ID,ID,… selects up to
+// v1alpha1.MaxRouterActivity procedures, and omits their load. callees=true then adds the statistics of each callee.
 func (s *Server) figures(w http.ResponseWriter, r *http.Request) {
 	if r.URL.Query().Has("registrations") {
 		if ids, ok := registrationsIn(w, r); ok {
@@ -54,7 +55,8 @@ func (s *Server) figures(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// procedureIn returns the procedure that a query names. Otherwise it answers with the error.
+// procedureIn returns the procedure that the request's query names. If the query is invalid, it responds with status 400 and
+// returns false.
 func procedureIn(w http.ResponseWriter, r *http.Request) (key ProcedureKey, ok bool) {
 	query := r.URL.Query()
 	key = ProcedureKey{Realm: query.Get("realm"), URI: query.Get("uri"), Match: v1alpha1.MatchPolicy(query.Get("match"))}

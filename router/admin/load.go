@@ -8,8 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// loadInterval is the shortest time between two lines of a load stream, except for those that report a
-// first waiting call.
+// loadInterval is the shortest time between two lines of a load stream. A line that reports a procedure's first waiting call
+// may come sooner.
 const loadInterval = time.Second
 
 // CallHeld notifies the load streams that a call has begun to wait for a procedure without callees. It
@@ -29,17 +29,17 @@ func (s *Server) load(w http.ResponseWriter, r *http.Request) {
 	stream.follow(r, held)
 }
 
-// loadStream is one client of GET /v1/load?watch=true.
+// loadStream writes the changes in load to one client of GET /v1/load?watch=true.
 type loadStream struct {
 	source Source
 	out    lines
-	last   map[ProcedureKey]v1alpha1.RouterProcedureLoad // what the client has
+	last   map[ProcedureKey]v1alpha1.RouterProcedureLoad // the load last sent for each procedure
 	wrote  time.Time
-	// declared are the procedures of the latest difference.
+	// declared is the set of procedures that were declared at the last call of difference.
 	declared map[ProcedureKey]struct{}
 }
 
-// follow writes lines until the client disconnects or stops reading.
+// follow streams the changes in load until the client disconnects or stops reading.
 func (l *loadStream) follow(r *http.Request, held *watcher) {
 	if l.write(l.difference()) != nil {
 		return
@@ -62,7 +62,7 @@ func (l *loadStream) follow(r *http.Request, held *watcher) {
 			if line := l.difference(); l.hasFirstWaiting(line) && l.write(line) != nil {
 				return
 			}
-			// Calls of many URIs may begin to wait: do not look at all procedures for each of them.
+			// Calls of many URIs may begin to wait at once. Pause, so that not each call causes a scan of all procedures.
 			select {
 			case <-r.Context().Done():
 				return
@@ -72,7 +72,7 @@ func (l *loadStream) follow(r *http.Request, held *watcher) {
 	}
 }
 
-// difference returns the procedures whose load differs from what the client has.
+// difference returns the procedures whose load has changed since it was last sent to the client.
 func (l *loadStream) difference() v1alpha1.RouterLoad {
 	now := l.source.Load()
 	now.Complete = l.wrote.IsZero()
@@ -104,7 +104,8 @@ func (l *loadStream) hasFirstWaiting(line v1alpha1.RouterLoad) bool {
 	return false
 }
 
-// write writes a line, or an empty one when nothing changed.
+// write sends line to the client and records its values as sent. If nothing has changed, it sends an empty line as a
+// heartbeat.
 func (l *loadStream) write(line v1alpha1.RouterLoad) error {
 	l.wrote = time.Now()
 	if !line.Complete && len(line.Procedures) == 0 {

@@ -5,8 +5,8 @@ import (
 	"net/url"
 )
 
-// Report returns the answer to a request with this query, which is sent as JSON. An error is the fault of
-// the request.
+// Report computes the response to a GET request from its query. The result is sent as JSON. An error means that the query is
+// invalid, and is sent with status 400.
 type Report func(query url.Values) (any, error)
 
 func (report Report) serve(w http.ResponseWriter, r *http.Request) {

@@ -22,8 +22,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/httpserve"
 )
 
-// Source is the router whose state the port serves. Its methods may be called at any time from any
-// goroutine.
+// Source provides the router's state to the administration port. Its methods may be called at any time from any goroutine.
 type Source interface {
 	// State returns the state of the replica.
 	State() v1alpha1.RouterReplicaState
@@ -44,13 +43,13 @@ type Source interface {
 	Callees(key ProcedureKey) v1alpha1.RouterCallees
 	// Load returns the load of all declared procedures on this replica.
 	Load() v1alpha1.RouterLoad
-	// Figures returns the figures of all declared procedures, or those of one with its callees.
+	// Figures returns the call statistics of one procedure and its callees, or of all declared procedures if the key is nil.
 	Figures(of *ProcedureKey) v1alpha1.RouterFigures
-	// FiguresOf returns the figures of declared procedures by their registration ids, without their load. Callees
-	// adds those of the callees.
+	// FiguresOf returns the call statistics of the declared procedures with the given registration ids, without their load.
+	// If callees is true, it adds the statistics of each callee.
 	FiguresOf(registrations []uint64, callees bool) v1alpha1.RouterFigures
-	// Activity returns the counters of the replica, and the rotations of these registrations that it deals
-	// the turns of.
+	// Activity returns the router's counters, and the round-robin rotation of each given registration for which this router
+	// chooses the callees.
 	Activity(registrations []uint64) v1alpha1.RouterActivity
 	// Realms returns the names of the served realms, sorted.
 	Realms() []string
@@ -64,28 +63,29 @@ type Config struct {
 	// Services describes the WampServices. It may be nil.
 	Services ServiceSource
 	Source   Source
-	// Lister applies the selections of /v1/state. Without one they are ignored.
+	// Lister selects the procedures that a request to /v1/state asks for. If it is nil, the request's view.Selection is
+	// ignored.
 	Lister   view.Lister
 	Gatherer prometheus.Gatherer
-	// Token returns the bearer token for /v1/ and /debug/pprof/. It is called for each request, so
-	// that the token can be replaced. Nil requires none.
+	// Token returns the bearer token for /v1/ and /debug/pprof/. It is called for each request, so that the token can be
+	// replaced. If Token is nil, no token is required.
 	Token func() (string, error)
 	// Pprof enables /debug/pprof/.
 	Pprof  bool
 	Logger *slog.Logger
-	// Page serves all other paths; nil answers 404.
+	// Page is the web page. It serves all paths that have no other handler. If it is nil, they get status 404.
 	Page http.Handler
-	// Reports are further paths that need the token, such as /v1/problems.
+	// Reports maps additional paths, such as /v1/problems, to their handlers. These paths require the bearer token.
 	Reports map[string]Report
 }
 
-// Server is the administration port.
+// Server is the HTTP server of the administration port.
 type Server struct {
 	cfg   Config
 	watch watchers // the streams of /v1/state
-	held  watchers // those of /v1/load
+	held  watchers // the streams of /v1/load
 	http  http.Server
-	stop  context.CancelFunc // ends the streams
+	stop  context.CancelFunc // ends the state and load streams
 }
 
 // New returns a server; Serve starts it.
@@ -147,15 +147,16 @@ func (s *Server) Close(ctx context.Context) error {
 	return nil
 }
 
-// Changed notifies the streams that a procedure has changed or, with an empty key, the replica. It
-// never blocks, and is cheap without streams.
+// Changed notifies the state streams that a procedure has changed. An empty key means that the router's own state has
+// changed. Changed never blocks, and is cheap if no stream is open.
 func (s *Server) Changed(key ProcedureKey) { s.watch.changed(s.cfg.Services, key) }
 
 func (s *Server) healthz(w http.ResponseWriter, _ *http.Request) {
 	_, _ = io.WriteString(w, "ok\n")
 }
 
-// report answers ok, or 503 with what is missing.
+// probeHandler returns a handler that responds with "ok" if missing returns nothing, and otherwise with status 503, verdict
+// and the returned reasons.
 func report(missing func() []string, verdict string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		found := missing()

@@ -14,19 +14,19 @@ type ServiceKey struct{ Realm, ID string }
 type ServiceSource interface {
 	// ServiceKeys returns the declared services.
 	ServiceKeys() []ServiceKey
-	// Services returns the states of services, in the same order.
+	// Services returns the state of each given service, in the order of the keys.
 	Services([]ServiceKey) []v1alpha1.RouterServiceState
-	// ServiceOf returns the service that a changed procedure belongs to, or the zero value. itself reports that the key
-	// is not that of a procedure, but stands for the election of the service.
+	// ServiceOf returns the service that a changed procedure belongs to, or the zero value. The bool is true if the key
+	// identifies the election of the service's active instance, and not a procedure.
 	ServiceOf(ProcedureKey) (service ServiceKey, itself bool)
-	// Followers returns the procedures whose active callee is that of a service.
+	// Followers returns the procedures whose active callee is determined by the service's active instance.
 	Followers(ServiceKey) []ProcedureKey
 }
 
 // serviceChange is a change of a service that a stream has not reported yet.
 type serviceChange struct {
 	since time.Time
-	// election reports that the active callee of its procedures may have changed too.
+	// election is true if the service's election has changed, so that its procedures may have a new active callee.
 	election bool
 }
 
@@ -39,8 +39,8 @@ func (s *Server) allServices() []v1alpha1.RouterServiceState {
 	return slices.DeleteFunc(source.Services(source.ServiceKeys()), func(state v1alpha1.RouterServiceState) bool { return len(state.Instances) == 0 })
 }
 
-// changedServices returns the states of the services that have changed, and adds to procedures those that have changed
-// with them.
+// changedServices returns the states of the services that have changed. If a service's election has changed, it adds the
+// service's procedures to the map procedures.
 func (s *Server) changedServices(changes *watcher, procedures map[ProcedureKey]time.Time) []v1alpha1.RouterServiceState {
 	changed := changes.takeServices()
 	if len(changed) == 0 {
@@ -65,8 +65,8 @@ func (s *Server) changedServices(changes *watcher, procedures map[ProcedureKey]t
 	return states
 }
 
-// noteService notes the change of the service that a key belongs to, and reports whether the key stands for the service
-// itself.
+// noteService records a change of the service that key belongs to. It reports whether key identifies the service's election,
+// and not a procedure.
 func (w *watcher) noteService(source ServiceSource, key ProcedureKey) (itself bool) {
 	if source == nil || w.wanted == nil || key.URI == "" {
 		return false

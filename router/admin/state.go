@@ -34,7 +34,8 @@ func (s *Server) state(w http.ResponseWriter, r *http.Request) {
 		_ = out.write(s.everything(scope))
 		return
 	}
-	changes := s.watch.add(scope.wanted) // before the first line is written, so that no change is missed
+	// Register before the first line is written, so that no change is missed.
+	changes := s.watch.add(scope.wanted)
 	defer s.watch.remove(changes)
 	first := s.everything(scope)
 	if out.write(first) != nil {
@@ -43,9 +44,9 @@ func (s *Server) state(w http.ResponseWriter, r *http.Request) {
 	s.follow(r, out, changes, scope, first.Router)
 }
 
-// scope is what a request for the state asks for.
+// scope selects the parts of the state that a request to /v1/state receives.
 type scope struct {
-	// wanted selects the procedures of a stream. It is nil for none.
+	// wanted reports whether the response includes a procedure. If it is nil, no procedure is included.
 	wanted func(ProcedureKey) bool
 	// selection is nil if all procedures must be read.
 	selection *view.Selection
@@ -100,7 +101,7 @@ func (s *Server) follow(r *http.Request, out *lines, changes *watcher, scope sco
 			}
 			idle.Reset(heartbeat)
 		}
-		select { // the first change is reported at once, and those that follow it together
+		select { // report the first change at once, and batch the following ones
 		case <-r.Context().Done():
 			return
 		case <-time.After(pauseAfter(time.Since(began))):
@@ -108,7 +109,8 @@ func (s *Server) follow(r *http.Request, out *lines, changes *watcher, scope sco
 	}
 }
 
-// withTotals completes a line for a selection. New documents change what is selected, so the line has everything then.
+// withTotals adds the totals to line if scope asks for them. If the router has loaded a new snapshot, it returns the full
+// state instead, because the snapshot affects which procedures are selected.
 func (s *Server) withTotals(line *v1alpha1.RouterState, scope scope, last *v1alpha1.RouterReplicaState) *view.State {
 	switch {
 	case !scope.totals || line.Router == nil:
@@ -119,8 +121,9 @@ func (s *Server) withTotals(line *v1alpha1.RouterState, scope scope, last *v1alp
 	return &view.State{RouterState: *line, Totals: s.cfg.Lister.Totals()}
 }
 
-// pauseAfter returns how long changes are gathered after a line that took some time. A line has all callees of a
-// changed procedure. While thousands of them come or go, the stream must leave the processor to the clients.
+// pauseAfter returns how long the state stream batches changes, given the time that its previous line took. A line lists all
+// callees of a changed procedure. Without the pause, the stream would take CPU time from the clients while thousands of
+// callees join or leave.
 func pauseAfter(took time.Duration) time.Duration {
 	const idleFactor = 20
 	return min(max(coalesce, idleFactor*took), maxPause)
@@ -129,7 +132,7 @@ func pauseAfter(took time.Duration) time.Duration {
 // maxPause bounds how late the state stream reports a change.
 const maxPause = 500 * time.Millisecond
 
-// everything returns the state of the replica and of all wanted procedures.
+// fullState returns the state of the router and of all procedures that scope selects.
 func (s *Server) everything(scope scope) *view.State {
 	replica := s.cfg.Source.State()
 	state := &view.State{RouterState: v1alpha1.RouterState{Complete: true, Router: &replica}}
@@ -154,7 +157,7 @@ func (s *Server) everything(scope scope) *view.State {
 	return state
 }
 
-// addSelected adds the procedures of a selection to a state. It describes no others.
+// addSelected adds the procedures of scope.selection to state, without reading any other procedure.
 func (s *Server) addSelected(state *view.State, scope scope) {
 	keys, totals := s.cfg.Lister.Select(*scope.selection)
 	if scope.totals {
@@ -192,7 +195,7 @@ func (s *Server) difference(changes *watcher, last *v1alpha1.RouterReplicaState)
 	return state
 }
 
-// lines writes lines of JSON, each with a deadline.
+// lineWriter writes lines of JSON to an HTTP response, each with a write deadline.
 type lines struct{ w http.ResponseWriter }
 
 func (l *lines) write(state *view.State) error {

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// watchers are the streams of one path. Each has a set of the changes since its last line, so a
+// watchers is the set of open streams of one HTTP endpoint. Each stream keeps a set of the changes since its last line, so a
 // slow client costs only the memory of that set.
 type watchers struct {
 	count atomic.Int32
@@ -24,12 +24,13 @@ type ProcedureKey struct {
 }
 
 type watcher struct {
-	wake   chan struct{}           // holds one token when something changed
-	wanted func(ProcedureKey) bool // nil: no procedures
+	wake   chan struct{}           // signals a change; has capacity 1
+	wanted func(ProcedureKey) bool // selects procedures; nil selects none
 
-	mu         sync.Mutex
-	replica    bool
-	procedures map[ProcedureKey]time.Time // by when they changed first
+	mu      sync.Mutex
+	replica bool
+	// procedures maps each changed procedure to the time of its first unreported change.
+	procedures map[ProcedureKey]time.Time
 	services   map[ServiceKey]serviceChange
 }
 
@@ -71,7 +72,7 @@ func (w *watcher) note(key ProcedureKey) {
 	isProcedure := key.URI != "" || key.Match == v1alpha1.MatchPrefix
 	wanted := isProcedure && w.wanted != nil && w.wanted(key)
 	w.mu.Lock()
-	w.replica = true // its ListHash changes with every procedure
+	w.replica = true // a change of any procedure changes the router's ListHash
 	if _, noted := w.procedures[key]; wanted && !noted {
 		w.procedures[key] = time.Now()
 	}
@@ -82,7 +83,7 @@ func (w *watcher) note(key ProcedureKey) {
 	}
 }
 
-// take returns and clears the changes.
+// take returns and clears the unreported changes. replica is true if the router's own state may have changed.
 func (w *watcher) take() (replica bool, procedures map[ProcedureKey]time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

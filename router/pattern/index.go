@@ -1,6 +1,5 @@
-// Package pattern indexes patterns of URIs: those of registrations, subscriptions and permissions. It
-// finds the prefix and wildcard patterns that match a URI. Its cost does not depend on the number of
-// patterns.
+// Package pattern indexes the URI patterns of registrations, subscriptions and permissions. It finds the prefix and wildcard
+// patterns that match a URI. The cost of a lookup does not depend on the number of patterns.
 //
 // This package is not a public API. Its released names keep working.
 package pattern
@@ -24,10 +23,10 @@ type Index[V any] struct {
 	// changes counts changes, so that a lookup can detect that it may have missed a pattern.
 	changes atomic.Uint64
 
-	prefixes  sync.Map // string: V
-	wildcards sync.Map // string: V
+	prefixes  sync.Map // maps prefixes to values of type V
+	wildcards sync.Map // maps wildcard patterns to values of type V
 
-	// lengths are the lengths of the prefixes, the longest first. The slice never changes.
+	// lengths lists the distinct lengths of the prefixes, longest first. The slice is replaced, and never modified.
 	lengths atomic.Pointer[[]int]
 	shapes  shapes
 
@@ -35,10 +34,11 @@ type Index[V any] struct {
 	byLength map[int]int // number of prefixes of each length
 }
 
-// longestFirst is how lengths are sorted.
+// longestFirst compares prefix lengths for sorting in descending order.
 func longestFirst(a, b int) int { return b - a }
 
-// tries is how often Best searches without the lock when it finds nothing while patterns change.
+// lockFreeTries is how often Best searches without the lock if it finds nothing while patterns change. After that it takes
+// the lock.
 const tries = 3
 
 // Empty reports whether the index has no pattern.
@@ -74,8 +74,8 @@ func (p *Index[V]) Remove(match wamp.Match, uri string) {
 	p.changes.Add(1)
 }
 
-// countLength updates the number of prefixes of a length. Copying the lengths is cheap: n lengths
-// require prefixes of n²/2 bytes.
+// countLength adjusts the number of prefixes that are bytes long, and updates p.lengths. Copying that slice is cheap,
+// because n distinct lengths require prefixes of n²/2 bytes in total.
 func (p *Index[V]) countLength(bytes, by int) {
 	if p.byLength == nil {
 		p.byLength = map[int]int{}
@@ -102,16 +102,16 @@ func load[T any](from *atomic.Pointer[[]T]) []T {
 	return nil
 }
 
-// Best returns the value of the pattern that decides alone: the longest prefix, else the wildcard
-// pattern that names the most components from the left (WAMP advanced profile, "Pattern-based
-// Registrations").
+// Best returns the value of the best pattern that matches uri. That is the longest prefix, or else the wildcard pattern with
+// the most literal components from the left (WAMP advanced profile, "Pattern-based Registrations").
 func (p *Index[V]) Best(uri string) (v V, ok bool) {
 	for range tries {
 		before := p.changes.Load()
 		if v, ok = p.best(uri); ok || p.changes.Load() == before {
 			return v, ok
 		}
-		// A pattern may have been added after its place was searched, while another was removed before.
+		// Search again. One matching pattern may have been added just after its lookup, and another removed just before its
+		// lookup.
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -158,7 +158,7 @@ func (p *Index[V]) eachPrefix(uri string, f func(V) bool) {
 	}
 }
 
-// bestWildcard returns the value of the wildcard pattern that decides.
+// bestWildcard returns the value of the matching wildcard pattern with the most literal components from the left.
 func (p *Index[V]) bestWildcard(uri string) (v V, ok bool) {
 	var best *shape
 	var buf [usualURI]byte
@@ -185,7 +185,7 @@ func (p *Index[V]) eachWildcard(uri string, f func(V)) {
 	}
 }
 
-// wildcard returns the value of the pattern of a shape that matches the URI, or nil.
+// wildcard returns the value of the pattern that has the shape s and matches uri, or nil. key is a scratch buffer.
 func (p *Index[V]) wildcard(s *shape, key []byte, uri string) any {
 	if pattern, ok := s.blank(key, uri); ok {
 		v, _ := p.wildcards.Load(pattern)

@@ -7,37 +7,36 @@ import (
 	"unsafe"
 )
 
-// shape is the set of components that a wildcard pattern names; the others match anything. Only one
-// pattern of each shape can match a URI: the URI without the components that the shape does not
-// name. So a lookup takes one map access, however many patterns there are.
+// shape records which components of a wildcard pattern are literal; the others are empty and match anything. Only one
+// pattern of each shape can match a URI: the URI with the other components emptied. So a lookup takes one map access for
+// each shape, however many patterns there are.
 type shape struct {
-	// named has a bit for each component, starting with the highest bit of the first byte, up to
-	// the last byte that is not 0. Of two shapes, the larger one names the first component in which
-	// they differ.
+	// named is a bitmap of the pattern's literal components. It starts at the highest bit of the first byte, and has no
+	// trailing zero bytes. So of two shapes, the greater string has a literal in the first component in which they differ.
 	named string
 	// patterns is the number of patterns of this shape; guarded by the lock of the index.
 	patterns int
 }
 
-// shapesOf holds the shapes of the patterns with the same number of components.
+// shapeGroup holds the shapes of all wildcard patterns that have the same number of components.
 type shapesOf struct {
 	components int
-	byNamed    map[string]*shape // all in list; guarded by the lock of the index
-	gone       int               // number of shapes without patterns; guarded by it too
-	// list is read without a lock. Elements within its length never change. New ones are appended,
-	// and it is copied when half of it has no patterns, so that changes copy little.
+	byNamed    map[string]*shape // maps shape.named to each shape in list; guarded by Index.mu
+	gone       int               // number of shapes in list without patterns; guarded by Index.mu
+	// list holds the shapes, and is read without a lock. Elements within its length never change. New shapes are appended,
+	// and the list is compacted into a copy only when half of its shapes have no patterns.
 	list atomic.Pointer[[]*shape]
 }
 
-// shapes holds the shapes of all patterns by their number of components. The slice never changes.
-// It is short: n different numbers of components require patterns of n²/2 bytes.
+// shapes holds the shapes of all wildcard patterns, grouped and sorted by their number of components. The slice is replaced,
+// and never modified. It is short: n different numbers of components require patterns of n²/2 bytes.
 type shapes struct {
 	all atomic.Pointer[[]*shapesOf]
 }
 
 func byComponents(s *shapesOf, components int) int { return s.components - components }
 
-// of returns the shapes that a URI may match.
+// of returns the shapes of the patterns that have as many components as uri.
 func (s *shapes) of(uri string) []*shape {
 	all := load(&s.all)
 	if len(all) == 0 {
@@ -50,7 +49,7 @@ func (s *shapes) of(uri string) []*shape {
 	return load(&all[at].list)
 }
 
-// add adds a pattern. Called with the lock of the index held.
+// add counts a wildcard pattern, and adds its shape if that is new. Called with Index.mu held.
 func (s *shapes) add(pattern string) {
 	named, components := shapeOf(pattern)
 	all := load(&s.all)
@@ -72,7 +71,7 @@ func (s *shapes) add(pattern string) {
 	in.list.Store(&list)
 }
 
-// remove removes a pattern. Called with the lock of the index held.
+// remove reverts add for a wildcard pattern. Called with Index.mu held.
 func (s *shapes) remove(pattern string) {
 	named, components := shapeOf(pattern)
 	all := load(&s.all)
@@ -100,10 +99,10 @@ func (s *shapes) remove(pattern string) {
 	}
 }
 
-// shapeOf returns which components a pattern names, and how many it has.
+// shapeOf returns the bitmap of a pattern's literal components (see shape.named), and its total number of components.
 func shapeOf(pattern string) (named string, components int) {
 	components = strings.Count(pattern, ".") + 1
-	var buf [16]byte // for usual patterns
+	var buf [16]byte // avoids an allocation for up to 128 components
 	bits := buf[:min(len(buf), (components+7)/8)]
 	if len(buf) < (components+7)/8 {
 		bits = make([]byte, (components+7)/8)
@@ -122,7 +121,7 @@ func shapeOf(pattern string) (named string, components int) {
 // usualURI is the length of a URI up to which a lookup allocates nothing.
 const usualURI = 256
 
-// room returns a buffer that holds the URI.
+// bufferFor returns buf if it has the capacity for uri, and otherwise a new buffer.
 func room(buf []byte, uri string) []byte {
 	if len(uri) > cap(buf) {
 		return make([]byte, 0, len(uri))
@@ -130,8 +129,8 @@ func room(buf []byte, uri string) []byte {
 	return buf
 }
 
-// blank returns the only pattern of this shape that the URI can match, or false. It is in the
-// buffer, and valid until that is reused.
+// patternFor returns the only pattern of this shape that can match uri, or false if there is none. The result aliases buf,
+// and is valid until buf is reused.
 func (s *shape) blank(buf []byte, uri string) (pattern string, ok bool) {
 	for at := 0; ; at++ {
 		end := strings.IndexByte(uri, '.')

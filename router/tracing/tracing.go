@@ -32,7 +32,7 @@ type Config struct {
 	Logger                    *slog.Logger
 }
 
-// Tracer begins the spans of a router.
+// Tracer creates the OpenTelemetry spans of a router's calls.
 type Tracer struct {
 	provider   *trace.TracerProvider
 	tracer     api.Tracer
@@ -40,8 +40,8 @@ type Tracer struct {
 	state      string
 }
 
-// Start returns a Tracer. It connects to the collector when there are spans, and drops spans while it
-// cannot.
+// Start returns a Tracer. The Tracer connects to c.Endpoint when it has spans to send, and drops spans while it cannot
+// connect.
 func Start(ctx context.Context, c Config) (*Tracer, error) {
 	exporter, err := otlptracegrpc.New(ctx, otlptracegrpc.WithEndpointURL(c.Endpoint))
 	if err != nil {
@@ -49,7 +49,7 @@ func Start(ctx context.Context, c Config) (*Tracer, error) {
 	}
 	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) { c.Logger.Warn("sending spans failed", "error", err) }))
 	about, err := describe(ctx, c)
-	if err != nil { // the valid attributes are still there
+	if err != nil { // the resource still has the valid attributes
 		c.Logger.Warn("OTEL_RESOURCE_ATTRIBUTES is malformed", "error", err)
 	}
 	provider := trace.NewTracerProvider(
@@ -59,7 +59,8 @@ func Start(ctx context.Context, c Config) (*Tracer, error) {
 	return &Tracer{provider: provider, tracer: provider.Tracer("github.com/wamp-operator/wamp-operator/router"), perMillion: c.PerMillion}, nil
 }
 
-// describe returns the resource of all spans. OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES have precedence.
+// newResource returns the OpenTelemetry resource that identifies the router in all spans. OTEL_SERVICE_NAME and
+// OTEL_RESOURCE_ATTRIBUTES take precedence over c.
 func describe(ctx context.Context, c Config) (*resource.Resource, error) {
 	return resource.New(ctx, resource.WithTelemetrySDK(), resource.WithAttributes(
 		attribute.String("service.name", "wamp-router"), attribute.String("service.namespace", c.Cluster),
@@ -67,17 +68,17 @@ func describe(ctx context.Context, c Config) (*resource.Resource, error) {
 	), resource.WithFromEnv())
 }
 
-// WithState returns a Tracer for spans whose parent has a tracestate.
+// WithState returns a Tracer whose spans inherit state, the W3C tracestate of their parent.
 func (t *Tracer) WithState(state string) *Tracer {
 	if state == "" {
 		return t
 	}
 	with := *t
-	with.state = strings.Clone(state) // spans outlive the frame of their message
+	with.state = strings.Clone(state) // the span outlives the read buffer that state points into
 	return &with
 }
 
-// Close sends the remaining spans, until ctx ends. A nil Tracer has none.
+// Close sends the remaining spans, until ctx ends. It does nothing on a nil Tracer.
 func (t *Tracer) Close(ctx context.Context) error {
 	if t == nil {
 		return nil
@@ -85,7 +86,7 @@ func (t *Tracer) Close(ctx context.Context) error {
 	return t.provider.Shutdown(ctx)
 }
 
-// Span is a part of a trace. A nil Span is not sampled.
+// Span is the OpenTelemetry span of a call or invocation. It is nil if the call is not sampled.
 type Span struct {
 	span    api.Span
 	context string
@@ -110,7 +111,7 @@ func (t *Tracer) Invocation(parent, realm, uri string) *Span {
 	return t.begin(parent, realm, uri, uri, api.WithSpanKind(api.SpanKindClient))
 }
 
-// Queued adds the span of a call that waited for the concurrency of its callee.
+// Queued records a span for the time that a call has waited because its callee was at its concurrency limit.
 func (t *Tracer) Queued(parent, realm, uri string, since time.Time) {
 	if parent == "" {
 		return
@@ -130,7 +131,7 @@ func (t *Tracer) begin(parent, realm, uri, name string, options ...api.SpanStart
 	}
 	options = append(options, api.WithAttributes(
 		attribute.String("rpc.system.name", "wamp"), attribute.String("rpc.method", uri), attribute.String("wamp.realm", realm),
-		// Semantic conventions before 1.39 have these two.
+		// These two attributes are for OpenTelemetry semantic conventions before 1.39.
 		attribute.String("rpc.system", "wamp"), attribute.String("rpc.service", realm)))
 	ctx, span := t.tracer.Start(ctx, name, options...)
 	carrier := propagation.MapCarrier{}
@@ -138,10 +139,10 @@ func (t *Tracer) begin(parent, realm, uri, name string, options ...api.SpanStart
 	return &Span{span, carrier[header]}
 }
 
-// Context returns the trace context for what the span causes.
+// Context returns the W3C traceparent to pass to the span's children.
 func (s *Span) Context() string { return s.context }
 
-// SetServer records the address of the side that serves the call. A session without a socket has none.
+// SetServer sets the span's attribute server.address. It does nothing if address is nil, as for a session without a socket.
 func (s *Span) SetServer(address net.Addr) {
 	if address == nil {
 		return
@@ -153,7 +154,7 @@ func (s *Span) SetServer(address net.Addr) {
 	s.span.SetAttributes(attribute.String("server.address", host))
 }
 
-// End ends the span. An error is its URI, or another word for how the call ended.
+// End ends the span. err is "" for success, and otherwise an error URI or a word that says how the call ended.
 func (s *Span) End(err string) {
 	if s == nil {
 		return
@@ -165,9 +166,10 @@ func (s *Span) End(err string) {
 	s.EndWithURI(err, uri)
 }
 
-// EndWithURI is End for an error whose answer has a URI of its own. uri is empty if there was no answer.
+// EndWithURI is like End, but takes the error type err and the URI of the ERROR message separately. uri is empty if there
+// was no answer.
 func (s *Span) EndWithURI(err, uri string) {
-	status := strings.Clone(uri) // spans outlive the frame of their message
+	status := strings.Clone(uri) // the span outlives the read buffer that uri points into
 	if err == "" {
 		status = "OK"
 	}

@@ -1,4 +1,4 @@
-// Package times computes with the durations that routers report.
+// Package times adds and subtracts the histograms of call durations that routers report, and computes their quantiles.
 //
 // This package is not a public API. Its released names keep working.
 package times
@@ -11,8 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// Since returns the durations that were counted after an earlier answer. If the count began anew, that is
-// all of them.
+// Since subtracts the earlier histogram before from now. If the counters were reset in between, it returns now.
 func Since(now, before v1alpha1.RouterTimes) v1alpha1.RouterTimes {
 	if beganAnew(now, before) {
 		return now
@@ -31,8 +30,8 @@ func beganAnew(now, before v1alpha1.RouterTimes) bool {
 	return before.Count > now.Count || before.Short > now.Short
 }
 
-// CalleeSince returns the durations and the number of failed calls of a callee after an earlier answer. Its
-// counts begin anew when its session registers the procedure again.
+// CalleeSince returns a callee's call durations and its number of failed calls between two reports. It allows for a reset of
+// the counters, which happens when the callee's session registers the procedure again.
 func CalleeSince(now, before v1alpha1.RouterCalleeFigures) (recent v1alpha1.RouterTimes, failed uint64) {
 	if beganAnew(now.Times, before.Times) || before.Errors > now.Errors || before.Timeouts > now.Timeouts {
 		before = v1alpha1.RouterCalleeFigures{}
@@ -40,7 +39,7 @@ func CalleeSince(now, before v1alpha1.RouterCalleeFigures) (recent v1alpha1.Rout
 	return Since(now.Times, before.Times), now.Errors - before.Errors + now.Timeouts - before.Timeouts
 }
 
-// Sum returns the durations of both.
+// Sum adds two histograms of durations.
 func Sum(a, b v1alpha1.RouterTimes) v1alpha1.RouterTimes {
 	out := v1alpha1.RouterTimes{Count: a.Count + b.Count, Short: a.Short + b.Short, Seconds: a.Seconds + b.Seconds, Buckets: maps.Clone(a.Buckets)}
 	if out.Buckets == nil {
@@ -52,8 +51,8 @@ func Sum(a, b v1alpha1.RouterTimes) v1alpha1.RouterTimes {
 	return out
 }
 
-// Quantile returns in milliseconds the time that a share of the durations does not exceed. Within a
-// bucket it interpolates as Prometheus does for native histograms.
+// Quantile returns the quantile share (0 to 1) of the histogram t, in milliseconds. Within a bucket it interpolates as
+// Prometheus does for native histograms.
 func Quantile(t v1alpha1.RouterTimes, share float64) float64 {
 	rank := share * float64(t.Count)
 	below := float64(t.Short)

@@ -1,6 +1,7 @@
-// Package abilities has what a router announces in WELCOME beyond the features of the WAMP specification.
+// Package abilities encodes and decodes the extensions that a router announces in WELCOME, beyond the features of the WAMP
+// specification.
 //
-// The names begin with x_, because Autobahn|Python shows a program no other unknown details.
+// The keys begin with x_, because Autobahn|Python hides all other unknown details from the application.
 package abilities
 
 import (
@@ -24,23 +25,25 @@ const (
 	milliseconds = "ms"
 )
 
-// Abilities are those of a router in one session. The zero value describes a router that announces nothing.
+// Abilities lists the extensions that a router supports in one session. The zero value describes a router that announces
+// none.
 type Abilities struct {
-	// Heartbeats reports that a busy router sends a sign of life every second to a client that has pinged.
+	// Heartbeats is true if the router, while it is busy, sends a heartbeat every second to a client that has pinged.
 	Heartbeats bool
-	// MarksRefusals reports that the router's refusals have the mark of package refusals, and no other errors do.
+	// MarksRefusals is true if the router adds refusals.Mark to the errors with which it refuses calls, and to no others.
 	MarksRefusals bool
-	// TimeoutInSeconds reports that the unit of the call option timeout is seconds, and not milliseconds.
+	// TimeoutInSeconds is true if the unit of the call option timeout is seconds, and not milliseconds.
 	TimeoutInSeconds bool
-	// MarksTimeouts reports that the timeout of a call which no callee got has the mark too, and no other timeout does.
+	// MarksTimeouts is true if a timeout error carries refusals.Mark exactly when no callee has received the call.
 	MarksTimeouts bool
-	// DrainsPublications reports that what GOODBYE states about calls without an answer also holds for publications.
+	// DrainsPublications is true if the guarantee that a stopping router's GOODBYE makes for unanswered calls also holds for
+	// acknowledged publications.
 	DrainsPublications bool
 	// MaxMessageSize is the size in bytes of the largest message that the router accepts, or 0 if that is not known.
 	MaxMessageSize int
-	// TokenExpiresIn is the time until the session's token expires, or 0 if the session has none that it can renew.
+	// TokenExpiresIn is the time until the session's token expires, or 0 if the session has no renewable token.
 	TokenExpiresIn time.Duration
-	// AddressedCalls reports that the router follows the protocol of package addressed.
+	// AddressedCalls is true if a call can name its callee; see package addressed.
 	AddressedCalls bool
 }
 
@@ -63,13 +66,14 @@ func (a Abilities) Announce(details map[string]any) {
 	}
 }
 
-// withdrawalOrder has the keys that Announce adds. A new one goes first, so that a client with a small limit keeps what
-// it got from earlier releases.
+// withdrawalOrder lists the keys of Announce in the order in which Withdraw removes them. Add a new key at the front, so
+// that a client with a small message size limit keeps the keys that earlier releases sent.
 var withdrawalOrder = []string{
 	addressedCallsKey, tokenExpiresInKey, marksTimeoutsKey, drainsPublicationsKey, maxMessageSizeKey, heartbeatsKey, marksRefusalsKey, timeoutUnitKey,
 }
 
-// Withdraw removes one ability from WELCOME.Details. It reports false if none is left.
+// Withdraw removes one ability from WELCOME.Details to make the message smaller. It returns false if there was none to
+// remove.
 func Withdraw(details map[string]any) bool {
 	for _, key := range withdrawalOrder {
 		if _, announced := details[key]; announced {

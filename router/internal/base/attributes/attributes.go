@@ -1,4 +1,5 @@
-// Package attributes holds the verified facts about a session that callees, subscribers and authorizers get.
+// Package attributes stores the verified facts about a session, such as its tenant, which are passed to callees, subscribers
+// and authorizers.
 package attributes
 
 import (
@@ -21,7 +22,7 @@ type Set struct {
 	encoded *[]byte
 }
 
-// New returns the set of some values, by name.
+// New returns a Set from a map of attribute names to values. It returns nil for an empty map.
 func New(values map[string]string) *Set {
 	if len(values) == 0 {
 		return nil
@@ -33,8 +34,8 @@ func New(values map[string]string) *Set {
 	return &Set{encoded: new(w.Dict().Raw)}
 }
 
-// Select returns the attributes that find has at their paths. A path without a value is skipped. The error's
-// text contains no attribute values.
+// Select builds a Set from paths, which maps attribute names to the paths of their values. find returns the value at a path,
+// or nil to skip the attribute. The error's text contains no attribute values.
 func Select(paths map[string]string, find func(path string) any) (*Set, error) {
 	if len(paths) == 0 {
 		return nil, nil
@@ -84,12 +85,12 @@ func (s *Set) dict() wamp.Dict { return wamp.Dict{Format: wamp.CBOR, Raw: s.Valu
 // Equal reports whether two sets have the same names and values.
 func (s *Set) Equal(other *Set) bool { return slices.Equal(s.Value().Raw, other.Value().Raw) }
 
-// Equivalent is Equal, but ignores the order of the elements of lists, which issuers do not keep from token to token.
+// Equivalent is like Equal, but ignores the order of list elements, because issuers change that order from token to token.
 func (s *Set) Equivalent(other *Set) bool {
 	return s.Equal(other) || maps.Equal(s.unordered(), other.unordered())
 }
 
-// unordered returns the values by name, with all lists sorted.
+// unordered returns a map of attribute names to values, in which all JSON lists are sorted.
 func (s *Set) unordered() map[string]string {
 	values := map[string]string{}
 	for name, value := range s.dict().All() {
@@ -109,7 +110,7 @@ func sortLists(text json.RawMessage) json.RawMessage {
 			list[i] = sortLists(list[i])
 		}
 		slices.SortFunc(list, slices.Compare)
-		text, _ = json.Marshal(list) // its parts have just been parsed
+		text, _ = json.Marshal(list) // cannot fail: the elements have just been parsed
 	case json.Unmarshal(text, &object) == nil && object != nil:
 		for key := range object {
 			object[key] = sortLists(object[key])
@@ -119,7 +120,7 @@ func sortLists(text json.RawMessage) json.RawMessage {
 	return text
 }
 
-// Value returns the set as a dictionary. That of the empty set is the zero Value.
+// Value returns the set as a WAMP dictionary, or the zero Value if the set is empty.
 func (s *Set) Value() wamp.Value {
 	if s == nil {
 		return wamp.Value{}

@@ -9,36 +9,36 @@ import (
 )
 
 const (
-	first    = 2 << 10   // bytes of a new first piece
-	together = 32 << 10  // what a piece of small frames may grow to
-	large    = 128 << 10 // the least bytes of the pieces after it
+	first    = 2 << 10   // initial capacity of a Buffer's first piece
+	together = 32 << 10  // largest capacity of a piece of small frames
+	large    = 128 << 10 // least capacity of all other pieces
 )
 
 // Buffer collects frames that wait to be written, in pieces. Small frames share a piece, which
 // grows to 32 KiB. A frame that does not fit begins another piece, so that no large frame is
 // copied. All memory comes from pools, and an empty buffer has none. The zero Buffer is empty.
 type Buffer struct {
-	// Last is the piece to append to after Room; nil while nothing is queued.
+	// Last is the piece to which the next frame is appended, after a call of Room. It is nil while nothing is queued.
 	Last []byte
 	box  *[]byte
-	full []Piece // before Last
-	size int     // bytes in full
-	cost int     // of Last, see Piece.Cost
+	full []Piece // the pieces before Last
+	size int     // unwritten bytes in full
+	cost int     // the Piece.Cost of Last
 
-	// Grown is how many bytes the large pieces have grown since the caller last set it to 0. It may
-	// be negative.
+	// Grown is the change in the memory of large pieces, in bytes, since the caller last reset the field to 0. It may be
+	// negative.
 	Grown int
 }
 
-// Piece is a part of a Buffer.
+// Piece is one contiguous chunk of a Buffer's bytes, with a count of the bytes already written.
 type Piece struct {
 	all     []byte
 	written int
-	box     *[]byte // from the pool, to which it returns with the piece
+	box     *[]byte // the pooled pointer, which Return reuses
 	cost    int
 }
 
-// Cost returns what the piece added to Buffer.Grown: its memory, or 0 for a small piece.
+// Cost returns the number of bytes that the piece added to Buffer.Grown: its capacity, or 0 for a small piece.
 func (p *Piece) Cost() int { return p.cost }
 
 // Bytes returns the bytes that are not written yet.
@@ -47,14 +47,14 @@ func (p *Piece) Bytes() []byte { return p.all[p.written:] }
 // Written records that n more bytes were written.
 func (p *Piece) Written(n int) { p.written += n }
 
-// What lies in the pools is *[]byte, so that putting one back allocates nothing.
+// The pools store *[]byte and not []byte, so that Put does not allocate.
 var (
 	small = sync.Pool{New: func() any { return new([]byte) }}
-	// sized are for pieces with a capacity of 1<<i.
+	// sized has one pool for each size of large piece: the pool at index i is for a capacity of 1<<i.
 	sized [33]sync.Pool
 )
 
-// Fits reports whether n bytes can be appended to Last, perhaps after Room, without another piece.
+// Fits reports whether n more bytes fit into the piece b.Last, which Room may have to grow first.
 func (b *Buffer) Fits(n int) bool {
 	return b.Last != nil && len(b.Last)+n <= max(cap(b.Last), together)
 }
@@ -100,8 +100,7 @@ func power(n int) int { return 1 << bits.Len(uint(n-1)) }
 // Len returns the number of queued bytes.
 func (b *Buffer) Len() int { return b.size + len(b.Last) }
 
-// Take empties the buffer and appends its pieces to dst. Each of them must be returned after it was
-// written.
+// Take empties the buffer and appends its pieces to dst. The caller must call Return on each piece after writing it.
 func (b *Buffer) Take(dst []Piece) []Piece {
 	dst = append(dst, b.full...)
 	if b.Last != nil {
@@ -112,7 +111,7 @@ func (b *Buffer) Take(dst []Piece) []Piece {
 	return dst
 }
 
-// PutBack inserts pieces that were taken and not completely written before the queued ones.
+// PutBack returns pieces that were taken but not completely written to the front of the buffer.
 func (b *Buffer) PutBack(pieces []Piece) {
 	b.full = slices.Insert(b.full, 0, pieces...)
 	for i := range pieces {
@@ -120,7 +119,7 @@ func (b *Buffer) PutBack(pieces []Piece) {
 	}
 }
 
-// Drop empties the buffer without writing it, and returns the cost of its pieces.
+// Drop empties the buffer without writing it, and returns the sum of Piece.Cost.
 func (b *Buffer) Drop() (cost int) {
 	for _, p := range b.Take(nil) {
 		cost += p.cost
@@ -129,8 +128,8 @@ func (b *Buffer) Drop() (cost int) {
 	return cost
 }
 
-// DropWhole is Drop for a connection that sends a last message. A piece that is partly written
-// stays, so that the message does not begin in the middle of a frame.
+// DropWhole is like Drop, but keeps a partly written piece. The connection can then send a last message, which would
+// otherwise begin in the middle of a frame.
 func (b *Buffer) DropWhole() (cost int) {
 	pieces := b.Take(nil)
 	for i, p := range pieces {

@@ -8,33 +8,33 @@ import (
 
 // Flusher is a connection with queued messages.
 type Flusher interface {
-	// Flush makes sure that queued messages are written: by this goroutine when now is set and it
-	// need not wait, otherwise by the connection's writer. It does not block.
+	// Flush starts writing the queued messages, and does not block. If now is true, the calling goroutine writes as much as
+	// it can without waiting. The connection's writer goroutine writes the rest.
 	Flush(now bool)
 }
 
-// EncodedSender is a connection that can leave the write of an encoded message to a Via.
+// EncodedSender is a connection that can queue an encoded message and postpone the write until the Via is flushed.
 type EncodedSender interface {
 	SendEncodedVia(via *Via, message []byte) error
 }
 
-// Via batches the messages that a reading goroutine sends. It is passed along with each message
-// that results from a received one. A connection whose writer is asleep need not wake it, because
-// the reader flushes the connection before it reads again or waits. After one received message the
-// reader writes the results itself; after several it wakes the writers, which will have more to
-// write. Only the reading goroutine uses its Via. Other goroutines pass nil, which wakes writers at
-// once.
+// Via batches the writes caused by a goroutine that reads a connection. The reader passes its Via with each message that it
+// sends in response to its input. The destination then need not wake its writer goroutine, because the reader flushes all
+// destinations before it reads again or waits. After one received message the reader does the writes itself; after several
+// it wakes the writers, which will have more to write. Only the reading goroutine uses its Via. Other goroutines pass nil,
+// which wakes writers at once.
 type Via struct {
-	// Soon leaves messages to the goroutine that reads from the same connection while it handles
-	// what it has read. It writes them before it waits for more. This is for dialed connections.
+	// Soon, if true, leaves the write to the destination's own reading goroutine while that goroutine is handling input. It
+	// then writes before it waits for more input. This is for dialed (client) connections.
 	Soon bool
 
-	linkReader bool  // see work.go
-	eventWork  int32 // since the last Flush; at most LinkWork
+	linkReader bool // true if the goroutine reads a link to another router
+	// eventWork counts the bytes of events compressed since the last Flush. It is at most LinkWork.
+	eventWork int32
 
 	received int
 	promised []Flusher
-	now      Moment // when the messages at hand were read; 0 if it is not known yet
+	now      Moment // when the current messages were read; 0 until Now is called
 	number   uint32
 	loop     Loop // nil unless the goroutine runs an event loop
 }
@@ -47,8 +47,8 @@ type Loop interface {
 
 var lastNumber atomic.Uint32
 
-// Number returns a number for the goroutine, by which goroutines can be spread. It is 0 for those that
-// have no Via.
+// Number returns a number that identifies the Via's goroutine, for spreading goroutines over shards. It returns 0 for a nil
+// Via.
 func (v *Via) Number() uint32 {
 	if v == nil {
 		return 0
@@ -64,11 +64,11 @@ type Moment int64
 
 var processStart = time.Now()
 
-// Now returns the present time.
+// Now returns the current time as a Moment.
 func Now() Moment { return Moment(time.Since(processStart)) + 1 }
 
-// Now returns when the goroutine read the messages that it is handling. They share one reading of
-// the clock. For other goroutines, which have no Via, it returns the present time.
+// Now returns when the goroutine read the messages that it is handling. It reads the clock once for all these messages. For
+// a nil Via it returns the current time.
 func (v *Via) Now() Moment {
 	if v != nil && v.now != 0 {
 		return v.now
@@ -76,7 +76,7 @@ func (v *Via) Now() Moment {
 	return v.readClock()
 }
 
-// readClock is the rare part of Now, which keeps Now small enough to be inlined.
+// readClock is the slow path of Now. It is separate so that Now can be inlined.
 func (v *Via) readClock() Moment {
 	if v == nil {
 		return Now()
@@ -88,11 +88,11 @@ func (v *Via) readClock() Moment {
 // Received counts a received message.
 func (v *Via) Received() { v.received++ }
 
-// Busy makes the next Flush wake the writers, as after several messages.
+// Busy makes the next Flush wake the connections' writer goroutines instead of writing directly.
 func (v *Via) Busy() { v.received = 2 }
 
-// Promise registers a connection for the next Flush. A connection is registered once until it is
-// flushed.
+// Promise registers a connection to be flushed by the next Flush. The caller must not register the connection again before
+// that.
 func (v *Via) Promise(f Flusher) { v.promised = append(v.promised, f) }
 
 // Flush flushes the registered connections. The goroutine must call it before it reads again, and
@@ -111,8 +111,8 @@ func (v *Via) Flush() {
 // writesAtOnce is how many connections WriteAll writes to before it yields the processor.
 const writesAtOnce = 64
 
-// WriteAll is Flush for a goroutine that has time: it writes to the connections itself, however many they are,
-// and lets other goroutines run in between.
+// WriteAll is like Flush, but always writes to the connections from the calling goroutine, however many there are. It lets
+// other goroutines run in between.
 func (v *Via) WriteAll() {
 	for i, f := range v.promised {
 		f.Flush(true)
@@ -125,8 +125,8 @@ func (v *Via) WriteAll() {
 	v.Flush()
 }
 
-// BeforeWait must be called before the goroutine waits, or begins long work. It flushes. A goroutine
-// that runs an event loop hands the loop over, and continues as an ordinary one. A nil Via does nothing.
+// BeforeWait must be called before the goroutine blocks or begins long work. It flushes the registered connections. If the
+// goroutine runs an event loop, another goroutine takes the loop over. BeforeWait does nothing on a nil Via.
 func (v *Via) BeforeWait() {
 	if v == nil {
 		return
@@ -138,8 +138,9 @@ func (v *Via) BeforeWait() {
 	}
 }
 
-// BeforeLongWork must be called before the goroutine sends to many connections. It hands an event loop
-// over. The next Flush wakes the writers, so that they share the system calls. A nil Via does nothing.
+// BeforeLongWork must be called before the goroutine sends to many connections. If the goroutine runs an event loop, another
+// goroutine takes the loop over. The next Flush wakes the writer goroutines, so that they share the system calls.
+// BeforeLongWork does nothing on a nil Via.
 func (v *Via) BeforeLongWork() {
 	if v == nil {
 		return

@@ -3,18 +3,21 @@ package backlog
 // Converting or compressing a message takes about a hundred times as long as copying it. These constants bound how many
 // bytes a sender converts or compresses itself. It leaves larger messages to the receiving session.
 const (
-	// LinkWork is the bound for a link's reader, which serves the clients of all realms.
+	// LinkWork is the most bytes that the reader of a link between routers converts or compresses itself. It is low because
+	// that goroutine serves the clients of all realms.
 	LinkWork = 16 << 10
-	// clientWork is the bound for other senders, which may hold a lock that a link's reader needs.
+	// clientWork is the counterpart of LinkWork for all other senders. They need a limit because they may hold a lock that a
+	// link's reader needs.
 	clientWork = 256 << 10
-	// compressionSetup is the fixed cost of compressing a message, in bytes of LinkWork.
+	// compressionSetup is the fixed cost of compressing a message, expressed as bytes charged against LinkWork.
 	compressionSetup = 2 << 10
 )
 
-// SetLinkReader marks the Via as that of a link's reader.
+// SetLinkReader records that the Via's goroutine reads a link to another router.
 func (v *Via) SetLinkReader() { v.linkReader = true }
 
-// MayBeLinkReader reports whether the goroutine reads a link, or has passed no Via and so is unknown.
+// MayBeLinkReader reports whether the goroutine reads a link to another router. It also returns true for a nil Via, whose
+// goroutine is unknown.
 func (v *Via) MayBeLinkReader() bool { return v == nil || v.linkReader }
 
 // TooMuchWork reports whether a message of n bytes is too large for the goroutine to convert or compress.
@@ -22,8 +25,8 @@ func (v *Via) TooMuchWork(n int) bool {
 	return n > LinkWork && (n > clientWork || v.MayBeLinkReader())
 }
 
-// MayCompressEvent reports whether the goroutine may compress an event of n bytes for one more subscriber, and counts
-// that work. A link's reader has LinkWork for all events between two calls of Flush.
+// MayCompressEvent reports whether the goroutine may compress an event of n bytes for one more subscriber, and if so records
+// that work. A link's reader may compress LinkWork bytes in total between two calls of Flush.
 func (v *Via) MayCompressEvent(n int) bool {
 	if v == nil || !v.linkReader {
 		return !v.TooMuchWork(n)

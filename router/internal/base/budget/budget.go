@@ -1,11 +1,11 @@
-// Package budget bounds the memory that a router uses for its clients. The router has one budget. Those of
-// sessions are parts of it.
+// Package budget bounds the memory that a router uses for its clients. The router has one root budget, and the budgets of
+// sessions are its descendants.
 //
-// Each realm has a budget for calls and one for its lists, which are parts of the router's too (realms.go). Below its
-// floor a realm gets memory even when the router's budget is used up, and a cap from realmLimits bounds it from above.
-// Every router counts all records of the cluster, and the router of a session refuses what does not fit. Memory for
-// converting a payload to another serialization is not counted: the result is bounded by the receiver's limit, and
-// package semaphore lets few large conversions run at once.
+// Each realm has one budget for calls and one for registrations, subscriptions and testaments, also below the root
+// (realms.go). A realm's floor is the amount that it gets even when the router's budget is used up. Its cap, from
+// realmLimits, is its maximum. Every router accounts for all records of the cluster, and a session's own router refuses
+// requests that do not fit. Memory for converting a payload to another serialization is not accounted for: the receiver's
+// limit bounds the result, and package semaphore lets few large conversions run at once.
 package budget
 
 import (
@@ -19,20 +19,20 @@ import (
 // Budget is an amount of memory in bytes that its users share. It is safe for concurrent use. A nil
 // *Budget has no limit.
 type Budget struct {
-	limit   atomic.Int64 // 0: none
+	limit   atomic.Int64 // 0 means no limit
 	parent  *Budget
-	reserve bool // for small amounts, see NewWithReserve
+	reserve bool // small amounts may exceed the limit; see NewWithReserve
 	used    atomic.Int64
-	// floor is how much the budget gets even when its parents are used up, and realmCap a further budget that it
-	// takes from; see realms.go.
+	// floor is the number of bytes that the budget gets even when its parents are used up. realmCap is the budget that
+	// enforces the realm's memory limit; it is charged in addition to the parents. See realms.go.
 	floor    atomic.Int64
 	realmCap *Budget
-	// ceiling is nil if the floor always applies.
+	// ceiling limits the parent's usage up to which floor is honored. It is nil if floor is always honored.
 	ceiling atomic.Pointer[ceiling]
 
 	waiting atomic.Int32
 	mu      sync.Mutex
-	queues  [2]queue // for large and for small amounts: see NewWithReserve
+	queues  [2]queue // waiters for large and for small amounts; see NewWithReserve
 }
 
 type queue []*waiter
@@ -42,8 +42,8 @@ type waiter struct {
 	ready chan struct{}
 }
 
-// New returns a budget of limit bytes, or without its own limit when that is 0. Memory is also
-// taken from parent, which may be nil.
+// New returns a budget of limit bytes. With a limit of 0, only parent limits it. Each reservation is also charged to parent,
+// which may be nil.
 func New(limit int64, parent *Budget) *Budget {
 	b := &Budget{parent: parent}
 	b.limit.Store(limit)
@@ -51,29 +51,29 @@ func New(limit int64, parent *Budget) *Budget {
 }
 
 const (
-	// Small is the largest amount that may be taken from a reserve.
+	// Small is the largest request, in bytes, that may use the reserve of a budget from NewWithReserve.
 	Small = 32 << 10
-	// reservePart is the fraction of the limit that is reserved: a quarter.
+	// reservePart sets the size of the reserve for small requests, which is limit/reservePart.
 	reservePart = 4
 )
 
-// NewWithReserve is New for a budget with a reserve for small amounts: they can exceed the limit by
-// a quarter. So small messages do not wait for large ones.
+// NewWithReserve is like New, but requests of up to Small bytes may exceed the limit by a quarter. So small messages do not
+// wait for large ones.
 func NewWithReserve(limit int64, parent *Budget) *Budget {
 	b := New(limit, parent)
 	b.reserve = true
 	return b
 }
 
-// SetLimit changes the limit. Memory beyond a smaller limit stays taken.
+// SetLimit changes the limit. Existing reservations stay valid even if they exceed the new limit.
 func (b *Budget) SetLimit(limit int64) {
 	if b.limit.Swap(limit) != limit {
 		b.wake()
 	}
 }
 
-// Take reserves bytes. It returns nil, or the Room to wait for when the budget or a parent has too
-// few left. An unused budget accepts any amount, so that a single large message always fits.
+// Take reserves bytes and returns nil. If the budget or a parent has too little left, it reserves nothing, and returns a
+// Room on which the caller can wait. An unused budget accepts any amount, so that a single large message always fits.
 func (b *Budget) Take(bytes int) *Room {
 	n := int64(bytes)
 	for at := b; at != nil; at = at.parent {
@@ -91,7 +91,7 @@ func (b *Budget) Take(bytes int) *Room {
 	return nil
 }
 
-// Force reserves bytes even beyond the limit, for what can neither wait nor be refused.
+// Force reserves bytes even beyond the limit. It is for data that can neither wait nor be refused.
 func (b *Budget) Force(bytes int) {
 	for at := b; at != nil; at = at.parent {
 		at.used.Add(int64(bytes))
@@ -99,8 +99,8 @@ func (b *Budget) Force(bytes int) {
 	}
 }
 
-// Spare reports whether the outermost budget has room for bytes, with an eighth of its limit left over. So
-// must the cap of a realm.
+// Spare reports whether bytes would fit into the root budget and into the realm's cap, with an eighth of each limit still
+// free.
 func (b *Budget) Spare(bytes int) bool {
 	for b.parent != nil {
 		if b.realmCap != nil && !b.realmCap.Spare(bytes) {
@@ -111,14 +111,14 @@ func (b *Budget) Spare(bytes int) bool {
 	return b.fits(b.Used()+b.Limit()/8, int64(bytes))
 }
 
-// Give returns bytes that were taken.
+// Give releases reserved bytes.
 func (b *Budget) Give(bytes int) {
 	for at := b; at != nil; at = at.parent {
 		at.give(int64(bytes))
 	}
 }
 
-// Acquire is Take, and waits for room until ctx ends. It returns the error of ctx.
+// Acquire reserves bytes, and waits for them if necessary. If ctx ends first, it returns ctx.Err().
 func (b *Budget) Acquire(ctx context.Context, bytes int) error {
 	for {
 		room := b.Take(bytes)
@@ -131,10 +131,10 @@ func (b *Budget) Acquire(ctx context.Context, bytes int) error {
 	}
 }
 
-// Waiting reports whether anything waits for room.
+// Waiting reports whether any goroutine is waiting for memory from this budget.
 func (b *Budget) Waiting() bool { return b != nil && b.waiting.Load() > 0 }
 
-// Used returns how many bytes are taken.
+// Used returns the number of reserved bytes.
 func (b *Budget) Used() int64 {
 	if b == nil {
 		return 0
@@ -150,8 +150,8 @@ func (b *Budget) Limit() int64 {
 	return b.limit.Load()
 }
 
-// ConversionLimit returns how large a message may become when it is converted to another serialization: a quarter
-// of the budget, but enough for the largest message in base64. Conversions are not counted; package semaphore bounds
+// ConversionLimit returns how large a message may become when it is converted to another serialization: a quarter of the
+// budget, but enough for the largest message in base64. Conversions are not charged to the budget; package semaphore bounds
 // their number.
 func (b *Budget) ConversionLimit() int {
 	const least = 24 << 20
@@ -169,7 +169,7 @@ func (b *Budget) fits(used, n int64) bool {
 	return limit == 0 || used <= 0 || used+n <= limit
 }
 
-// takeWithCap takes n bytes from the budget and from its realm's cap, or from neither.
+// takeWithCap reserves n bytes in both b and b.realmCap and returns nil, or reserves nothing and returns the failed request.
 func (b *Budget) takeWithCap(n int64) *Room {
 	if b.realmCap != nil && !b.realmCap.take(n) {
 		return &Room{budget: b.realmCap, bytes: n, ofCap: true}
@@ -201,7 +201,7 @@ func (b *Budget) give(n int64) {
 	}
 }
 
-// queue returns the queue for n bytes.
+// queue returns the queue in which a request for n bytes waits.
 func (b *Budget) queue(n int64) *queue {
 	if b.reserve && n <= Small {
 		return &b.queues[1]
@@ -209,7 +209,7 @@ func (b *Budget) queue(n int64) *queue {
 	return &b.queues[0]
 }
 
-// wake wakes those waiters, in the order of each queue, that fit together.
+// wake wakes waiters from the front of each queue, as long as their requests together fit into the budget.
 func (b *Budget) wake() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -231,11 +231,11 @@ type Room struct {
 	ofFlow bool
 }
 
-// Of reports whether b itself has too few bytes left, and not a parent.
+// Of reports whether b is the budget that had too little memory for the request, as opposed to one of its parents.
 func (r *Room) Of(b *Budget) bool { return r.budget == b }
 
-// WaitRoom blocks until there may be room, or ctx ends, and then returns the error of ctx. Others
-// may take the room first: call Take again.
+// WaitRoom blocks until the request may fit, and returns nil. If ctx ends first, it returns ctx.Err(). It reserves nothing,
+// so the caller must call Take again.
 func (r *Room) WaitRoom(ctx context.Context) error {
 	if r.ofFlow {
 		return awaitShare(ctx)

@@ -1,22 +1,26 @@
 package budget
 
-// Floors shrink when realms are added, while the older realms keep what they took. So the reserve may have no room for
-// the floor of a new realm. That floor then applies only up to a ceiling for all realms together. A floor for which the
-// reserve once had room is assured: it always applies, whatever other realms hold. They can hold more than was admitted,
-// because the memory of the cluster's lists is counted afterwards and cannot be refused.
+// A realm's floor, its guaranteed memory, comes from a reserve that all realms share. Floors shrink when realms are added,
+// but the older realms keep the memory that they hold. So the reserve may have no room for the floor of a new realm. That
+// floor then applies only while the usage of all realms is below a ceiling. Once the reserve has had room for a floor, the
+// floor is assured: it always applies, whatever other realms hold. Realms can hold more than was admitted, because the
+// cluster's lists are charged afterwards and cannot be refused.
 
-// ceiling limits a floor that is not assured yet. Both amounts are uses of the budget's parent.
+// ceiling restricts a realm's floor (its guaranteed memory) until the router has had room to set that floor aside. Both
+// fields are compared with the used bytes of the budget's parent.
 type ceiling struct {
-	// most is the use up to which the floor applies.
+	// maxUsed is the parent budget's usage, in bytes, up to which the realm's floor is honored.
 	most int64
-	// shared is the use at which the reserve begins. Up to that, the reserve has room for all floors.
+	// shared is the parent budget's usage at which the reserve for floors begins. Up to that usage, the reserve has room for
+	// the floors of all realms.
 	shared int64
 }
 
-// undecided is the ceiling of a realm that is not served.
+// unservedCeiling disables the floor (the guaranteed memory) of a realm that the router does not serve.
 var undecided = &ceiling{shared: -1}
 
-// belowCeiling reports whether the floor of b applies to n more bytes.
+// belowCeiling reports whether b may use its floor (its guaranteed memory) for n more bytes. It removes the ceiling for good
+// once the parent has room for all floors.
 func (b *Budget) belowCeiling(n int64) bool {
 	c := b.ceiling.Load()
 	if c == nil {
@@ -29,8 +33,8 @@ func (b *Budget) belowCeiling(n int64) bool {
 	return used+n <= c.most
 }
 
-// assureFloors assures the floors of budgets with one parent if the reserve has room for all. Otherwise, those that are
-// not assured yet may use what the others leave.
+// assureFloors removes the ceilings of budgets, which must share one parent, if the reserve has room for all their floors.
+// Otherwise it sets the remaining ceilings so that the floors of the budgets without a ceiling stay available.
 func assureFloors(budgets []*Budget, shared, reserve int64) {
 	var assured, wanted int64 // the unused parts of the floors
 	var waiting []*Budget

@@ -5,20 +5,22 @@ import (
 	"time"
 )
 
-// Memory that a waiting call has taken cannot be taken back. So the flows of queue.fairness are stopped before the
-// memory is used up: a flow may hold a multiple of what is still free. The largest flow reaches that threshold first, and
-// some memory always remains for smaller ones (Choudhury and Hahne, "Dynamic queue length thresholds", 1998).
+// A flow is the group of calls that queue.fairness treats as one caller. The memory of a waiting call cannot be reclaimed,
+// so flows are stopped before the memory is used up: a flow may hold only a multiple of the free memory. The largest flow
+// reaches that threshold first, and some memory always remains for smaller flows (Choudhury and Hahne, "Dynamic queue length
+// thresholds", 1998).
 const (
-	// flowFactor is that multiple. A single flow can fill four fifths of a budget.
+	// flowFactor limits one flow of queue.fairness to this multiple of the free memory. So a single flow can fill four
+	// fifths of a budget.
 	flowFactor = 4
-	// smallFlow is the size up to which only Take limits a flow.
+	// smallFlow is the size in bytes up to which CheckShare always accepts a flow.
 	smallFlow = 64 << 10
-	// flowPause is how long a flow above its share waits before it checks again.
+	// flowPause is how long a flow that CheckShare has refused waits before it tries again.
 	flowPause = 200 * time.Millisecond
 )
 
-// CheckShare returns nil if a flow may hold bytes of the budgets that b shares with others. Otherwise it returns the
-// Room to wait for. It reserves nothing.
+// CheckShare returns nil if one flow of queue.fairness may hold a total of bytes, given the free memory in b's ancestors.
+// Otherwise it returns a Room to wait on. It reserves nothing.
 func (b *Budget) CheckShare(bytes int) *Room {
 	if b == nil || bytes <= smallFlow {
 		return nil
@@ -35,13 +37,15 @@ func (b *Budget) CheckShare(bytes int) *Room {
 	return nil
 }
 
-// hasFree reports whether n bytes are left without the reserve, which a large call of another flow could not use.
+// hasFree reports whether n bytes are free below the limit. It excludes the reserve for small requests, which a large call
+// of another flow could not use.
 func (b *Budget) hasFree(n int64) bool { return b.Limit() == 0 || b.Limit()-b.Used() >= n }
 
-// OfFlow reports whether the Room is a result of CheckShare.
+// OfFlow reports whether CheckShare refused the request, because its flow exceeds a fair share of the memory.
 func (r *Room) OfFlow() bool { return r.ofFlow }
 
-// awaitShare pauses a flow. It does not join the waiters of a budget, where it would stand in front of smaller flows.
+// awaitShare sleeps for flowPause, or until ctx ends. A flow above its share polls in this way, because in a budget's queue
+// it would block smaller flows.
 func awaitShare(ctx context.Context) error {
 	select {
 	case <-ctx.Done():

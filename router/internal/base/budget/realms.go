@@ -5,55 +5,58 @@ import (
 	"sync"
 )
 
-// A realm can use all the memory that is free. What it has taken cannot be taken back, so the share of each
-// other realm is a floor: below it, a realm gets memory even when the router's budget is used up. The floors of
-// all realms add up to a quarter of that budget for each kind, for which the container has room (ceiling.go).
-// A cap is a second budget of one realm, from which every kind takes too.
+// A realm can use all free memory, and that memory cannot be reclaimed. So each realm has a floor: up to that amount, it
+// gets memory even when the router's budget is used up. There is one floor for calls and one for long-lived data. For each
+// of the two kinds, the floors of all realms add up to a quarter of the router's budget, for which the container has room
+// (ceiling.go). A realm's cap is an additional budget to which all its memory is charged.
 
-// floorsPart is the fraction of the router's memory that the floors of one kind add up to.
+// floorsPart sets the guaranteed memory of all realms together to the router's limit divided by floorsPart, once for calls
+// and once for long-lived data.
 const floorsPart = 4
 
 // Realms divides the memory of a router among realms. It is safe for concurrent use.
 type Realms struct {
 	router  *Budget
-	calls   *Budget // of all realms
-	lasting *Budget // of all realms
+	calls   *Budget // the parent of each Realm.Calls
+	lasting *Budget // the parent of each Realm.Lasting
 
 	mu     sync.Mutex
 	byName map[string]*Realm
-	served map[string]int64 // the caps of the realms that are served
+	served map[string]int64 // maps each served realm to its cap in bytes
 }
 
-// Realm is the memory of one realm on a router.
+// Realm holds the memory budgets of one realm on a router.
 type Realm struct {
-	// Cap counts all that is kept for the realm. Its limit is the memory in realmLimits, or 0.
+	// Cap accounts for all memory of the realm. Its limit is the memory in the WampCluster's realmLimits, or 0 for no limit.
 	Cap *Budget
-	// Calls is for calls that wait or may be sent again.
+	// Calls is the budget for calls that are queued, or kept to be sent again.
 	Calls *Budget
-	// Lasting is for registrations, subscriptions and testaments.
+	// Lasting is the budget for registrations, subscriptions and testaments.
 	Lasting *Share
 }
 
-// NewRealms returns the division of a router's budget, of which calls is the part for calls.
+// NewRealms returns a Realms that divides the budget router among realms. calls is the part of that budget for the calls of
+// all realms.
 func NewRealms(router, calls *Budget) *Realms {
 	return &Realms{router: router, calls: calls, lasting: New(0, router), byName: map[string]*Realm{}}
 }
 
-// Get returns the memory of a realm, which need not be served.
+// Get returns the budgets of a realm, and creates them if necessary. The realm need not be served.
 func (r *Realms) Get(name string) *Realm {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.get(name)
 }
 
-// ForceLasting is Lasting.Force for a realm that Forget may drop at any time.
+// ForceLasting calls Lasting.Force on the named realm under the lock, so that a concurrent Forget cannot drop the realm in
+// between.
 func (r *Realms) ForceLasting(name string, bytes int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.get(name).Lasting.Force(bytes)
 }
 
-// Unused returns the realms that take no memory.
+// Unused returns the names of the realms that use no memory.
 func (r *Realms) Unused() (names []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -65,7 +68,7 @@ func (r *Realms) Unused() (names []string) {
 	return names
 }
 
-// Forget drops a realm if it takes no memory, and reports whether it did.
+// Forget drops a realm's budgets if the realm uses no memory, and reports whether it did.
 func (r *Realms) Forget(name string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -90,7 +93,7 @@ func (r *Realms) get(name string) *Realm {
 	return realm
 }
 
-// Serve sets the realms that are served, with their caps in bytes. A cap of 0 is none.
+// Serve sets the served realms. caps maps each realm's name to its memory limit in bytes, or to 0 for no limit.
 func (r *Realms) Serve(caps map[string]int64) {
 	for name, limit := range caps {
 		r.Get(name).Cap.SetLimit(limit)
@@ -101,7 +104,7 @@ func (r *Realms) Serve(caps map[string]int64) {
 	r.Resize()
 }
 
-// Resize adapts the shares to the limit of the router's budget.
+// Resize recomputes each realm's guaranteed memory from the current limit of the router's budget.
 func (r *Realms) Resize() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -121,15 +124,16 @@ func (r *Realms) Resize() {
 	assureFloors(lasting, r.router.Limit()/shareMost, reserve)
 }
 
-// resize sets the floors of a realm, and the part of its cap that calls may use. Called with mu held.
+// resize sets a realm's floors (its guaranteed memory), and the part of its cap that calls may use. Called with mu held.
 func (r *Realms) resize(realm *Realm) {
 	floor := r.router.Limit() / floorsPart / int64(max(len(r.served), 2))
 	realm.Lasting.bytes.floor.Store(floor)
 	if len(r.served) < 2 {
-		floor = 0 // the realm's own messages are all that its calls wait for
+		floor = 0 // no other realm can use up the memory for calls
 	}
 	realm.Calls.floor.Store(floor)
-	realm.Calls.SetLimit(realm.Cap.Limit() / 4 * 3) // the rest is for the callee that they wait for
+	// Leave a quarter of the cap for the callees that the calls wait for.
+	realm.Calls.SetLimit(realm.Cap.Limit() / 4 * 3)
 }
 
 // NewCapped returns a budget of a realm. It has no limit of its own, and takes memory from parent and from the
@@ -140,5 +144,5 @@ func NewCapped(parent, realmCap *Budget) *Budget {
 	return b
 }
 
-// OfCap reports whether the cap of a realm is what has too few bytes left.
+// OfCap reports whether the request failed because of its realm's memory limit.
 func (r *Room) OfCap() bool { return r.ofCap }

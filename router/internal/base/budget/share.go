@@ -2,10 +2,10 @@ package budget
 
 import "errors"
 
-// ErrFull is why a client is refused when a Share is used up.
+// ErrFull is the error for a client's request when a Share is used up.
 var ErrFull = errors.New("the router's memory for clients (limits.memory) is used up: unregister or unsubscribe, or try again later")
 
-// errCapped is ErrFull for a realm that has reached its cap.
+// errCapped is the error for a realm that has reached its own memory limit. It wraps ErrFull.
 type errCapped struct{}
 
 func (errCapped) Error() string {
@@ -15,31 +15,30 @@ func (errCapped) Error() string {
 func (errCapped) Unwrap() error { return ErrFull }
 
 const (
-	// shareMost is the fraction of the budget, and of a realm's cap, that a Share may use: a half. The rest
-	// is for calls and messages.
+	// maxShareDivisor limits a Share to half of the router's budget, and to half of its realm's cap. The rest is for calls
+	// and messages.
 	shareMost = 2
-	// shareLeast is the fraction that it may always use: an eighth.
+	// minShareDivisor guarantees a Share an eighth of its budget or of its realm's cap.
 	shareLeast = 8
 )
 
-// Share is the part of a budget for long-lived data: registrations, subscriptions and testaments.
-// It cannot use up the memory for calls and messages. They cannot prevent a client from
-// registering, which may be what the calls wait for. It is safe for concurrent use. A nil *Share
-// has no limit.
+// Share is the part of a budget for long-lived data: registrations, subscriptions and testaments. It has a maximum, so that
+// it cannot use up the memory for calls and messages. It also has a minimum, so that queued calls cannot prevent the
+// registration that they wait for. It is safe for concurrent use. A nil *Share has no limit.
 type Share struct {
-	of    *Budget // the router's
-	all   *Budget // of the shares of all realms
-	bytes *Budget // of this share; all, or a part of it
+	of    *Budget // the router's root budget
+	all   *Budget // the total of the shares of all realms
+	bytes *Budget // this share's usage; either all or a child of all
 }
 
-// NewShare returns the share of a budget that has no Realms. The budget may be nil.
+// NewShare returns a Share of a budget that is not divided among realms. The budget may be nil.
 func NewShare(of *Budget) *Share {
 	bytes := New(0, of)
 	bytes.floor.Store(of.Limit() / shareLeast)
 	return &Share{of: of, all: bytes, bytes: bytes}
 }
 
-// Take reserves bytes, or returns an error that is ErrFull.
+// Take reserves bytes. If they do not fit, it returns ErrFull or an error that wraps it.
 func (s *Share) Take(bytes int) error {
 	if s == nil {
 		return nil
@@ -61,7 +60,7 @@ func (s *Share) Take(bytes int) error {
 	return nil
 }
 
-// Force reserves bytes even beyond the limit, for what cannot be refused. A negative number returns bytes.
+// Force reserves bytes even beyond the limit, for data that cannot be refused. A negative number releases bytes.
 func (s *Share) Force(bytes int) {
 	switch {
 	case s == nil:
@@ -72,7 +71,7 @@ func (s *Share) Force(bytes int) {
 	}
 }
 
-// Give returns bytes that were taken.
+// Give releases reserved bytes.
 func (s *Share) Give(bytes int) {
 	if s != nil {
 		s.bytes.Give(bytes)

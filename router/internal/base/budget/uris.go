@@ -9,32 +9,31 @@ import (
 // registrations or subscriptions.
 const eachURI = 1 << 10
 
-// URIs bounds the URIs of a session's registrations or subscriptions. It is safe for concurrent
-// use.
+// URIs limits the total size of the URIs of a session's registrations or subscriptions. It is safe for concurrent use.
 type URIs struct {
-	bytes *Budget // of the session
+	bytes *Budget // the total length of the session's URIs
 	share *Share
-	// each is what an item takes besides its URI, and items their number.
+	// itemSize is the memory that a registration or subscription needs besides its URI. items is the number of them.
 	each  int
 	items atomic.Int64
 	kind  string
 	limit string
 }
 
-// NewURIs bounds the URIs of at most most items, or of any number when that is 0. Their memory is
-// taken from the share. Kind names the items, and limit the option that sets their number.
+// NewURIs returns a URIs with room for maxItems URIs of average size, or without a limit if maxItems is 0. The memory is
+// also charged to share. For error messages, kind names the items, and limit names the option that sets maxItems.
 func NewURIs(most int, share *Share, kind, limit string) *URIs {
 	return &URIs{bytes: New(int64(most)*eachURI, nil), share: share, kind: kind, limit: limit}
 }
 
-// WithItemSize makes each URI take further bytes from the share, for the item that it belongs to. It returns u, which
-// must be unused.
+// WithItemSize charges the share an additional bytes for each URI, to cover its registration or subscription. It returns u,
+// which must be unused.
 func (u *URIs) WithItemSize(bytes int) *URIs {
 	u.each = bytes
 	return u
 }
 
-// Take reserves the memory of a URI. The error is a text for the client.
+// Take reserves memory for a URI. The error's text is meant for the client.
 func (u *URIs) Take(uri string) error {
 	if u.bytes.Take(len(uri)) != nil {
 		return fmt.Errorf("the URIs of the %s of this session may have %d bytes in total, 1 KiB for each that %s allows: remove some, or use a pattern",
@@ -48,14 +47,14 @@ func (u *URIs) Take(uri string) error {
 	return nil
 }
 
-// Give returns what Take reserved for a URI.
+// Give releases the memory that Take reserved for uri.
 func (u *URIs) Give(uri string) {
 	u.bytes.Give(len(uri))
 	u.share.Give(len(uri) + u.each)
 	u.items.Add(-1)
 }
 
-// Close returns all reserved memory. Take must not be called afterwards.
+// Close releases all reserved memory. Take must not be called afterwards.
 func (u *URIs) Close() {
 	if u != nil {
 		all := int(u.bytes.Used())

@@ -10,7 +10,7 @@ import (
 // copyChunk is how many bytes are copied without a chance to preempt the goroutine.
 const copyChunk = 64 << 10
 
-// copying admits large copies to half of the processors, so that others are free for small messages.
+// copying limits concurrent large copies to half of the processors, so that the others stay free for small messages.
 var copying = make(semaphore.Places, runtime.NumCPU())
 
 // Resize returns a new buffer of the given size that begins with b. The first use of megabytes of memory can

@@ -1,11 +1,11 @@
-// Package contract completes the interfaces between the dealer and the cluster.
+// Package contract declares the unreleased parts of the interfaces between the dealer and the cluster.
 //
-// cluster.Callee and cluster.Caller are released, so they cannot get further methods. The interfaces here have the
-// rest of what the cluster needs. The dealer implements all of it, which the compiler checks. For another
-// implementation of the released interfaces, the cluster uses the adapters in calls/adapters.go. A new method is
-// added here and to its adapter, and needs no type assertion of its own.
+// cluster.Callee and cluster.Caller are released, so they cannot get further methods. The interfaces here declare the other
+// methods that the cluster needs. The dealer implements all of them, which the compiler checks. For any other implementation
+// of the released interfaces, the cluster uses the adapters in calls/adapters.go. Add a new method here and to its adapter;
+// it needs no type assertion of its own.
 //
-// None of those methods blocks or calls the cluster.
+// No method of these interfaces between dealer and cluster may block or call the cluster.
 //
 // The package also names optional interfaces that other layers find by type assertion. Each implementation has a
 // declaration `var _`, since a changed signature would otherwise compile and turn the feature off. Packages nodehost and
@@ -19,16 +19,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Callee is what a session with registrations adds to cluster.Callee.
+// Callee lists the methods that a session with registrations implements in addition to cluster.Callee.
 type Callee interface {
-	// Room returns how many more calls a registration takes now, or 0 and the error that Deliver would
-	// return. The callee calls Realm.Ended when there may be more.
+	// Room returns how many more calls a registration can accept now, or 0 and the error that Deliver would return. The
+	// callee calls Realm.Ended when the number may have grown.
 	Room(registration wamp.ID) (int, error)
-	// SharedRoom returns the two bounds of Room: what the registration's own concurrency leaves, and what
-	// instanceConcurrency leaves. It reports false if there is no such registration.
+	// SharedRoom returns how many more calls the registration's own concurrency limit allows, and how many the session's
+	// instanceConcurrency allows. ok is false if there is no such registration.
 	SharedRoom(registration wamp.ID) (own, shared int, ok bool)
-	// Usage returns what the calls from one router take of a registration with queue.share: Time. router is the name that
-	// RemoteCaller.Origin returns, or "" for this one. The callee calls Realm.Ended when that changes.
+	// Usage returns the load that one router's calls put on a registration with queue.share: Time. router is the name that
+	// RemoteCaller.Origin returns, or "" for the local router. The callee calls Realm.Ended when the usage changes.
 	Usage(registration wamp.ID, router string) Usage
 	// Conversion returns the serialization to which Deliver would convert a payload, and the largest size that the result
 	// may have. It returns from if Deliver would convert nothing.
@@ -39,54 +39,59 @@ type Callee interface {
 	WhenResponsive(f func())
 }
 
-// Caller is what the call of a session adds to cluster.Caller.
+// Caller lists the methods that a local session's call implements in addition to cluster.Caller.
 type Caller interface {
-	// Copy returns the payload if the caller keeps a copy of it anyway. It stays valid.
+	// Copy returns the call's payload and true if the caller already keeps a copy of it. The returned payload stays valid.
 	Copy() (wamp.Payload, bool)
 	// Waited records that the call has waited in a queue.
 	Waited(uri string, details wamp.Dict, since time.Time)
-	// InheritedSince returns when the call began at a router that has handed it back in a move, or the zero time.
+	// InheritedSince returns the call's original start time if its client has moved it here from a stopping router, and
+	// otherwise the zero time.
 	InheritedSince() time.Time
 	// TimeoutLeft returns the milliseconds that are left of Call.Timeout, or 0 if they are not known.
 	TimeoutLeft() uint32
 	// Addressee returns the session of the only callee that may get the call, or 0 if the call names none.
 	Addressee() wamp.ID
-	// AddresseeWithdrawn is called before the call is refused because that callee is drained, is leaving or has left.
+	// AddresseeWithdrawn is called before the call is refused because the callee that it names is drained, is leaving or has
+	// left.
 	AddresseeWithdrawn()
-	// Is reports whether the caller's session has this id.
+	// Is reports whether session is the id of the caller's session.
 	Is(session wamp.ID) bool
-	// Serving reports whether the session has an open invocation, which may have caused the call.
+	// Serving reports whether the caller's session is handling an invocation, so that this may be a nested call.
 	Serving() bool
 	// RefusedInMinority is called before a router without a majority refuses the call.
 	RefusedInMinority()
-	// Flow returns the flow of the session's calls, for the fields of queue.fairness. They are strings because the Go
-	// client imports this package, and must not link the API types.
+	// Flow returns the group in which the session's calls are queued fairly. by and attribute are the fields of
+	// queue.fairness. They are strings because the Go client imports this package, and must not link the API types.
 	Flow(by, attribute string) Flow
 	// WhenEnded calls f once: when the call has ended, or when WhenEnded is called again. f must not block.
 	WhenEnded(f func())
-	// RefuseOverloaded answers a call that has waited as long as spec.queue allows, with the error that its client
-	// expects. If it reports false, the cluster answers.
+	// RefuseOverloaded answers a call that has waited as long as spec.queue allows, with the error that its client expects.
+	// If it returns false, the cluster must answer the call itself.
 	RefuseOverloaded(via *backlog.Via, payload wamp.Payload) bool
 }
 
-// Usage is what the calls from one router take of a registration.
+// Usage is the load that the calls from one router put on a registration.
 type Usage struct {
-	// Open is the number of its invocations.
+	// Open is the number of that router's invocations without an answer.
 	Open int
-	// Last is how long the latest one that has ended took. If none of this router has ended, it is that of any router, or 0.
+	// Last is the duration of that router's most recently finished invocation. If it has none, Last is the duration of the
+	// latest invocation from any router, or 0.
 	Last time.Duration
 }
 
-// Flow identifies the calls that share a turn under queue.fairness. Callers without a value share the zero Flow.
+// Flow identifies a group of calls that queue.fairness treats as one caller. Callers without a value to group by share the
+// zero Flow.
 type Flow struct {
 	Session wamp.ID
 	Value   string
 }
 
-// RemoteCaller is what the cluster adds to the cluster.Caller of a call from another router.
+// RemoteCaller lists the methods that a call from another router implements in addition to cluster.Caller.
 type RemoteCaller interface {
-	// Invocation returns where the callee keeps the id of the call's INVOCATION. The callee's lock guards it.
+	// Invocation returns a pointer to the field in which the callee stores the id of the call's INVOCATION. The callee's
+	// lock guards the field.
 	Invocation() *wamp.ID
-	// Origin returns the name of the caller's router, and the number that Caller.Sent received there.
+	// Origin returns the name of the caller's router, and the call's number at that router, as passed to Caller.Sent.
 	Origin() (router string, call uint64)
 }

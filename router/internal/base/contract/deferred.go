@@ -2,7 +2,8 @@ package contract
 
 import "github.com/wamp-operator/wamp-operator/router/wamp"
 
-// OutputReporter is an optional interface of a session.Conn. A session defers no message for a connection without it.
+// OutputReporter is an optional interface of a session.Conn that reports the state of its send buffer. Only with it does a
+// session convert and send messages later on its own goroutine (see Deferred).
 type OutputReporter interface {
 	Output() Output
 }
@@ -14,9 +15,9 @@ type Output struct {
 	Unread, SoftLimit, HardLimit int
 	// MaxMessage is the largest message that the client accepts, or 0 if there is no limit.
 	MaxMessage int
-	// CompressFrom is the size from which on messages are compressed, or 0 if none is.
+	// CompressFrom is the smallest size at which messages are compressed, or 0 if compression is off.
 	CompressFrom int
-	// Closed is true if the connection takes no further message.
+	// Closed is true if the connection accepts no further messages.
 	Closed bool
 }
 
@@ -31,11 +32,11 @@ type Deferred struct {
 	// OldestInvocation is set for the first INVOCATION of a call. It returns an id below which no invocation of the session
 	// is open. It is called only after a refusal.
 	OldestInvocation func() wamp.ID
-	// Done gets the result of sending, before any later message is sent.
+	// Done is called with the result of sending the message, before any later message is sent.
 	//
-	// Without an error, Done must neither send nor take a lock that a sender may hold. With an error it may do both with
-	// the dealer's locks, and has to end the message's call. It may then return a message that is sent instead. The
-	// waiting messages of that call are dropped, and their Done gets the same error.
+	// If the error is nil, Done must neither send nor acquire a lock that a sender may hold. Otherwise it may send and
+	// acquire the dealer's locks, and it must end the message's call. It may then return a message to send instead. The
+	// other queued messages of that call are dropped, and their Done is called with the same error.
 	Done func(error) (replacement *wamp.Message)
 }
 

@@ -2,8 +2,8 @@ package contract
 
 import "github.com/wamp-operator/wamp-operator/router/internal/base/liveness"
 
-// Doubtable is a Pingable whose silence after a ping can be acted on.
+// Suspectable is a callee that can be marked unreachable, or disconnected, if it does not answer a ping.
 type Doubtable interface {
-	// SetLivenessDoubt does not block.
+	// SetLivenessDoubt sets the consequence if the callee leaves its current ping unanswered. It does not block.
 	SetLivenessDoubt(liveness.Doubt)
 }

@@ -6,53 +6,56 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// JobEvent is what a call about a lease shows of the caller's job.
+// JobEvent reports the state of a client's background job, as revealed by the client's call of a lease procedure.
 type JobEvent struct {
 	Kind    JobEventKind
 	Session wamp.ID
-	// Realm, Match and URI identify the procedure or the service election that the call names.
+	// Realm, Match and URI identify the procedure, or the election of a service, whose lease the call concerns.
 	Realm string
 	Match wamp.Match
 	URI   string
-	// Readings measures the readings of JobReads. It may be called only before the receiver of the event returns.
+	// Readings computes how far the job has read each topic, in an event of the kind JobReads. It may be called only until
+	// the event's handler returns.
 	Readings func() []Reading
 }
 
-// JobEventKind is the kind of a JobEvent.
+// JobEventKind classifies a job's call of a lease procedure by its outcome or content.
 type JobEventKind uint8
 
 const (
-	// JobHolds is a request that got or renewed the lease.
+	// JobHolds means that the job has acquired or renewed the lease.
 	JobHolds JobEventKind = iota
-	// JobWaits is a request that was answered without the lease.
+	// JobWaits means that the job has requested the lease and has not got it.
 	JobWaits
-	// JobRefused is a request for a procedure that has no lease, or that the caller has not registered.
+	// JobRefused means that the job has requested the lease of a procedure that has no lease, or that its session has not
+	// registered.
 	JobRefused
-	// JobReleased is a release by a session that had the lease.
+	// JobReleased means that the holder has released the lease.
 	JobReleased
-	// JobFailed is a call with the keyword argument failed: the job has raised an error since the last call.
+	// JobFailed means that the job has raised an error since its last lease call, as reported by the keyword argument
+	// "failed".
 	JobFailed
-	// JobReads is any call about a lease. It states which topics the job reads, if any.
+	// JobReads is reported for every call of a lease procedure, and carries the topics that the job reads, if any.
 	JobReads
 )
 
-// MaxReadings is how many readings of one call count.
+// MaxReadings is the most topics for which one lease call can report a job's progress. Further topics are ignored.
 const MaxReadings = 32
 
 // Reading is how far a job has read a topic or pattern.
 type Reading struct {
 	Topic string
 	Unread
-	// LastGap is the time of the job's last gap notice, and LastLoss that of the last one with a proven loss. Each is
-	// zero if there was none recently.
+	// LastGap is when the job was last notified that it may have missed events. LastLoss is when it was last notified of a
+	// certain loss. Each is zero if there was no recent notice.
 	LastGap, LastLoss time.Time
 }
 
 // Unread describes the events that a reader has yet to handle.
 type Unread struct {
 	Events int
-	// Share is the part of the history, from 0 to 1, that lies between the oldest of these events and the present.
+	// Share is the fraction of the event history, from 0 to 1, between the oldest unread event and the present.
 	Share float64
-	// Evicted reports that the history has dropped one of them, so a successor would miss it.
+	// Evicted is true if the history has dropped an unread event, so that the job's next instance would miss it.
 	Evicted bool
 }

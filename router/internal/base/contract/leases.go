@@ -8,13 +8,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Job is the URI or the registration id that the calls of a background job name. The zero value is no job.
+// Job identifies a background job by the URI or registration id whose lease it requests. The zero value means no job.
 type Job struct {
 	uri string
 	id  uint64
 }
 
-// JobOf returns the job that a call about a lease names, in its first argument or by keyword.
+// JobOf returns the job that a call of a lease procedure names, in its first argument or in the keyword argument
+// "registration".
 func JobOf(p wamp.Payload) Job {
 	named, _ := wamp.Dict{Format: p.Format, Raw: p.Kwargs}.Get("registration")
 	arguments, ok := wamp.Value{Format: p.Format, Raw: p.Args}.Elements()
@@ -29,12 +30,12 @@ func JobOf(p wamp.Payload) Job {
 	return Job{uri: strings.Clone(uri), id: id}
 }
 
-// RunningJobs has the jobs of a session that were last told that they have the lease. It only distinguishes a renewal from
-// a first request; the election decides on both. It is safe for concurrent use.
+// RunningJobs is the set of a session's jobs whose last lease request succeeded. It only distinguishes a renewal from a
+// first request; the election decides on both. It is safe for concurrent use.
 type RunningJobs struct {
 	mu   sync.Mutex
 	jobs map[Job]struct{}
-	// renewalDue is when the request that follows the last answer should have been read.
+	// renewalDue is the time by which the router expects to have read the next lease request.
 	renewalDue time.Time
 }
 
@@ -63,14 +64,16 @@ func (r *RunningJobs) Has(job Job) bool {
 	return runs
 }
 
-// NoteAnswer records that a request for a lease of some duration is answered now. A job that runs sends the next one at once.
+// NoteAnswer records that a request for a lease of the given duration has just been answered. A running job sends its next
+// request at once, so that request is due within a tenth of duration.
 func (r *RunningJobs) NoteAnswer(duration time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.renewalDue = time.Now().Add(duration / 10)
 }
 
-// RenewalOverdue reports whether a job runs, and its next request should have been read by now. r may be nil.
+// RenewalOverdue reports whether a job holds a lease and its next renewal request should have been read by now. r may be
+// nil.
 func (r *RunningJobs) RenewalOverdue() bool {
 	if r == nil {
 		return false

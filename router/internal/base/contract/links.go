@@ -2,14 +2,17 @@ package contract
 
 import "time"
 
-// PatientLink is an optional interface of a registry.Link.
+// GracePeriodLink is an optional interface of a registry.Link. It reports how long the other router tolerates this router's
+// silence.
 type PatientLink interface {
-	// PatientUntil returns until when the link's member waits for this replica.
+	// PatientUntil returns the time until which the other router keeps the link even if this process does not run.
 	PatientUntil() time.Time
 }
 
-// SlowSubscriber is an optional interface of the cluster.Waiter that the broker returns for an event from another router.
+// SlowSubscriber is an optional interface of the cluster.Waiter that the broker returns when an event from another router
+// has a slow subscriber.
 type SlowSubscriber interface {
-	// OthersKeepUp reports whether a wait for the slow subscriber delays others on this replica.
+	// OthersKeepUp reports whether the event has other subscribers on this router that are not slow. Waiting for the slow
+	// subscriber would delay them.
 	OthersKeepUp() bool
 }

@@ -1,17 +1,17 @@
 package contract
 
-// RatePolicy is an optional interface of a session.Handler. Its methods are called by the goroutine that reads the
-// connection.
+// RatePolicy is an optional interface of a session.Handler that adjusts the session's rate limit. Its methods are called by
+// the goroutine that reads the connection.
 type RatePolicy interface {
 	// RateExempt reports whether the session has no rate limit. It is called once.
 	RateExempt() bool
-	// WarnOfRate is called when the limit pauses the session. It reports whether that is worth a warning, and is then
-	// not called for a while.
+	// WarnOfRate is called when the rate limit pauses the session, and reports whether it has logged a warning. After a
+	// warning it is not called again for a while.
 	WarnOfRate() bool
 }
 
-// RateLimiter is an optional interface of a session.Conn.
+// RateLimiter is an optional interface of a session.Conn that limits the rate of incoming messages.
 type RateLimiter interface {
-	// SetRatePolicy applies a policy until the session ends. Only for the goroutine that reads the connection.
+	// SetRatePolicy applies a policy until the session ends. Only the goroutine that reads the connection may call it.
 	SetRatePolicy(RatePolicy)
 }

@@ -4,7 +4,7 @@ import "time"
 
 // RetainedLoss counts the retained events of one kind that a broker has dropped for lack of room.
 type RetainedLoss struct {
-	// Testaments reports whether the events were testaments.
+	// Testaments is true if the dropped events were testaments.
 	Testaments bool
 	Events     uint64
 	// Last, Topic and Cause describe the latest loss.

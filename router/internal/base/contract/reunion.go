@@ -2,13 +2,15 @@ package contract
 
 import "time"
 
-// Reunion reports that this router has links again to a router that was out of reach, and that at least one of the two
-// had declared the other one gone. The other router has this router's sessions again.
+// Reunion describes a reconnection to a router that was unreachable, after at least one of the two routers had declared the
+// other gone. The other router has received this router's sessions again.
 type Reunion struct {
-	// Heard is when the other router last answered, and Parted when this one noticed that the links had broken.
+	// Heard is when the other router last answered before the break. Parted is when this router noticed that the links had
+	// broken.
 	Heard, Parted time.Time
-	// DeclaredGone reports that the other router has published the testaments of the sessions here.
+	// DeclaredGone is true if the other router has declared this router gone, and so has published the testaments of its
+	// sessions.
 	DeclaredGone bool
-	// Outnumbered reports that this router was on a side with at most half of the routers.
+	// Outnumbered is true if this router's side of the partition had at most half of the routers.
 	Outnumbered bool
 }

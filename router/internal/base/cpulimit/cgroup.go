@@ -72,7 +72,7 @@ func readText(root fs.FS, name string) string {
 	return string(content)
 }
 
-// number returns 0 for a text that is no number, such as "max".
+// parseIntOrZero parses a decimal integer. It returns 0 for any other text, such as "max".
 func number(text string) int64 {
 	n, _ := strconv.ParseInt(strings.TrimSpace(text), 10, 64)
 	return n

@@ -1,6 +1,6 @@
-// Package cpulimit detects that the kernel throttles the process because it has used up the CPU limit of its
-// container. Links announce that to other routers, so that these do not take late heartbeats for a failure,
-// and the state stream reports a limit that is too low.
+// Package cpulimit detects that the kernel throttles the process because it has used up its container's CPU limit. The
+// router announces throttling on its links, so that other routers do not mistake late heartbeats for a failure. The state
+// stream reports a limit that is too low.
 package cpulimit
 
 import (
@@ -11,28 +11,28 @@ import (
 )
 
 const (
-	// sampleInterval is the shortest time between two readings of the counters.
+	// sampleInterval is the shortest time between two readings of the cgroup's throttling counter.
 	sampleInterval = 40 * time.Millisecond
-	// searchInterval is the time between two searches for a limit, which can change while the process runs.
-	// A sample that comes lateSample after the one before may have been held up by a new limit, and searches too.
+	// searchInterval is the time between two searches for the CPU limit, which can change while the process runs. A gap of
+	// lateSample between two samples also triggers a search, because a new limit may have caused it.
 	searchInterval = 5 * time.Second
 	lateSample     = 90 * time.Millisecond
-	// throttledFor is how long the process counts as throttled after it was.
+	// throttledFor is how long Monitor.Throttled stays true after the last throttling.
 	throttledFor = 3 * time.Second
-	// episodeGap is the time without throttling that ends an episode.
+	// episodeGap is the pause after which further throttling begins a new episode, and does not extend the last one.
 	episodeGap = 300 * time.Millisecond
 
-	// A limit is too low if an episode lasts for longEpisode, or stops the process for longStall at once.
-	// Other routers avoid a router after that time, unless they know that it is throttled.
+	// The CPU limit is reported as too low if throttling continues for longEpisode, or stops the process for longStall at
+	// once. After such a stall, other routers avoid a router unless it has announced that it is throttled.
 	longEpisode = 2 * time.Second
 	longStall   = 500 * time.Millisecond
-	// reportFor is how long a shortage is reported after its end.
+	// reportFor is how long Monitor.Shortage keeps reporting a CPU limit that was too low.
 	reportFor = 10 * time.Minute
 )
 
-// Monitor watches the CPU limit of the process. It has no goroutine: its methods read the counters when
-// they are due, so one of them has to be called several times a second. It is safe for concurrent use. A nil *Monitor
-// reports nothing.
+// Monitor detects CPU throttling of the process. It has no goroutine: its methods read the cgroup's counters when a sample
+// is due, so some method must be called several times a second. It is safe for concurrent use. A nil *Monitor reports
+// nothing.
 type Monitor struct {
 	root fs.FS
 
@@ -46,14 +46,14 @@ type Monitor struct {
 	shortAt     time.Time // when the limit was last found too low
 }
 
-// limit is a reading of the control group. Its zero value is no limit.
+// limit is one sample of a cgroup's CPU limit and its count of throttled periods. The zero value means no limit.
 type limit struct {
 	group      cgroup
 	millicores int64
 	throttled  int64
 }
 
-// NewMonitor returns a monitor that reads proc and sys in root.
+// NewMonitor returns a monitor that reads /proc and /sys from the file system root.
 func NewMonitor(root fs.FS) *Monitor { return &Monitor{root: root} }
 
 // Throttled reports whether the process was throttled within the last seconds.
@@ -67,7 +67,7 @@ func (m *Monitor) Throttled() bool {
 	return time.Since(m.throttledAt) < throttledFor
 }
 
-// Shortage returns a sentence about a limit that was too low within the last ten minutes, or "".
+// Shortage returns a warning for users if the CPU limit was too low within the last ten minutes, and otherwise "".
 func (m *Monitor) Shortage() string {
 	if m == nil {
 		return ""
@@ -133,7 +133,8 @@ func (m *Monitor) noteThrottled(from, to time.Time, periods int64) {
 		m.episodeFrom = from
 	}
 	m.throttledAt = to
-	// A single period cannot have caused a long gap: the process was paused for another reason.
+	// One throttled scheduler period cannot explain a long gap between samples, so the process was paused for another
+	// reason.
 	if periods == 1 && to.Sub(from) >= longStall {
 		m.episodeFrom = to
 		return

@@ -1,12 +1,12 @@
 // Package cursor describes how far a subscriber has read the history of a realm.
 //
-// Replicas receive the events of different publishers in different orders, so one event cannot mark that
-// place. But the events of one origin, the replica of their publishers, have growing stamps. A position has
-// the last stamp of each origin, like a vector clock.
+// Routers receive the events of different publishers in different orders, so a single event cannot mark a subscriber's
+// position. But all events of one origin, the router at which they were published, have increasing timestamps (stamps). A
+// position holds a cursor, the last stamp, for each origin, like a vector clock.
 //
-// Each start of a replica adds an origin, so most cursors of an old cluster never change again. They are the tail of an
-// immutable list, which a position shares with the one that it was derived from. The work for an event therefore depends
-// only on the origins that still publish.
+// Each start of a router adds an origin, so most cursors of an old cluster never change again. They form the tail of an
+// immutable list, which each position shares with its predecessor. The work for an event therefore depends only on the
+// origins that still publish.
 package cursor
 
 import (
@@ -21,9 +21,9 @@ import (
 
 // Names in SUBSCRIBE.Options and EVENT.Details.
 const (
-	// Key holds a position. In SUBSCRIBE it is empty to begin now.
+	// Key is the option or detail that holds an encoded Position. In SUBSCRIBE, an empty value means "from now on".
 	Key = "_position"
-	// NoticeKey marks an EVENT that is no publication. Its value is Start or Gap.
+	// NoticeKey marks an EVENT that is a notice from the router, and not a publication. Its value is Start or Gap.
 	NoticeKey = "_notice"
 	Start     = "start"
 	Gap       = "gap"
@@ -33,24 +33,24 @@ const (
 
 const (
 	maxOrigins = 256
-	// Origins beyond the keptOrigins latest ones are left out of the text after quietFor. Otherwise it
-	// would grow with each restart of a replica.
+	// Position.String keeps the keptOrigins most recently active origins, and omits any other that has published nothing for
+	// quietFor. Otherwise the text would grow with each restart of a router.
 	keptOrigins = 8
 	quietFor    = 10 * time.Minute
 )
 
-// Position is an immutable set of events. Stamps and times are microseconds since 1970. Positions that are == have
-// the same text.
+// Position is the immutable set of events that a subscriber has read, stored as the latest timestamp from each origin
+// (publishing router). Stamps and times are microseconds since 1970. Positions that are == have the same String.
 type Position struct {
-	// Issuer is the origin of the replica whose clock gave Time, or 0 if the position is an estimate.
+	// Issuer is the origin id of the router whose clock supplied Time, or 0 if the position is an estimate.
 	Issuer uint32
-	// Time stands for origin 0: events without an origin are placed by their arrival.
+	// Time is the cursor for events without an origin (origin 0), which are ordered by their time of arrival.
 	Time uint64
-	// Floor is the stamp for origins without a cursor.
+	// Floor is the timestamp up to which the position includes the events of origins that have no cursor.
 	Floor uint64
 
-	// latest begins the list of cursors, which has each origin once, in the order of falling stamps. Those that are
-	// not above Floor do not count.
+	// latest is the head of the list of cursors, which has one entry for each origin and is sorted by descending stamp.
+	// Cursors at or below Floor are ignored.
 	latest *node
 }
 
@@ -60,7 +60,7 @@ type node struct {
 	next *node
 }
 
-// prepend returns a list that has the cursors, and then shares tail.
+// prepend returns a list of cursors followed by tail, which it shares and does not copy.
 func prepend(cursors []cursor, tail *node) *node {
 	nodes := make([]node, len(cursors))
 	for i, m := range slices.Backward(cursors) {
@@ -70,7 +70,7 @@ func prepend(cursors []cursor, tail *node) *node {
 	return tail
 }
 
-// cursors yields the nodes that count, the latest first.
+// cursors yields the cursors above p.Floor, the latest first.
 func (p Position) cursors(yield func(*node) bool) {
 	for m := p.latest; m != nil && m.stamp > p.Floor; m = m.next {
 		if !yield(m) {
@@ -79,13 +79,13 @@ func (p Position) cursors(yield func(*node) bool) {
 	}
 }
 
-// cursor is the stamp of the last event of one origin.
+// cursor holds the timestamp of the last included event from one origin (publishing router).
 type cursor struct {
 	origin uint32
 	stamp  uint64
 }
 
-// Of returns the stamp up to which p includes the events of an origin.
+// Of returns the timestamp up to which p includes the events that were published at the router origin.
 func (p Position) Of(origin uint32) uint64 {
 	if origin == 0 {
 		return p.Time
@@ -98,7 +98,7 @@ func (p Position) Of(origin uint32) uint64 {
 	return p.Floor
 }
 
-// With returns p with the events of an origin up to a stamp.
+// With returns a copy of p that also includes the events of origin up to the timestamp stamp.
 func (p Position) With(origin uint32, stamp uint64) Position {
 	if stamp <= p.Of(origin) {
 		return p
@@ -118,7 +118,7 @@ func (p Position) With(origin uint32, stamp uint64) Position {
 	}
 	at, _ := slices.BinarySearchFunc(head, stamp, func(m cursor, stamp uint64) int { return cmp.Compare(stamp, m.stamp) })
 	head = slices.Insert(head, at, cursor{origin, stamp})
-	if len(head) > maxOrigins { // only a new origin lengthens the list, and then head has all of it
+	if len(head) > maxOrigins { // only a new origin lengthens the list, and then head is the whole list
 		p.Floor = head[maxOrigins].stamp
 	}
 	p.latest = prepend(head, tail)
@@ -144,7 +144,7 @@ func (p Position) missingFrom(q Position) iter.Seq[cursor] {
 	}
 }
 
-// Union returns p with the events of q.
+// Union returns the position that includes the events of both p and q.
 func (p Position) Union(q Position) Position {
 	p.Floor = max(p.Floor, q.Floor)
 	p.Time = max(p.Time, q.Time)
@@ -164,7 +164,7 @@ func (p Position) Includes(q Position) bool {
 	return q.Time <= p.Time && q.Floor <= p.Floor && q.Beyond(p).latest == nil
 }
 
-// String returns the text for a client. It leaves out origins that have long been quiet.
+// String encodes the position for a client. It omits origins that have published nothing for a long time.
 func (p Position) String() string {
 	kept := 0
 	for m := range p.cursors {
@@ -177,7 +177,7 @@ func (p Position) String() string {
 	return p.Exact()
 }
 
-// HasQuiet reports whether p has a cursor so old that String may have replaced it with the floor.
+// HasQuiet reports whether p has a cursor so old that String may have omitted it and raised Floor instead.
 func (p Position) HasQuiet(now time.Time) bool {
 	quiet := now.Add(-quietFor).UnixMicro()
 	for m := range p.cursors {
@@ -190,7 +190,7 @@ func (p Position) HasQuiet(now time.Time) bool {
 
 const version = 1
 
-// Exact returns the text with all origins.
+// Exact encodes the position like String, but omits no origin.
 func (p Position) Exact() string {
 	b := binary.BigEndian.AppendUint32(append(make([]byte, 0, 128), version), p.Issuer)
 	b = binary.AppendUvarint(binary.AppendUvarint(b, p.Time), p.Floor)
@@ -202,7 +202,7 @@ func (p Position) Exact() string {
 
 var errMalformed = errors.New("the position is malformed: use one that a router has sent")
 
-// Parse reads the text of String or Exact.
+// Parse decodes a position that String or Exact has encoded.
 func Parse(text string) (p Position, err error) {
 	if len(text) > 20*maxOrigins {
 		return p, errMalformed

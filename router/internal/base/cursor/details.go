@@ -2,7 +2,7 @@ package cursor
 
 import "github.com/wamp-operator/wamp-operator/router/wamp"
 
-// Without returns EVENT.Details without the position, or the zero Dict if there are no others.
+// Without returns EVENT.Details without the key "_position". The result is empty if there are no other keys.
 func Without(details wamp.Dict) wamp.Dict {
 	w, some := wamp.StartDict(details.Format, nil), false
 	for key, value := range details.All() {

@@ -26,20 +26,20 @@ func (wouldBlock) Temporary() bool { return true }
 // above it never waits while it holds a lock. AwaitInput and AwaitWritten wait.
 type Conn struct {
 	loop          *Loop
-	id            uint64 // events have it in place of the descriptor, which the system reuses
+	id            uint64 // identifies the connection in epoll events, since descriptors are reused
 	fd            int    // used with mu or out.mu held
 	local, remote net.Addr
 	reader        Reader
-	queued        *Conn // the next one in a queue; guarded by the lock of that queue
+	queued        *Conn // the next connection in a queue; guarded by that queue's lock
 	hungUp        atomic.Bool
 
 	mu       sync.Mutex
 	input    sync.Cond
 	deadline *time.Timer
-	solo     *solo // nil while the loop watches the input
-	streak   uint8 // see floodSteps
-	readable bool  // there was an event since the socket was last found empty
-	urgent   bool  // the peer has sent urgent data, at which a read stops
+	solo     *solo // non-nil while Go's poller, and not the loop, waits for input
+	streak   uint8 // consecutive steps that left input; see floodSteps
+	readable bool  // epoll has reported input since the socket was last found empty
+	urgent   bool  // the peer has sent TCP urgent data, at which a read stops early
 	expired  bool  // the read deadline has passed
 	parked   bool  // the reader waits for input
 	closed   bool  // set with mu and out.mu held
@@ -47,14 +47,15 @@ type Conn struct {
 	out output
 }
 
-// Start leaves further input to the steps of r. The caller must not use the Via of r afterwards.
+// Start makes the loop call r.Step for further input. next says when the first step is due. The caller must not use r's Via
+// afterwards.
 func (c *Conn) Start(r Reader, next Next) {
 	c.reader = r
 	r.Via().Flush()
 	c.park(next)
 }
 
-// park arranges the next step.
+// park schedules the reader's next step if it is due, and otherwise marks the connection as waiting for input.
 func (c *Conn) park(next Next) {
 	if next == Never {
 		return
@@ -68,12 +69,12 @@ func (c *Conn) park(next Next) {
 	}
 }
 
-// ready reports whether Read may have a result. Called with mu held.
+// ready reports whether Read may return something other than ErrWouldBlock. Called with mu held.
 func (c *Conn) ready() bool { return c.readable || c.expired || c.closed }
 
-// schedule has a step run soon. Called with mu held.
+// schedule queues the next step of the connection's reader. Called with mu held.
 func (c *Conn) schedule(next Next) {
-	if c.closed { // the loop may have ended
+	if c.closed { // use a new goroutine, since the loop may have ended
 		go func() { c.Start(c.reader, c.reader.Step()) }()
 		return
 	}
@@ -152,7 +153,7 @@ func (c *Conn) AwaitInput() {
 // PeerClosed reports whether either side has closed the connection, even while input is unread.
 func (c *Conn) PeerClosed() bool { return c.hungUp.Load() }
 
-// SetReadDeadline implements net.Conn. A Reader that waits for input gets a step at the deadline.
+// SetReadDeadline implements net.Conn. If the Reader is waiting for input at the deadline, its Step is called.
 func (c *Conn) SetReadDeadline(t time.Time) error {
 	defer c.EndSolo()
 	c.mu.Lock()

@@ -5,19 +5,21 @@ import (
 	"sync"
 )
 
-// floodSteps is the number of steps in a row with input left, from which on a connection floods.
+// floodSteps is the number of consecutive steps that leave unread input, after which a connection is treated as flooding.
 const floodSteps = 8
 
-// floods runs the steps of connections that flood, in turn, in goroutines beside the loop. The loop then
-// sleeps between the messages of other clients, and the kernel runs a thread that has slept sooner than a busy one.
+// floods runs the steps of flooding connections, round-robin, in goroutines outside the event loop. The loop then sleeps
+// between the messages of other clients, and the kernel schedules a thread that has slept sooner than a busy one.
 type floods struct {
 	mu      sync.Mutex // locked after Conn.mu
 	waiting queue
-	running int // goroutines; at least one while a connection waits
-	limit   int // of running: half of the processors, whose number follows the container's CPU limit
+	running int // number of goroutines; at least 1 while a connection is queued
+	// limit is the maximum of running: half of GOMAXPROCS, which follows the container's CPU limit.
+	limit int
 }
 
-// floods reports whether the next step runs beside the loop. Called with mu held.
+// floods updates the count of consecutive steps that left input. It reports whether the connection is flooding, so that its
+// next step must run outside the event loop. Called with mu held.
 func (c *Conn) floods(next Next) bool {
 	if next != Later {
 		c.streak = 0
@@ -27,8 +29,8 @@ func (c *Conn) floods(next Next) bool {
 	return c.streak == floodSteps && runtime.GOMAXPROCS(0) > 1
 }
 
-// add queues a step. One waiting connection needs no further goroutine: the caller is usually a goroutine of f,
-// which takes a connection next.
+// add queues a step of c. It starts no additional goroutine for a single queued connection, because the caller is usually a
+// goroutine of f that is about to dequeue it.
 func (f *floods) add(c *Conn) {
 	limit := max(1, runtime.GOMAXPROCS(0)/2)
 	f.mu.Lock()
@@ -41,7 +43,7 @@ func (f *floods) add(c *Conn) {
 	}
 }
 
-// next returns nil when the goroutine is to end.
+// next dequeues a connection. It returns nil if the calling goroutine must exit.
 func (f *floods) next() *Conn {
 	f.mu.Lock()
 	defer f.mu.Unlock()

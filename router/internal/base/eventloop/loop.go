@@ -11,52 +11,54 @@ import (
 
 // Reader handles the input of one connection. Its steps do not overlap.
 type Reader interface {
-	// Via returns the Via of the messages that Step handles.
+	// Via returns the backlog.Via that batches the writes of Step.
 	Via() *backlog.Via
 	// Step handles a bounded amount of input.
 	Step() Next
 }
 
-// Next is when a Reader wants its next step.
+// Next says when the loop should call a Reader's Step again.
 type Next uint8
 
 const (
-	// Never ends the steps.
+	// Never means that Step is not called again.
 	Never Next = iota
-	// OnInput is as soon as Conn.Read would not return ErrWouldBlock.
+	// OnInput requests a step as soon as Conn.Read would not return ErrWouldBlock.
 	OnInput
-	// Later is after other connections have had a step. The reader has input left.
+	// Later requests a step after other connections have had theirs, because the reader has input left.
 	Later
 )
 
 // stallCheck is how often a loop that has work is checked for a blocked step.
 const stallCheck = 10 * time.Millisecond
 
-// Loop is an event loop. Its methods may be called from any goroutine.
+// Loop reads many connections with one epoll instance. Its methods may be called from any goroutine.
 type Loop struct {
-	poller      *poller
-	watchdog    *time.Timer
-	stalls      *atomic.Uint64
-	calm, solos atomic.Int32 // see solo.go
+	poller   *poller
+	watchdog *time.Timer
+	stalls   *atomic.Uint64
+	// calm counts the consecutive passes with at most one step, and solos the connections that wait in Go's poller. See
+	// solo.go.
+	calm, solos atomic.Int32
 	floods      floods
 
 	mu     sync.Mutex // locked after Conn.mu
 	conns  map[uint64]*Conn
 	lastID uint64
 	schedule
-	flushes  []backlog.Flusher // at the end of the turn
+	flushes  []backlog.Flusher // the connections to flush at the end of the pass
 	runners  int
-	polling  bool   // a runner uses the poller,
-	asleep   bool   // and has to be woken for other work than events
-	progress uint64 // grows with each piece of work
+	polling  bool   // a goroutine is using the poller
+	asleep   bool   // that goroutine waits for events, and must be woken for other work
+	progress uint64 // counts steps, flushes and polls
 	checked  uint64 // progress at the last check of the watchdog
-	watched  bool   // the watchdog is set
+	watched  bool   // the watchdog timer is running
 	closing  bool
 	ended    bool
 }
 
-// New starts a loop. It returns errors.ErrUnsupported on other systems than Linux. The loop adds to
-// stalls each time that it makes no progress for stallCheck.
+// New starts a loop. It returns errors.ErrUnsupported on systems other than Linux. The loop increments stalls whenever it
+// makes no progress for stallCheck.
 func New(stalls *atomic.Uint64) (*Loop, error) {
 	p, err := newPoller()
 	if err != nil {
@@ -128,7 +130,7 @@ func (l *Loop) enqueue(c *Conn, next Next) {
 	l.wake()
 }
 
-// wake ends the wait for events. Called with mu held.
+// wake interrupts the loop's wait for epoll events. Called with mu held.
 func (l *Loop) wake() {
 	if l.asleep {
 		l.asleep = false
@@ -136,13 +138,13 @@ func (l *Loop) wake() {
 	}
 }
 
-// addRunner starts a goroutine. Called with mu held.
+// addRunner starts another goroutine that runs the loop. Called with mu held.
 func (l *Loop) addRunner() {
 	l.runners++
 	go (&runner{Loop: l}).run()
 }
 
-// watch sets the watchdog. Called with mu held.
+// watch starts the timer that detects a stalled loop, unless it is running. Called with mu held.
 func (l *Loop) watch() {
 	if !l.watched {
 		l.watched = true
@@ -150,7 +152,7 @@ func (l *Loop) watch() {
 	}
 }
 
-// checkStall adds a runner when no work has begun since the last check.
+// checkStall starts another goroutine for the loop if the loop is busy but has made no progress since the last check.
 func (l *Loop) checkStall() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

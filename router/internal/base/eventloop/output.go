@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
 )
 
-// maxPending bounds pending output. Writers wait long before, but TLS answers some messages by
-// itself, whether or not the peer reads.
+// maxPending limits the output that Conn.Write buffers, in bytes. Ordinary writers wait long before this limit, but
+// crypto/tls answers some messages by itself, whether or not the peer reads.
 const maxPending = 64 << 10
 
 var errPending = errors.New("too much output is pending")
@@ -21,11 +21,12 @@ type output struct {
 	mu      sync.Mutex    // locked after Conn.mu
 	pending []byte        // accepted by Write; the loop writes it when the socket has room
 	blocked atomic.Bool   // there are pending bytes
-	written chan struct{} // closed when there are none; nil while nothing waits
-	err     error         // the first one
+	written chan struct{} // closed when pending is empty; nil without waiters
+	err     error         // the first write error
 }
 
-// finish drops the pending bytes, after they were written or with an error. Called with mu held.
+// finish clears the pending bytes, because they were written or writing has failed with err, and wakes AwaitWritten. Called
+// with mu held.
 func (o *output) finish(err error) {
 	if o.err == nil {
 		o.err = err
@@ -38,10 +39,11 @@ func (o *output) finish(err error) {
 	}
 }
 
-// Pending reports whether bytes of Write wait for room in the socket.
+// Pending reports whether bytes that Write has accepted are still waiting for room in the socket.
 func (c *Conn) Pending() bool { return c.out.blocked.Load() }
 
-// TryWrite writes as much as the socket takes, and returns how much that was. Write reports errors.
+// TryWrite writes as much of b as the socket accepts without blocking, and returns the number of bytes. An error is returned
+// by the next Write.
 func (c *Conn) TryWrite(b []byte) int {
 	c.out.mu.Lock()
 	defer c.out.mu.Unlock()
@@ -51,8 +53,8 @@ func (c *Conn) TryWrite(b []byte) int {
 	return c.send(b)
 }
 
-// Write implements net.Conn. It keeps a copy of what the socket does not take, 64 KiB at most. Call
-// AwaitWritten before writing more.
+// Write implements net.Conn. It buffers the bytes that the socket does not accept, up to 64 KiB. Call AwaitWritten before
+// writing more.
 func (c *Conn) Write(b []byte) (int, error) {
 	o := &c.out
 	o.mu.Lock()
@@ -69,11 +71,11 @@ func (c *Conn) Write(b []byte) (int, error) {
 	}
 	o.pending = append(o.pending, b[n:]...)
 	o.blocked.Store(true)
-	c.writePending() // an event before blocked was set has been ignored
+	c.writePending() // retry, since notify ignored writable events until blocked was set
 	return len(b), o.err
 }
 
-// send is one system call. Called with out.mu held.
+// send makes one write system call, and returns the number of bytes written. Called with out.mu held.
 func (c *Conn) send(b []byte) int {
 	if c.out.err != nil || len(b) == 0 {
 		return 0

@@ -15,16 +15,16 @@ import (
 // Supported reports whether this system has event loops.
 const Supported = true
 
-// maxEvents bounds the connections with new input in one turn.
+// maxEvents is the most epoll events that one pass of the loop handles.
 const maxEvents = 128
 
 // poller is an edge-triggered epoll instance. One goroutine at a time may call poll.
 type poller struct {
 	fd      int
-	waker   int      // an eventfd, with the id 0
-	file    *os.File // of fd, in Go's poller
+	waker   int      // an eventfd that interrupts poll; its events have the id 0
+	file    *os.File // wraps fd, so that Go's poller can wait on it
 	raw     syscall.RawConn
-	collect func(uintptr) bool // fetch; kept, so that a wait allocates nothing
+	collect func(uintptr) bool // the method fetch, stored so that a wait does not allocate
 	n       int
 	fetched [maxEvents]unix.EpollEvent
 	events  [maxEvents]event
@@ -40,7 +40,7 @@ func newPoller() (*poller, error) {
 		closeSocket(fd)
 		return nil, os.NewSyscallError("eventfd", err)
 	}
-	nonblocking := unix.SetNonblock(fd, true) // NewFile adds only such descriptors to Go's poller
+	nonblocking := unix.SetNonblock(fd, true) // NewFile adds only non-blocking descriptors to Go's poller
 	p := &poller{fd: fd, waker: waker, file: os.NewFile(uintptr(fd), "epoll")}
 	p.collect = p.fetch
 	p.raw, err = p.file.SyscallConn()
@@ -63,7 +63,7 @@ func (p *poller) close() {
 // urgent data.
 const inputEvents = unix.EPOLLIN | unix.EPOLLPRI
 
-// control sets the events of a socket. input is inputEvents or 0.
+// control sets the epoll events to watch on a socket. input is inputEvents or 0.
 func (p *poller) control(op, fd int, id uint64, input uint32) error {
 	e := unix.EpollEvent{Events: input | unix.EPOLLOUT | unix.EPOLLRDHUP | unix.EPOLLET, Fd: int32(id), Pad: int32(id >> 32)}
 	return os.NewSyscallError("epoll_ctl", unix.EpollCtl(p.fd, op, fd, &e))
@@ -73,7 +73,8 @@ func (p *poller) add(fd int, id uint64) error {
 	return p.control(unix.EPOLL_CTL_ADD, fd, id, inputEvents)
 }
 
-// detach leaves the input of a socket to Go's poller. It returns nil when there is no descriptor for that.
+// detach stops watching a socket for input, and returns a duplicate of its descriptor in Go's poller. It returns nil if the
+// descriptor cannot be duplicated.
 func (p *poller) detach(fd int, id uint64) *solo {
 	second, err := unix.FcntlInt(uintptr(fd), unix.F_DUPFD_CLOEXEC, 0)
 	if err != nil {
@@ -85,18 +86,20 @@ func (p *poller) detach(fd int, id uint64) *solo {
 	return s
 }
 
-// attach reverts detach. A change of a socket that was added allocates nothing, and cannot fail.
+// attach watches a detached socket for input again. EPOLL_CTL_MOD on a registered socket allocates nothing, and cannot fail.
 func (p *poller) attach(fd int, id uint64) { _ = p.control(unix.EPOLL_CTL_MOD, fd, id, inputEvents) }
 
 func (p *poller) remove(fd int) { _ = unix.EpollCtl(p.fd, unix.EPOLL_CTL_DEL, fd, nil) }
 
-// wake ends the current or the next wait. Each write is an edge, so the counter is never read.
+// wake interrupts the current or the next wait in poll. Each write to the eventfd triggers an edge, so its counter is never
+// read.
 func (p *poller) wake() {
 	one := uint64(1)
 	_, _, _ = unix.RawSyscall(unix.SYS_WRITE, uintptr(p.waker), uintptr(unsafe.Pointer(&one)), unsafe.Sizeof(one))
 }
 
-// poll returns the events since the last call. They are valid until the next one.
+// poll returns the epoll events since the last call. If wait is true, it blocks until there is an event. The result is valid
+// until the next call.
 func (p *poller) poll(wait bool) []event {
 	if !wait || p.raw.Read(p.collect) != nil {
 		p.fetch(uintptr(p.fd))
@@ -114,7 +117,7 @@ func (p *poller) poll(wait bool) []event {
 	return p.events[:p.n]
 }
 
-// fetch gets the events without waiting. It reports false when there are none.
+// fetch reads the ready epoll events into p.fetched without blocking. It returns false if there are none.
 func (p *poller) fetch(fd uintptr) bool {
 	n, _, errno := unix.RawSyscall6(unix.SYS_EPOLL_PWAIT, fd, uintptr(unsafe.Pointer(&p.fetched[0])), maxEvents, 0, 0, 0)
 	if errno != 0 {

@@ -10,7 +10,7 @@ import (
 // Supported reports whether this system has event loops.
 const Supported = false
 
-// poller cannot be created here, so the rest of this file is never called.
+// poller is a stub for systems without epoll. newPoller always fails, so the rest of this file is never called.
 type poller struct{}
 
 func newPoller() (*poller, error) { return nil, errors.ErrUnsupported }

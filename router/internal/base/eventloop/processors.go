@@ -5,13 +5,14 @@ import (
 	"runtime"
 )
 
-// AssignedProcessors returns the number of processors that a CPU limit or GOMAXPROCS gives the process, or 0
-// if there is neither. The size of the node does not show how much a router has to do.
+// AssignedProcessors returns the number of processors that a CPU limit or GOMAXPROCS assigns to the process. Without either
+// it returns 0, because the node's CPU count says nothing about the router's expected load.
 func AssignedProcessors() int {
 	return assigned(runtime.GOMAXPROCS(0), runtime.NumCPU(), os.Getenv("GOMAXPROCS"))
 }
 
-// assigned relies on the Go runtime, which lowers GOMAXPROCS to the CPU limit of the container.
+// assigned returns usable if it results from a CPU limit or from the GOMAXPROCS setting, and otherwise 0. It relies on the
+// Go runtime, which lowers GOMAXPROCS to the container's CPU limit.
 func assigned(usable, ofNode int, setting string) int {
 	if usable < ofNode || setting != "" {
 		return usable

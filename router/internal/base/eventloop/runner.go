@@ -9,14 +9,14 @@ import (
 )
 
 const (
-	// longTurn is the time after which another runner joins a turn.
+	// longPass is how long a pass of the loop may take before another goroutine is started to help.
 	longTurn = time.Millisecond
-	// yieldEvery is how often runners yield to other goroutines while they occupy all processors.
+	// yieldEvery is how often the loop's goroutines call runtime.Gosched while they occupy all processors.
 	yieldEvery = 500 * time.Microsecond
 )
 
-// Observe is for package looptest, which sets it before the first loop starts. Each goroutine of a
-// loop calls it first, and calls ended last. The counter is odd while the goroutine must not wait.
+// Observe is a hook for package looptest, which sets it before the first loop starts. Each goroutine of a loop calls Observe
+// when it starts, and calls ended when it exits. work is odd while the goroutine must not block.
 var Observe func(work *atomic.Uint64) (ended func())
 
 // runner is a goroutine that runs a loop.
@@ -96,8 +96,8 @@ func (r *runner) step(c *Conn, now backlog.Moment) bool {
 	return true
 }
 
-// checkTurn adds a runner to a long turn. It reports whether the runners occupy all processors. Called
-// with mu held.
+// checkPass starts another goroutine if the current pass has taken longer than longPass. It reports whether the loop's
+// goroutines already occupy all processors. Called with mu held.
 func (r *runner) checkTurn(now backlog.Moment) bool {
 	r.checked = now
 	if r.runners >= runtime.GOMAXPROCS(0) {
@@ -118,7 +118,7 @@ func (r *runner) HandOver() {
 	r.addRunner()
 }
 
-// flush writes to the destinations of the turn. Called with mu held, which it releases meanwhile.
+// flush writes the output that the steps of this pass have queued. Called with mu held, which it releases meanwhile.
 func (r *runner) flush() {
 	r.flushing, r.flushes = r.flushes, r.flushing
 	r.mu.Unlock()
@@ -132,8 +132,8 @@ func (r *runner) flush() {
 	r.mu.Lock()
 }
 
-// poll passes events to their connections. It waits for one when there is no other work. Called with
-// mu held, which it releases meanwhile.
+// poll delivers epoll events to their connections. If there is no other work, it waits for an event. Called with mu held,
+// which it releases meanwhile.
 func (r *runner) poll() {
 	wait := r.empty()
 	r.polling, r.asleep = true, wait

@@ -6,31 +6,32 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
-// schedule decides whose step is next. Connections with new input take turns with those that had
-// input left after their last step. A turn of the latter is as long as the turn before, and has at
-// least one step. So a client that sends a call now and then waits for one step of the clients that
-// flood, however many they are. A busy callee is not starved by its callers either.
+// schedule decides which connection runs its step next. Passes alternate between fresh connections, which have new input,
+// and busy connections, whose last step left input. A pass over busy connections lasts as long as the preceding pass, and
+// has at least one step. So a client with an occasional call waits for only one step of the flooding clients, however many
+// there are. A busy callee is not starved by its callers either.
 type schedule struct {
 	fresh, busy queue
-	// leaving has the connections whose peer has closed them. The end of a session costs much more than a message,
-	// and thousands can end at once. So only a few of them join each turn, and new input overtakes the rest.
+	// leaving queues the connections that their peers have closed. Ending a session costs much more than a message, and
+	// thousands can end at once. So only a few of these connections join each pass, and new input overtakes the rest.
 	leaving queue
 
-	turn  *queue // fresh or busy; nil between turns
-	steps int    // that the turn may still begin
+	turn  *queue // the current pass's queue, fresh or busy; nil between passes
+	steps int    // steps left in the current pass
 	began backlog.Moment
-	share time.Duration // of the next turn of busy; 0 after such a turn
+	share time.Duration // the time allowed for the next pass over busy; 0 after such a pass
 
-	gatherUntil backlog.Moment // see mayGather
+	gatherUntil backlog.Moment // output may be held back until then; see mayGather
 }
 
-// gatherFor is how long the output of a burst waits for the rest of that burst.
+// gatherFor is how long output may be held back, so that a burst of input shares one write.
 const gatherFor = 150 * time.Microsecond
 
-// leavingPerTurn is how many closed connections get a step in one turn.
+// leavingPerPass is how many closed connections get a step in one pass of the loop.
 const leavingPerTurn = 2
 
-// stepped records a step that began at now. first is whether no output was waiting before it.
+// stepped updates gatherUntil after a step that began at now and returned next. first is true if no output was waiting
+// before the step.
 func (s *schedule) stepped(next Next, first bool, now backlog.Moment) {
 	switch {
 	case next != Later:
@@ -40,8 +41,8 @@ func (s *schedule) stepped(next Next, first bool, now backlog.Moment) {
 	}
 }
 
-// mayGather reports whether output may wait for another turn. It may if all steps since the last write had input
-// left, which they will add to it. A write costs as much as dozens of small messages.
+// mayGather reports whether output may be held back for another pass. It may if all steps since the last write had input
+// left, and so will produce more output. A write costs as much as dozens of small messages.
 func (s *schedule) mayGather(now backlog.Moment) bool { return s.busy.n > 0 && now < s.gatherUntil }
 
 func (s *schedule) push(c *Conn, next Next) {
@@ -57,7 +58,7 @@ func (s *schedule) push(c *Conn, next Next) {
 
 func (s *schedule) empty() bool { return s.fresh.n+s.busy.n+s.leaving.n == 0 }
 
-// beginTurn chooses the connections of the next turn.
+// beginPass chooses the connections for the next pass of the loop.
 func (s *schedule) beginTurn(now backlog.Moment) {
 	for range min(s.leaving.n, leavingPerTurn) {
 		s.fresh.push(s.leaving.pop())
@@ -69,7 +70,7 @@ func (s *schedule) beginTurn(now backlog.Moment) {
 	s.steps, s.began = s.turn.n, now
 }
 
-// next returns the next connection of the turn, or nil when the turn is over.
+// next returns the next connection of the current pass, or nil when the pass is over.
 func (s *schedule) next(now backlog.Moment) *Conn {
 	if s.turn == nil {
 		return nil

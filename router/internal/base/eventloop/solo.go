@@ -5,27 +5,31 @@ import (
 	"syscall"
 )
 
-// A loop gains nothing while each turn has one message, and its epoll adds a tenth to the cost of that
-// message. So a few connections of such a loop may be solo: their readers wait in Go's poller. The same
-// holds for connections with large messages, which need a write each however busy the loop is.
+// A loop gains nothing while each pass handles one message, and its epoll adds a tenth to the cost of that message. So a few
+// connections of such a loop may be solo: their readers wait in Go's poller instead. So may connections with large messages,
+// because each such message needs its own write however busy the loop is.
 
 const (
-	// calmTurns is the number of turns in a row with one step, from which on connections may be solo.
+	// calmPasses is the number of consecutive passes with at most one step, after which connections may leave the loop and
+	// wait in Go's poller.
 	calmTurns = 64
-	// maxSolo is how many may be. The turns of the others show when the load grows.
+	// maxSolo is how many connections may wait in Go's poller instead of the loop. The others stay, so that the loop notices
+	// when the load grows.
 	maxSolo = 4
-	// maxLarge is the limit for connections with large messages. Each takes a second descriptor.
+	// maxLarge replaces maxSolo for connections with large messages. Each connection outside the loop needs a second
+	// descriptor.
 	maxLarge = 64
 )
 
-// solo is a second descriptor of a socket, in Go's poller.
+// solo holds a duplicate of a socket's descriptor, with which the connection's reader waits in Go's poller instead of the
+// event loop.
 type solo struct {
 	file  *os.File
 	raw   syscall.RawConn
 	large bool
 }
 
-// countTurn records whether the next turn is calm. Called with mu held.
+// countPass increments l.calm if the next pass has at most one step, and otherwise resets it. Called with mu held.
 func (l *Loop) countTurn() {
 	if l.fresh.n > 1 || l.busy.n > 0 {
 		l.calm.Store(0)
@@ -34,8 +38,8 @@ func (l *Loop) countTurn() {
 	}
 }
 
-// BeginSolo makes the connection solo if the loop permits it, and reports whether it is. Until EndSolo the
-// loop ignores its input, and its reader must use ReadSolo.
+// BeginSolo tries to move the connection's input from the event loop to Go's poller, and reports whether it did. large is
+// true for a connection with large messages. Until EndSolo, the reader must use ReadSolo.
 func (c *Conn) BeginSolo(large bool) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -54,8 +58,8 @@ func (c *Conn) BeginSolo(large bool) bool {
 	return true
 }
 
-// ReadSolo calls read, and again whenever there is input, until it reports true. ReadSolo reports false
-// instead when the reader has to call EndSolo: the loop is busy, a deadline was set, or the connection ends.
+// ReadSolo calls read at once and then whenever there is input, until read returns true. ReadSolo returns false if the
+// reader must call EndSolo, because the loop is busy, a deadline was set, or the connection is ending.
 func (c *Conn) ReadSolo(read func(uintptr) bool) bool {
 	c.mu.Lock()
 	s := c.solo
@@ -63,7 +67,8 @@ func (c *Conn) ReadSolo(read func(uintptr) bool) bool {
 	return s != nil && (s.large || c.loop.calm.Load() >= calmTurns) && s.raw.Read(read) == nil
 }
 
-// EndSolo returns the input to the loop. Any goroutine may call it, except from read of ReadSolo.
+// EndSolo reverts BeginSolo, so that the event loop watches the input again. Any goroutine may call it, but not from within
+// the callback of ReadSolo.
 func (c *Conn) EndSolo() {
 	c.mu.Lock()
 	s := c.solo

@@ -1,11 +1,11 @@
-// Package fair makes realms take turns at work that they share.
+// Package fair provides a lock and a queue that serve groups, such as realms, in round-robin order.
 package fair
 
 import "sync"
 
-// Lock is a lock at which groups take turns. A goroutine waits for one holder from each other group, however many
-// goroutines of these groups wait. Those of one group get the lock in the order of their arrival. The zero value is
-// unlocked.
+// Lock is a mutex that serves groups of goroutines in round-robin order. The next goroutine of a group waits for one holder
+// from each other group, however many goroutines of those groups wait. Within a group, goroutines get the lock in the order
+// of their arrival. The zero value is unlocked.
 type Lock struct {
 	mu   sync.Mutex
 	held bool
@@ -13,7 +13,7 @@ type Lock struct {
 	waiting Queues[chan struct{}]
 }
 
-// Lock waits for the turn of a goroutine in a group.
+// Lock acquires the lock on behalf of group.
 func (l *Lock) Lock(group string) {
 	l.mu.Lock()
 	if !l.held {

@@ -2,8 +2,8 @@ package fair
 
 import "slices"
 
-// Queues has a queue for each group, and takes from the groups in rotation. The zero value is empty. It is not safe
-// for concurrent use.
+// Queues holds one FIFO queue for each group, and pops from the groups in round-robin order. The zero value is empty. It is
+// not safe for concurrent use.
 type Queues[T any] struct {
 	byGroup map[string][]T // no queue is empty
 	order   []string       // the keys of byGroup; the first one is next
@@ -39,7 +39,7 @@ func (q *Queues[T]) Pop() (item T, ok bool) {
 	return item, true
 }
 
-// Remove removes the items that match from all queues, and returns them. Those of one group keep their order.
+// Remove removes the matching items from all queues, and returns them. The items of each group keep their order.
 func (q *Queues[T]) Remove(match func(T) bool) (removed []T) {
 	q.order = slices.DeleteFunc(q.order, func(group string) bool {
 		left := slices.DeleteFunc(q.byGroup[group], func(item T) bool {

@@ -3,26 +3,28 @@ package fanout
 // Work is measured in units. One unit is the delivery of a small event to one subscriber, about 0.1 µs
 // without the write.
 const (
-	// bytesPerDelivery is how many bytes of an event count as a further delivery to each subscriber.
+	// bytesPerDelivery weights events by size: every bytesPerDelivery bytes cost as much as one more delivery to each
+	// subscriber.
 	bytesPerDelivery = 256
-	// bytesPerUnit is how many bytes on the link count as a unit.
+	// bytesPerUnit is the number of bytes on the link that cost one unit, the work of one small delivery.
 	bytesPerUnit = 8
 
 	// maxInlineSubscribers and maxInlineDeliveries bound the work of a link's reader for one event.
 	maxInlineSubscribers = 256
 	maxInlineDeliveries  = 1024
-	// inlineWindow bounds that work for all unconfirmed events of a realm: 128 KiB, or about 2 ms.
+	// inlineWindow is the cost of a realm's unconfirmed events above which further events are queued, and not delivered by
+	// the link's reader. It equals 128 KiB, or about 2 ms.
 	inlineWindow = 16 << 10
-	// window bounds the unconfirmed events of a realm: 2 MiB, or some tens of milliseconds. The last event may
-	// exceed it.
+	// window limits the cost of a realm's unconfirmed events on one link. It equals 2 MiB, or some tens of milliseconds. The
+	// last event may exceed it.
 	window = 256 << 10
 )
 
-// Cost is what an event costs the router that receives it.
+// Cost holds the inputs for estimating how much work an event causes at the receiving router.
 type Cost struct {
-	// Subscribers is the number of matching subscriptions at that router.
+	// Subscribers is the number of matching subscriptions at the receiving router.
 	Subscribers int
-	// Bytes is the size of the frame.
+	// Bytes is the size of the event's frame on the link.
 	Bytes int
 }
 
@@ -37,13 +39,13 @@ func (c Cost) heavy() bool {
 	return c.Subscribers > maxInlineSubscribers || c.deliveries() > maxInlineDeliveries
 }
 
-// Header is what the frame of an event carries for this package. The zero Header is that of a router without
-// windows: the event is delivered inline and not confirmed.
+// Header holds the flow-control fields in an event's frame between routers. A router without flow control sends the zero
+// Header: the link's reader then delivers the event, and does not confirm it.
 type Header struct {
-	// Position is the sum of the units of the realm's events on the link, up to and including this one.
+	// Position is the total cost, in units, of the realm's events on the link, up to and including this event.
 	Position uint64
-	// Queued takes the event off the link's reader.
+	// Queued is true if the link's reader must queue the event for another goroutine to deliver.
 	Queued bool
-	// Confirm asks for the confirmation of an inline event. Queued events are always confirmed.
+	// Confirm is true if the receiver must confirm the event although it is not queued. Queued events are always confirmed.
 	Confirm bool
 }

@@ -5,13 +5,13 @@
 // sends it in one of two ways:
 //
 //   - Inline: the link's reader delivers it. That is for events with few subscribers, while their realm has
-//     little under way on the link.
+//     few unconfirmed events on the link.
 //   - Queued: the reader copies it to a queue of its realm ([Inbox]), and another goroutine delivers it. Later
 //     frames overtake it.
 //
-// The receiver confirms what it has delivered. Each realm has a window on each link ([Outbox]), which bounds
-// the cost of its unconfirmed events, and so both its queue and its bytes ahead of other frames. When the
-// window is full, the publishers of that realm wait, and no others.
+// The receiver confirms the events that it has delivered. Each realm has a flow-control window on each link ([Outbox]). The
+// window bounds the cost of the realm's unconfirmed events, and so both the receiver's queue and the bytes ahead of other
+// frames. When the window is full, only the publishers of that realm wait.
 //
 // An inline event has at most 256 subscribers and 256 KiB for all of them. A window is about 2 MiB or 260,000
 // deliveries. The estimate leaves out conversion and compression, which the reader passes on to the subscribers' sessions
@@ -19,8 +19,8 @@
 //
 // # Order
 //
-// The events of a realm arrive in the order in which they were sent: while one is queued and unconfirmed, none
-// is sent inline. The other messages of a session stay behind its events because the session waits, before it
-// sends them, until its queued events are confirmed ([Publisher.AwaitDelivery]). So a publisher pays for its
-// fan-out at another router as it does at its own.
+// The events of a realm arrive in the order in which they were sent: no event is sent inline while a queued event is
+// unconfirmed. A session's other messages cannot overtake its events, because the session first waits until its queued
+// events are confirmed ([Publisher.AwaitDelivery]). So a large fan-out slows its publisher down at another router just as at
+// its own.
 package fanout

@@ -10,35 +10,35 @@ import (
 )
 
 const (
-	// batch is how many units are delivered before they are confirmed and written. Half a window lets the
-	// sender refill the other half meanwhile.
+	// batch is the cost, in units, of the queued events that are delivered before a confirmation is sent and the subscribers
+	// are flushed. It is half a window, so that the sender can refill the other half meanwhile.
 	batch = window / 2
-	// yieldAfter is how many units are delivered before other goroutines get the processor.
+	// yieldAfter is the cost, in units, of the events that are delivered between two calls of runtime.Gosched.
 	yieldAfter = 4 << 10
-	// eventOverhead is about what a queued event takes beside its frame.
+	// eventOverhead is the approximate memory of a queued event besides its frame, in bytes.
 	eventOverhead = 400
 )
 
-// Inbox has the queues of a router: one for each other router and realm, while it has events. A queue outlives
-// its link, so that what has arrived is delivered, and before the events of the next link. It is safe for
-// concurrent use.
+// Inbox queues the events that arrive from other routers. It keeps one queue for each sending router and realm, as long as
+// that queue has events. A queue outlives its link, so that its events are still delivered, and before those of the next
+// link. It is safe for concurrent use.
 type Inbox struct {
-	// Memory counts the queued events. The windows of the senders bound them. It may be nil.
+	// Memory is charged for the queued events, but does not limit them: the senders' flow-control windows do. It may be nil.
 	Memory *budget.Budget
 	// Go runs a function in a new goroutine.
 	Go func(func())
 
-	count  atomic.Int32 // len(queues), so that inline events need no lock while there is none
+	count  atomic.Int32 // len(queues); lets MustQueue skip the lock while there is no queue
 	mu     sync.Mutex
 	queues map[Source]*queue
 }
 
-// Source is where events come from.
+// Source identifies a queue of the Inbox by the sending router and the realm.
 type Source struct{ Router, Realm string }
 
-// Event is a queued event.
+// Event is an event from another router that waits in the Inbox for delivery.
 type Event struct {
-	Position uint64 // of its Header
+	Position uint64 // the event's Header.Position
 	Bytes    int
 	// Deliver delivers the event to its subscribers. via is flushed later.
 	Deliver func(via *backlog.Via)
@@ -51,12 +51,12 @@ type Confirmer interface {
 	ConfirmEvents(realm string, position uint64)
 }
 
-// queue has a goroutine as long as it is in Inbox.queues.
+// queue holds the waiting events of one Source. One goroutine delivers them for as long as the queue is in Inbox.queues.
 type queue struct {
 	// The fields are guarded by Inbox.mu.
 	events []Event
-	// undelivered is the number of events that wait or are being delivered. It is lowered before they are
-	// confirmed, since the confirmation allows the sender to send inline again.
+	// undelivered is the number of events that wait or are being delivered. It is decremented before they are confirmed,
+	// because after the confirmation the sender's events may bypass the queue again.
 	undelivered int
 }
 
@@ -106,7 +106,8 @@ func (in *Inbox) serve(from Source, q *queue) {
 	}
 }
 
-// takeBatch removes the next events from a queue that is not empty. They have arrived on one link.
+// takeBatch removes and returns the next events of q, which must not be empty. All returned events have arrived on the same
+// link.
 func (in *Inbox) takeBatch(q *queue) []Event {
 	in.mu.Lock()
 	defer in.mu.Unlock()

@@ -10,37 +10,39 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
-// windowWait is how long a publisher waits for room in a window. A router that delivers nothing for that long
-// has lost its link, or is about to.
+// windowWait is the longest that a publisher waits for room in its realm's flow-control window. A router that delivers
+// nothing for that long has lost its link, or is about to.
 const windowWait = 10 * time.Second
 
-// Outbox has the windows of all realms on one link. The zero value is ready to use. It is safe for concurrent
-// use.
+// Outbox limits the unconfirmed events that each realm sends over one link, with a flow-control window for each realm. The
+// zero value is ready to use. It is safe for concurrent use.
 type Outbox struct {
-	realms sync.Map // by name: *flow
+	realms sync.Map // maps realm names to *flow
 	closed atomic.Bool
 }
 
-// flow is the window of one realm on one link. Its numbers are values of Header.Position.
+// flow is the flow-control window of one realm on one link. Its counters are values of Header.Position.
 type flow struct {
 	outbox *Outbox
 
 	mu        sync.Mutex
 	sent      uint64
-	confirmed uint64 // at most sent
-	asked     uint64 // the last event that will be confirmed; less than a quarter of inlineWindow behind sent
-	// lastQueued is the last queued event. No event is sent inline while it is above confirmed.
+	confirmed uint64 // never above sent
+	// asked is the position of the last event that the receiver will confirm. It is less than inlineWindow/4 behind sent.
+	asked uint64
+	// lastQueued is the position of the last event sent with Header.Queued. While it is above confirmed, all further events
+	// are queued too.
 	lastQueued uint64
-	// lastHeavy is the last event that was queued for another reason than to stay behind an earlier one.
+	// lastHeavy is the position of the last event that was queued because of load, and not merely to keep the order.
 	lastHeavy uint64
 
 	waiting  []*sender // in the order of their arrival
-	reserved uint64    // units of the senders that were admitted and have not sent yet
-	// advanced is closed when confirmed grows or the link closes. It is nil if nothing waits for that.
+	reserved uint64    // total cost of the events that were admitted but not sent yet
+	// advanced is closed when confirmed grows or the link closes. It is nil while no goroutine waits on it.
 	advanced chan struct{}
 }
 
-// sender is a publisher that waits for room.
+// sender is a publisher that waits for room in the flow-control window.
 type sender struct {
 	cost     Cost
 	admitted chan struct{}
@@ -79,8 +81,8 @@ func (f *flow) admits(cost Cost) bool {
 	if f.sent-f.confirmed+f.reserved >= window {
 		return false
 	}
-	// A steady stream of light events would keep itself queued for ever. So when only such events are left in
-	// the queue, the next one waits for them, and goes inline.
+	// A steady stream of cheap events would stay queued forever, each behind its predecessor. So when only cheap events are
+	// left in the queue, the next cheap event waits for their confirmation, and is then sent inline.
 	onlyLightOnes := f.confirmed >= f.lastHeavy && f.confirmed < f.lastQueued
 	return !onlyLightOnes || f.needsQueue(cost)
 }
@@ -108,7 +110,8 @@ func (f *flow) add(cost Cost) Header {
 	return header
 }
 
-// awaitAdmission waits for the turn of an event. Called with mu held, which it releases meanwhile.
+// awaitAdmission waits behind earlier publishers until the window has room for an event, but at most for windowWait. Called
+// with mu held, which it releases meanwhile.
 func (f *flow) awaitAdmission(via *backlog.Via, cost Cost) {
 	s := &sender{cost: cost, admitted: make(chan struct{})}
 	f.waiting = append(f.waiting, s)
@@ -128,7 +131,8 @@ func (f *flow) awaitAdmission(via *backlog.Via, cost Cost) {
 	f.reserved -= cost.units()
 }
 
-// advance wakes the goroutines that can continue. Called with mu held.
+// advance admits the waiting publishers that now fit into the window, and wakes the goroutines that wait for a confirmation.
+// Called with mu held.
 func (f *flow) advance() {
 	for len(f.waiting) > 0 && f.admits(f.waiting[0].cost) {
 		s := f.waiting[0]
@@ -155,10 +159,10 @@ func (o *Outbox) Confirm(realm string, position uint64) {
 	f.advance()
 }
 
-// Forget drops the window of a realm that has sent nothing for a while. A later event begins a new one.
+// Forget drops the flow-control window of a realm that has sent nothing for a while. A later event creates a new window.
 func (o *Outbox) Forget(realm string) { o.realms.Delete(realm) }
 
-// Close ends all waits, now and later. It is called when the link has broken.
+// Close wakes all waiting publishers, and lets later ones proceed without waiting. It is called when the link has broken.
 func (o *Outbox) Close() {
 	o.closed.Store(true)
 	for _, found := range o.realms.Range {
@@ -190,7 +194,8 @@ func (f *flow) await(ctx context.Context, position uint64) {
 	}
 }
 
-// pending returns what to wait for while a position is not confirmed, or else nil.
+// pending returns a channel that is closed at the next confirmation. It returns nil if position is already confirmed or the
+// link is closed.
 func (f *flow) pending(position uint64) <-chan struct{} {
 	f.mu.Lock()
 	defer f.mu.Unlock()

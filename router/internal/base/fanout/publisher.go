@@ -10,30 +10,31 @@ import (
 )
 
 const (
-	// orderWait is how long a message waits for the earlier events of its session at most.
+	// orderWait is the longest that a session's message waits for the delivery of the session's earlier events.
 	orderWait = time.Second
 
 	// SubscriberWait is how long a publisher waits for slow subscribers after one event.
 	SubscriberWait = 250 * time.Millisecond
-	// waitShare is the part of its time that a publisher waits for slow subscribers while others keep up: a tenth.
+	// waitShare limits a publisher to spending 1/waitShare of its time waiting for slow subscribers, as long as other
+	// subscribers keep up.
 	waitShare = 10
-	// allowanceBytes is the size of an Allowance.
+	// allowanceBytes is how many bytes of events a slow subscriber may be sent before publishers must wait; see Allowance.
 	allowanceBytes = 64 << 10
 )
 
-// Allowance limits the events that go to a slow subscriber without a wait, from all publishers together. Each HTTP
-// request is a publisher of its own, so the rate of one publisher does not limit them. The zero value is unused. It is
-// safe for concurrent use.
+// Allowance limits the bytes of events that all publishers together may send to a slow subscriber without waiting. A limit
+// for each publisher would not suffice, because each HTTP request is a new publisher. The zero value is a full allowance. It
+// is safe for concurrent use.
 type Allowance struct{ used atomic.Int32 }
 
-// Renew records that the subscriber has room again.
+// Renew resets the allowance. It is called when the subscriber's send buffer has room again.
 func (a *Allowance) Renew() {
 	if a.used.Load() != 0 {
 		a.used.Store(0)
 	}
 }
 
-// take reports whether an event of this size fits, and counts it then.
+// take deducts an event of size bytes from the allowance if it fits, and reports whether it did.
 func (a *Allowance) take(size int) bool {
 	for {
 		used := a.used.Load()
@@ -50,18 +51,20 @@ func (a *Allowance) take(size int) bool {
 // Publisher is the state of one source of events, such as a session. It belongs to one goroutine. The zero value
 // is ready to use.
 type Publisher struct {
-	// KeptUp reports that the current event has a subscriber that is not slow. The broker sets it for each event.
+	// KeptUp is true if the current event has a subscriber that is not slow. The broker sets it for each event.
 	KeptUp bool
-	// ValidTopic is the last topic that the broker has found valid, or empty. The next event usually has the same one.
+	// ValidTopic caches the last topic that the broker has validated, since the next event usually has the same topic. It
+	// may be empty.
 	ValidTopic []byte
 
-	// queued has the last queued event on each link, if it may be unconfirmed.
+	// queued lists the publisher's last queued event on each link, as long as that event may be unconfirmed.
 	queued []queuedEvent
-	// nextWait is the earliest time for the next wait that delays other subscribers.
+	// nextWait is the earliest time at which the publisher may again wait for a slow subscriber at the expense of other
+	// subscribers.
 	nextWait time.Time
-	// lastSlow is when the publisher last went on after an event with a slow subscriber.
+	// lastSlow is when WaitForSlow last returned.
 	lastSlow time.Time
-	// occasional is the publication id of the last occasional event.
+	// occasional is the publication id of the last event that came more than SubscriberWait after lastSlow.
 	occasional uint64
 }
 
@@ -81,8 +84,8 @@ func (p *Publisher) noteQueued(f *flow, position uint64) {
 	p.queued = append(p.queued, queuedEvent{f, position})
 }
 
-// AwaitDelivery waits until no frame can overtake an event of the publisher, but no longer than a second. via
-// belongs to the calling goroutine, and may be nil.
+// AwaitDelivery waits until other routers have confirmed the publisher's queued events, so that no later frame can overtake
+// them. It waits for at most orderWait. via belongs to the calling goroutine, and may be nil.
 func (p *Publisher) AwaitDelivery(via *backlog.Via) {
 	queued := slices.DeleteFunc(p.queued, func(e queuedEvent) bool { return e.flow.pending(e.position) == nil })
 	p.queued = nil
@@ -97,19 +100,20 @@ func (p *Publisher) AwaitDelivery(via *backlog.Via) {
 	}
 }
 
-// HasQueued reports whether AwaitDelivery may have to wait. It is false for nil.
+// HasQueued reports whether the publisher may have unconfirmed events in the queues of other routers. p may be nil.
 func (p *Publisher) HasQueued() bool { return p != nil && len(p.queued) > 0 }
 
-// WaitForSlow calls wait, which waits for the slow subscribers of the current event for up to SubscriberWait. An event
-// can have such a wait for this router and another one for the others.
+// WaitForSlow decides whether the publisher must wait for the slow subscribers of the current event, and if so calls wait,
+// which blocks for up to SubscriberWait. It may be called twice for an event: for this router's subscribers, and for those
+// of other routers.
 //
-// A wait also delays the publisher's answers, cancellations and pings. So there is none for an occasional event, if it
-// fits into the allowance of the slow subscribers. That is one that comes more than SubscriberWait after the last one
-// with a slow subscriber: no wait could lower that rate.
+// Waiting also delays the publisher's answers, cancellations and pings. So an occasional event causes no wait if it fits
+// into the slow subscribers' allowance. An event is occasional if it comes more than SubscriberWait after the last event
+// with a slow subscriber: waiting could not lower that rate.
 //
-// If all subscribers are slow, the publisher is too fast, and waits after every event. If some keep up, each wait
-// delays them. So the publisher then waits only for a small part of its time. That bridges the hiccup of a
-// subscriber. One that stays slow falls behind, up to the limits of its connection.
+// If all subscribers are slow, the publisher is too fast, and waits after every event. If some keep up, each wait delays
+// them, so the publisher waits only for a small part of its time. That suffices for a subscriber that stalls briefly. A
+// subscriber that stays slow falls behind, up to the limits of its connection.
 func (p *Publisher) WaitForSlow(publication uint64, size int, allowance *Allowance, wait func()) {
 	began := time.Now()
 	if began.Sub(p.lastSlow) > SubscriberWait {
@@ -127,7 +131,7 @@ func (p *Publisher) WaitForSlow(publication uint64, size int, allowance *Allowan
 		return
 	}
 	wait()
-	// Time without a wait is saved up for waits of SubscriberWait in total.
+	// As in a token bucket, time without waiting earns the right to wait, up to a total of SubscriberWait.
 	if earliest := began.Add(-waitShare * SubscriberWait); p.nextWait.Before(earliest) {
 		p.nextWait = earliest
 	}

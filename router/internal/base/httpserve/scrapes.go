@@ -10,25 +10,28 @@ import (
 )
 
 const (
-	// maxResponses is how many responses may wait for their readers at once.
+	// maxResponses is how many responses to metrics scrapes may be held in memory at once.
 	maxResponses = 3
-	// fresh is for how long after it was made a response is given to further requests, if it is still being read.
+	// reuseFor is how long after its creation a response is also sent to new requests, provided that a client is still
+	// reading it.
 	fresh = time.Second
-	// readWithin bounds how long a reader keeps a response in memory.
+	// readWithin is the time that a client has to read a response, which stays in memory meanwhile.
 	readWithin = 30 * time.Second
 )
 
 type scrapeHandler struct {
 	next http.Handler
-	// lock guards responses, and is held while one is made. It is a channel so that a request can give up.
+	// lock guards responses, and is held while a response is generated. It is a channel so that a canceled request can stop
+	// waiting.
 	lock chan struct{}
-	// responses are the oldest first. Each has a reader.
+	// responses lists the responses that clients are still reading, oldest first.
 	responses []*response
-	// freed has an element after a reader has finished.
+	// freed signals that a client has finished reading a response.
 	freed chan struct{}
 }
 
-// response is recorded from the next handler. Only readers changes after that, under the lock.
+// response is a recorded response of the wrapped handler. After the recording only the field readers changes, under
+// scrapeHandler.lock.
 type response struct {
 	variant string
 	madeAt  time.Time
@@ -43,9 +46,9 @@ func (r *response) Header() http.Header         { return r.header }
 func (r *response) WriteHeader(status int)      { r.status = status }
 func (r *response) Write(b []byte) (int, error) { return r.body.Write(b) }
 
-// ShareScrapes returns a handler that calls next for one request at a time, and gives the response to all overlapping
-// requests that ask for the same format. A request that overlaps with no other one gets a new response.
-// The path of the metrics needs no token, and a response takes much memory while it is made.
+// ShareScrapes returns a handler that calls next for one request at a time, and sends the response to all overlapping
+// requests that ask for the same format. A request without overlap gets a new response. This bounds memory: /metrics needs
+// no token, and generating a response takes much memory.
 func ShareScrapes(next http.Handler) http.Handler {
 	return &scrapeHandler{next: next, lock: make(chan struct{}, 1), freed: make(chan struct{}, 1)}
 }
@@ -86,11 +89,12 @@ func (h *scrapeHandler) acquire(request *http.Request) *response {
 	}
 }
 
-// findOrMake returns a response with one more reader, or nil if there is no room for another. It releases the lock.
+// findOrMake finds or generates the response for a request, and adds a reader to it. It returns nil if it would exceed
+// maxResponses. It releases h.lock, which the caller must hold.
 func (h *scrapeHandler) findOrMake(request *http.Request, variant string, arrived time.Time) *response {
 	defer func() { <-h.lock }()
 	for _, r := range slices.Backward(h.responses) {
-		// Stalled readers of one variant leave room for another one.
+		// Near maxResponses, reuse older responses too, so that stalled readers of one format leave room for another format.
 		crowded := len(h.responses) >= maxResponses-1 && arrived.Sub(r.madeAt) < readWithin
 		if r.variant == variant && (arrived.Sub(r.madeAt) < fresh || crowded) {
 			r.readers++
@@ -107,7 +111,8 @@ func (h *scrapeHandler) findOrMake(request *http.Request, variant string, arrive
 	return r
 }
 
-// release ends the use of a response. The requests that waited while it was made are ahead in the queue of the lock.
+// release removes a reader from r, and drops r after its last reader. Requests that arrived while r was generated are
+// already queued for the lock, so they still find r.
 func (h *scrapeHandler) release(r *response) {
 	h.lock <- struct{}{}
 	r.readers--

@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// piece is how much must be taken within the time that a client has.
+// writeChunk is the number of bytes that WriteAll writes under one deadline.
 const piece = 64 << 10
 
-// WriteAll writes and flushes a text of any size. It fails when the client reads nothing for a time.
+// WriteAll writes and flushes text of any size. It fails if the client takes longer than timeout to read one chunk of it.
 func WriteAll(w http.ResponseWriter, text []byte, silence time.Duration) error {
 	control := http.NewResponseController(w)
 	for {

@@ -12,9 +12,9 @@ const Schema = 2
 
 const (
 	perOctave = 1 << Schema
-	// lowest and highest are the exponents of the bounds in seconds: 61 µs and 4.5 hours.
+	// The buckets range from 2^lowest to 2^highest seconds, which is from 61 µs to 4.5 hours.
 	lowest, highest = -14, 14
-	// line is how many buckets are allocated at a time: a cache line.
+	// line is the number of buckets that are allocated together. They fill one cache line.
 	line  = 8
 	lines = (highest - lowest) * perOctave / line
 )
@@ -22,7 +22,7 @@ const (
 // ZeroThreshold is the largest duration, in seconds, that is counted as zero.
 const ZeroThreshold = 1.0 / (1 << -lowest)
 
-// bounds are the mantissas of the bounds within an octave.
+// bounds holds the float64 mantissas of the bucket boundaries between two powers of two.
 var bounds = func() (b [perOctave - 1]uint64) {
 	for i := range b {
 		b[i] = math.Float64bits(math.Exp2(float64(i+1)/perOctave)) & mantissa
@@ -36,7 +36,8 @@ const mantissa = 1<<52 - 1
 // need few. Methods may be called from any goroutine.
 type Histogram struct {
 	zero atomic.Uint64
-	// seconds holds the bits of a float64. Nanoseconds would overflow after 107 days with 1,000 calls that are always open.
+	// seconds is the sum of all durations, as the bits of a float64. A sum in nanoseconds would overflow after 107 days with
+	// 1,000 calls that are always open.
 	seconds atomic.Uint64
 	buckets [lines]atomic.Pointer[[line]atomic.Uint64]
 }
@@ -87,12 +88,12 @@ type Counts struct {
 	Count   uint64
 	Zero    uint64  // durations up to ZeroThreshold
 	Seconds float64 // the sum of the durations
-	// Buckets are by the index that native histograms have for them: the upper bound is
-	// 2^(index/4) seconds.
+	// Buckets maps the bucket indexes of a Prometheus native histogram to counts. A bucket's upper bound is 2^(index/4)
+	// seconds.
 	Buckets map[int]int64
 }
 
-// AddTo adds what was counted to the totals.
+// AddTo adds the histogram's counts to c.
 func (h *Histogram) AddTo(c *Counts) {
 	zero := h.zero.Load()
 	c.Zero += zero

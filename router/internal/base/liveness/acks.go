@@ -9,11 +9,11 @@ import (
 const (
 	// minSilence is the shortest silence after which a host is unreachable.
 	minSilence = time.Second
-	// silentRTOs is that silence in retransmission timeouts. Linux sends a segment at 0, 1, 2 and 4
-	// timeouts, so all four were lost: with 2% loss each way, that happens to one lone segment in 400,000.
+	// silentRTOs is the silence after which a host is unreachable, in TCP retransmission timeouts. Linux sends a segment at
+	// 0, 1, 2 and 4 timeouts, so all four were lost: with 2% loss each way, that happens to one lone segment in 400,000.
 	silentRTOs = 5
-	// minAttempts is how many segments or probes in a row must be unanswered. Time alone proves nothing,
-	// since the probes of a full window are up to two minutes apart.
+	// minAttempts is how many TCP segments or probes in a row must be unanswered before a host is unreachable. Time alone
+	// proves nothing, since the probes of a full receive window are up to two minutes apart.
 	minAttempts = 3
 	// maxDoublings keeps a doubled retransmission timeout from overflowing.
 	maxDoublings = 16
@@ -22,22 +22,24 @@ const (
 // acks decides from samples of a TCP connection whether the peer's host is unreachable.
 type acks struct {
 	answered socket.TCPState // the last sample that showed an answer
-	segments uint32          // of the previous sample
-	waiting  bool            // an earlier sample showed an unanswered attempt, or was followed by a ping
-	silence  time.Duration   // since that sample, or since the attempt if timeouts tell its age
-	overdue  time.Duration   // since the first sample that showed minAttempts
-	suspect  bool            // there was such a sample
-	sent     uint32          // of the previous sample
-	further  int             // samples in the silence that showed more segments sent
-	due      time.Duration   // until more silence makes the host unreachable; 0 if that is not known
+	segments uint32          // TCPState.Segments of the previous sample
+	waiting  bool            // true if a segment, probe or ping is unanswered
+	// silence is the time since waiting became true. It starts earlier if retransmission timeouts reveal the age of the
+	// unanswered segment.
+	silence time.Duration
+	overdue time.Duration // time since suspect became true
+	suspect bool          // true once a sample has shown minAttempts unanswered attempts
+	sent    uint32        // TCPState.Sent of the previous sample
+	further int           // number of samples during the silence in which Sent grew
+	due     time.Duration // time left until the host is unreachable; 0 if unknown
 	// unreachable stays set until the host answers.
 	unreachable bool
 }
 
-// observe adds a sample that was taken elapsed after the previous one.
+// observe adds a sample of the TCP state. elapsed is the time since the previous sample.
 func (a *acks) observe(s socket.TCPState, elapsed time.Duration) {
-	// While the peer has room for data in flight, only an acknowledgement of it counts: its own
-	// retransmissions also arrive over a line that is broken one way.
+	// While data is in flight and the peer's window is open, only an acknowledgement proves that the peer is reachable. The
+	// peer's own retransmissions also arrive over a path that is broken in one direction.
 	arrived := s.Segments != a.segments && (!s.InFlight || !s.WindowOpen)
 	if a.segments == 0 || arrived || s.Progress != a.answered.Progress {
 		a.restart(s)
@@ -49,7 +51,8 @@ func (a *acks) observe(s socket.TCPState, elapsed time.Duration) {
 		}
 	}
 	a.segments, a.sent, a.due = s.Segments, s.Sent, 0
-	// Each new segment postpones the kernel's retransmissions, but any that arrived would be acknowledged too.
+	// Each new segment postpones the kernel's retransmissions. So count new segments as attempts too: the peer would have
+	// acknowledged any that arrived.
 	attempts := max(a.attempts(s), a.further)
 	a.waiting = a.waiting || attempts > 0
 	if attempts < minAttempts {
@@ -62,11 +65,11 @@ func (a *acks) observe(s socket.TCPState, elapsed time.Duration) {
 	a.unreachable = a.unreachable || a.due == 0
 }
 
-// restart forgets the samples before one that shows an answer. If the router was busy, that sample comes late, and
-// may show timeouts that followed the answer. They count: the kernel doubles its pause after each, so waiting for
-// others in their place would take much longer than the router was busy.
+// restart resets the state at the sample s, which shows that the peer has answered. If the router was busy, s is late, and
+// may already show retransmission timeouts that followed the answer. restart counts these as silence: the kernel doubles its
+// pause after each timeout, so waiting for new ones would take much longer than the router was busy.
 func (a *acks) restart(s socket.TCPState) {
-	// The kernel counts timeouts anew when data is acknowledged in order.
+	// The kernel resets its count of timeouts when data is acknowledged in order.
 	counted := a.segments == 0 || s.Acked != a.answered.Acked
 	*a = acks{answered: s}
 	if !counted || s.Timeouts == 0 {

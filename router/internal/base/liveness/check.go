@@ -6,22 +6,23 @@ import (
 )
 
 const (
-	// pingAfter is how long a callee with Limits.Unresponsive may be quiet before it is pinged. The limit
-	// counts from the ping, so a handler may block for all of it. After a new call the ping is sent sooner.
+	// pingAfter is how long a callee with Limits.Unresponsive may be quiet before it is pinged. That limit is measured from
+	// the ping, so a handler may block for its full length. After a new call the ping is sent sooner.
 	pingAfter = interval * 3 / 2
 	// A callee without an open call may be quiet for longer: for Limits.Unresponsive divided by idlePingsPerLimit, and at most
 	// for maxIdlePingAfter. No caller waits for such a callee, and the renewals of a default lease then replace the pings.
 	idlePingsPerLimit = 8
 	maxIdlePingAfter  = 1250 * time.Millisecond
-	// elicitAfter is how long a replaceable callee goes without anything to acknowledge. It means the second check,
-	// even if that comes a little early. So the failure of a host is noticed within three intervals and minSilence,
-	// and the take-over ends within 1.5 s.
+	// probeAfter is how long a callee whose open calls could go to another callee may have nothing to acknowledge before it
+	// is probed. The value selects the second check, even if that check comes a little early. So the failure of a host is
+	// noticed within three intervals plus minSilence, and the take-over ends within 1.5 s.
 	elicitAfter = interval * 3 / 2
-	// limitsEvery is how often the limits of a callee are read again.
+	// limitsEvery is how often Callee.Limits is read again.
 	limitsEvery = 500 * time.Millisecond
 	// probesPerLimit is how many keep-alive probes are sent in Limits.Unreachable, at most one a second.
 	probesPerLimit = 10
-	// firstProbeAfter is the earliest keep-alive probe, counted from the check that has noticed the last input.
+	// firstProbeAfter is the earliest time at which the kernel sends a keep-alive probe, measured from the check that
+	// noticed the last input.
 	firstProbeAfter = time.Second - interval
 	// A callee that has only Limits.Probed is probed every idleProbeEvery, and sampled every idleSampleEvery. While its
 	// host is unreachable it is probed every lostProbeEvery, so that the kernel ends the connection no sooner than with
@@ -31,24 +32,23 @@ const (
 	lostProbeEvery  = 2 * time.Second
 )
 
-// check is the state of a Watch that is not resting. It belongs to the goroutine of the Monitor.
+// check holds the state of the periodic liveness checks of one callee. It belongs to the Monitor's goroutine.
 type check struct {
 	*Watch
-	last      time.Time // of the previous run
+	last      time.Time // when run was last called
 	limits    Limits
 	limitsAge time.Duration
 	acks      acks
-	received  uint32        // see socket.TCPState
-	idle      time.Duration // since a replaceable callee had something to acknowledge
-	probes    time.Duration // the last argument of ProbeEvery
+	received  uint32        // TCPState.Received of the previous sample
+	idle      time.Duration // time since a replaceable callee last had data to acknowledge
+	probes    time.Duration // the current interval of TCP keep-alive; 0 for the default
 	pinged    bool
-	quiet     time.Duration // since the ping, or else since the last input
+	quiet     time.Duration // time since the ping if pinged, and otherwise since the last input
 	// sinceInput is the time since the last input, even for a callee that is never pinged.
 	sinceInput time.Duration
 	// sinceSample is the time since the last sample of the TCP state.
 	sinceSample time.Duration
-	// settled reports that the callee has limits, and that the last sample showed no output, open call, ping or probe that
-	// awaits an answer.
+	// settled is true if the callee has limits, and the last sample showed no unanswered output, call, ping or probe.
 	settled bool
 	doubted doubted
 	// unreachable is the last argument of Callee.SetUnreachable.
@@ -59,7 +59,7 @@ type check struct {
 func (c *check) run(elapsed time.Duration) bool {
 	if c.conn.Watch() != c.Watch {
 		c.acks = acks{}
-		c.probeEvery(0) // the connection may get another session
+		c.probeEvery(0) // restore the default keep-alive, since the connection may get another session
 		return false
 	}
 	c.sinceInput += elapsed
@@ -74,7 +74,7 @@ func (c *check) run(elapsed time.Duration) bool {
 		return true
 	}
 	c.sinceSample = 0
-	// The order matters: output that the next lines miss wakes the Watch again.
+	// Reset the state before sampling, so that output which the sample misses wakes the Watch again.
 	wasWoken := c.state.Swap(checked) == woken
 	queued := c.conn.Queued()
 	state, isTCP := c.conn.TCPState()
@@ -97,7 +97,7 @@ func (c *check) run(elapsed time.Duration) bool {
 	c.ping(answered, wasWoken, elapsed)
 	c.received = state.Received
 	if why := c.exceeded(); why != "" {
-		c.setUnreachable(true) // other replicas report that as the cause of the take-over
+		c.setUnreachable(true) // so that other routers report unreachability as the cause of the take-over
 		c.conn.Drop(why)
 		return false
 	}
@@ -114,8 +114,9 @@ func (c *check) setUnreachable(unreachable bool) {
 	}
 }
 
-// needsNoSample reports whether the kernel has sent nothing since the last sample, and no ping is due. That saves most system
-// calls for a callee that only renews its lease. Without a limit, an unanswered probe may also be noticed a little later.
+// needsNoSample reports whether this check can skip reading the TCP state, because the kernel has sent nothing since the
+// last sample and no ping is due. That saves most system calls for a callee that only renews its lease. A callee with only
+// Limits.Probed is sampled less often, since its unanswered probes may be noticed a little later.
 func (c *check) needsNoSample() bool {
 	if !c.settled || c.state.Load() != checked {
 		return false
@@ -130,15 +131,15 @@ func (c *check) needsNoSample() bool {
 	return c.sinceInput > 0 && c.sinceInput < until
 }
 
-// elicit gives the host something to acknowledge. Otherwise it could fail unnoticed while the callee is idle
-// or works on a long call.
+// sendProbe pings the callee or adjusts TCP keep-alive, so that the callee's host has something to acknowledge. Otherwise
+// the host could fail unnoticed while the callee is idle or works on a long call.
 func (c *check) elicit(replaceable bool, elapsed time.Duration) {
 	probes := c.idleProbes()
 	switch c.idle += elapsed; {
 	case !replaceable:
 		c.idle = 0
 	case c.idle < elicitAfter:
-	case c.conn.CanPing(): // unlike a probe, a ping is retransmitted quickly
+	case c.conn.CanPing(): // unlike a keep-alive probe, a ping is retransmitted quickly
 		c.idle = 0
 		c.conn.Ping()
 		c.acks.waiting = true // the silence begins now, and not with the next sample
@@ -160,7 +161,8 @@ func (c *check) idleProbes() time.Duration {
 }
 
 func (c *check) probeEvery(interval time.Duration) {
-	// With the default count, the kernel would end a connection that has just missed many probes.
+	// Do not restore the default keep-alive while probes are unanswered. With the default probe count, the kernel would
+	// close a connection that has just missed many probes.
 	if interval != c.probes && (interval != 0 || !c.acks.waiting) {
 		c.probes = interval
 		c.conn.ProbeEvery(interval)
@@ -191,7 +193,7 @@ func (c *check) idlePingAfter() time.Duration {
 	return min(c.limits.Unresponsive/idlePingsPerLimit, maxIdlePingAfter)
 }
 
-// due returns the time from the last run until a silence reaches its limit, or 0.
+// due returns how long after the last check the callee's silence will reach a limit, or 0 if no limit is approaching.
 func (c *check) due() time.Duration {
 	due := c.acks.due
 	if c.acks.unreachable {
@@ -203,7 +205,7 @@ func (c *check) due() time.Duration {
 	return due
 }
 
-// exceeded returns why the session must end, or "".
+// exceeded returns the reason for ending the session if the callee's silence has exceeded a limit, and otherwise "".
 func (c *check) exceeded() string {
 	switch l := c.limits; {
 	case l.Unreachable > 0 && c.acks.unreachable && c.acks.silence >= l.Unreachable:

@@ -5,40 +5,43 @@ import (
 	"time"
 )
 
-// Doubt says what follows from the silence of a callee that was pinged because its instance has another session. The
-// instance may have reconnected while a proxy keeps its old connection open, or it may have several busy processes.
+// Doubt is the level of suspicion against a callee that was pinged because its instance has another session. It determines
+// the consequence if the callee stays silent. The instance may have reconnected while a proxy keeps its old connection open,
+// or it may have several busy processes.
 type Doubt uint32
 
 const (
-	// NoDoubt means that no such ping awaits an answer.
+	// NoDoubt means that the callee is not under suspicion: it has answered, or was not pinged.
 	NoDoubt Doubt = iota
-	// Pinged means that the silence is measured, and has no effect yet.
+	// Pinged means that the callee's silence is measured, but has no effect yet.
 	Pinged
-	// Suspect means that a silent callee counts as unreachable.
+	// Suspect means that the callee is marked unreachable if it stays silent.
 	Suspect
-	// Obstructing is Suspect for a callee that keeps the other session out. It is ended after Limits.Unresponsive, or
-	// after ObstructionLimit without that limit.
+	// Obstructing is like Suspect, for a callee that prevents the other session of its instance from registering. It is also
+	// disconnected after a silence of Limits.Unresponsive, or of ObstructionLimit if that limit is not set.
 	Obstructing
 )
 
 // ObstructionLimit is how long an Obstructing callee without Limits.Unresponsive may be silent.
 const ObstructionLimit = 10 * time.Second
 
-// SetDoubt sets the doubt about a callee. The caller has pinged it, and sets NoDoubt when it answers.
+// SetDoubt sets the level of suspicion against a callee that has been pinged. It must be reset to NoDoubt when the callee
+// answers.
 func (w *Watch) SetDoubt(d Doubt) {
 	if w != nil && Doubt(w.doubt.Swap(uint32(d))) != d {
 		w.Wake()
 	}
 }
 
-// doubted is the state of a callee in doubt.
+// suspectState tracks the silence of a callee that was pinged because its instance has another session.
 type doubted struct {
 	doubt Doubt
-	// silence leaves out the time in which the router did not read.
+	// silence is how long the callee has not answered. It excludes the time in which the router was not reading the
+	// connection.
 	silence time.Duration
 }
 
-// weighDoubt adds the time since the last check to the silence of a callee in doubt.
+// updateSuspicion adds elapsed to the silence of a callee under suspicion, or resets the silence if the callee has answered.
 func (c *check) weighDoubt(answered bool, elapsed time.Duration) {
 	d := &c.doubted
 	d.doubt = Doubt(c.doubt.Load())
@@ -52,7 +55,8 @@ func (c *check) weighDoubt(answered bool, elapsed time.Duration) {
 
 func (d *doubted) isUnreachable() bool { return d.doubt >= Suspect && d.silence >= minSilence }
 
-// exceeded returns why the session must end, or "".
+// exceeded returns the reason for ending the session if an Obstructing callee has been silent for ObstructionLimit, and
+// otherwise "".
 func (d *doubted) exceeded(limits Limits) string {
 	if d.doubt == Obstructing && limits.Unresponsive == 0 && d.silence >= ObstructionLimit {
 		return fmt.Sprintf("the callee keeps another session of its instance out, and did not answer a ping within %v", ObstructionLimit)

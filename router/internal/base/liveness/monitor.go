@@ -10,15 +10,15 @@ import (
 const (
 	// interval is the time between two checks of a callee.
 	interval = 100 * time.Millisecond
-	// minInterval is the least time before an extra check.
+	// minInterval is the shortest delay of an extra check between two regular checks.
 	minInterval = interval / 10
-	// maxElapsed is the most that one check adds to a silence. Otherwise a router that was paused would
-	// drop all its callees.
+	// maxElapsed is the most time that one check adds to a callee's silence. Otherwise a router that was paused would drop
+	// all its callees.
 	maxElapsed = 3 * interval
 )
 
-// Monitor checks the callees of a replica that have unacknowledged output or limits. The others cost no
-// timer and no system call.
+// Monitor periodically checks the liveness of this router's callees, as long as they have unacknowledged output or Limits.
+// Other callees cost no timer and no system call.
 type Monitor struct {
 	wake  chan struct{}
 	mu    sync.Mutex
@@ -57,8 +57,8 @@ func (m *Monitor) Run(ctx context.Context) {
 	}
 }
 
-// runChecks returns when no callee needs a check. One whose silence reaches a limit between two ticks gets an
-// extra check then.
+// runChecks checks the callees at each interval, and returns when none needs further checks. A callee whose silence reaches
+// a limit between two ticks gets an extra check at that time.
 func (m *Monitor) runChecks(ctx context.Context) {
 	tick := time.NewTicker(interval)
 	defer tick.Stop()

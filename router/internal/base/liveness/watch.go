@@ -7,18 +7,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
 )
 
-// Conn is a client's connection. No method blocks.
+// Conn is the part of a client's connection that liveness checks use. No method blocks.
 type Conn interface {
 	// Attach sets the Watch that the connection notifies of its traffic, or nil. Watch returns it.
 	Attach(*Watch)
 	Watch() *Watch
-	// TCPState reports false where there is none.
+	// TCPState returns the kernel's state of the TCP connection, or false if that is not available.
 	TCPState() (socket.TCPState, bool)
 	// ProbeEvery sets the interval of TCP keep-alive. 0 restores the default.
 	ProbeEvery(time.Duration)
 	// Queued reports whether output has not reached the kernel yet.
 	Queued() bool
-	// Reading reports whether this side waits for input. It does not under back-pressure.
+	// Reading reports whether the router is waiting for input on the connection. It is false while back-pressure pauses
+	// reading.
 	Reading() bool
 	// SetRawSocketPings sets whether the client is pinged if it uses RawSocket.
 	SetRawSocketPings(bool)
@@ -29,7 +30,7 @@ type Conn interface {
 	Drop(why string)
 }
 
-// Source is a connection that can be watched.
+// Source is a connection that supports liveness checks.
 type Source interface {
 	Liveness() Conn
 }
@@ -44,23 +45,24 @@ func Of(conn any) Conn {
 
 // Callee is the session on a connection. Its methods are called by one goroutine at a time.
 type Callee interface {
-	// Limits returns the limits of its registrations.
+	// Limits returns the limits on silence that apply to the callee's registrations.
 	Limits() Limits
 	// SetUnreachable is called when the callee becomes unreachable, and when it answers again.
 	SetUnreachable(bool)
-	// Working reports whether it has an open call.
+	// Working reports whether the callee has an unanswered call.
 	Working() bool
-	// Replaceable reports whether it has an open call that PassOver would send to another callee.
+	// Replaceable reports whether the callee has an unanswered call that PassOver would send to another callee.
 	Replaceable() bool
-	// PassOver is called at every check while the callee is unreachable.
+	// PassOver sends the callee's unanswered calls to other callees, as far as that is allowed. It is called at every check
+	// while the callee is unreachable.
 	PassOver()
 }
 
-// Limits are the silences after which a session ends. 0 is no limit.
+// Limits says how long a callee may be unreachable or unresponsive before its session is ended. 0 means no limit.
 type Limits struct {
 	Unreachable, Unresponsive time.Duration
-	// Probed has the host of an idle callee probed even without a limit. Its failure is then known before the next
-	// call, which can go to a standby. No session ends because of it.
+	// Probed is true if the host of an idle callee is probed even without a limit. A failure is then known before the next
+	// call, which can go to a standby. Probed never ends a session.
 	Probed bool
 }
 
@@ -76,32 +78,33 @@ func stricter(a, b time.Duration) time.Duration {
 	return min(a, b)
 }
 
-// Watch is one callee of a Monitor. Its methods may be called from any goroutine, and on nil.
+// Watch is the handle through which a callee's connection notifies the Monitor of its traffic. Its methods may be called
+// from any goroutine, and on nil.
 type Watch struct {
 	monitor    *Monitor
 	conn       Conn
 	callee     Callee
 	state      atomic.Uint32
-	input      atomic.Bool // has arrived since the last check
+	input      atomic.Bool // true if input has arrived since the last check
 	doubt      atomic.Uint32
 	responsive atomic.Pointer[waiter]
 }
 
 // The states of a Watch.
 const (
-	resting = iota // the monitor does not check it
+	resting = iota // the monitor is not checking the callee
 	checked        // Wake was not called since the last check began
 	woken
 )
 
-// waiter is a list of the functions of WhenResponsive.
+// waiter is a node in the linked list of callbacks that WhenResponsive has registered.
 type waiter struct {
 	f    func()
 	next *waiter
 }
 
-// Wake has the callee checked until all its output is acknowledged. It is called after output was
-// queued, and after limits have changed.
+// Wake makes the Monitor check the callee until all output is acknowledged. It is called after output was queued, and after
+// limits have changed.
 func (w *Watch) Wake() {
 	if w != nil && w.state.Load() != woken && w.state.Swap(woken) == resting {
 		w.monitor.add(w)

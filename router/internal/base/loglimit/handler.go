@@ -17,7 +17,7 @@ func LimitWarnings(log *slog.Logger) *slog.Logger {
 
 type limitedHandler struct {
 	slog.Handler
-	limits *sync.Map // by message: *Limit
+	limits *sync.Map // maps each message to its *Limit
 }
 
 func (h limitedHandler) Handle(ctx context.Context, record slog.Record) error {

@@ -9,8 +9,8 @@ import (
 // maxRemembered is how many lines a [Once] remembers.
 const maxRemembered = 256
 
-// Once remembers the lines that are logged once for each name that a client has used, such as that of an option. The
-// zero value is ready to use. It is safe for concurrent use.
+// Once lets a message be logged only once for each name that clients supply, such as the name of an option. The zero value
+// is ready to use. It is safe for concurrent use.
 type Once struct {
 	mu     sync.Mutex
 	logged *map[line]bool // a pointer keeps the released types that contain a Once comparable
@@ -19,8 +19,9 @@ type Once struct {
 
 type line struct{ message, name string }
 
-// First reports whether a line is to be logged now. A line beyond the rate of a [Limit] is logged when it occurs again.
-// A full table begins anew, so that a client with ever new names cannot silence the lines about others.
+// First reports whether the message should be logged now, because it has not been logged for name yet. A line that exceeds
+// the rate of a [Limit] is postponed to its next occurrence. The set of logged lines is cleared when it is full, so that a
+// client with ever new names cannot suppress the lines about other names.
 func (o *Once) First(message, name string) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// The key derivation functions of SCRAM, as they stand in a CHALLENGE. Argon2Old is that of Crossbar.io and
+// The key derivation functions of SCRAM, as named in a CHALLENGE. Argon2Old is the variant of Crossbar.io and
 // Autobahn|Python.
 const (
 	PBKDF2    = "pbkdf2"
@@ -34,11 +34,10 @@ func CRA(password, salt string, iterations, length int) (string, error) {
 	return base64.StdEncoding.EncodeToString(key), nil
 }
 
-// Salted is SaltedPassword of RFC 5802, section 3. Memory is in KiB, for Argon2.
+// Salted returns the SaltedPassword of RFC 5802, section 3. memory is in KiB, and is used by Argon2.
 func Salted(password, kdf string, salt []byte, iterations, memory uint32) ([]byte, error) {
 	if kdf == Argon2Old {
-		// Autobahn|Python takes the text in which Argon2 writes its hash, and the password
-		// as it stands.
+		// Autobahn|Python uses the base64 text of the Argon2 hash, and does not normalize the password.
 		hash := argon2.IDKey([]byte(password), salt, iterations, memory, 1, keySize)
 		return []byte(base64.RawStdEncoding.EncodeToString(hash)), nil
 	}
@@ -59,14 +58,14 @@ func Salted(password, kdf string, salt []byte, iterations, memory uint32) ([]byt
 	return nil, fmt.Errorf("no key derivation function %q: write %s or %s", kdf, Argon2, PBKDF2)
 }
 
-// Normalize is SASLprep (RFC 4013) but for its tables of code points that are not assigned, and
-// its rules for text that runs from right to left: what it refuses here, any client refuses.
+// Normalize applies SASLprep (RFC 4013), without its checks for unassigned code points and for right-to-left text. So it
+// refuses only passwords that every client refuses too.
 func Normalize(password string) (string, error) {
 	mapped := strings.Map(func(c rune) rune {
 		switch {
 		case c == '\u00ad' || c == '\u034f' || c == '\u1806' || c == '\u2060' || c == '\ufeff',
 			c >= '\u180b' && c <= '\u180d', c >= '\u200b' && c <= '\u200d', c >= '\ufe00' && c <= '\ufe0f':
-			return -1 // commonly mapped to nothing
+			return -1 // SASLprep removes these characters
 		case unicode.Is(unicode.Zs, c):
 			return ' '
 		}

@@ -1,5 +1,5 @@
 package refusals
 
-// NoLease is the detail of the ERROR for a REGISTER which states that the session can have no lease of the procedure. Its
-// value is true. Only then may a job take the lease of the next procedure of its program instead.
+// NoLease is a key in ERROR.Details, with the value true, for a refused REGISTER. It states that the session cannot get the
+// procedure's lease. Only then may the client's job request the lease of its next procedure instead.
 const NoLease = "x_no_lease"

@@ -12,8 +12,9 @@ func IsMarked(payload wamp.Payload) bool {
 	return found
 }
 
-// HasCause reports whether the arguments of an error name the error of a nested call, as the packages do. An
-// application may use the same keyword for a text of its own, so only URIs of WAMP count.
+// HasCause reports whether an error's keyword argument "cause" holds the error URI of a nested call, as set by the project's
+// client packages. An application may use the same keyword for its own text, so only values that begin with "wamp." are
+// recognized.
 func HasCause(payload wamp.Payload) bool {
 	cause, _ := wamp.Dict{Format: payload.Format, Raw: payload.Kwargs}.Str(causeKey)
 	return strings.HasPrefix(cause, "wamp.")

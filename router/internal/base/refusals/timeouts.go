@@ -2,14 +2,14 @@ package refusals
 
 import "github.com/wamp-operator/wamp-operator/router/wamp"
 
-// TimedOut returns the arguments of wamp.error.timeout for a call that no callee has got.
+// TimedOut returns the arguments of wamp.error.timeout, including the [Mark], for a call that has reached no callee.
 func TimedOut(text string) wamp.Payload {
 	payload := Payload(wamp.ErrTimeout, text)
 	payload.Kwargs = marked
 	return payload
 }
 
-// withoutMark removes the mark from the arguments of an error.
+// withoutMark removes the keyword argument [Mark] from an error's payload.
 func withoutMark(payload wamp.Payload) wamp.Payload {
 	kwargs := wamp.Dict{Format: payload.Format, Raw: payload.Kwargs}
 	_, found := kwargs.Get(Mark)

@@ -8,33 +8,33 @@ import (
 )
 
 const (
-	least = 8    // slots of a ring that holds anything
-	idle  = 1024 // slots that an empty ring keeps
+	least = 8    // the size of a ring's first allocation
+	idle  = 1024 // an empty ring with more entries frees them
 )
 
-// Ring stores values by ids that mostly increase by one, as the requests of a session do. The slot
-// of an id is its remainder, so that access costs no hash and no allocation. When two ids need the
-// same slot, the ring grows if it is at least half full. Otherwise the older id is moved to a map:
-// it is a straggler, like a call that takes hours among thousands of short ones. Other orders of
-// ids work as well, at the cost of a map. The zero Ring is empty. Ids are at least 1.
+// Ring maps ids to values, for ids that mostly increase by one, as a session's request ids do. An id's entry is at the id
+// modulo the ring's size, so access needs no hash and no allocation. When two ids need the same entry, the ring grows if it
+// is at least half full. Otherwise the older id is moved to a map: it is a straggler, like a call that takes hours among
+// thousands of short ones. Other orders of ids work as well, at the cost of a map. The zero Ring is empty. Ids are at least
+// 1.
 type Ring[K ~uint64, V any] struct {
-	slots      []slot[K, V] // a power of two
+	slots      []slot[K, V] // its length is a power of two
 	stragglers map[K]V
-	newest     K   // no straggler has a larger id
-	count      int // in slots
-	puts       int // since the last sweep,
-	due        int // and how many trigger the next one
-	// Forget reports whether a value can be dropped. Such values need not be removed: their slots
-	// are reused.
+	newest     K   // an upper bound of the ids in stragglers
+	count      int // number of used entries
+	puts       int // calls of Put since the last sweep
+	due        int // the value of puts at which the next sweep is due
+	// Forget reports whether a value is obsolete. Such values need not be removed, because their entries are reused. Forget
+	// may be nil.
 	Forget func(V) bool
 }
 
 type slot[K ~uint64, V any] struct {
-	id    K // 0: free
+	id    K // 0 if the entry is free
 	value V
 }
 
-// Put adds a value under an unused id, or under one whose value can be dropped.
+// Put stores v under id. The id must be unused, or r.Forget must be true for its value.
 func (r *Ring[K, V]) Put(id K, v V) {
 	r.puts++
 	for {
@@ -52,7 +52,7 @@ func (r *Ring[K, V]) Put(id K, v V) {
 	}
 }
 
-// makeRoom frees the slot of id, or grows the ring.
+// makeRoom frees the entry that id needs, or grows the ring.
 func (r *Ring[K, V]) makeRoom(id K) {
 	swept := r.Forget == nil || r.puts >= r.due
 	if r.Forget != nil && swept {
@@ -75,8 +75,8 @@ func (r *Ring[K, V]) makeRoom(id K) {
 	r.count--
 }
 
-// sweep removes values that can be dropped. It visits all slots, so it runs once for about as many
-// values that were added.
+// sweep removes the values for which r.Forget is true. It visits all entries, so the next sweep is due only after a
+// proportional number of calls of Put.
 func (r *Ring[K, V]) sweep() {
 	for i := range r.slots {
 		if s := &r.slots[i]; s.id != 0 && r.Forget(s.value) {
@@ -95,7 +95,7 @@ func (r *Ring[K, V]) sweep() {
 	r.puts, r.due = 0, len(r.slots)/2+len(r.stragglers)
 }
 
-// grow doubles the slots. Ids in different slots stay in different slots.
+// grow doubles the ring. Ids that had different entries cannot collide in the larger ring.
 func (r *Ring[K, V]) grow() {
 	old := r.slots
 	r.slots = make([]slot[K, V], max(least, 2*len(old)))
@@ -127,7 +127,7 @@ func (r *Ring[K, V]) Get(id K) *V {
 		}
 	}
 	if v, ok := r.stragglers[id]; ok {
-		// Move the straggler back into the ring, so that it has an address.
+		// Move the value from the map back into the ring, because a map's values have no address.
 		delete(r.stragglers, id)
 		r.Put(id, v)
 		return r.Get(id)
@@ -153,10 +153,10 @@ func (r *Ring[K, V]) Take(id K) (v V, ok bool) {
 	return v, ok
 }
 
-// Long reports whether the ring is larger than an empty one may be.
+// Oversized reports whether the ring has grown beyond the size that it may keep while idle.
 func (r *Ring[K, V]) Long() bool { return len(r.slots) > idle || len(r.stragglers) > idle }
 
-// Len returns the number of values, including those that can be dropped.
+// Len returns the number of values, including obsolete values for which r.Forget is true.
 func (r *Ring[K, V]) Len() int { return r.count + len(r.stragglers) }
 
 // All iterates over the values in no particular order. The ring must not change meanwhile.
@@ -175,7 +175,7 @@ func (r *Ring[K, V]) All() iter.Seq2[K, V] {
 	}
 }
 
-// Ascending is All in the order of the ids. It copies the values first.
+// Ascending iterates over the values in ascending order of their ids. It copies them first.
 func (r *Ring[K, V]) Ascending() iter.Seq2[K, V] {
 	return func(yield func(K, V) bool) {
 		sorted := make([]slot[K, V], 0, r.Len())

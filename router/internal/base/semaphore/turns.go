@@ -1,5 +1,5 @@
-// Package semaphore bounds how many large messages a router encodes at once. Encoding takes several times the
-// size of a message for a short time. Waiting costs less time than the memory of all of them at once.
+// Package semaphore bounds how many large messages a router encodes at once. Encoding briefly needs several times the size
+// of a message in memory. Waiting for a permit is faster than allocating that memory for all messages at once.
 package semaphore
 
 import (
@@ -11,21 +11,21 @@ import (
 )
 
 const (
-	// Large is the size in bytes from which on a message has to wait.
+	// Large is the smallest size, in bytes, at which encoding a message needs a permit.
 	Large = 256 << 10
-	// each is how much memory the process must have for each concurrent message.
+	// memoryPerPermit is how much memory the process must have for each large message that it encodes concurrently.
 	each = 128 << 20
 )
 
-// Turns admits as many messages at once as there are processors, or fewer when the process has
-// little memory. A goroutine must not wait for others while it is admitted. The zero value is ready
+// Semaphore limits how many large messages are processed at once. It has one permit for each processor, or fewer if the
+// process has little memory. A goroutine must not wait for other goroutines while it holds a permit. The zero value is ready
 // to use.
 type Turns struct {
 	once  sync.Once
 	taken Places
 }
 
-// Take waits to be admitted when bytes is large. Call done afterwards.
+// Take waits for a permit if bytes is at least Large. Call done to release it.
 func (t *Turns) Take(bytes int) (done func()) {
 	if bytes < Large {
 		return func() {}
@@ -34,11 +34,11 @@ func (t *Turns) Take(bytes int) (done func()) {
 	return t.taken.Acquire().Unlock
 }
 
-// Places is a semaphore with a mutex for each place. It is shared by the whole process, which testing/synctest
-// does not allow for a channel or a sync.Cond.
+// Permits is a semaphore with one mutex for each permit. It uses mutexes because the whole process shares it, which
+// testing/synctest does not allow for a channel or a sync.Cond.
 type Places []sync.Mutex
 
-// Acquire locks a free place, or waits for any one.
+// Acquire locks and returns a free permit. If none is free, it waits for a randomly chosen one.
 func (s Places) Acquire() *sync.Mutex {
 	for i := range s {
 		if s[i].TryLock() {
@@ -51,7 +51,7 @@ func (s Places) Acquire() *sync.Mutex {
 }
 
 func places(processors int, memory int64) int {
-	if memory == math.MaxInt64 { // not limited
+	if memory == math.MaxInt64 { // the process has no memory limit
 		return processors
 	}
 	return int(max(1, min(int64(processors), memory/each)))

@@ -1,4 +1,4 @@
-// Package shedding counts the calls that a queue refuses, and estimates the work that they stand for.
+// Package shedding counts the calls that a queue refuses, and estimates the load that they would have caused.
 package shedding
 
 import (
@@ -8,22 +8,23 @@ import (
 )
 
 const (
-	// keptSeconds is how long a refusal counts as recent.
+	// keptSeconds is how long a refused call is included in Counts.Recent.
 	keptSeconds = 60
 	// rateSeconds is the shortest time over which a rate is measured. A HorizontalPodAutoscaler reads its metrics this
 	// often, so it misses no refusal.
 	rateSeconds = 15
-	// meanOver is about how many calls the mean duration is taken over.
+	// meanOver is the approximate number of calls in the moving average of call durations.
 	meanOver = 32
 )
 
-// Meter counts the refused calls of one procedure. The zero value has none. It is safe for concurrent use.
+// Meter counts the refused calls of one procedure. The zero value is ready to use. It is safe for concurrent use.
 type Meter struct {
 	mu    sync.Mutex
 	total uint64
-	// seconds is a ring, indexed by the Unix time.
+	// seconds is a ring buffer with the number of refusals in each second, indexed by Unix time.
 	seconds [keptSeconds]second
-	// mean is the moving average of the time that callees had a call. samples counts its calls, up to meanOver.
+	// mean is the moving average of the time that callees took for a call. samples is the number of calls in that average,
+	// up to meanOver.
 	mean    time.Duration
 	samples int
 }
@@ -33,12 +34,12 @@ type second struct {
 	refused uint64
 }
 
-// Counts are the figures of a Meter at one time.
+// Counts holds a Meter's numbers of refused calls at one time.
 type Counts struct {
 	// Total counts all refusals, and Recent those of the last minute.
 	Total, Recent uint64
-	// Unmet is how many of the refused calls would be running now, rounded up. By Little's law, that is their rate
-	// times the duration of a call. Until a call has been served, all recent ones count.
+	// Unmet is how many of the refused calls would be running now, rounded up. By Little's law, that is their rate times the
+	// duration of a call. Until a call has been served, it equals Recent.
 	Unmet int
 }
 
@@ -54,7 +55,7 @@ func (m *Meter) Refused(now time.Time) {
 	m.total++
 }
 
-// Served records how long a callee had a call.
+// Served records how long a callee took for a call.
 func (m *Meter) Served(took time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -62,7 +63,7 @@ func (m *Meter) Served(took time.Duration) {
 	m.mean += (took - m.mean) / time.Duration(m.samples)
 }
 
-// Counts returns the figures. m may be nil.
+// Counts returns the numbers of refused calls as of now. m may be nil.
 func (m *Meter) Counts(now time.Time) Counts {
 	if m == nil {
 		return Counts{}

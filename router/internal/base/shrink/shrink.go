@@ -1,4 +1,4 @@
-// Package shrink frees the memory of maps that a burst has grown. A Go map keeps the room of its largest size.
+// Package shrink frees the memory of maps that a burst has grown. A Go map never releases capacity by itself.
 package shrink
 
 import "maps"
@@ -22,7 +22,7 @@ func Delete[K comparable, V any](m *map[K]V, key K, peak *Peak) {
 	if *peak <= smallMap || len(*m)*sparseness > int(*peak) {
 		return
 	}
-	smaller := make(map[K]V, len(*m)) // maps.Clone would keep the room
+	smaller := make(map[K]V, len(*m)) // maps.Clone would keep the capacity
 	maps.Copy(smaller, *m)
 	*m = smaller
 	*peak = Peak(len(smaller))

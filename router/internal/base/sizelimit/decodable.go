@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// maxExtraValues bounds what a client that is not authenticated yet makes the router hold.
+	// maxExtraValues limits the number of values in authextra, and so the memory that an unauthenticated client can occupy.
 	maxExtraValues = 1024
 	// maxAnswerValues and maxAnswerBytes bound the answer of an authenticator or authorizer.
 	maxAnswerValues = 8192
@@ -26,7 +26,8 @@ func DecodeExtra(d wamp.Dict) (map[string]any, error) {
 	return decode[map[string]any](wamp.Value(d), maxExtraValues)
 }
 
-// DecodeAnswer decodes the answer to a call of the router.
+// DecodeAnswer decodes the result of a call that the router itself has made, such as to an authenticator. It refuses a
+// result that is too large.
 func DecodeAnswer(p wamp.Payload) (args []any, kwargs map[string]any, err error) {
 	if p.Size() > maxAnswerBytes {
 		return nil, nil, fmt.Errorf("%w: it has more than %d bytes", ErrAnswer, maxAnswerBytes)

@@ -13,13 +13,13 @@ import (
 // HeadSize is enough bytes for the type and the request id of a message.
 const HeadSize = 64
 
-// Error is the error of the transport, with the beginning of the message.
+// Error wraps the transport's error for an oversized message, and keeps the first bytes of that message.
 type Error struct {
 	cause error
 	head  []byte
 }
 
-// NewError returns the error for a message that begins with head, which it copies. head may be empty.
+// NewError returns the Error for an oversized message that begins with head, which it copies. head may be empty.
 func NewError(cause error, head []byte) *Error {
 	return &Error{cause: cause, head: bytes.Clone(head[:min(len(head), HeadSize)])}
 }
@@ -29,8 +29,8 @@ func (e *Error) Error() string { return e.cause.Error() }
 // Unwrap returns the error of the transport.
 func (e *Error) Unwrap() error { return e.cause }
 
-// Invocation returns the id of the INVOCATION that the message answers, or 0 if it is no YIELD or ERROR. It reports
-// false if too little of the message is known.
+// Invocation returns the id of the INVOCATION that the oversized message answers, or 0 if the message is neither YIELD nor
+// ERROR. readable is false if too few bytes of the message are known.
 func (e *Error) Invocation(format wamp.Format) (request wamp.ID, readable bool) {
 	numbers := leadingNumbers(format, e.head)
 	if len(numbers) == 0 {
@@ -55,7 +55,8 @@ func (e *Error) Invocation(format wamp.Format) (request wamp.ID, readable bool) 
 func leadingNumbers(format wamp.Format, head []byte) (numbers []uint64) {
 	rest := bytes.TrimLeft(head, " \t\r\n")
 	if len(rest) > 0 {
-		rest = rest[1:] // in each format, one byte opens a list as short as a message
+		// Skip the list's header, which is one byte in every format because a message has few elements.
+		rest = rest[1:]
 	}
 	for {
 		var n uint64

@@ -4,5 +4,5 @@ package socket
 
 import "net"
 
-// PeerClosed is for Linux: elsewhere it reports false.
+// PeerClosed always returns false on systems other than Linux.
 func PeerClosed(net.Conn) bool { return false }

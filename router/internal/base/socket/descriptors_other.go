@@ -10,5 +10,5 @@ import (
 // DescriptorLimit returns a limit that is never reached, since only Unix limits the open files of a process.
 func DescriptorLimit() int { return math.MaxInt32 }
 
-// FreeDescriptors is for Unix: elsewhere it returns most.
+// FreeDescriptors returns its argument most, since only Unix limits the open files of a process.
 func FreeDescriptors(_ net.Conn, most int) int { return most }

@@ -9,7 +9,7 @@ import (
 
 func direct(c syscall.Conn) (syscall.RawConn, error) { return c.SyscallConn() }
 
-// The sockets that package net makes do not block, so these return at once.
+// The sockets of package net are non-blocking, so read and write can use raw system calls, which return at once.
 
 func read(fd uintptr, b []byte) (int, syscall.Errno) {
 	n, _, err := syscall.RawSyscall(syscall.SYS_READ, fd, uintptr(unsafe.Pointer(&b[0])), uintptr(len(b)))

@@ -9,8 +9,8 @@ import (
 
 func direct(c syscall.Conn) (syscall.RawConn, error) { return c.SyscallConn() }
 
-// Elsewhere, and under the race detector, which must see what is read and written, these are the
-// calls of package syscall.
+// On systems other than Linux, read and write use package syscall instead of raw system calls. They also do so under the
+// race detector, which must see the accesses to the buffers.
 
 func read(fd uintptr, b []byte) (int, syscall.Errno) { return outcome(syscall.Read(int(fd), b)) }
 

@@ -6,7 +6,7 @@ type Controller interface {
 	Control(f func(fd uintptr))
 }
 
-// CloseDetector is a net.Conn that knows by itself what [PeerClosed] reports.
+// CloseDetector is a net.Conn that can itself report whether its peer has closed it. [PeerClosed] uses it.
 type CloseDetector interface {
 	PeerClosed() bool
 }

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// LacksTCPState reports whether this is a Linux whose TCP connections have no state for ReadTCPState, as in the gVisor
-// sandbox. It finds out with a connection over loopback, and reports false if it cannot make one.
+// LacksTCPState reports whether the system is Linux but does not support ReadTCPState, as in the gVisor sandbox. It tests a
+// loopback connection, and returns false if it cannot open one.
 func LacksTCPState() bool {
 	if runtime.GOOS != "linux" {
 		return false

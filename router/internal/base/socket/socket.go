@@ -11,21 +11,22 @@ import (
 	"syscall"
 )
 
-// Socket is a connection. Only one goroutine at a time may read, and one may write. Close it and
-// set its deadlines through the connection.
+// Socket wraps a net.Conn to read and write with raw system calls where possible. Only one goroutine at a time may read, and
+// one may write. Use the net.Conn to close it and to set deadlines.
 type Socket struct {
 	conn  net.Conn
-	raw   syscall.RawConn // nil: conn is asked
+	raw   syscall.RawConn // if nil, the methods of conn are used
 	read  transfer
 	write transfer
-	tls   *sealer // nil unless conn is TLS above BelowTLS
+	tls   *sealer // nil unless conn is a tls.Conn on top of the result of BelowTLS
 
 	// BeforeWait, when set, is called by Read before it waits because no data has arrived. Only
 	// unencrypted sockets that are Direct call it.
 	BeforeWait func()
 }
 
-// transfer is one system call. It is reused, with its function, so that a call allocates nothing.
+// transfer holds the buffer and the result of a read or write system call. It is reused together with its callback, so that
+// a system call allocates nothing.
 type transfer struct {
 	buf  []byte
 	n    int
@@ -51,7 +52,7 @@ func New(conn net.Conn) *Socket {
 	return s
 }
 
-// Direct reports whether TryWrite can write.
+// Direct reports whether the socket supports non-blocking writes. Otherwise TryWrite always returns 0.
 func (s *Socket) Direct() bool { return s.raw != nil || s.tls != nil }
 
 // Read implements io.Reader.
@@ -83,7 +84,7 @@ func (s *Socket) Write(b []byte) (int, error) {
 	if n == len(b) {
 		return n, nil
 	}
-	more, err := s.conn.Write(b[n:]) // which waits, and has the error
+	more, err := s.conn.Write(b[n:]) // this write blocks, and returns any error
 	return n + more, err
 }
 
@@ -91,7 +92,7 @@ func (s *Socket) Write(b []byte) (int, error) {
 // reported when the rest is written. The next write must continue with that rest, which TLS may have encrypted already.
 func (s *Socket) TryWrite(b []byte) int {
 	if s.tls != nil {
-		n, _ := s.tls.tryWrite(b) // TLS repeats its error
+		n, _ := s.tls.tryWrite(b) // tls.Conn returns the error again at the next write
 		return n
 	}
 	if s.raw == nil || len(b) == 0 {
@@ -107,7 +108,8 @@ func (s *Socket) TryWrite(b []byte) int {
 	return t.n
 }
 
-// receive reads. When there is no data, the runtime waits and calls it again.
+// receive is the callback for syscall.RawConn.Read. It returns false if there is no data; the runtime then waits and calls
+// it again.
 func (s *Socket) receive(fd uintptr) bool {
 	t := &s.read
 	if t.n, t.err = again(read, fd, t.buf); t.err != syscall.EAGAIN {
@@ -119,7 +121,7 @@ func (s *Socket) receive(fd uintptr) bool {
 	return false
 }
 
-// send writes. It never blocks.
+// send is the callback for syscall.RawConn.Write. It always returns true, so that the write never blocks.
 func (t *transfer) send(fd uintptr) bool {
 	t.n, t.err = again(write, fd, t.buf)
 	return true

@@ -20,13 +20,13 @@ type TCPState struct {
 	Timeouts uint8
 	// Probes is the number of unanswered keep-alive and window probes.
 	Probes uint8
-	// InFlight and Unsent report that data is not acknowledged, and not sent yet.
+	// InFlight is true if sent data is unacknowledged. Unsent is true if the kernel holds data that it has not sent yet.
 	InFlight, Unsent bool
 	// UnsentBytes is how much data is not sent yet.
 	UnsentBytes uint32
-	// WindowOpen reports that the peer has room for data. It is always false before Linux 5.4.
+	// WindowOpen is true if the peer's receive window has room. It is always false before Linux 5.4.
 	WindowOpen bool
-	// RTO is the retransmission timeout without backoff: the round trip and at least 200 ms.
+	// RTO is the retransmission timeout without backoff: the round-trip time plus at least 200 ms.
 	RTO time.Duration
 	// SinceAck is the age of the last acknowledgement.
 	SinceAck time.Duration

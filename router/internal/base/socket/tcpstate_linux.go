@@ -12,7 +12,7 @@ func tcpState(fd int) (TCPState, bool) {
 		return TCPState{}, false
 	}
 	rto := time.Duration(i.Rto) * time.Microsecond
-	if i.Retransmits > 0 { // the backoff of probes is not applied to this field
+	if i.Retransmits > 0 { // Rto includes the backoff of retransmissions, but not that of probes
 		rto >>= i.Backoff
 	}
 	return TCPState{

@@ -8,17 +8,17 @@ import (
 )
 
 const (
-	// sealAtOnce is how many bytes are encrypted for one system call: four full records.
+	// sealAtOnce is how many bytes are encrypted for one system call: four full TLS records.
 	sealAtOnce = 64 << 10
-	// maxPending bounds the records that wait for the kernel. A Socket seals no more while any wait, but TLS
-	// answers some messages by itself, whether or not the peer reads.
+	// maxPending limits the bytes of TLS records that the kernel has not accepted yet. A Socket encrypts no more data while
+	// records are pending, but crypto/tls answers some messages by itself, whether or not the peer reads.
 	maxPending = 2 * sealAtOnce
 )
 
 var errPending = errors.New("too many TLS records are pending")
 
-// BelowTLS prepares a connection for tls.Client or tls.Server, so that the Socket of the TLS connection is Direct.
-// Other connections than kernel sockets are returned unchanged.
+// BelowTLS wraps a connection before it is passed to tls.Client or tls.Server, so that the Socket of the TLS connection
+// supports non-blocking writes. A connection that is not a kernel socket is returned unchanged.
 //
 // The TLS connection works as usual until its Socket writes for the first time. From then on, only the Socket may write.
 func BelowTLS(conn net.Conn) net.Conn {
@@ -29,8 +29,9 @@ func BelowTLS(conn net.Conn) net.Conn {
 	return &recordConn{Conn: conn, sock: sock}
 }
 
-// recordConn carries the records of a tls.Conn. A write error of a tls.Conn is permanent, so a write cannot be
-// attempted and repeated above TLS. Instead, recordConn accepts each record, and keeps what the kernel does not take.
+// recordConn is the connection below a tls.Conn. A write error of a tls.Conn is permanent, so a write cannot be attempted
+// and repeated above TLS. Instead, recordConn accepts each TLS record, and buffers the bytes that the kernel does not
+// accept.
 type recordConn struct {
 	net.Conn
 	sock *Socket
@@ -57,14 +58,14 @@ func (c *recordConn) Write(record []byte) (int, error) {
 		return 0, errPending
 	}
 	written := 0
-	if !c.gathering && len(c.pending) == 0 { // a record of TLS itself, such as close_notify
+	if !c.gathering && len(c.pending) == 0 { // a record that crypto/tls sends by itself, such as close_notify
 		written = c.sock.TryWrite(record)
 	}
 	c.pending = append(c.pending, record[written:]...)
 	return len(record), nil
 }
 
-// gather keeps the following records until tryFlush.
+// gather buffers the following TLS records until tryFlush, so that they share one system call.
 func (c *recordConn) gather() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -98,8 +99,8 @@ func (c *recordConn) dropLocked(written int) {
 	c.pending = c.pending[:left]
 }
 
-// sealer writes to a TLS connection. Bytes count as written only when the kernel has their records. So a caller sees
-// an ordinary partial write, and its limits and its detection of stalls cover the pending records too.
+// sealer makes non-blocking writes to a TLS connection. It reports bytes as written only when the kernel has accepted their
+// records. So a caller sees an ordinary partial write, and its limits and stall detection cover the pending records too.
 type sealer struct {
 	conn    *tls.Conn
 	records *recordConn
@@ -107,7 +108,7 @@ type sealer struct {
 	sealed int
 }
 
-// newSealer returns nil unless the connection below TLS comes from BelowTLS.
+// newSealer returns a non-blocking writer for conn, or nil if conn was not created on top of BelowTLS.
 func newSealer(conn *tls.Conn) *sealer {
 	records, ok := conn.NetConn().(*recordConn)
 	if !ok {
@@ -116,7 +117,7 @@ func newSealer(conn *tls.Conn) *sealer {
 	return &sealer{conn: conn, records: records}
 }
 
-// tryWrite writes until the socket is full or broken. Its error is that of TLS.
+// tryWrite writes until the socket is full or broken. It returns only the errors of tls.Conn.Write.
 func (s *sealer) tryWrite(b []byte) (int, error) {
 	written := 0
 	for written < len(b) {

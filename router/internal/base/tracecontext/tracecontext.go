@@ -10,16 +10,17 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// IsKey reports whether an option belongs to the trace context. The underscore is optional, since some clients
-// cannot set such names.
+// IsKey reports whether key is an option of the trace context. The leading underscore is optional, since some clients cannot
+// set options that begin with one.
 func IsKey(key string) bool {
 	return key == "_traceparent" || key == "_tracestate" || key == "traceparent" || key == "tracestate"
 }
 
-// State returns tracestate, or "".
+// State returns the W3C tracestate in a message's options or details, or "".
 func State(d wamp.Dict) string { return field(d, "_tracestate") }
 
-// Inject sets the headers of the trace context in d. It sets none for a malformed one.
+// Inject copies the trace context from a message's options or details d to the HTTP headers h. It ignores a malformed
+// context.
 func Inject(h http.Header, d wamp.Dict) {
 	var w3c propagation.TraceContext
 	ctx := w3c.Extract(context.Background(), propagation.MapCarrier{"traceparent": field(d, "_traceparent"), "tracestate": State(d)})

@@ -34,8 +34,8 @@ func Verify(secret []byte, id, timestamp string, body []byte, header string) boo
 	return false
 }
 
-// keys returns the keys of a secret. During a rotation it has several, each as whsec_ and base64 with optional
-// padding. A single one may lack the prefix. Any other secret is the key itself.
+// keys returns the HMAC keys in a secret. During a key rotation the secret lists several, each as "whsec_" plus base64 with
+// optional padding. A single key may lack the prefix. A secret in any other form is itself the key.
 func keys(secret string) (all [][]byte) {
 	fields := strings.Fields(secret)
 	for _, field := range fields {

@@ -26,7 +26,7 @@ const checkEvery = 20 * time.Millisecond
 var waiting = regexp.MustCompile(`^goroutine \d+ \[(select|chan |sleep|IO wait|sync\.Cond|sync\.WaitGroup)`)
 
 var (
-	runners sync.Map // *runner
+	runners sync.Map // a set with keys of type *runner
 	mu      sync.Mutex
 	found   []string
 )
@@ -37,10 +37,10 @@ type runner struct {
 	last uint64
 }
 
-// Main is a testing.M that also fails when a loop has waited, and prints the stacks.
+// Main wraps a testing.M. It fails the run and prints the stacks if code has blocked inside an event loop.
 type Main struct{ M *testing.M }
 
-// Run runs the tests.
+// Run runs the tests while it watches the event loops, and returns the exit code.
 func (m Main) Run() int {
 	eventloop.Observe = observe
 	stop := make(chan struct{})
@@ -85,7 +85,8 @@ func observe(work *atomic.Uint64) (ended func()) {
 	return func() { runners.Delete(r) }
 }
 
-// check looks at the stack of each runner that is at the same work as in the last check.
+// check records the stack of each event loop goroutine that is blocked, and has been in the same step or flush since the
+// last check.
 func check() {
 	for key := range runners.Range {
 		r := key.(*runner)
